@@ -16,5 +16,12 @@ add_subdirectory(actors)
 add_subdirectory(node)
 add_subdirectory(tools)
 
+if(PROJECT_IS_TOP_LEVEL)
+  include(TroupeInstall)
+endif()
+
 enable_testing()
+if(TROUPE_TESTS)
+  add_subdirectory(examples)
+endif()
 add_subdirectory(tests)

@@ -2,6 +2,7 @@
 # The composition root: configuration, the supervision tree, the HTTP API, the embedding API.
 troupe_sources(sources ${CMAKE_CURRENT_SOURCE_DIR})
 add_library(troupe_node STATIC ${sources})
+add_library(troupe::node ALIAS troupe_node) # as find_package(troupe) names it
 add_subdirectory(page)
 target_link_libraries(troupe_node PUBLIC troupe_actors CAF::io
   PRIVATE troupe_page tomlplusplus::tomlplusplus Boost::json PkgConfig::prometheus PkgConfig::edit)

@@ -73,7 +73,8 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   context.actors = on.names();
   std::unique_ptr<assembly> made{new assembly{std::move(context), std::move(identity)}};
   made->data_ = std::move(data);
-  auto all = troupe::services();
+  auto all = with.data_type ? services_with(agreement::agreement_service(nullptr, with.data_type))
+                            : troupe::services();
   all.insert(all.end(), with.services.begin(), with.services.end());
   if (const auto valid = check_services(all, config.services); !valid)
     return unexpected(valid.error());
@@ -103,7 +104,7 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
     if (told)
       told(why);
   });
-  made->connect(config);
+  post(made->handles_.links.peers, peer::configure{peer_addresses(config)});
   return made;
 }
 
@@ -234,11 +235,6 @@ void assembly::start_tree(const node_config& config, std::vector<running_service
   stored_ = {}; // the services have copied what they need
   handles_ = troupe::start_tree(links_, std::move(parts), std::move(services));
   started_ = true;
-}
-
-void assembly::connect(const node_config& config) const {
-  for (const auto& peer : config.peers)
-    post(handles_.links.peers, peer::connect{{*parse_peer_address(peer)}, true});
 }
 
 std::vector<multiaddr> assembly::listen_addresses() const {

@@ -51,7 +51,6 @@ private:
   expected<void, explained> open_collector(const node_config& config, const std::vector<service>& services);
   void trace_start() const; ///< writes the trace lines about the node itself
   void start_tree(const node_config& config, std::vector<running_service> services);
-  void connect(const node_config& config) const;
 
   node_context context_;
   key_pair key_;

@@ -77,6 +77,10 @@ void node::disconnect(const peer_id& peer) {
   post(links().peers, peer::disconnect{peer});
 }
 
+void node::set_peers(const std::vector<multiaddr>& all) {
+  post(links().peers, peer::configure{all});
+}
+
 void node::ping(const peer_id& peer, answer<expected<duration, explained>> done) {
   open_stream({peer, {}, ping_protocol}, ping_once(links().context, std::move(done)));
 }
@@ -89,6 +93,16 @@ void node::peers(answer<std::vector<peer_status>> done) {
 }
 
 // ---- watching
+
+void node::watch(duration every, std::function<void()> alive) {
+  const auto pause = [=, this](caller_handle::pointer self) {
+    alive();
+    send_after(self, caller_handle{self}, every,
+               call{[=, this](caller_handle::pointer) { watch(every, alive); }});
+  };
+  ask_services(impl_->parts->handles(),
+               [=, this] { impl_->parts->network().post([=, this] { post(links().caller, call{pause}); }); });
+}
 
 void node::metrics(answer<std::vector<metric>> done) {
   peers([this, done](const std::vector<peer_status>& known) {

@@ -5,6 +5,7 @@
 // any thread. Answers come on a thread of the runtime and must not block it.
 #pragma once
 
+#include "actors/datatype/data_types.hpp"
 #include "actors/runtime/service_interface.hpp"
 #include "messages/types/multiaddr.hpp"
 #include "messages/types/time.hpp"
@@ -35,8 +36,8 @@ public:
   using answer = std::function<void(T)>;
 
   struct options {
-    node_config config;
-    std::shared_ptr<log_sink> log;
+    node_config config = {};
+    std::shared_ptr<log_sink> log = nullptr; ///< null: no log
     /// Called once with the bound addresses, including /p2p, before anything else happens
     /// or is logged. May be null.
     std::function<void(const std::vector<multiaddr>&)> listening = nullptr;
@@ -46,6 +47,8 @@ public:
     std::function<void(const std::string& why)> gave_up = nullptr;
     /// Run in addition to those of node/services.hpp.
     std::vector<service> services = {};
+    /// What the voting group replicates, if that is a data type of your own (docs/embedding.md).
+    std::optional<known_data_type> data_type = std::nullopt;
   };
 
   /// Opens the data directory (or makes a new key), listens, and starts the tree. The error
@@ -67,6 +70,9 @@ public:
   /// Connects and stays connected. Calls `done` when a session is up or the first attempt failed.
   void connect(const multiaddr& to, answer<outcome> done);
   void disconnect(const peer_id& peer); ///< and does not dial it again
+  /// Replaces the peers of the configuration (`node.peers`): connects to new ones and stays connected, and no
+  /// longer redials the others.
+  void set_peers(const std::vector<multiaddr>& all);
   void peers(answer<std::vector<peer_status>> done);
   /// Measures one round trip of /ipfs/ping/1.0.0 over the open connection to `peer`.
   void ping(const peer_id& peer, answer<expected<duration, explained>> done);
@@ -89,6 +95,10 @@ public:
 
   // ---- watching
 
+  /// Calls `alive` again and again, after a pause of `every`, as long as the node runs. But it first waits
+  /// for an answer of each service and of the network's thread, so there is no call while one of them hangs.
+  /// For watchdogs. `alive` must not block.
+  void watch(duration every, std::function<void()> alive);
   void metrics(answer<std::vector<metric>> done);
   /// Blocks until `holds` returns true. It is called again whenever peers or the data of a service may have
   /// changed. Returns false after `limit`. Never call this on a thread of the runtime.

@@ -31,6 +31,13 @@ struct configuration : caf::actor_system_config {
   }
 };
 
+struct own_system {
+  own_system(std::size_t threads, const configuration_hook& more) : config(threads, more), system(config) {}
+
+  configuration config;
+  caf::actor_system system;
+};
+
 } // namespace
 
 void protect_process() {
@@ -41,21 +48,28 @@ void protect_process() {
 }
 
 struct runtime::impl {
-  impl(std::size_t threads, const configuration_hook& more) : config(threads, more), system(config) {
+  impl(std::unique_ptr<own_system> mine, caf::actor_system& on) : own(std::move(mine)), system(on) {
     const auto clock = make_system_clock(system);
     const time_anchor anchor{clock->now(), clock->wall_ms() * 1'000'000};
     traces = std::make_shared<trace_recorder>(seed_from_system(), anchor);
   }
 
-  configuration config;
-  caf::actor_system system;
+  std::unique_ptr<own_system> own; ///< null if the system belongs to the program
+  caf::actor_system& system;
   std::shared_ptr<trace_recorder> traces;
   std::shared_ptr<actor_table> names = std::make_shared<actor_table>();
   std::shared_ptr<event_feed> events = std::make_shared<event_feed>();
 };
 
-runtime::runtime(std::size_t threads, const configuration_hook& configure)
-  : impl_(std::make_unique<impl>(threads, configure)) {
+runtime::runtime(std::size_t threads, const configuration_hook& configure) {
+  auto own = std::make_unique<own_system>(threads, configure);
+  auto& system = own->system;
+  impl_ = std::make_unique<impl>(std::move(own), system);
+  transport::raise_descriptor_limit();
+}
+
+runtime::runtime(caf::actor_system& on) : impl_(std::make_unique<impl>(nullptr, on)) {
+  protect_process();
   transport::raise_descriptor_limit();
 }
 

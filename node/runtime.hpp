@@ -28,6 +28,9 @@ public:
   /// system before that starts, such as modules and messages; null: nothing.
   explicit runtime(std::size_t threads = 0,
                    const std::function<void(caf::actor_system_config&)>& configure = nullptr);
+  /// Runs the nodes in an actor system of your program, which must outlive this object. Call
+  /// troupe::configure (actors/runtime/shell/system_config.hpp) on its configuration before it starts.
+  explicit runtime(caf::actor_system& on);
   ~runtime();
   runtime(const runtime&) = delete;
   runtime& operator=(const runtime&) = delete;

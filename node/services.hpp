@@ -8,8 +8,7 @@ namespace troupe {
 
 const std::vector<service>& services();
 
-/// The same list with `instead` in place of the service of its name, for the laboratory and tests, which
-/// adjust one.
+/// The same list with `instead` in place of the service of its name.
 std::vector<service> services_with(service instead);
 
 } // namespace troupe

@@ -30,7 +30,9 @@ if(TROUPE_TESTS)
       if(tier STREQUAL "system")
         add_dependencies(system_tests troupe)
         target_compile_definitions(system_tests PRIVATE TROUPE_BINARY="$<TARGET_FILE:troupe>")
-        foreach(program chat chunks custom_protocol embedding files killed_node loaded_node)
+        add_dependencies(system_tests examples_built)
+        target_compile_definitions(system_tests PRIVATE TROUPE_PROGRAMS="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+        foreach(program killed_node loaded_node)
           add_executable(${program} ${CMAKE_CURRENT_SOURCE_DIR}/system/programs/${program}.cpp)
           target_link_libraries(${program} PRIVATE troupe_node)
           add_dependencies(system_tests ${program})
@@ -52,6 +54,12 @@ if(TROUPE_TESTS)
   add_test(NAME "system: tools/dev takes the packages that apt has" COMMAND system/tools/dev_packages_test
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties("system: tools/dev takes the packages that apt has" PROPERTIES LABELS system TIMEOUT 60)
+
+  if(NOT TROUPE_SANITIZE) # a program that links instrumented libraries has to be instrumented, too
+    add_test(NAME "install: projects outside of this one" COMMAND install/outside_projects ${CMAKE_BINARY_DIR}
+      WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties("install: projects outside of this one" PROPERTIES LABELS install TIMEOUT 600)
+  endif()
 
   # Interop: one fixture installs and builds the foreign peers, the tests drive them.
   set(go_peer ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/go_peer)
@@ -78,6 +86,9 @@ if(TROUPE_TESTS)
   set_tests_properties("check: headers stand alone" PROPERTIES PROCESSORS 2 TIMEOUT 900)
 endif()
 if(TROUPE_TESTS)
+  add_test(NAME "docs: the commands of all pages"
+    COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/docs/run_commands.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  set_tests_properties("docs: the commands of all pages" PROPERTIES LABELS docs TIMEOUT 600)
   include(lab_sweep.cmake)
   add_subdirectory(mutation)
   add_subdirectory(determinism)

@@ -1,9 +1,23 @@
 # SPDX-License-Identifier: BSD-3-Clause
+# The test kit for programs that embed troupe (docs/testing.md): the parts of the laboratory that simulate nodes and faults.
+# They must not use the rest of this folder.
+set(kit testkit lab/check lab/cluster lab/disk lab/nemesis lab/scenario lab/services lab/shrink lab/venue lab/workload)
+list(TRANSFORM kit PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+troupe_sources(kit_sources ${kit})
+foreach(file report/timeline run/drawn_time run/observation run/run_record)
+  list(APPEND kit_sources ${CMAKE_CURRENT_SOURCE_DIR}/lab/${file}.cpp)
+endforeach()
+add_library(troupe_test STATIC ${kit_sources})
+add_library(troupe::test ALIAS troupe_test)
+target_include_directories(troupe_test PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
+target_link_libraries(troupe_test PUBLIC troupe_node PRIVATE tomlplusplus::tomlplusplus)
+
 # The `troupe` command line. Everything but main is in a library, so that tests can use it.
 troupe_sources(sources ${CMAKE_CURRENT_SOURCE_DIR})
+list(REMOVE_ITEM sources ${kit_sources})
 list(FILTER sources EXCLUDE REGEX "/(cli/main|bench/cryptopp_addresses)\\.cpp$") # the latter is only compiled by the benchmark
 add_library(troupe_tools STATIC ${sources})
-target_link_libraries(troupe_tools PUBLIC troupe_node PRIVATE tomlplusplus::tomlplusplus Boost::json OpenSSL::SSL OpenSSL::Crypto)
+target_link_libraries(troupe_tools PUBLIC troupe_test PRIVATE tomlplusplus::tomlplusplus Boost::json OpenSSL::SSL OpenSSL::Crypto)
 set_source_files_properties(process/source_tree.cpp PROPERTIES COMPILE_DEFINITIONS TROUPE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 set_source_files_properties(bench/rivals.cpp PROPERTIES COMPILE_DEFINITIONS
   TROUPE_GO_PEER="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/go_peer")
@@ -12,3 +26,4 @@ add_library(troupe_main OBJECT cli/main.cpp)
 target_link_libraries(troupe_main PUBLIC troupe_tools PRIVATE CLI11::CLI11)
 add_executable(troupe)
 target_link_libraries(troupe PRIVATE troupe_main)
+include(TroupeProgramFiles)

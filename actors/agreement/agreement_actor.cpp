@@ -15,20 +15,25 @@ namespace {
 
 constexpr std::string_view none = "none";
 
-std::vector<std::string_view> type_names() {
+/// A data type that the embedding program brings.
+using own_type = std::optional<known_data_type>;
+
+std::vector<std::string_view> type_names(const own_type& own) {
   std::vector<std::string_view> names;
   for (const auto& known : data_types())
     names.push_back(known.name);
+  if (own)
+    names.push_back(own->name);
   names.push_back(none);
   return names;
 }
 
-std::vector<setting> table() {
+std::vector<setting> table(const own_type& own) {
   using number = std::uint64_t;
   return {
     setting{"type", "data type of the group, the same on all members; none: no agreement",
-            std::string{default_data_type}}
-      .one_of(type_names())
+            std::string{own ? own->name : default_data_type}}
+      .one_of(type_names(own))
       .with_flag("TYPE")
       .formerly("node.type"),
     setting{"anti_entropy", "fetch missing votes and operations: auto (regularly) or manual (on command)",
@@ -74,10 +79,12 @@ std::string signed_name(const std::string& network, std::string_view type) {
   return type == default_data_type ? network : fmt::format("{}/{}", network, type);
 }
 
-brb::agreement_options options_of(const service_links& links, const section_values& with) {
+brb::agreement_options options_of(const service_links& links, const section_values& with,
+                                  const own_type& own) {
   brb::agreement_options options;
   options.self = links.self;
-  options.type = **find_data_type(with.text("type"));
+  const auto& type = with.text("type");
+  options.type = own && own->name == type ? *own : **find_data_type(type);
   options.network = signed_name(links.network, options.type.name);
   options.manual_anti_entropy = with.text("anti_entropy") == "manual";
   options.members_soft_max = with.number("members_max");
@@ -191,20 +198,20 @@ const running* running_in(const std::vector<running_service>& all) {
   return found == all.end() ? nullptr : std::any_cast<running>(&found->parts.handles);
 }
 
-service agreement_service(std::function<void(brb::agreement_options&)> adjust) {
+service agreement_service(std::function<void(brb::agreement_options&)> adjust, const own_type& own) {
   service made;
   made.name = "agreement";
-  made.settings = table();
+  made.settings = table(own);
   made.fits = [](const store::data_directory& data, const section_values& with) -> expected<void, explained> {
     return with.text("type") == none ? expected<void, explained>{}
                                      : data.expect(store::purpose::type, with.text("type"));
   };
-  made.make =
-    [adjust = std::move(adjust)](const service_links& links, const section_values& with,
-                                 stored_state& stored) -> expected<std::optional<service_parts>, explained> {
+  made.make = [adjust = std::move(adjust),
+               own](const service_links& links, const section_values& with,
+                    stored_state& stored) -> expected<std::optional<service_parts>, explained> {
     if (with.text("type") == none)
       return std::nullopt;
-    auto options = options_of(links, with);
+    auto options = options_of(links, with, own);
     if (adjust)
       adjust(options);
     if (!options.memory) {

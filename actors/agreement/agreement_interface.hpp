@@ -12,8 +12,10 @@
 namespace troupe::agreement {
 
 /// Makes the service for a node. `adjust` changes options after the settings were read; the laboratory and
-/// tests use it. If it sets a memory, that is used instead of the node's stored state.
-service agreement_service(std::function<void(brb::agreement_options&)> adjust = nullptr);
+/// tests use it. If it sets a memory, that is used instead of the node's stored state. `own` is a further
+/// data type, and the default one.
+service agreement_service(std::function<void(brb::agreement_options&)> adjust = nullptr,
+                          const std::optional<known_data_type>& own = std::nullopt);
 
 /// The service's service_parts::handles.
 struct running {

@@ -157,8 +157,8 @@ http_response content_of(const files& of, const content_id& id, const manifest& 
 void put(const files& of, const http_request& asked, std::string name, const http_reply& reply) {
   if (!asked.body)
     return reply(http_error(422, "an empty file cannot be stored"));
-  if (!asked.header("content-range").empty())
-    return reply(http_error(400, "a file can only be stored as a whole"));
+  if (auto why = refused_upload(asked))
+    return reply(*std::move(why));
   std::string type{asked.header("content-type")};
   if (type.starts_with("application/x-www-form-urlencoded") || type == unknown_type) // as curl sends it
     type.clear();

@@ -19,13 +19,12 @@ constexpr std::uint8_t state_kind = 1; // the epoch, what is known about the bin
 // groups are in the order in which they are deleted. The content is the root of the file that pins them, or
 // that was uploaded with them, and then also the number of the last chunk.
 constexpr std::uint8_t group_kind = 2;
-constexpr std::uint8_t progress_kind = 3; // of one stream
+// progress_kind: what has come of one stream (chunk_store_progress.cpp)
 // 4: how much of a file is pinned (chunk_store_pins.cpp)
 
 constexpr std::size_t group_max = 1'024;         // chunks
+constexpr std::size_t awaiting_max = 4'096;      // when_synced()
 constexpr std::uint64_t reserved_ahead = 65'536; // numbers; the disk syncs once for so many chunks of a bin
-constexpr std::size_t streams_max = 4'096;
-constexpr std::size_t ranges_max = 4'000; // in one progress
 
 digest group_id(std::size_t bin, std::uint64_t first) {
   digest made{group_kind, static_cast<std::uint8_t>(bin)};
@@ -42,39 +41,6 @@ std::uint64_t first_of_group(const digest& id) {
   std::uint64_t made = 0;
   for (std::size_t i = 0; i < 8; ++i)
     made = made << 8 | id[2 + i];
-  return made;
-}
-
-digest progress_id(const digest& of) {
-  auto made = sha256(of);
-  made[0] = progress_kind;
-  return made;
-}
-
-struct saved_progress {
-  std::uint64_t since; // chunks that were deleted later may be missing
-  chunk_store::progress what;
-};
-
-bytes packed_progress(const saved_progress& from) {
-  const auto& ranges = from.what.done.ranges();
-  const auto count = std::min(ranges.size(), ranges_max);
-  packer out;
-  out.u64(from.since).u64(from.what.epoch).u16(static_cast<std::uint16_t>(count));
-  for (const auto& one : std::span{ranges}.first(count))
-    out.u64(one.first).u64(one.last);
-  return out.take();
-}
-
-saved_progress unpacked_progress(byte_view from) {
-  unpacker fields{from};
-  saved_progress made{};
-  made.since = fields.u64();
-  made.what.epoch = fields.u64();
-  for (auto left = fields.u16(); left > 0; --left) {
-    const auto first = fields.u64();
-    made.what.done.add({first, fields.u64()});
-  }
   return made;
 }
 
@@ -171,13 +137,13 @@ chunk_store::result chunk_store::sync() {
 
 void chunk_store::when_synced(std::function<void(bool)> done) {
   awaiting_.push_back(std::move(done));
-  if (awaiting_.size() > streams_max) // the disk has failed
+  if (awaiting_.size() > awaiting_max) // the disk has failed
     awaiting_.pop_front();
 }
 
 // ---- changes
 
-expected<std::vector<std::size_t>, store_errc> chunk_store::put(std::span<const item> chunks) {
+chunk_store::result chunk_store::put(std::span<const item> chunks) {
   std::uint64_t size = 0;
   for (const auto& one : chunks)
     size += one.data.size();
@@ -185,22 +151,28 @@ expected<std::vector<std::size_t>, store_errc> chunk_store::put(std::span<const 
     return unexpected(store_errc::quota_exceeded);
   // Before looking for chunks that are stored already, as this may delete some of them.
   if (used() + size > quota())
-    if (const auto done = make_room(size); !done)
-      return unexpected(done.error());
+    if (const auto done = make_room(std::min(quota() / 10 * 9, quota() - size)); !done)
+      return done;
+  const auto done = add_missing(chunks);
+  // The disk can be smaller than the quota. Only users get room there, as peers try again and again.
+  if (done || done.error() != store_errc::no_space || upload_.expired())
+    return done;
+  return make_room(used() - std::min(used(), std::max(size, used() / 10))).and_then([&] {
+    return add_missing(chunks);
+  });
+}
+
+chunk_store::result chunk_store::add_missing(std::span<const item> chunks) {
   const auto missing = select(chunks, false);
   if (!missing)
     return unexpected(missing.error());
-  size = 0;
-  std::vector<std::size_t> grown;
-  for (std::size_t bin = 0; bin < bins; ++bin) {
-    for (const auto& one : (*missing)[bin])
+  std::uint64_t size = 0;
+  for (const auto& bin : *missing)
+    for (const auto& one : bin)
       size += one.data.size();
-    if (!(*missing)[bin].empty())
-      grown.push_back(bin);
-  }
   if (size > 0 && used() + size > quota())
     return unexpected(store_errc::quota_exceeded);
-  return add(*missing, std::nullopt).map([&] { return std::move(grown); });
+  return add(*missing, std::nullopt);
 }
 
 /// Those that are stored, or those that are not, each once.
@@ -232,7 +204,7 @@ chunk_store::result chunk_store::add(const binned& what, const std::optional<dig
       });
       if (!done)
         return done;
-      groups_.emplace(id, stored_group{root.has_value(), upload_, newest_[bin]});
+      groups_.emplace(id, stored_group{root.has_value(), upload_, newest_[bin], std::nullopt, ++additions_});
       if (root)
         pins_[*root].groups.push_back(id);
     }
@@ -269,17 +241,36 @@ bool chunk_store::is_copied(const digest& id, const stored_group& which) const {
   return which.last <= copied_[bin_of_group(id)];
 }
 
-/// Deletes groups until there is room, and a tenth of the quota is free.
-chunk_store::result chunk_store::make_room(std::uint64_t size) {
-  const auto enough = std::min(quota() / 10 * 9, quota() - size);
+/// Peers never hear of the latest numbers of a bin if their chunks are gone. So nobody has to wait for
+/// copies.
+void chunk_store::forget_tail(std::size_t bin) {
+  const auto end = groups_.upper_bound(group_id(bin, newest_[bin]));
+  const auto last = end == groups_.begin() ? end : std::prev(end);
+  if (last == end || bin_of_group(last->first) != bin || is_copied(last->first, last->second))
+    note_copies(bin, newest_[bin]);
+}
+
+/// Deletes groups until only `enough` bytes are used, if that is possible. The farthest go first if they
+/// belong on other nodes. The node is responsible for the others, so of these the oldest go first. Otherwise
+/// it would lose half of a new file at once, although its peers rely on the copy.
+chunk_store::result chunk_store::make_room(std::uint64_t enough) {
+  std::map<std::pair<std::uint64_t, std::size_t>, decltype(groups_)::iterator> next; // one of each bin
+  const auto look_at = [&](std::size_t bin, auto group) {
+    if (group != groups_.end() && bin_of_group(group->first) == bin)
+      next.emplace(std::pair{bin < depth_ ? 0 : group->second.order, bin}, group);
+  };
+  for (std::size_t bin = 0; bin < bins; ++bin)
+    look_at(bin, groups_.lower_bound(group_id(bin, 0)));
   std::optional<std::size_t> noted;
-  for (auto group = groups_.begin(); group != groups_.end() && used() > enough;) {
+  while (!next.empty() && used() > enough) {
+    const auto group = next.begin()->second;
     auto& [id, how] = *group;
-    if (how.is_pinned || is_needed(id, how)) {
-      ++group;
+    const auto bin = bin_of_group(id);
+    next.erase(next.begin());
+    look_at(bin, std::next(group));
+    if (how.is_pinned || is_needed(id, how))
       continue;
-    }
-    if (const auto bin = bin_of_group(id); bin < depth_ && bin != noted) {
+    if (bin < depth_ && bin != noted) {
       losses_[bin] = std::ranges::max(losses_) + 1;
       if (const auto done = save(); !done)
         return done;
@@ -289,7 +280,8 @@ chunk_store::result chunk_store::make_room(std::uint64_t size) {
     if (const auto done = in_->remove(id); !done)
       return done;
     deleted_ += before - in_->size();
-    group = groups_.erase(group);
+    groups_.erase(group);
+    forget_tail(bin);
   }
   return {};
 }
@@ -353,41 +345,6 @@ expected<chunk_store::listed, store_errc> chunk_store::list(std::size_t bin, std
   }
   made.last = last;
   return made;
-}
-
-// ---- progress
-
-expected<std::optional<chunk_store::progress>, store_errc> chunk_store::find_progress(const digest& of) {
-  const auto id = progress_id(of);
-  const auto found = in_->find(id);
-  if (!found)
-    return unexpected(found.error());
-  if (!*found)
-    return std::nullopt;
-  auto saved = unpacked_progress((*found)->content);
-  if (std::ranges::max(std::span{losses_}.subspan(depth_)) <= saved.since)
-    return std::move(saved.what);
-  progress_.erase(id);
-  return in_->remove(id).map([] { return std::optional<progress>{}; });
-}
-
-expected<void, store_errc> chunk_store::save_progress(const digest& of, const progress& what) {
-  const auto id = progress_id(of);
-  const auto found = in_->find(id);
-  if (!found)
-    return unexpected(found.error());
-  saved_progress next{std::ranges::max(losses_), what};
-  if (*found)
-    if (const auto before = unpacked_progress((*found)->content); before.what.epoch == what.epoch)
-      next.since = before.since; // it has chunks of that time
-  progress_[id] = ++saves_;
-  if (progress_.size() > streams_max) {
-    const auto oldest = std::ranges::min_element(progress_, {}, [](const auto& one) { return one.second; });
-    if (const auto done = in_->remove(oldest->first); !done)
-      return done;
-    progress_.erase(oldest);
-  }
-  return in_->declare({id, 0, packed_progress(next)});
 }
 
 } // namespace troupe::chunks

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The chunks of a node, in bins by their proximity to the node's address (docs/protocols/chunks.md). Each
 // chunk has a number in its bin. Numbers only grow, so that peers can ask for what is new. If there is no
-// room, the oldest chunks of the farthest bin are deleted first, except pinned ones, those of uploads that
-// have not ended yet, and uploaded ones that no other node has. Blocking. Single-threaded.
+// room, chunks that belong on other nodes are deleted first, the farthest ones before the others, and then
+// the oldest ones. Pinned ones stay, those of uploads that have not ended yet, and uploaded ones that no
+// other node has. Blocking. Single-threaded.
 #pragma once
 
 #include "actors/chunks/intervals.hpp"
@@ -35,9 +36,9 @@ public:
   open(std::shared_ptr<store::value_store> in, const digest& self, bool complete, std::uint64_t random);
 
   /// Stores up to 16,384 chunks, whose addresses must have been checked. Leaves out those that are stored
-  /// already. Returns the bins that have grown. Fails with quota_exceeded if there is no room although
-  /// everything that may be deleted was. After other errors, some of the chunks may be stored.
-  expected<std::vector<std::size_t>, store::store_errc> put(std::span<const item> chunks);
+  /// already. Fails with quota_exceeded if there is no room although everything that may be deleted was.
+  /// After other errors, some of the chunks may be stored.
+  expected<void, store::store_errc> put(std::span<const item> chunks);
   /// With its span. Nothing if it is not stored, or has changed on the disk. Then it can be put again.
   expected<std::optional<bytes>, store::store_errc> read(const digest& address);
   expected<std::vector<bool>, store::store_errc> has(std::span<const digest> addresses);
@@ -144,12 +145,14 @@ public:
 
 private:
   using result = expected<void, store::store_errc>;
+  static constexpr std::uint8_t progress_kind = 3; // the first byte of ids, as in chunk_store.cpp
   using binned = std::array<std::vector<store::value_store::value>, bins>;
   struct stored_group {
     bool is_pinned;
     std::weak_ptr<const void> upload; ///< that needs some of its chunks
     std::uint64_t last;               ///< of its numbers; may be too large after a restart
     std::optional<digest> file = {};  ///< see keep_uploaded()
+    std::uint64_t order = 0;          ///< in which they were added, in all bins; 0: before the start
   };
   struct pin_state {
     std::vector<digest> groups = {};
@@ -162,13 +165,16 @@ private:
   result load();
   result save();
   result forget_progress();
+  static digest progress_id(const digest& of);
   expected<binned, store::store_errc> select(std::span<const item> from, bool stored);
+  result add_missing(std::span<const item> chunks);
   result add(const binned& what, const std::optional<digest>& root);
   result add_again(std::span<const digest> chunks, const std::optional<digest>& root);
   result reserve(const binned& next);
   bool is_copied(const digest& id, const stored_group& which) const;
   bool is_needed(const digest& id, stored_group& which);
-  result make_room(std::uint64_t size);
+  result make_room(std::uint64_t enough);
+  void forget_tail(std::size_t bin);
   void load_pin(byte_view from);
   result save_pin(const digest& root, pin_state& how, std::uint64_t chunks);
   result check_pins();
@@ -184,6 +190,7 @@ private:
   // one later than all before.
   std::array<std::uint64_t, bins> losses_{};
   std::map<digest, stored_group> groups_;
+  std::uint64_t additions_ = 0;              // of groups, since the start
   std::map<digest, pin_state> pins_;         // by root
   std::map<digest, std::uint64_t> progress_; // the order in which it was saved
   std::uint64_t saves_ = 0;

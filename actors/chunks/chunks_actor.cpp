@@ -59,9 +59,9 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const bool on_disk = state.directory != nullptr;
   service_parts parts;
   parts.save = save_json([] { return "{}"; }); // chunks never change
-  parts.children.push_back(
-    make_child({"store"}, setup->store, [store = *store, on_disk](auto& on, const auto& as) {
-      return spawn_store(on, as, store, on_disk);
+  parts.children.push_back(make_child(
+    {"store"}, setup->store, [store = *store, up = setup->upstream, on_disk](auto& on, const auto& as) {
+      return spawn_store(on, as, store, up, on_disk);
     }));
   for (auto* const some : {&retrieval, &streams}) {
     std::ranges::move(some->actors, std::back_inserter(parts.children));

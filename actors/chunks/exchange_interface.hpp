@@ -48,10 +48,6 @@ struct store_job {
 };
 using store_handle = handle<takes<store_job>>;
 
-/// `own_thread`: for a store on a disk, which is slow.
-store_handle spawn_store(caf::actor_system& system, const node_context& context,
-                         const std::shared_ptr<chunk_store>& in, bool own_thread);
-
 // ---- retrieval
 
 /// Gets a chunk with its span, or a one-line reason. Called once, on a thread of the actor system.
@@ -71,7 +67,7 @@ using retrieval_handle = handle<takes<want_chunk>, takes<chunks_offered>, takes<
 
 // ---- streams to peers
 
-/// Chunks were stored that did not come from a stream.
+/// There are new numbers in these bins. Peers do not ask for them before they hear of it.
 struct bins_grown {
   std::vector<std::size_t> bins;
 };
@@ -90,6 +86,10 @@ struct file_stored {
 };
 using upstream_handle =
   handle<takes<bins_grown>, takes<outlet>, takes<file_stored>, takes<handover::progress>>;
+/// Tells `upstream` after each job which bins have grown. `own_thread`: for a store on a disk, which is slow.
+store_handle spawn_store(caf::actor_system& system, const node_context& context,
+                         const std::shared_ptr<chunk_store>& in, const upstream_handle& upstream,
+                         bool own_thread);
 
 // ---- streams from peers
 

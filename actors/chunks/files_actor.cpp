@@ -52,7 +52,7 @@ public:
               std::function<void(outcome)> done)
     : upload([store = to.store](job what) { post(store, store_job{std::move(what)}); }, std::move(from),
              upload_jobs_max, std::move(done)),
-      upstream_(to.upstream), pinned_by_(pinned_by) {}
+      pinned_by_(pinned_by) {}
 
   /// The body begins with this batch of the file that pins the chunks. All before are pinned.
   void read_from(std::uint64_t batch, const chunk_source& chunks) {
@@ -108,15 +108,8 @@ private:
   void store_next() {
     const auto first = chunks_ - next_.size();
     run([this, first, some = std::make_shared<const contents>(std::exchange(next_, {}))](chunk_store& in) {
-      const auto before = in.newest();
       if (const auto done = store(first, *some, in); !done)
-        return end(unexpected(done.error()));
-      bins_grown grown;
-      for (std::size_t bin = 0; bin < before.size(); ++bin)
-        if (in.newest()[bin] > before[bin])
-          grown.bins.push_back(bin);
-      if (!grown.bins.empty())
-        post(upstream_, std::move(grown));
+        end(unexpected(done.error()));
     });
   }
 
@@ -141,7 +134,6 @@ private:
     return pinned_by_ ? pin_outcome(in.pin(*pinned_by_, first, addresses)) : expected<void, chunk_problem>{};
   }
 
-  const upstream_handle upstream_;
   const std::optional<digest> pinned_by_;
   std::uint64_t size_ = 0;
   std::uint64_t chunks_ = 0;

@@ -161,11 +161,8 @@ void retrieval_state::take(retrieval_pointer self, fetch_told& told) {
     recent.add(told.chunk, *over.chunk);
     if (!is_responsible(*around, told.chunk))
       return;
-    send(self, with->store,
-         store_job{[which = told.chunk, chunk = std::move(*over.chunk),
-                    grown = with->upstream](chunk_store& in) {
-           if (const auto bins = in.put(std::array{chunk_store::item{which, chunk}}); bins && !bins->empty())
-             post(grown, bins_grown{*bins});
+    send(self, with->store, store_job{[which = told.chunk, chunk = std::move(*over.chunk)](chunk_store& in) {
+           (void)in.put(std::array{chunk_store::item{which, chunk}}); // if it fails, others have the chunk
          }});
   }
 }

@@ -76,8 +76,8 @@ void refuse_request(const http_reply& reply, const chunk_problem& why) {
 }
 
 void put_file(const files& of, const http_request& asked, const http_reply& reply) {
-  if (!asked.header("content-range").empty())
-    return reply(http_error(400, "a file can only be stored as a whole"));
+  if (auto why = refused_upload(asked))
+    return reply(*std::move(why));
   const auto body = asked.body ? asked.body : whole_body("");
   body->allow(std::numeric_limits<std::uint64_t>::max());
   const bool pins = asked.parameter("pin") == "true";

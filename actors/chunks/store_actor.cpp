@@ -44,11 +44,25 @@ void tidy_up(store_pointer self, const node_context& context, chunk_store& in) {
     send_after(self, handle<takes<tidy_chunks>>{self}, tidied_every, tidy_chunks{});
 }
 
+/// Compares with what the latest numbers were before.
+void tell_grown_bins(const upstream_handle& to, const chunk_store& in,
+                     const std::array<std::uint64_t, chunk_store::bins>& before) {
+  bins_grown news;
+  for (std::size_t bin = 0; bin < before.size(); ++bin)
+    if (in.newest()[bin] > before[bin])
+      news.bins.push_back(bin);
+  if (!news.bins.empty())
+    post(to, std::move(news));
+}
+
 store_inside::behavior_type store_actor(store_pointer self, node_context context,
-                                        const std::shared_ptr<chunk_store>& in) {
+                                        const std::shared_ptr<chunk_store>& in,
+                                        const upstream_handle& upstream) {
   send_after(self, handle<takes<tidy_chunks>>{self}, tidied_every, tidy_chunks{});
   return {[=](const store_job& job) {
+            const auto before = in->newest();
             job.run(*in);
+            tell_grown_bins(upstream, *in, before);
             if (in->is_awaited() && !std::exchange(self->state.is_syncing, true))
               send_after(self, handle<takes<sync_chunks>>{self}, synced_after, sync_chunks{});
           },
@@ -59,10 +73,11 @@ store_inside::behavior_type store_actor(store_pointer self, node_context context
 } // namespace
 
 store_handle spawn_store(caf::actor_system& system, const node_context& context,
-                         const std::shared_ptr<chunk_store>& in, bool own_thread) {
+                         const std::shared_ptr<chunk_store>& in, const upstream_handle& upstream,
+                         bool own_thread) {
   if (own_thread)
-    return spawn_at<caf::detached>(system, nullptr, context, store_actor, in);
-  return spawn(system, context, store_actor, in);
+    return spawn_at<caf::detached>(system, nullptr, context, store_actor, in, upstream);
+  return spawn(system, context, store_actor, in, upstream);
 }
 
 void chunk_source::get(const digest& chunk, duration within, chunk_answer done) const {

@@ -156,18 +156,16 @@ void syncer_wiring::store(const syncer::stored& what, std::vector<chunk_store::i
   const auto failed = news(syncer_told::over{true});
   const auto full = news(syncer_told::over{true, quit_reason::no_room});
   const auto job = [=, me = syncer_handle{self}, setup = with, to = owner](chunk_store& in) {
-    const auto bins = in.put(chunks);
-    if (!bins) { // for example a full disk; the peer can do nothing about it
+    const auto done = in.put(chunks);
+    if (!done) { // for example a full disk; the peer can do nothing about it
       setup->links.context.line(log_level::error, std::string{"chunks of peers cannot be stored: "} +
-                                                    store::describe(bins.error()));
+                                                    store::describe(done.error()));
       const bool is_full =
-        bins.error() == store::store_errc::quota_exceeded || bins.error() == store::store_errc::no_space;
+        done.error() == store::store_errc::quota_exceeded || done.error() == store::store_errc::no_space;
       return post(to, is_full ? full : failed);
     }
     setup->counters->synced += what.count;
     post(me, syncer_input{what});
-    if (!bins->empty())
-      post(setup->upstream, bins_grown{*bins});
     (void)keep; // with deliveries, this holds the buffer, and the credit of the peer, until here
   };
   run_job(job);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A replicated data type as broadcast uses it. Operations are opaque bytes, applied in the order of each
 // source. If a type needs a stricter order, its outlook must enforce it. Pure. Owned by datatype_actor.
-// Embedders implement this interface for their own types.
+// Embedders implement this interface for their own types, or derive from simple_data_type.
 #pragma once
 
 #include "messages/crypto/sha256.hpp"
@@ -19,7 +19,7 @@ namespace troupe {
 /// A command or question of a user, e.g. "add" {"3"}.
 struct command {
   std::string action;
-  std::vector<std::string> arguments;
+  std::vector<std::string> arguments = {};
 };
 
 class data_type {

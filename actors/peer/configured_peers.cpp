@@ -12,8 +12,25 @@ bool configured_peers::entry::is(const peer_id& one, const std::vector<multiaddr
 }
 
 void configured_peers::add(const multiaddr& to, time_point now) {
-  if (all_.size() < peers_max && std::ranges::count(all_, to, &entry::to) == 0)
+  if (all_.size() < peers_max && !contains(to))
     all_.push_back({to, to.peer().value_or(peer_id{}), now});
+}
+
+bool configured_peers::contains(const multiaddr& to) const {
+  return std::ranges::count(all_, to, &entry::to) > 0;
+}
+
+std::vector<configured_peers::removed> configured_peers::keep_only(const std::vector<multiaddr>& these) {
+  const auto others = std::stable_partition(
+    all_.begin(), all_.end(), [&](const entry& one) { return std::ranges::count(these, one.to) > 0; });
+  std::vector<removed> gone;
+  for (auto at = others; at != all_.end(); ++at) {
+    const bool stays =
+      std::any_of(all_.begin(), others, [&](const entry& one) { return one.who == at->who; });
+    gone.push_back({at->to, stays ? peer_id{} : at->who});
+  }
+  all_.erase(others, all_.end());
+  return gone;
 }
 
 void configured_peers::reached(const peer_id& who, const std::vector<multiaddr>& by) {

@@ -21,6 +21,13 @@ public:
   using effect = std::variant<note>;
 
   void add(const multiaddr& to, time_point now);
+  bool contains(const multiaddr& to) const;
+  struct removed {
+    multiaddr to;
+    peer_id who; ///< empty if it is not known, or if another address of it stays
+  };
+  /// Removes all others.
+  std::vector<removed> keep_only(const std::vector<multiaddr>& these);
   /// A connection to `who` is up. `by`: the dialled addresses, if the peer was not known before.
   void reached(const peer_id& who, const std::vector<multiaddr>& by);
   /// The peer is not connected, and a dial has failed. `who` is empty if it is not known who is at `by`.

@@ -114,16 +114,32 @@ std::optional<dial_desk::owner> dial_desk::missed(dial_id which, transport::tran
   return std::move(found->by);
 }
 
-void dial_desk::forget_peer(const peer_id& who) {
-  // A restarted peer actor asks for its dials again. If an old dial still succeeds, its link is treated like
-  // an inbound one.
+/// If such a dial still succeeds, its link is treated like an inbound one.
+template <class Which>
+void dial_desk::forget_dials(Which which) {
   for (auto at = asked_.begin(); at != asked_.end();) {
-    const bool his = at->second.by.what == kind::peer && at->second.by.who == who;
-    if (his && at->second.started)
+    const bool forgotten = which(at->second);
+    if (forgotten && at->second.started)
       --under_way_;
-    at = his ? asked_.erase(at) : std::next(at);
+    at = forgotten ? asked_.erase(at) : std::next(at);
   }
   start_some();
+}
+
+void dial_desk::forget_peer(const peer_id& who) {
+  // A restarted peer actor asks for its dials again.
+  forget_dials([&](const asked& one) { return one.by.what == kind::peer && one.by.who == who; });
+}
+
+void dial_desk::forget_unknown(const std::vector<multiaddr>& addresses) {
+  const auto known =
+    std::ranges::find_if(unknown_, [&](const auto& one) { return one.second.addresses == addresses; });
+  if (known == unknown_.end())
+    return;
+  const auto number = known->first;
+  effects_.push(cancel{timer_id{number}});
+  unknown_.erase(known);
+  forget_dials([&](const asked& one) { return one.unknown == number; });
 }
 
 void dial_desk::expire(timer_id timer, time_point now) {

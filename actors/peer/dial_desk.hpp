@@ -33,6 +33,8 @@ public:
   bool dial(kind why, const peer_id& who, std::vector<multiaddr> addresses, bool again);
   /// Dials until a peer answers. If the addresses are kept already, dials again at once.
   void keep_unknown(const std::vector<multiaddr>& addresses, time_point now);
+  /// The opposite of keep_unknown.
+  void forget_unknown(const std::vector<multiaddr>& addresses);
   /// The addresses that are still dialled, oldest first.
   std::vector<std::vector<multiaddr>> unknown() const;
 
@@ -62,6 +64,8 @@ private:
   bool add(asked what, bool again);
   void start_some();
   std::optional<asked> take(dial_id which);
+  template <class Which>
+  void forget_dials(Which which);
   void drain(std::uint64_t unknown);
 
   random_stream rng_;

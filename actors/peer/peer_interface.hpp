@@ -42,7 +42,7 @@ using peer_list = std::vector<peer_entry>;
 using peers_handle =
   handle<takes<send_frames>, takes<lane_spec>, takes<mount_protocol>, takes<unmount>, takes<subscribe>,
          takes<watch_connections>, takes<watch_trouble>, takes<use_locator>, takes<located>, takes<connect>,
-         takes<reach>, takes<disconnect>, takes<protect>, takes<misbehaved>, takes<open_stream>,
-         answers<peer_list, list_peers>>;
+         takes<configure>, takes<reach>, takes<disconnect>, takes<protect>, takes<misbehaved>,
+         takes<open_stream>, answers<peer_list, list_peers>>;
 
 } // namespace troupe::peer

@@ -157,8 +157,11 @@ struct open_stream {
 /// id, the first peer that answers is kept.
 struct connect {
   std::vector<multiaddr> addresses;
-  /// They come from the configuration: log when they are connected, and when they cannot be reached.
-  bool configured = false;
+};
+/// The peers of the configuration. They replace those of the last order: new ones are treated like those of
+/// `connect`, and the others are no longer redialled. The log says whether they are reached.
+struct configure {
+  std::vector<multiaddr> peers;
 };
 /// Connects to a peer once. If that fails, watchers of trouble are told. The connection is not redialled.
 struct reach {

@@ -118,12 +118,6 @@ void peers_shell::take(const connect& order) {
     desk_.keep_unknown(unknown, now());
     memory_.kept_unknown = desk_.unknown();
   }
-  if (order.configured)
-    for (const auto& address : order.addresses) {
-      memory_.configured.add(address, now());
-      if (const auto who = address.peer(); who && memory_.connected.contains(*who))
-        memory_.configured.reached(*who, {});
-    }
   drain();
 }
 
@@ -360,6 +354,7 @@ peers_inside::behavior_type peers_actor(self_ptr<peers_inside, peers_state> self
           [&shell](const use_locator& order) { shell.take(order); },
           [&shell](const located& found) { shell.take(found); },
           [&shell](const connect& order) { shell.take(order); },
+          [&shell](const configure& order) { shell.take(order); },
           [&shell](const reach& order) { shell.take(order); },
           [&shell](const disconnect& order) { shell.take(order); },
           [&shell](protect& order) { shell.take(order); },

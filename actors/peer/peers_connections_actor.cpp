@@ -128,6 +128,28 @@ void peers_shell::take(const dial_missed& missed) {
   }
 }
 
+// ---- the peers of the configuration
+
+void peers_shell::take(const configure& order) {
+  auto& configured = memory_.configured;
+  for (const auto& gone : configured.keep_only(order.peers)) {
+    desk_.forget_unknown({gone.to});
+    memory_.kept.erase(gone.who);
+    memory_.found_by_address.erase(gone.who);
+    let_go(gone.who);
+  }
+  memory_.kept_unknown = desk_.unknown();
+  for (const auto& to : order.peers) {
+    if (configured.contains(to))
+      continue;
+    configured.add(to, now());
+    take(connect{{to}});
+    if (const auto who = to.peer(); who && memory_.connected.contains(*who))
+      configured.reached(*who, {});
+  }
+  drain();
+}
+
 // ---- the connection manager
 
 void peers_shell::count_connected() {

@@ -42,6 +42,7 @@ public:
   void take(const watch_connections& order);
   void take(const watch_trouble& order);
   void take(const connect& order);
+  void take(const configure& order);
   void take(const use_locator& order);
   void take(const located& found);
   void take(const reach& order);

@@ -19,7 +19,7 @@ struct supervision_options {
   strategy plan = strategy::one_for_one;
   std::size_t intensity = 3;                 ///< restarts (not counting crashes charged to a peer) ...
   duration period = std::chrono::seconds{5}; ///< ... within this time; one more ends the supervisor
-  backoff_options wait;
+  backoff_options wait = {};
   std::size_t children_max = 65536;
 };
 

@@ -20,4 +20,15 @@ inline http_response served_file(const std::string& address, http_response::cont
   return answer;
 }
 
+/// The answer to an upload whose body is not the file itself. Otherwise the form around it would be stored,
+/// too.
+inline std::optional<http_response> refused_upload(const http_request& asked) {
+  if (!asked.header("content-range").empty())
+    return http_error(400, "a file can only be stored as a whole");
+  if (asked.header("content-type").starts_with("multipart/form-data"))
+    return http_error(415,
+                      "a form cannot be stored: send the file itself (curl --data-binary @FILE, not -F)");
+  return std::nullopt;
+}
+
 } // namespace troupe

@@ -107,7 +107,9 @@ node_sources sources_of(runtime& shared, const all_nodes& nodes,
     ask_each<peer_status>(
       nodes, [](node& of, auto answer) { of.peers(std::move(answer)); }, std::move(done));
   };
-  from.actors = [names = shared.names()] { return names->list(); };
+  from.actors = [names = shared.names(), clock = nodes.front()->links().context.clock] {
+    return names->list(clock->now());
+  };
   from.events = shared.events();
   return from;
 }

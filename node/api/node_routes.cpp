@@ -68,6 +68,7 @@ std::string actors_json(const std::vector<actor_status>& actors) {
     all.push_back({{"name", each.name},
                    {"restarts", each.restarts},
                    {"waiting", each.waiting},
+                   {"busy_ms", std::chrono::duration_cast<std::chrono::milliseconds>(each.busy).count()},
                    {"running", each.running}});
   return json::serialize(json::object{{"actors", all}});
 }

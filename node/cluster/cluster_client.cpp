@@ -8,13 +8,96 @@
 #include "node/cluster/node_calls.hpp"
 
 #include <future>
+#include <map>
 
 namespace troupe::cluster {
 namespace {
 
 constexpr std::chrono::seconds answer_limit{35}; // longer than that of the controller, which says more
 
+expected<std::string, explained> read_answer(const flat<wire::ClusterAnswer>& told) {
+  if (!told)
+    return unexpected(explained{"the answer was damaged"});
+  if (auto why = text_of(told->error()); !why.empty())
+    return unexpected(explained{std::move(why)});
+  if (const auto* data = told->data(); data && data->size() > 0)
+    return std::string{data->begin(), data->end()};
+  return text_of(told->text());
+}
+
 } // namespace
+
+/// The connection to the controller, and the calls that wait for it or for an answer.
+struct client::connection {
+  using self_pointer = caller_handle::pointer;
+  struct waiting_call {
+    flat<wire::ClusterCall> what;
+    std::size_t bytes;
+    answer done;
+    std::chrono::steady_clock::time_point until;
+  };
+  const plane* through;
+  http_address at;
+  controller_handle controller = {}; ///< null: there is no connection
+  bool connecting = false;
+  std::map<std::uint64_t, waiting_call> calls = {};
+  std::uint64_t last_call = 0;
+
+  /// Calls `done` with the reason if it fails, or an empty text.
+  void connect(self_pointer self, const std::function<void(const std::string& failed)>& done) {
+    connecting = true;
+    cluster::connect(
+      self, *through, at,
+      [this, self, done](const controller_handle& found) {
+        connecting = false;
+        controller = found;
+        self->monitor(found);
+        done({});
+      },
+      [this, done](const std::string& why) {
+        connecting = false;
+        done(why);
+      });
+  }
+  void call(self_pointer self, const flat<wire::ClusterCall>& what, const answer& done) {
+    if (!has_room(calls, what))
+      return done(unexpected(explained{no_room}));
+    const auto which = ++last_call;
+    calls.emplace(
+      which, waiting_call{what, what.view().size(), done, std::chrono::steady_clock::now() + answer_limit});
+    if (controller)
+      return send(self, which);
+    if (!connecting) // otherwise, it is sent with those that wait already
+      connect(self, [this, self](const std::string& failed) {
+        if (!failed.empty())
+          return fail_all(failed);
+        for (const auto& [each, one] : calls)
+          send(self, each);
+      });
+  }
+  void send(self_pointer self, std::uint64_t which) {
+    const auto& one = calls.at(which);
+    request(self, controller, one.until - std::chrono::steady_clock::now(), one.what)
+      .then([this, which](const flat<wire::ClusterAnswer>& told) { end(which, read_answer(told)); },
+            [this, which](const caf::error&) {
+              end(which, unexpected(explained{"the controller does not answer"}));
+            });
+  }
+  void end(std::uint64_t which, const expected<std::string, explained>& how) {
+    if (const auto waiting = calls.extract(which))
+      waiting.mapped().done(how);
+  }
+  void fail_all(const std::string& why) {
+    for (const auto& [which, one] : std::exchange(calls, {}))
+      one.done(unexpected(explained{why}));
+  }
+  void lost(const caf::down_msg& down) {
+    if (!controller || down.source != controller.address())
+      return;
+    controller = controller_handle{};
+    fail_all("the controller was lost during the call, which may have been carried out or not");
+  }
+};
 
 expected<std::unique_ptr<client>, explained> client::connect(runtime& on, const std::filesystem::path& folder,
                                                              const std::string& controller,
@@ -30,18 +113,15 @@ expected<std::unique_ptr<client>, explained> client::connect(runtime& on, const 
   made->through_ = std::move(*through);
   made->caller_ = spawn_caller(on.actors(), {make_system_clock(on.actors()), std::move(log),
                                              random_stream{seed_from_system()}, "client"});
-  const auto found = std::make_shared<std::promise<expected<controller_handle, explained>>>();
-  auto waiting = found->get_future();
-  post(made->caller_,
-       troupe::call{[found, at = *at, plane = made->through_.get()](caller_handle::pointer self) {
-         cluster::connect(
-           self, *plane, at, [found](const controller_handle& who) { found->set_value(who); },
-           [found](const std::string& why) { found->set_value(unexpected(explained{why})); });
+  made->connection_ = std::make_unique<connection>(connection{made->through_.get(), *at});
+  const auto ended = std::make_shared<std::promise<std::string>>();
+  auto failed = ended->get_future();
+  post(made->caller_, troupe::call{[ended, to = made->connection_.get()](caller_handle::pointer self) {
+         self->set_down_handler([to](const caf::down_msg& down) { to->lost(down); });
+         to->connect(self, [ended](const std::string& why) { ended->set_value(why); });
        }});
-  const auto controller_found = waiting.get();
-  if (!controller_found)
-    return unexpected(controller_found.error());
-  made->controller_ = *controller_found;
+  if (auto why = failed.get(); !why.empty())
+    return unexpected(explained{std::move(why)});
   return made;
 }
 
@@ -55,21 +135,10 @@ void client::call(const std::string& node, flatbuffers::FlatBufferBuilder& b, wi
   const auto to = b.CreateString(node);
   const auto& trace = current_trace().context;
   const auto traceparent = b.CreateString(trace.valid() ? write_traceparent(trace) : std::string{});
-  request_from<flat<wire::ClusterAnswer>>(
-    caller_, controller_, answer_limit,
-    finished(b, wire::CreateClusterCall(b, to, traceparent, kind, request.Union())),
-    [done](const flat<wire::ClusterAnswer>& told) {
-      if (!told)
-        return done(unexpected(explained{"the answer was damaged"}));
-      if (auto why = text_of(told->error()); !why.empty())
-        return done(unexpected(explained{std::move(why)}));
-      if (const auto* data = told->data(); data && data->size() > 0)
-        return done(std::string{data->begin(), data->end()});
-      done(text_of(told->text()));
-    },
-    [done](const std::string&) {
-      done(unexpected(explained{"the controller does not answer: connect again"}));
-    });
+  post(caller_,
+       troupe::call{[through = connection_.get(), done = std::move(done),
+                     what = finished(b, wire::CreateClusterCall(b, to, traceparent, kind, request.Union()))](
+                      caller_handle::pointer self) { through->call(self, what, done); }});
 }
 
 void client::execute(const std::string& node, const std::vector<std::string>& words, answer done) const {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Calls nodes of a cluster from another process (docs/cluster.md, "Call nodes from a service"). Methods may
-// be called from any thread. Each answer comes within about 30 seconds, on a thread of the runtime, and must
-// not block it.
+// be called from any thread. Each answer comes within 35 seconds, on a thread of the runtime, and must not
+// block it. If the controller is lost, all waiting calls fail at once, and the next one connects again.
 #pragma once
 
 #include "actors/runtime/shell/caller.hpp"
@@ -35,14 +35,15 @@ public:
            std::uint64_t length = 0) const;
 
 private:
+  struct connection;
   client() = default;
   template <class Request>
   void call(const std::string& node, flatbuffers::FlatBufferBuilder& b, wire::ClusterRequest kind,
             flatbuffers::Offset<Request> request, answer done) const;
 
   std::unique_ptr<plane> through_;
+  std::unique_ptr<connection> connection_; ///< only the caller uses it
   caller_handle caller_;
-  controller_handle controller_;
 };
 
 } // namespace troupe::cluster

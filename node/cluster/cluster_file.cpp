@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
+#include "actors/store/posix_file.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/cluster/controller.hpp"
 #include "transport/tls/cluster_authority.hpp"
+#include "transport/tls/cluster_socket.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
 #include <array>
+#include <cerrno>
 #include <fstream>
 #include <sstream>
 
@@ -17,32 +20,52 @@ namespace {
 namespace fs = std::filesystem;
 namespace json = boost::json;
 
-expected<void, explained> make_new(const fs::path& folder, std::size_t nodes) {
+/// One empty file for each drained worker, so that no crash can damage the list.
+constexpr auto drained_folder = "drained";
+
+/// Does nothing if it has one already.
+expected<void, explained> certify(const fs::path& certificates, const std::string& name) {
+  if (fs::exists(certificates / (name + ".pem")))
+    return {};
+  return transport::tls::issue_cluster_certificate(certificates, name);
+}
+
+/// Names all nodes up to `nodes`.
+expected<void, explained> write_cluster_file(const fs::path& folder, const std::string& id,
+                                             std::size_t nodes) {
+  json::array names;
+  for (std::size_t i = 1; i <= nodes; ++i)
+    names.emplace_back(fmt::format("node-{}", i));
+  const auto whole = folder / "cluster.json";
+  const auto draft = whole.string() + ".new";
+  std::ofstream file{draft};
+  file << json::serialize(json::object{{"cluster", id}, {"nodes", std::move(names)}}) << '\n';
+  file.close();
   std::error_code failed;
-  fs::create_directories(folder / "certificates", failed);
+  if (file)
+    fs::rename(draft, whole, failed);
+  if (file && !failed)
+    return {};
+  return unexpected(explained{whole.string() + " cannot be written: is the disk full?"});
+}
+
+/// Makes a new cluster. If that was interrupted earlier, it goes on there.
+expected<void, explained> make_new(const fs::path& folder, std::size_t nodes) {
+  const auto certificates = folder / "certificates";
+  std::error_code failed;
+  fs::create_directories(certificates, failed);
   if (!failed)
     fs::create_directories(folder / "nodes", failed);
   if (failed)
     return unexpected(explained{fmt::format("{} cannot be created: {}", folder.string(), failed.message())});
-  std::array<std::uint8_t, 8> id{};
-  fill_from_system(id);
-  json::array names;
-  for (std::size_t i = 1; i <= nodes; ++i)
-    names.emplace_back(fmt::format("node-{}", i));
-  const auto text =
-    json::serialize(json::object{{"cluster", to_hex(byte_view{id})}, {"nodes", std::move(names)}});
-  return transport::tls::make_cluster_authority(folder / "certificates", to_hex(byte_view{id}))
-    .and_then(
-      [&] { return transport::tls::issue_cluster_certificate(folder / "certificates", "controller"); })
-    .and_then([&] { return transport::tls::issue_cluster_certificate(folder / "certificates", "service"); })
-    .and_then([&]() -> expected<void, explained> {
-      std::ofstream file{folder / "cluster.json"}; // last: with this file, the cluster exists
-      file << text << '\n';
-      file.close();
-      if (file)
-        return {};
-      return unexpected(explained{(folder / "cluster.json").string() + " cannot be written"});
-    });
+  std::array<std::uint8_t, 8> random{};
+  fill_from_system(random);
+  const auto begun = transport::tls::cluster_credentials::load(certificates, "authority", {});
+  const auto id = begun ? (*begun)->cluster() : to_hex(byte_view{random});
+  return (begun ? expected<void, explained>{} : transport::tls::make_cluster_authority(certificates, id))
+    .and_then([&] { return certify(certificates, "controller"); })
+    .and_then([&] { return certify(certificates, "service"); })
+    .and_then([&] { return write_cluster_file(folder, id, nodes); }); // last: then the cluster exists
 }
 
 } // namespace
@@ -67,16 +90,39 @@ expected<cluster_file, explained> read_cluster_file(const fs::path& folder) {
 }
 
 expected<void, explained> make_cluster(const fs::path& folder, std::size_t nodes, std::size_t workers) {
-  if (!fs::exists(folder / "cluster.json"))
+  if (!fs::exists(folder / "cluster.json")) {
     if (const auto made = make_new(folder, nodes); !made)
       return made;
-  for (std::size_t i = 1; i <= workers; ++i) {
-    const auto name = fmt::format("worker-{}", i);
-    if (fs::exists(folder / "certificates" / (name + ".pem")))
-      continue;
-    if (const auto made = transport::tls::issue_cluster_certificate(folder / "certificates", name); !made)
-      return made;
+  } else if (const auto file = read_cluster_file(folder); !file) {
+    return unexpected(file.error());
+  } else if (file->nodes.size() < nodes) {
+    if (const auto added = write_cluster_file(folder, file->id, nodes); !added)
+      return added;
   }
+  for (std::size_t i = 1; i <= workers; ++i)
+    if (const auto made = certify(folder / "certificates", fmt::format("worker-{}", i)); !made)
+      return made;
+  return {};
+}
+
+std::set<std::string> read_drained(const fs::path& folder) {
+  std::set<std::string> all;
+  std::error_code none;
+  for (const auto& each : fs::directory_iterator{folder / drained_folder, none})
+    all.insert(each.path().filename().string());
+  return all;
+}
+
+expected<void, explained> write_drained(const fs::path& folder, const std::string& worker, bool drained) {
+  const auto file = folder / drained_folder / worker;
+  std::error_code failed;
+  if (!drained)
+    fs::remove(file, failed);
+  else if (fs::create_directories(file.parent_path(), failed); !failed)
+    if (const int why = store::create_whole(file, {}); why && why != EEXIST)
+      failed = {why, std::generic_category()};
+  if (failed)
+    return unexpected(explained{fmt::format("{} cannot be changed: {}", file.string(), failed.message())});
   return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include "actors/runtime/shell/caller.hpp"
 #include "actors/runtime/shell/clock.hpp"
+#include "actors/store/posix_file.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/api/page_routes.hpp"
 #include "node/cluster/controller_actor.hpp"
@@ -12,6 +13,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
+
+#include <fcntl.h>
+#include <sys/file.h>
 
 namespace troupe::cluster {
 namespace {
@@ -30,14 +35,15 @@ std::string_view state_name(node_state of) {
 json::object to_json(const placement::view& view, const std::string& cluster, std::uint64_t refused) {
   json::array nodes;
   for (const auto& one : view.nodes)
-    nodes.push_back({{"name", one.now.name},
-                     {"state", state_name(one.now.state)},
-                     {"worker", one.worker},
-                     {"peer", one.now.peer},
-                     {"address", one.now.address},
-                     {"why", one.now.why},
-                     {"moves", one.moves},
-                     {"moved_why", one.moved_why}});
+    nodes.push_back(
+      {{"name", one.now.name},
+       {"state", state_name(one.now.state)},
+       {"worker", one.worker},
+       {"peer", one.now.peer},
+       {"address", one.now.address},
+       {"why", one.now.why.empty() && one.worker.empty() ? "no worker has it yet" : one.now.why},
+       {"moves", one.moves},
+       {"moved_why", one.moved_why}});
   json::array workers;
   for (const auto& one : view.workers)
     workers.push_back({{"name", one.name},
@@ -62,9 +68,23 @@ std::vector<guarded_route> cluster_page() {
   return routes;
 }
 
+/// Two controllers would take the workers' nodes from each other.
+expected<store::unique_fd, explained> lock_cluster(const std::filesystem::path& folder) {
+  const auto path = folder / "controller.lock";
+  auto file = store::open_file(path, O_RDWR | O_CREAT);
+  if (file && ::flock(file->get(), LOCK_EX | LOCK_NB) == 0)
+    return *std::move(file);
+  const int why = file ? errno : file.error();
+  return unexpected(explained{
+    why == EWOULDBLOCK
+      ? fmt::format("another controller of {} runs (end it with: troupe cluster down)", folder.string())
+      : fmt::format("{} cannot be locked: {}", path.string(), store::error_text(why))});
+}
+
 } // namespace
 
 struct controller::impl {
+  store::unique_fd lock; ///< held as long as the controller runs
   std::string cluster;
   std::unique_ptr<plane> through;
   caller_handle caller;
@@ -94,6 +114,7 @@ struct controller::impl {
     auto all = cluster_page();
     all.push_back({{"/api/v1/cluster", [this](const auto&, const auto& reply) { view(reply); }}});
     all.push_back({{"/api/v1/cluster/drain/*", order(kind::drain), "POST"}});
+    all.push_back({{"/api/v1/cluster/resume/*", order(kind::resume), "POST"}});
     all.push_back({{"/api/v1/cluster/kill/*", order(kind::kill), "POST"}});
     all.push_back({{"/api/v1/cluster/balance", order(kind::balance), "POST"}});
     all.push_back({{"/api/v1/cluster/end", order(kind::end), "POST"}});
@@ -110,18 +131,26 @@ expected<std::unique_ptr<controller>, explained> controller::start(runtime& on, 
   const auto is_known = [](std::string_view name) {
     return name.starts_with("worker-") || name == "service";
   };
+  auto lock = lock_cluster(with.folder);
+  if (!lock)
+    return unexpected(lock.error());
   auto through = plane::open(on, with.folder / "certificates", "controller", is_known, with.log);
   if (!through)
     return unexpected(through.error());
   std::unique_ptr<controller> made{new controller};
   made->impl_ = std::make_unique<impl>();
   auto& parts = *made->impl_;
+  parts.lock = *std::move(lock);
   parts.cluster = file->id;
   parts.through = std::move(*through);
   const node_context context{make_system_clock(on.actors()), with.log, random_stream{seed_from_system()},
                              "controller"};
   parts.caller = spawn_caller(on.actors(), context.named("caller"));
-  parts.actor = spawn_controller(on.actors(), context, {file->id, {file->nodes, with.workers}});
+  const auto remember = [folder = with.folder](const std::string& worker, bool drained) {
+    return write_drained(folder, worker, drained);
+  };
+  parts.actor = spawn_controller(
+    on.actors(), context, {file->id, {file->nodes, with.workers, read_drained(with.folder)}, remember});
   const auto port = parts.through->publish(controller_handle{parts.actor}, with.listen);
   if (!port)
     return unexpected(port.error());

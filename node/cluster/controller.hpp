@@ -5,6 +5,9 @@
 
 #include "node/cluster/plane.hpp"
 
+#include <set>
+#include <string>
+
 namespace troupe::cluster {
 
 /// What `init` writes to cluster.json.
@@ -14,9 +17,15 @@ struct cluster_file {
 };
 expected<cluster_file, explained> read_cluster_file(const std::filesystem::path& folder);
 /// Makes the folder of a new cluster, with its certificates: for the controller, for services, and for
-/// `workers` workers. In the folder of an existing one, only makes certificates of workers that lack one.
+/// `workers` workers. In the folder of an existing one, adds the nodes and certificates that are missing,
+/// for example after an interruption.
 expected<void, explained> make_cluster(const std::filesystem::path& folder, std::size_t nodes,
                                        std::size_t workers);
+
+/// The drained workers, which are remembered in the folder until an operator wants them to take nodes again.
+std::set<std::string> read_drained(const std::filesystem::path& folder);
+expected<void, explained> write_drained(const std::filesystem::path& folder, const std::string& worker,
+                                        bool drained);
 
 class controller {
 public:
@@ -28,7 +37,7 @@ public:
     std::shared_ptr<log_sink> log;
   };
 
-  /// `on` must have been made with cluster::configure.
+  /// `on` must have been made with cluster::configure. Fails if another controller of this folder runs.
   static expected<std::unique_ptr<controller>, explained> start(runtime& on, options with);
   ~controller(); ///< the workers go on without it
   controller(const controller&) = delete;

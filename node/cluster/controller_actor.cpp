@@ -29,11 +29,13 @@ struct controller_state {
   std::map<std::string, connection> workers;
   struct waiting_call {
     std::string worker;
+    std::size_t bytes;
     caf::typed_response_promise<flat<wire::ClusterAnswer>> answer;
   };
   std::map<std::uint64_t, waiting_call> calls;
   std::uint64_t last_call = 0;
   bool ending = false; ///< workers have been told to end
+  decltype(controller_setup::remember) remember;
   static inline const char* name = "controller";
 
   bool is_taken(const wire::ClusterJoin& who) const;
@@ -95,18 +97,28 @@ std::string controller_state::join(self_pointer self, const wire::ClusterJoin& w
 }
 
 void controller_state::order(self_pointer self, const worker_order& what) {
-  const bool all = what.what == worker_order::kind::end || what.what == worker_order::kind::balance;
-  if (!all && !workers.contains(what.worker))
+  using kind = worker_order::kind;
+  const bool all = what.what == kind::end || what.what == kind::balance;
+  if (what.what == kind::resume && !core->machine().is_drained(what.worker))
+    return what.done(
+      unexpected(explained{fmt::format("{} is not drained (see troupe cluster status)", what.worker)}));
+  if (!all && what.what != kind::resume && !workers.contains(what.worker))
     return what.done(unexpected(
       explained{fmt::format("there is no worker '{}' now (see troupe cluster status)", what.worker)}));
-  if (what.what == worker_order::kind::drain) {
-    core->feed(placement::drain{what.worker});
-  } else if (what.what == worker_order::kind::balance) {
+  if (what.what == kind::drain || what.what == kind::resume) {
+    const bool drained = what.what == kind::drain;
+    if (const auto kept = remember(what.worker, drained); !kept)
+      core->context().line(log_level::warn, kept.error().text + " (so a new controller will not know of it)");
+    if (drained)
+      core->feed(placement::drain{what.worker});
+    else
+      core->feed(placement::resume{what.worker});
+  } else if (what.what == kind::balance) {
     core->feed(placement::balance{});
   } else {
-    ending |= what.what == worker_order::kind::end;
+    ending |= what.what == kind::end;
     flatbuffers::FlatBufferBuilder b;
-    const auto quit = finished(b, wire::CreateClusterQuit(b, what.what == worker_order::kind::kill));
+    const auto quit = finished(b, wire::CreateClusterQuit(b, what.what == kind::kill));
     for (const auto& [name, one] : workers)
       if (all || what.worker == name)
         send(self, one.at, quit);
@@ -131,12 +143,15 @@ reply<flat<wire::ClusterAnswer>> controller_state::call(self_pointer self,
                                                         const flat<wire::ClusterCall>& what) {
   const auto to = workers.find(core->machine().worker_of(what->node()->str()));
   if (to == workers.end())
-    return call_failed(fmt::format("{} does not run now", what->node()->str()));
-  if (calls.size() >= calls_max)
-    return call_failed("too many calls are waiting: call more slowly");
+    return call_failed(
+      core->machine().has_node(what->node()->str())
+        ? fmt::format("{} does not run now", what->node()->str())
+        : fmt::format("there is no node {} (see troupe cluster status)", what->node()->str()));
+  if (!has_room(calls, what))
+    return call_failed(no_room);
   const auto which = ++last_call;
   auto promise = self->make_response_promise<flat<wire::ClusterAnswer>>();
-  calls.emplace(which, waiting_call{to->first, promise});
+  calls.emplace(which, waiting_call{to->first, what.view().size(), promise});
   request(self, to->second.at, call_limit, what)
     .then(
       [this, which](const flat<wire::ClusterAnswer>& told) {
@@ -157,6 +172,7 @@ inside::behavior_type controller_actor(self_pointer self, node_context context, 
   auto& state = self->state;
   auto& core =
     state.core.emplace(self, context, ticket_desk{}, placement{with.nodes}, controller_wiring{self});
+  state.remember = with.remember;
   self->set_down_handler([&state](const caf::down_msg& down) {
     if (const auto worker = state.worker_at(down.source); !worker.empty())
       state.lost(worker);

@@ -14,6 +14,7 @@ struct get_view {};
 struct worker_order {
   enum class kind : std::uint8_t {
     drain,
+    resume, ///< end of drain
     kill,
     balance, ///< all workers
     end      ///< all workers
@@ -28,6 +29,8 @@ using controller_inside =
 struct controller_setup {
   std::string cluster; ///< its id
   placement::options nodes;
+  /// Keeps in mind, also for the next controller, whether a worker is drained. Blocks only for a moment.
+  std::function<expected<void, explained>(const std::string& worker, bool drained)> remember;
 };
 
 controller_inside spawn_controller(caf::actor_system& system, const node_context& context,

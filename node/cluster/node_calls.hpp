@@ -14,8 +14,21 @@ namespace troupe::cluster {
 using call_answer = std::function<void(flat<wire::ClusterAnswer>)>;
 
 constexpr std::size_t call_bytes_max = 8u << 20; ///< of a file that is sent in one call
-constexpr std::size_t calls_max = 1'000;         ///< that wait for an answer, in one process
 constexpr std::chrono::seconds call_limit{30};   ///< an upload waits for the disk
+
+// Of the calls that wait for an answer, in one process:
+constexpr std::size_t calls_max = 1'000;
+constexpr std::size_t calls_bytes_max = 256u << 20; ///< so that they fit into memory
+constexpr const char* no_room = "too many calls are waiting: call more slowly";
+
+/// Whether one more call may wait. `waiting` is a map, and has the `bytes` of each call.
+template <class Calls>
+bool has_room(const Calls& waiting, const flat<wire::ClusterCall>& next) {
+  auto bytes = next.view().size();
+  for (const auto& [which, one] : waiting)
+    bytes += one.bytes;
+  return waiting.size() < calls_max && bytes <= calls_bytes_max;
+}
 
 /// Calls `done` once, on any thread, unless the node ends before. Does not block.
 void carry_out(node& on, const flat<wire::ClusterCall>& what, const call_answer& done);

@@ -75,8 +75,13 @@ void placement::handle(const left& one, time_point) {
 }
 
 void placement::handle(const drain& order, time_point) {
-  if (const auto known = workers_.find(order.worker); known != workers_.end())
-    known->second.drained = true;
+  if (workers_.contains(order.worker))
+    is_.drained.insert(order.worker);
+  place_all();
+}
+
+void placement::handle(const resume& order, time_point) {
+  is_.drained.erase(order.worker);
   place_all();
 }
 
@@ -108,7 +113,7 @@ void placement::place_all() {
     return;
   for (auto& [name, place] : nodes_) {
     const auto at = workers_.find(place.worker);
-    if (at != workers_.end() && at->second.present && !at->second.drained)
+    if (at != workers_.end() && at->second.present && !is_drained(place.worker))
       continue;
     const auto to = least_loaded();
     if (to.empty())
@@ -124,7 +129,7 @@ std::string placement::least_loaded() const {
   std::string best;
   std::size_t least = 0;
   for (const auto& [name, one] : workers_)
-    if (one.present && !one.drained)
+    if (one.present && !is_drained(name))
       if (const auto load = load_of(name); best.empty() || load < least) {
         best = name;
         least = load;
@@ -161,7 +166,7 @@ placement::view placement::snapshot() const {
   for (const auto& [name, place] : nodes_)
     made.nodes.push_back(place);
   for (const auto& [name, one] : workers_)
-    made.workers.push_back({name, one.host, one.present, one.drained, one.gone_why, load_of(name)});
+    made.workers.push_back({name, one.host, one.present, is_drained(name), one.gone_why, load_of(name)});
   return made;
 }
 

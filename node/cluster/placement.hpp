@@ -7,6 +7,7 @@
 #include "actors/runtime/machine.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -33,6 +34,7 @@ public:
     /// Nodes start when so many workers have joined, or after settle_max. 0: after `settle`. Until then,
     /// workers can register that still run nodes.
     std::size_t workers = 0;
+    std::set<std::string> drained = {}; ///< workers that were drained earlier
     duration settle = std::chrono::seconds{1};
     duration settle_max = std::chrono::seconds{10};
   };
@@ -51,11 +53,14 @@ public:
     std::string worker;
     std::string why;
   };
-  /// Moves its nodes to others, as soon as there are any. It gets no new ones until it joins again.
+  /// Moves its nodes to others, as soon as there are any. It gets no new ones until `resume`, even if it is
+  /// started again: only the operator knows when the machine is fine.
   struct drain {
     std::string worker;
   };
-
+  struct resume {
+    std::string worker;
+  };
   /// Moves nodes from workers with many to those with few.
   struct balance {};
 
@@ -77,6 +82,7 @@ public:
   void handle(const reported& news, time_point now);
   void handle(const left& one, time_point now);
   void handle(const drain& order, time_point now);
+  void handle(const resume& order, time_point now);
   void handle(balance, time_point now);
 
   struct node_view {
@@ -100,12 +106,13 @@ public:
   view snapshot() const;
   /// The worker that runs the node; empty: none does.
   std::string worker_of(const std::string& node) const;
+  bool has_node(const std::string& name) const { return nodes_.contains(name); }
+  bool is_drained(const std::string& worker) const { return is_.drained.contains(worker); }
 
 private:
   struct worker {
     std::string host;
     bool present = true;
-    bool drained = false;
     std::string gone_why = {};
     // What it was sent last:
     std::vector<std::string> ordered = {};

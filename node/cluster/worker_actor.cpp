@@ -47,6 +47,7 @@ struct worker_state {
   struct waiting_call {
     caf::typed_response_promise<flat<wire::ClusterAnswer>> answer;
     std::chrono::steady_clock::time_point since;
+    std::size_t bytes;
   };
   std::map<std::uint64_t, waiting_call> calls;
   std::uint64_t last_call = 0;
@@ -118,11 +119,11 @@ reply<flat<wire::ClusterAnswer>> worker_state::call(worker_pointer self,
   const auto now = std::chrono::steady_clock::now();
   while (!calls.empty() && calls.begin()->second.since + call_limit < now)
     calls.erase(calls.begin()); // its node has ended, and the controller has given it up
-  if (calls.size() >= calls_max)
-    return call_failed("too many calls are waiting: call more slowly");
+  if (!has_room(calls, what))
+    return call_failed(no_room);
   const auto which = ++last_call;
   auto answer = self->make_response_promise<flat<wire::ClusterAnswer>>();
-  calls.emplace(which, waiting_call{answer, now});
+  calls.emplace(which, waiting_call{answer, now, what.view().size()});
   const auto done = [to = handle<takes<call_ended>>{self}, which](flat<wire::ClusterAnswer> how) {
     post(to, call_ended{which, std::move(how)});
   };

@@ -26,6 +26,13 @@ expected<multiaddr, explained> parse_peer_address(std::string_view text) {
   return parsed;
 }
 
+std::vector<multiaddr> peer_addresses(const node_config& config) {
+  std::vector<multiaddr> all;
+  for (const auto& peer : config.peers)
+    all.push_back(parse_peer_address(peer).value());
+  return all;
+}
+
 std::vector<explained> check_config(const loaded_config& loaded) {
   std::vector<explained> problems;
   const auto complain = [&](const char* key, const std::string& what) {

@@ -17,4 +17,7 @@ std::vector<explained> check_config(const loaded_config& loaded);
 /// Accepts `ip:port`, `[ip6]:port` and multiaddrs, as the peer command and --peer do.
 expected<multiaddr, explained> parse_peer_address(std::string_view text);
 
+/// `node.peers` of settings that have been checked.
+std::vector<multiaddr> peer_addresses(const node_config& config);
+
 } // namespace troupe

@@ -7,6 +7,7 @@
 
 #include "actors/runtime/node_context.hpp"
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -34,6 +35,8 @@ public:
   /// the process is about to end.
   bool flush();
   std::size_t dropped() const;
+  /// Takes effect at once. Callable on any thread.
+  void set_level(log_level least) { least_ = least; }
 
 private:
   struct queue;
@@ -42,7 +45,7 @@ private:
   std::shared_ptr<queue> queue_;
   std::thread writer_;
   std::function<bool()> stopped_;
-  log_level least_;
+  std::atomic<log_level> least_;
 };
 
 /// Converts "trace" ... "off". The configuration has checked the word.

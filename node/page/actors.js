@@ -7,6 +7,7 @@ const d3 = window.d3;
 
 export const topics = ["actors"];
 
+const blocked_ms = 1000; // an actor that has been busy for so long without a pause
 const many_waiting = 100; // such a mailbox is a problem: the actor is slower than those that write to it
 // Supervisors with more children, such as one for each peer, are closed until the user opens them. So is all of a larger
 // network but for the way to each problem.
@@ -33,7 +34,9 @@ export async function refresh() {
   draw();
 }
 
-const is_problem = each => !each.running || each.restarts > 0 || each.waiting >= many_waiting;
+const is_blocked = each => each.busy_ms >= blocked_ms;
+const is_problem = each => !each.running || each.restarts > 0 || each.waiting >= many_waiting || is_blocked(each);
+const busy_text = each => is_blocked(each) ? `busy for ${Math.round(each.busy_ms / 1000)} s` : "";
 const state_of = each => !each.running ? "bad" : is_problem(each) ? "doubt" : "";
 
 // Each actor with its children. A supervisor that the node does not list itself appears, too.
@@ -86,7 +89,7 @@ function toggle(each, open) {
 
 function state_text(each) {
   const below = !each.open && each.problems > 0 ? several(each.problems, "problem") + " below" : "";
-  return [each.running ? "" : "stopped", each.why ?? "", below].filter(Boolean).join(": ");
+  return [each.running ? "" : "stopped", busy_text(each), each.why ?? "", below].filter(Boolean).join(": ");
 }
 
 function draw_tree() {
@@ -135,7 +138,7 @@ function draw_tree() {
 
 function problem_text(each) {
   return [!each.running && "stopped", each.restarts && several(each.restarts, "restart"),
-          each.waiting >= many_waiting && `${several(each.waiting, "message")} waiting`, each.why].filter(Boolean).join(", ");
+          each.waiting >= many_waiting && `${several(each.waiting, "message")} waiting`, busy_text(each), each.why].filter(Boolean).join(", ");
 }
 
 function draw() {

@@ -22,8 +22,10 @@ function worker_box(one, nodes) {
     make("p", {class: "soft"}, `${one.state}${one.host ? ` on ${one.host}` : ""}${one.why ? `: ${one.why}` : ""}`),
     make("ul", {class: "marks", "aria-label": `Nodes of ${one.name}`},
       own.map(node => make("li", {class: node.state, title: node.why || node.address}, node.name))),
-    one.state === "connected" && make("div", {class: "tools"},
-      button("Drain", one.name, order("drain", one.name)), button("Kill", one.name, order("kill", one.name))));
+    one.state !== "lost" && make("div", {class: "tools"},
+      one.state === "drained" ? button("Resume", one.name, order("resume", one.name))
+        : button("Drain", one.name, order("drain", one.name)),
+      button("Kill", one.name, order("kill", one.name))));
 }
 
 function draw(now) {

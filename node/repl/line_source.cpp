@@ -252,20 +252,23 @@ private:
 
 } // namespace
 
-stop_signal::stop_signal() {
+stop_signal::stop_signal(bool hangup_ends) {
   auto& ending = ending_;
   sigemptyset(&ending);
   sigaddset(&ending, SIGINT);
   sigaddset(&ending, SIGTERM);
   // Treat a lost terminal like the end of the process, unless nohup disabled that.
-  if (struct sigaction now{}; ::sigaction(SIGHUP, nullptr, &now) == 0 && now.sa_handler != SIG_IGN)
+  if (struct sigaction now{};
+      hangup_ends && ::sigaction(SIGHUP, nullptr, &now) == 0 && now.sa_handler != SIG_IGN)
     sigaddset(&ending, SIGHUP);
   ::pthread_sigmask(SIG_BLOCK, &ending, nullptr);
-  // Stays blocked, so that signal_watch can wait for it.
-  sigset_t dump;
-  sigemptyset(&dump);
-  sigaddset(&dump, SIGUSR1);
-  ::pthread_sigmask(SIG_BLOCK, &dump, nullptr);
+  // These stay blocked, so that signal_watch can wait for them.
+  sigset_t watched;
+  sigemptyset(&watched);
+  sigaddset(&watched, SIGUSR1);
+  if (!hangup_ends)
+    sigaddset(&watched, SIGHUP);
+  ::pthread_sigmask(SIG_BLOCK, &watched, nullptr);
   // By default, a background process that uses the terminal is stopped, and the signals of log
   // rotation would end the node.
   for (const int number : {SIGTTIN, SIGTTOU, SIGUSR1, SIGUSR2})

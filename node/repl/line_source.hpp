@@ -16,7 +16,8 @@ namespace troupe::repl {
 /// receive the signals otherwise.
 class stop_signal {
 public:
-  stop_signal();
+  /// Without `hangup_ends`, SIGHUP is left to a signal_watch.
+  explicit stop_signal(bool hangup_ends = true);
   ~stop_signal();
   stop_signal(const stop_signal&) = delete;
   stop_signal& operator=(const stop_signal&) = delete;

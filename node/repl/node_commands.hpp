@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The commands of a node that belong to no service: `peer` and `peers`.
+// The commands of a node that belong to no service: `peer`, `peers`, and those about its actors.
 #pragma once
 
 #include "node/node.hpp"

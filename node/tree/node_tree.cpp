@@ -189,22 +189,46 @@ private:
   std::promise<expected<void, explained>> promise_;
 };
 
-/// Asks the actors one after another. Every actor that has started answers CAF's built-in question for its
-/// name. An address without a running actor answers `restarting`.
-void ask_all(caller_handle::pointer self, std::vector<caf::actor> left, std::shared_ptr<first_outcome> up) {
-  if (left.empty())
-    return up->say({});
-  request(self, left.back(), ready_limit, caf::sys_atom_v, caf::get_atom_v, std::string{"info"})
+/// Actors that are asked one after another.
+struct roll_call {
+  std::vector<caf::actor> left;
+  bool wants_all; ///< ask again for those that are being restarted
+  std::function<void()> done;
+};
+
+/// The actors of all services, and the one that they depend on.
+std::vector<caf::actor> service_actors(const node_handles& tree) {
+  std::vector<caf::actor> all{caf::actor_cast<caf::actor>(tree.links.peers)};
+  for (const auto& one : tree.services)
+    for (const auto& each : one.parts.children)
+      if (each.address)
+        all.push_back(each.address);
+  return all;
+}
+
+/// Every actor that has started answers CAF's built-in question for its name. An address without a running
+/// actor answers `restarting`.
+void ask_next(caller_handle::pointer self, const std::shared_ptr<roll_call>& asked) {
+  if (asked->left.empty())
+    return asked->done();
+  const auto go_on = [=] {
+    asked->left.pop_back();
+    ask_next(self, asked);
+  };
+  request(self, asked->left.back(), ready_limit, caf::sys_atom_v, caf::get_atom_v, std::string{"info"})
     .then(
-      [=](caf::ok_atom, const std::string&, const caf::strong_actor_ptr&, const std::string&) {
-        auto others = left;
-        others.pop_back();
-        ask_all(self, std::move(others), up);
-      },
-      [=](const caf::error&) {
+      [=](caf::ok_atom, const std::string&, const caf::strong_actor_ptr&, const std::string&) { go_on(); },
+      [=](const caf::error& why) {
+        if (!asked->wants_all && is(why, runtime_errc::restarting))
+          return go_on();
         send_after(self, caller_handle{self}, ask_again,
-                   call{[=](caller_handle::pointer again) { ask_all(again, left, up); }});
+                   call{[=](caller_handle::pointer again) { ask_next(again, asked); }});
       });
+}
+
+void ask_all(const node_handles& tree, bool wants_all, std::function<void()> done) {
+  const auto asked = std::make_shared<roll_call>(roll_call{service_actors(tree), wants_all, std::move(done)});
+  post(tree.links.caller, call{[asked](caller_handle::pointer self) { ask_next(self, asked); }});
 }
 
 } // namespace
@@ -213,16 +237,15 @@ expected<void, explained> await_tree(const node_handles& tree, duration within) 
   auto up = std::make_shared<first_outcome>();
   auto waiting = up->future();
   when_given_up(tree, [up](const std::string& why) { up->say(unexpected(explained{why})); });
-  std::vector<caf::actor> addresses{caf::actor_cast<caf::actor>(tree.links.peers)};
-  for (const auto& one : tree.services)
-    for (const auto& each : one.parts.children)
-      if (each.address)
-        addresses.push_back(each.address);
-  post(tree.links.caller, call{[=](caller_handle::pointer self) { ask_all(self, addresses, up); }});
+  ask_all(tree, true, [up] { up->say({}); });
   if (waiting.wait_for(within) == std::future_status::ready)
     return waiting.get();
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(within).count();
   return unexpected(explained{fmt::format("its actors do not answer within {} s", seconds)});
+}
+
+void ask_services(const node_handles& tree, std::function<void()> done) {
+  ask_all(tree, false, std::move(done));
 }
 
 void when_given_up(const node_handles& tree, std::function<void(const std::string& why)> told) {

@@ -80,6 +80,11 @@ node_handles start_tree(service_links links, node_parts parts, std::vector<runni
 /// actor.
 expected<void, explained> await_tree(const node_handles& tree, duration within);
 
+/// Calls `done` when the actors of all services have answered. One that is being restarted does not count, as
+/// its supervisor takes care of it. If one hangs, `done` is called when it goes on. Runs on a thread of the
+/// actor system.
+void ask_services(const node_handles& tree, std::function<void()> done);
+
 /// Calls `told` once with the reason if the tree gives up, that is, ends without being told to. Runs on a
 /// thread of the actor system, or at once if the tree has given up already.
 void when_given_up(const node_handles& tree, std::function<void(const std::string& why)> told);

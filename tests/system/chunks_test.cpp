@@ -65,7 +65,7 @@ TEST_CASE("chunks: a file moves to other nodes, and stays when the first one is 
   first.kill();
   CHECK(second.ask({"get", address, "-o", at / "copy"}).code == 0);
   CHECK(text_of(at / "copy") == whole);
-  CHECK(second.ask({"get", address, "--offset", "1000000", "--length", "5000"}).output ==
+  CHECK(second.ask({"get", address, "--offset", "0001000000", "--length", "05000"}).output ==
         whole.substr(1'000'000, 5'000));
   const chunk_node third{at / "3", second.address()};
   CHECK(soon([&] { return third.ask({"get", address}).output == whole; }));
@@ -134,6 +134,7 @@ TEST_CASE("chunks: pins, empty files and wrong addresses", "[system][chunks]") {
     CHECK(refused.output.starts_with("troupe: get: "));
     CHECK(refused.output.find('\n') == refused.output.size() - 1);
   }
+  CHECK(node.ask({"rm", "0x" + address}).output.find("64 hexadecimal digits") != std::string::npos);
   CHECK(node.ask({"get", address, "--offset", "6"}).code == 1);
   CHECK(node.ask({"stat", address}).output.starts_with("troupe: stat: files in the overlay are spread"));
   CHECK(node.ask({"rm", address}).code == 0);

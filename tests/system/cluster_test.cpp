@@ -12,6 +12,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -23,6 +24,16 @@ using namespace troupe;
 using std::chrono::steady_clock;
 namespace json = boost::json;
 using words = std::vector<std::string>;
+
+bool soon(const std::function<bool()>& holds) {
+  const auto until = steady_clock::now() + std::chrono::seconds{30};
+  while (!holds()) {
+    if (steady_clock::now() > until)
+      return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds{20});
+  }
+  return true;
+}
 
 struct test_cluster {
   temporary_directory directory;
@@ -64,6 +75,24 @@ struct test_cluster {
     text << in.rdbuf();
     return json::parse(text.str()).as_object();
   }
+  std::string state_of(const std::string& worker) const {
+    const auto now = status();
+    if (const auto* all = now.if_contains("workers"))
+      for (const auto& each : all->as_array())
+        if (each.at("name").as_string() == worker)
+          return each.at("state").as_string().c_str();
+    return {};
+  }
+  /// Kills the controller, and starts another one at its address.
+  std::unique_ptr<child_process> replace_controller() const {
+    const auto listen = std::string{file("controller.json").at("listen").as_string()};
+    ::kill(process("controller"), SIGKILL);
+    REQUIRE(soon([&] { return cluster({"status"}).code == 1; }));
+    auto next = std::make_unique<child_process>(
+      words{TROUPE_BINARY, "cluster", "controller", "--folder", folder, "--listen", listen});
+    REQUIRE(next->read_until("[API]"));
+    return next;
+  }
   /// The process that `up` has started.
   pid_t process(const std::string& name) const {
     const auto started = file("processes.json");
@@ -82,16 +111,6 @@ struct test_cluster {
     return child;
   }
 };
-
-bool soon(const std::function<bool()>& holds) {
-  const auto until = steady_clock::now() + std::chrono::seconds{30};
-  while (!holds()) {
-    if (steady_clock::now() > until)
-      return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds{20});
-  }
-  return true;
-}
 
 TEST_CASE("cluster: the nodes of a killed worker go on elsewhere with their data", "[system][cluster]") {
   const test_cluster on{3, 2};
@@ -124,15 +143,54 @@ TEST_CASE("cluster: a frozen worker is killed before its nodes start elsewhere",
 TEST_CASE("cluster: workers keep their nodes while the controller is away", "[system][cluster]") {
   const test_cluster on{2, 2};
   const auto before = on.node("node-1");
-  const auto listen = std::string{on.file("controller.json").at("listen").as_string()};
-  ::kill(on.process("controller"), SIGKILL);
-  REQUIRE(soon([&] { return on.cluster({"status"}).code == 1; }));
-  child_process next{{TROUPE_BINARY, "cluster", "controller", "--folder", on.folder, "--listen", listen}};
-  REQUIRE(next.read_until("[API]"));
+  const auto next = on.replace_controller();
   REQUIRE(soon([&] { return on.cluster({"status"}).code == 0; }));
   REQUIRE(on.node("node-1") == before); // the same address: it was not restarted
-  next.signal(SIGTERM);
-  REQUIRE(next.wait() == 0);
+  next->signal(SIGTERM);
+  REQUIRE(next->wait() == 0);
+}
+
+TEST_CASE("cluster: a drained worker stays drained until an operator resumes it", "[system][cluster]") {
+  const test_cluster on{1, 2};
+  REQUIRE(on.cluster({"drain", "worker-1"}).code == 0);
+  const auto before = on.process_with_nodes("worker-1");
+  ::kill(before, SIGKILL);
+  REQUIRE(soon([&] {
+    const auto now = on.process_with_nodes("worker-1");
+    return now > 0 && now != before;
+  }));
+  REQUIRE(soon([&] { return on.state_of("worker-1") == "drained"; }));
+  const auto next = on.replace_controller();
+  REQUIRE(soon([&] { return on.state_of("worker-1") == "drained"; }));
+  REQUIRE(on.cluster({"resume", "worker-1"}).code == 0);
+  REQUIRE(on.state_of("worker-1") == "connected");
+}
+
+TEST_CASE("cluster: a second controller is refused, and disturbs nobody", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  const auto second =
+    run({TROUPE_BINARY, "cluster", "controller", "--folder", on.folder, "--listen", "127.0.0.1:0"});
+  REQUIRE(second.code == 1);
+  REQUIRE(second.output.find("another controller") != std::string::npos);
+  std::filesystem::remove(on.folder + "/processes.json"); // as if the first one had not been started by `up`
+  REQUIRE(on.cluster({"up", "--workers", "0", "--listen", "127.0.0.1:0"}).code == 1);
+  REQUIRE(on.cluster({"status"}).code == 0);
+}
+
+TEST_CASE("cluster: a service connects again after a restart of the controller", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  const auto listen = std::string{on.file("controller.json").at("listen").as_string()};
+  runtime shared{2, cluster::configure};
+  const auto client = cluster::client::connect(shared, on.folder + "/certificates", listen);
+  REQUIRE(client);
+  const auto works = [&] {
+    return ask<expected<std::string, explained>>(
+             [&](auto done) { (*client)->execute("node-1", {"help"}, done); })
+      .has_value();
+  };
+  REQUIRE(works());
+  const auto next = on.replace_controller();
+  REQUIRE(soon(works));
 }
 
 TEST_CASE("cluster: foreign workers are refused, and disturb nobody", "[system][cluster]") {
@@ -172,7 +230,7 @@ TEST_CASE("cluster: a service calls nodes from another process", "[system][clust
     }) || ask<answer>([&](auto done) { (*client)->publish("node-1", "news", as_bytes("hello"), done); });
   }));
   const auto missing = ask<answer>([&](auto done) { (*client)->execute("node-7", {"read"}, done); });
-  REQUIRE(missing.error().text == "node-7 does not run now");
+  REQUIRE(missing.error().text == "there is no node node-7 (see troupe cluster status)");
   const auto unknown = ask<answer>([&](auto done) { (*client)->execute("node-1", {"nonsense"}, done); });
   REQUIRE(unknown.error().text == "unknown command 'nonsense': help lists them");
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The programs that README and the tutorial show compile, run and print what the pages say.
+// The programs of the documentation are those of examples/, and print what the pages say. The commands of the
+// pages are run by tests/docs.
 #include "tools/process/child_process.hpp"
 #include "tools/process/source_tree.hpp"
 
@@ -15,19 +16,19 @@ using namespace troupe;
 namespace {
 
 struct example {
-  const char* page;
-  const char* source;
-  const char* program;
-  const char* output; ///< null: another test runs it
+  std::string page;
+  std::string source;
+  std::string output = {}; ///< empty: another test runs it
 };
 
-constexpr example examples[] = {
-  {"README.md", "tests/system/programs/embedding.cpp", TROUPE_EMBEDDING, "3\n"},
-  {"docs/tutorial-custom-protocol.md", "tests/system/programs/custom_protocol.cpp", TROUPE_CUSTOM_PROTOCOL,
-   "hello\n"},
-  {"docs/protocols/blocks.md", "tests/system/programs/files.cpp", TROUPE_FILES, "hello.txt: 18 bytes\n"},
-  {"docs/protocols/chunks.md", "tests/system/programs/chunks.cpp", TROUPE_CHUNKS, "some file contents\n"},
-  {"docs/protocols/pubsub.md", "tests/system/programs/chat.cpp", TROUPE_CHAT, nullptr},
+const example examples[] = {
+  {"docs/embedding.md", "first_node/main.cpp"},
+  {"docs/embedding.md", "counter/main.cpp"},
+  {"docs/tutorial-custom-protocol.md", "custom_protocol/main.cpp", "hello\n"},
+  {"docs/protocols/blocks.md", "files/main.cpp", "hello.txt: 18 bytes\n"},
+  {"docs/protocols/chunks.md", "chunks/main.cpp", "some file contents\n"},
+  {"docs/protocols/pubsub.md", "chat/main.cpp"},
+  {"docs/testing.md", "protocol_under_faults/high_score_test.cpp"},
 };
 
 std::string text_of(const std::string& file) {
@@ -41,8 +42,8 @@ std::string text_of(const std::string& file) {
 
 TEST_CASE("examples: a page shows the program that is built", "[system][examples]") {
   for (const auto& each : examples) {
-    INFO(each.page);
-    const auto program = text_of(each.source);
+    INFO(each.source);
+    const auto program = text_of("examples/" + each.source);
     const auto line = program.find("// ----\n");
     REQUIRE(line != std::string::npos);
     CHECK(text_of(each.page).find("```cpp\n" + program.substr(line + 8) + "```") != std::string::npos);
@@ -51,10 +52,10 @@ TEST_CASE("examples: a page shows the program that is built", "[system][examples
 
 TEST_CASE("examples: the programs print what the pages say", "[system][examples]") {
   for (const auto& each : examples) {
-    INFO(each.page);
-    if (!each.output)
+    INFO(each.source);
+    if (each.output.empty())
       continue;
-    const auto done = run({each.program});
+    const auto done = run({TROUPE_PROGRAMS "/" + each.source.substr(0, each.source.find('/'))});
     CHECK(done.code == 0);
     CHECK(done.output == each.output);
   }

@@ -58,6 +58,23 @@ TEST_CASE("node: two processes agree on an operation learnt by anti entropy", "[
   }
 }
 
+TEST_CASE("node: actors can be made to fail and to hang, and the others go on", "[system][node]") {
+  node_process other;
+  node_process a{{"--peer", other.address()}};
+  a.await("peers 2");
+  const auto echo = "echo " + other.actor() + " ";
+  CHECK(a.reply("crash nobody", "no actor").find("`actors` lists them") != std::string::npos);
+  CHECK(a.reply("block echo 60001", "milliseconds") == "block: from 1 to 60000 milliseconds");
+  a.reply("crash echo/echo", "services/echo/echo fails when it gets its next message");
+  a.type(echo + "lost");
+  while (!a.reply(echo + "hello", "h").starts_with("hello (")) // until it has been restarted
+    continue;
+  a.reply("actors", "services/echo/echo: 1 restart");
+  a.reply("block echo/echo 30000", "services/echo/echo does nothing for 30000 ms");
+  a.type(echo + "waits"); // the console goes on without its answer
+  CHECK(a.reply("actors", "busy for ").starts_with("services/echo/echo: 1 restart, "));
+}
+
 TEST_CASE("node: one that connects to one member of a network finds all others", "[system][node]") {
   node_process a;
   node_process b{{"--peer", a.address()}};

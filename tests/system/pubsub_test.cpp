@@ -41,9 +41,9 @@ TEST_CASE("pubsub: the last messages of a script arrive before its node ends", "
 
 TEST_CASE("pubsub: the chat of the documentation", "[system][pubsub][examples]") {
   const std::string greeting = "others join with: chat ";
-  child_process first{{TROUPE_CHAT}};
+  child_process first{{TROUPE_PROGRAMS "/chat"}};
   const auto address = first.read_line().value_or("").substr(greeting.size());
-  child_process second{{TROUPE_CHAT, address}};
+  child_process second{{TROUPE_PROGRAMS "/chat", address}};
   REQUIRE(second.read_until(greeting));
   // Until the first one has heard of the other's subscription, its lines are refused.
   std::optional<std::string> came;

@@ -53,6 +53,7 @@ peer::peers_handle::behavior_type direct_peers_actor(peer::peers_handle::pointer
           [](const peer::use_locator&) {},
           [](const peer::located&) {},
           [](const peer::connect&) {},
+          [](const peer::configure&) {},
           [](const peer::reach&) {},
           [](const peer::disconnect&) {},
           [](const peer::protect&) {},

@@ -5,15 +5,17 @@ import re
 from sources import Finding
 
 TOP_LEVEL = {
-    "CMakeLists.txt", "CMakePresets.json", "actors", "messages", "transport", "node", "tests", "tools", "docs",
-    "README.md", "LICENSE", "NOTICE", "CHANGELOG.md", "CONTRIBUTING.md",
+    "CMakeLists.txt", "CMakePresets.json", "actors", "messages", "transport", "node", "include", "examples", "tests", "tools",
+    "docs", "README.md", "LICENSE", "NOTICE", "CHANGELOG.md", "CONTRIBUTING.md",
 }
 MAY_SEE = {
     "messages": {"messages"},
     "transport": {"messages", "transport"},
     "actors": {"messages", "actors"},
     "node": {"messages", "transport", "actors", "node"},
+    "include": {"messages", "transport", "actors", "node"},
     "tools": {"messages", "transport", "actors", "node", "tools"},
+    "examples": set(),  # only the public headers, <troupe/...>
 }
 LAYERS = {"messages", "transport", "actors", "node", "tools", "tests"}
 CAF_SEAM = re.compile(r"^actors/.*(_actor\.[ch]pp|_interface\.hpp)$|^actors/runtime/shell/")
@@ -44,7 +46,7 @@ def layer_include(sources):
 
 def caf_include(sources):
     for source in sources:
-        if not source.is_cpp or source.under("node/", "tools/", "tests/") or CAF_SEAM.search(source.path):
+        if not source.is_cpp or source.under("node/", "include/", "examples/", "tools/", "tests/") or CAF_SEAM.search(source.path):
             continue
         for line, target, system in source.includes():
             if target.startswith("caf/") or (not system and SHELL.search(target)):

@@ -96,14 +96,15 @@ def tracked(root):
 
 
 def load(root):
-    """Every readable text file of the tree but the fixtures, which break the rules on purpose."""
+    """Every file of the tree but the fixtures, which break the rules on purpose. Pictures and the like have no text."""
     root = pathlib.Path(root)
     found = []
     for path in tracked(root):
         if path.startswith(FIXTURES) or path.startswith("tests/fuzz/corpus/"):
             continue
         try:
-            found.append(Source(path, (root / path).read_text(encoding="utf-8")))
+            text = (root / path).read_text(encoding="utf-8")
         except UnicodeDecodeError:
-            continue
+            text = ""
+        found.append(Source(path, text))
     return found

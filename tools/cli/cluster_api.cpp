@@ -78,8 +78,8 @@ expected<json::object, explained> ask_controller(const cluster_options& options,
   if (!now || !known || !now->contains("cluster") || text_in(*now, "cluster") != known->id)
     return unexpected(explained{
       fmt::format("the controller does not answer at {} on this machine (it was started on {}: use this "
-                  "command there, or start it again)",
-                  at->api, at->host)});
+                  "command there, or start it again with: troupe cluster controller --folder {} --listen {})",
+                  at->api, at->host, options.folder, at->listen)});
   return method == "GET" ? now : ask_it(method, path);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe cluster init`, `status`, `drain`, `balance`, `kill` and `call` (docs/cluster.md).
+// `troupe cluster init`, `status`, `drain`, `resume`, `balance`, `kill` and `call` (docs/cluster.md).
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/controller.hpp"
 #include "node/node.hpp"
@@ -9,6 +9,7 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iostream>
 
 namespace troupe::cli {
@@ -17,6 +18,7 @@ namespace {
 namespace json = boost::json;
 namespace fs = std::filesystem;
 
+constexpr std::size_t usual_nodes = 4;
 constexpr std::chrono::seconds drain_limit{60};
 constexpr std::chrono::milliseconds drain_looks{50};
 
@@ -39,16 +41,30 @@ void print_status(const json::object& now) {
   }
 }
 
+/// Whether another worker can take the nodes of this one.
+bool can_drain(const json::object& now, const std::string& name) {
+  return nodes_of(now, name).value_or(0) == 0 ||
+         std::ranges::any_of(now.at("workers").as_array(), [&](const auto& each) {
+           const auto& one = each.as_object();
+           return text_in(one, "name") != name && text_in(one, "state") == "connected";
+         });
+}
+
 } // namespace
 
 int run_cluster_init(const cluster_options& options) {
   const bool is_new = !fs::exists(fs::path{options.folder} / "cluster.json");
-  if (const auto made = cluster::make_cluster(options.folder, options.nodes, options.workers); !made)
+  const auto nodes = options.nodes.value_or(is_new ? usual_nodes : 0);
+  const auto made = cluster::make_cluster(options.folder, nodes, options.workers).and_then([&] {
+    return cluster::read_cluster_file(options.folder);
+  });
+  if (!made)
     return cluster_failed(made.error().text);
-  std::cout << (is_new
-                  ? fmt::format("made a cluster with {} nodes in {} (start it with: troupe cluster up)\n",
-                                options.nodes, options.folder)
-                  : fmt::format("{} has certificates for {} workers\n", options.folder, options.workers));
+  const auto other_folder =
+    options.folder == cluster_options{}.folder ? std::string{} : " --folder " + options.folder;
+  std::cout << fmt::format("{} has {} nodes, and certificates for {} workers ({}: troupe cluster up{})\n",
+                           options.folder, made->nodes.size(), options.workers,
+                           is_new ? "start it with" : "new nodes run from the next start", other_folder);
   return exit_ok;
 }
 
@@ -64,6 +80,10 @@ int run_cluster_status(const cluster_options& options) {
 }
 
 int run_cluster_drain(const cluster_options& options) {
+  const auto before = ask_controller(options);
+  if (before && !can_drain(*before, options.name))
+    return cluster_failed(
+      fmt::format("no other worker can take the nodes of {} (start one, or resume one)", options.name));
   if (const auto done = ask_controller(options, "POST", "/drain/" + options.name); !done)
     return cluster_failed(done.error().text);
   progress_line shown{options.name, 0};
@@ -75,16 +95,19 @@ int run_cluster_drain(const cluster_options& options) {
     const auto left = nodes_of(*now, options.name).value_or(0);
     if (left == 0 && running_nodes(*now) == now->at("nodes").as_array().size()) {
       shown.end();
-      std::cout << fmt::format("{} has no nodes now, and gets none until it is started again\n",
+      std::cout << fmt::format("{0} has no nodes now, and gets none until: troupe cluster resume {0}\n",
                                options.name);
       return exit_ok;
     }
     shown.say(fmt::format("{} nodes left", left));
     std::promise<void>{}.get_future().wait_for(drain_looks);
   }
-  return cluster_failed(fmt::format("{} still has nodes: is there another worker that can take them? (see "
-                                    "troupe cluster status)",
-                                    options.name));
+  return cluster_failed(fmt::format("{} still has nodes (see troupe cluster status)", options.name));
+}
+
+int run_cluster_resume(const cluster_options& options) {
+  const auto done = ask_controller(options, "POST", "/resume/" + options.name);
+  return done ? exit_ok : cluster_failed(done.error().text);
 }
 
 int run_cluster_balance(const cluster_options& options) {

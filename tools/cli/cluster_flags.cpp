@@ -53,7 +53,7 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
   init.first->add_option("--nodes", init.second->nodes, "how many nodes the cluster runs")
     ->type_name("N")
     ->check(CLI::Range(std::size_t{1}, std::size_t{10'000}))
-    ->capture_default_str();
+    ->default_str("4");
   add_workers(init, "how many workers get a certificate");
 
   const auto up = add("up", "start the controller and workers on this machine", run_cluster_up);
@@ -83,6 +83,7 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
 
   add_json(add("status", "show the workers, and where each node runs", run_cluster_status));
   add_worker_name(add("drain", "move all nodes of a worker to others", run_cluster_drain));
+  add_worker_name(add("resume", "let a drained worker take nodes again", run_cluster_resume));
   add("balance", "move nodes from workers with many to those with few", run_cluster_balance);
   add_worker_name(add("kill", "kill a worker, to see what happens", run_cluster_kill));
   add("down", "end all workers and the controller", run_cluster_down);

@@ -12,6 +12,7 @@
 #include <fstream>
 #include <iostream>
 #include <limits>
+#include <tuple>
 
 namespace troupe::cli {
 namespace {
@@ -112,20 +113,21 @@ expected<void, explained> wait_for(const cluster_options& options, const std::ve
 }
 
 expected<void, explained> start_all(const cluster_options& options, std::vector<started_process>& all) {
-  std::error_code ignored;
-  fs::remove(file_of_controller(options), ignored); // of an earlier one that was killed
+  const auto missing = [&] { // the file may still be that of an earlier one that was killed
+    const auto found = find_controller(options);
+    return found && found->process == all.front().process ? 0u : 1u;
+  };
   auto ready = start_part(options, "controller",
                           {"controller", "--listen", options.listen, "--api", options.api, "--workers",
                            std::to_string(options.workers)},
                           all)
-                 .and_then([&] {
-                   return wait_for(
-                     options, all, [&] { return fs::exists(file_of_controller(options)) ? 0u : 1u; },
-                     "the controller has not started");
-                 });
+                 .and_then([&] { return wait_for(options, all, missing, "the controller has not started"); });
   const auto join = ready ? find_controller(options).value().listen : std::string{};
+  const auto drained = cluster::read_drained(options.folder);
   for (std::size_t i = 1; ready && i <= options.workers; ++i) {
     const auto name = fmt::format("worker-{}", i);
+    if (drained.contains(name)) // whoever starts a worker here wants it to run nodes
+      std::ignore = ask_controller(options, "POST", "/resume/" + name);
     ready = start_part(options, name, {"worker", "--join", join, "--name", name}, all);
   }
   if (!ready || options.workers == 0)

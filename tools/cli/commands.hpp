@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The options of each subcommand and the functions that run them. Only main.cpp and the
-// *_flags.cpp use CLI11. Exit codes: 0 ok, 1 failed, 2 usage, 3 partial.
+// The options of each subcommand and the functions that run them. Only main.cpp, the
+// *_flags.cpp, completion.cpp and manual.cpp use CLI11. Exit codes: 0 ok, 1 failed, 2 usage, 3 partial.
 #pragma once
 
 #include "node/config/config_loader.hpp"
@@ -91,7 +91,7 @@ int run_localnet_down(const localnet_options& options);
 
 struct cluster_options {
   std::string folder = "cluster";
-  std::size_t nodes = 4;
+  std::optional<std::size_t> nodes; ///< empty: four in a new cluster, otherwise as many as there are
   std::size_t workers = 2;
   std::string listen = "127.0.0.1:4100"; ///< of the controller
   std::string api = "auto";
@@ -108,6 +108,7 @@ int run_cluster_worker(const cluster_options& options);
 int run_cluster_status(const cluster_options& options);
 int run_cluster_balance(const cluster_options& options);
 int run_cluster_drain(const cluster_options& options);
+int run_cluster_resume(const cluster_options& options);
 int run_cluster_kill(const cluster_options& options);
 int run_cluster_down(const cluster_options& options);
 int run_cluster_call(const cluster_options& options);

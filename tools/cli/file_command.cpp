@@ -37,6 +37,8 @@ expected<std::string, explained> ask_about(const file_options& options, const ch
                                            const char* rest = "") {
   const auto digits = from_hex(options.cid);
   const bool in_overlay = digits && digits->size() == sizeof(digest);
+  if (!in_overlay && !options.cid.starts_with("zDv"))
+    return unexpected(no_address(options.cid));
   if (in_overlay && *rest != '\0')
     return unexpected(explained{"files in the overlay are spread over its nodes, so this one cannot tell how "
                                 "much is stored (`troupe get` tells whether a file can be found)"});

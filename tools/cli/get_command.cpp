@@ -59,8 +59,7 @@ expected<remote_file, explained> find_file(const file_options& options) {
   const auto digits = from_hex(options.cid);
   const bool in_overlay = digits && digits->size() == sizeof(digest);
   if (!in_overlay && !options.cid.starts_with("zDv"))
-    return unexpected(
-      explained{options.cid + " is no address: it begins with zDv, or has 64 hexadecimal digits"});
+    return unexpected(no_address(options.cid));
   const auto address = in_overlay ? to_hex(*digits) : options.cid;
   remote_file made{address, in_overlay, (in_overlay ? "/chunks/" : "/blocks/") + address, address};
   // The answer has no content, which may need a long time. With HEAD, a refusal would have no text, either.

@@ -5,17 +5,22 @@
 #include "tools/cli/bench_flags.hpp"
 #include "tools/cli/cluster_flags.hpp"
 #include "tools/cli/commands.hpp"
+#include "tools/cli/completion.hpp"
 #include "tools/cli/file_flags.hpp"
 #include "tools/cli/lab_flags.hpp"
+#include "tools/cli/manual.hpp"
 #include "tools/conform/conform.hpp"
 #include "tools/testbed/overlay_testbed.hpp"
 #include "tools/testbed/testbed.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
+#include <fstream>
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -40,6 +45,8 @@ void add_setting(CLI::App& command, const std::shared_ptr<config_options>& to, c
     to->sources.flags.emplace_back(key, std::move(value));
   };
   const std::string help{each.what.help};
+  const auto choices =
+    each.what.choices.empty() ? std::string{} : fmt::format("{{{}}}", fmt::join(each.what.choices, ","));
   if (std::holds_alternative<bool>(each.what.default_value))
     command.add_flag_function(
       each.flag(), [take, on = std::get<bool>(each.what.default_value)](std::int64_t) { take(!on); },
@@ -51,7 +58,7 @@ void add_setting(CLI::App& command, const std::shared_ptr<config_options>& to, c
   else
     command.add_option_function<std::string>(each.flag(), take, help)
       ->type_name(std::string{each.what.flag})
-      ->check(refuse_empty);
+      ->check(refuse_empty, choices);
 }
 
 void add_node_flags(CLI::App& command, const std::shared_ptr<config_options>& to) {
@@ -133,7 +140,10 @@ void add_conform(CLI::App& app, action& chosen) {
   auto suite = std::make_shared<std::string>();
   auto* command =
     app.add_subcommand("conform", "evaluate cases from standard input (a JSON array), results as JSON");
-  command->add_option("suite", *suite, "such as peer-id or raintree")->required()->type_name("SUITE");
+  command->add_option("suite", *suite, "what is evaluated")
+    ->required()
+    ->type_name("SUITE")
+    ->check(CLI::IsMember(conform_suites()));
   command->callback(
     [&chosen, suite] { chosen = [suite] { return run_conform(*suite, std::cin, std::cout, std::cerr); }; });
 }
@@ -229,6 +239,40 @@ void add_trace(CLI::App& app, action& chosen) {
   exported.first->add_option("-o,--output", exported.second->output, "write to this file")->type_name("FILE");
 }
 
+constexpr const char* version = "troupe 0.1.0";
+
+int write_manual(const CLI::App& app, const std::filesystem::path& folder) {
+  std::error_code failed;
+  std::filesystem::create_directories(folder, failed);
+  for (const auto& page : manual_pages(app, version)) {
+    std::ofstream file{folder / page.file, std::ios::binary};
+    if (!(file << page.text).flush())
+      return fail("man",
+                  fmt::format("cannot write {} (choose another folder)", (folder / page.file).string()));
+  }
+  return exit_ok;
+}
+
+void add_help(CLI::App& app, action& chosen) {
+  auto shell = std::make_shared<std::string>();
+  auto* completion =
+    app.add_subcommand("completion", "print a script that completes commands and flags in a shell");
+  completion->add_option("shell", *shell, "for example: source <(troupe completion bash)")
+    ->required()
+    ->type_name("SHELL")
+    ->check(CLI::IsMember({"bash", "zsh", "fish"}));
+  completion->callback([&chosen, shell] {
+    chosen = [shell] {
+      std::cout << completion_script(*shell);
+      return exit_ok;
+    };
+  });
+  auto folder = std::make_shared<std::string>();
+  auto* man = app.add_subcommand("man", "write the manual pages into a folder");
+  man->add_option("folder", *folder, "for example /usr/local/share/man/man1")->required()->type_name("DIR");
+  man->callback([&chosen, &app, folder] { chosen = [&app, folder] { return write_manual(app, *folder); }; });
+}
+
 bool knows(const CLI::App& app, std::string_view command) {
   const auto all = app.get_subcommands([](const CLI::App*) { return true; });
   return std::any_of(all.begin(), all.end(),
@@ -260,7 +304,7 @@ int explain(const CLI::App& app, const CLI::ParseError& error) {
 int run(int argc, char** argv) {
   CLI::App app{"troupe: an actor-model distributed runtime", "troupe"};
   app.require_subcommand(1);
-  app.set_version_flag("--version", "troupe 0.1.0");
+  app.set_version_flag("--version", version);
   action chosen;
   add_node(app, chosen);
   add_demo(app, chosen);
@@ -275,9 +319,14 @@ int run(int argc, char** argv) {
   add_conform(app, chosen);
   add_bench(app, chosen);
   add_lab(app, chosen);
+  add_help(app, chosen);
   const std::string_view first = argc > 1 ? argv[1] : "";
   if (first == "help") {
     std::cout << app.help();
+    return exit_ok;
+  }
+  if (first == "complete") { // asked by the scripts of `completion`
+    std::cout << completions(app, {argv + 2, argv + argc});
     return exit_ok;
   }
   if (!first.empty() && first.front() != '-' && !knows(app, first)) {

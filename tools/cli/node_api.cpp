@@ -34,6 +34,10 @@ std::string chunks_refusal(const api_options& options, const http_response& answ
   return refusal(answer);
 }
 
+explained no_address(const std::string& text) {
+  return {text + " is no address: it begins with zDv, or has 64 hexadecimal digits"};
+}
+
 expected<http_response, explained> transfer(const api_options& options, http_request request,
                                             std::chrono::milliseconds within,
                                             const transport::http_sink& take) {

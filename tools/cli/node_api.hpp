@@ -34,6 +34,9 @@ std::string refusal(const http_response& answer);
 /// The same for a request below /chunks, a route that some nodes do not have.
 std::string chunks_refusal(const api_options& options, const http_response& answer);
 
+/// For an argument that is not the address of a file.
+explained no_address(const std::string& text);
+
 /// Prints the answer with `print`, or as it is with --json. Errors begin with `command`. Returns the exit
 /// code.
 int print_answer(const std::string& command, const expected<std::string, explained>& body, bool as_json,

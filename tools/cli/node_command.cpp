@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe node`: starts a node and runs commands from standard input until it ends or a signal arrives.
+// `troupe node`: starts a node and runs commands from standard input until it ends or a signal arrives. As a
+// service, it tells the service manager how it does, and reads its settings again on SIGHUP.
 #include "tools/cli/commands.hpp"
 
 #include "actors/trace/trace_interface.hpp"
@@ -7,12 +8,15 @@
 #include "node/console/console.hpp"
 #include "node/repl/line_source.hpp"
 #include "node/repl/repl_session.hpp"
+#include "tools/cli/reload.hpp"
 #include "tools/cli/signal_watch.hpp"
+#include "tools/process/service_manager.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <future>
+#include <optional>
 
 #include <unistd.h>
 
@@ -52,10 +56,27 @@ void wait_for_acknowledgements(node& on) {
     std::promise<void>{}.get_future().wait_for(std::chrono::milliseconds{5});
 }
 
+void say_ready(const node& running) {
+  std::string state = "READY=1\nSTATUS=listening on";
+  for (const auto& address : running.listen_addresses())
+    state += " " + address.text();
+  tell_service_manager(state);
+}
+
+void reload(const config_options& options, node_config& current, node& running, console& out) {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  tell_service_manager(fmt::format("RELOADING=1\nMONOTONIC_USEC={}",
+                                   std::chrono::duration_cast<std::chrono::microseconds>(now).count()));
+  reload_settings(options, current, running, out);
+  say_ready(running);
+}
+
 /// Returns the exit code, or why the node did not start or gave up. After it returns, signals end the process
 /// again, even if it is blocked in printing the reason.
-expected<int, explained> run(const node_config& config) {
-  const repl::stop_signal stop;
+expected<int, explained> run(const config_options& options, const node_config& config) {
+  // The end of a terminal session ends its nodes, too.
+  const bool reloads = !config.repl && ::isatty(STDIN_FILENO) == 0;
+  const repl::stop_signal stop{!reloads};
   const auto out = std::make_shared<console>(parse_log_level(config.log), [&stop] { return stop.raised(); });
   std::promise<std::string> why_it_gave_up; // outlives the threads that may set it
   auto gave_up = why_it_gave_up.get_future();
@@ -86,6 +107,12 @@ expected<int, explained> run(const node_config& config) {
                                out->say(file ? "[TRACE] wrote " + *file : "[TRACE] " + file.error().text);
                              });
                            }};
+  std::optional<signal_watch> hangups;
+  if (reloads)
+    hangups.emplace(SIGHUP, [&, current = config]() mutable { reload(options, current, running, *out); });
+  say_ready(running);
+  if (const auto limit = watchdog_limit())
+    running.watch(*limit / 2, [] { tell_service_manager("WATCHDOG=1"); });
   int code = exit_ok;
   if (config.repl) {
     code = read_commands(running, *out, stop);
@@ -93,6 +120,8 @@ expected<int, explained> run(const node_config& config) {
   } else {
     stop.wait();
   }
+  hangups.reset();
+  tell_service_manager("STOPPING=1");
   running.stop();
   if (gave_up.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
     return code;
@@ -105,7 +134,7 @@ int run_node(const config_options& options) {
   const auto loaded = load_settings(options);
   if (!loaded)
     return refuse(loaded.error());
-  const auto code = run(loaded->config);
+  const auto code = run(options, loaded->config);
   if (code)
     return *code;
   complain(code.error().text);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Calls a function whenever the process gets a signal, on a thread of its own. All threads must block that
-// signal: repl::stop_signal does so for SIGUSR1.
+// signal: repl::stop_signal does so for SIGUSR1, and for SIGHUP if that does not end the process.
 #pragma once
 
 #include <atomic>

@@ -1,20 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Every library is a package of Debian 12 and 13 (docs/decisions/0002-dependencies.md).
-find_package(Threads REQUIRED)
-find_package(PkgConfig REQUIRED)
-find_package(CAF 0.17.6 REQUIRED COMPONENTS core io)
-find_package(FlatBuffers 2.0.8 CONFIG REQUIRED)
-find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
-find_package(OpenSSL 3.0 REQUIRED)
-find_package(tl-expected CONFIG REQUIRED)
+find_package(TroupeLibraries REQUIRED)
+# Only the build itself and the command line need these.
 find_package(CLI11 CONFIG REQUIRED)
-find_package(fmt CONFIG REQUIRED)
-find_package(tomlplusplus CONFIG REQUIRED)
-pkg_check_modules(sodium REQUIRED IMPORTED_TARGET libsodium)
-pkg_check_modules(lmdb REQUIRED IMPORTED_TARGET lmdb)
-pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
-pkg_check_modules(edit REQUIRED IMPORTED_TARGET libedit)
-pkg_check_modules(prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 find_program(FLATC flatc REQUIRED)
 
 # troupe_sources(<target> <folder>...): adds every .cpp below the folders. The build notices new ones.

@@ -1,13 +1,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Compiler settings shared by every target.
-option(TROUPE_TESTS "Build the test binaries" ON)
+option(TROUPE_TESTS "Build the test binaries" ${PROJECT_IS_TOP_LEVEL})
 option(TROUPE_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 set(TROUPE_SANITIZE "" CACHE STRING "Sanitizers, comma separated, e.g. address,undefined")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the static libraries can become part of shared ones
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
+add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUTINE)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  # The project around this one chooses the flags. It builds what it links, and nothing else.
+  set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON SYSTEM ON)
+  return()
+endif()
+
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
@@ -22,6 +30,8 @@ if(MOLD_PROGRAM)
   add_link_options(-fuse-ld=mold)
 endif()
 
+# Functions may be inlined although the code can be part of a shared library.
+add_compile_options(-fno-semantic-interposition)
 # Source paths in the binary are relative to the checkout, so the same files always give the same objects.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow -Wold-style-cast
@@ -41,7 +51,6 @@ if(CMAKE_UNITY_BUILD)
     add_compile_options(-Wno-shadow -Wno-unused-private-field)
   endif()
 endif()
-add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUTINE)
 if(TROUPE_SANITIZE)
   # No "null": CAF 0.17.6 binds a null reference when it spawns a function without arguments, which is harmless.
   add_compile_options(-fsanitize=${TROUPE_SANITIZE} -fno-sanitize=null -fno-omit-frame-pointer -fno-sanitize-recover=all)

@@ -45,12 +45,6 @@ constexpr std::array<suite_entry, 16> suites{{{"peer-id", conform::evaluate_peer
                                               {"bmt", conform::evaluate_bmt},
                                               {"manifest", conform::evaluate_manifest}}};
 
-std::string suite_names() {
-  std::array<std::string_view, suites.size()> names;
-  std::ranges::transform(suites, names.begin(), &suite_entry::name);
-  return fmt::format("{}", fmt::join(names, ", "));
-}
-
 /// Returns nothing if the input is longer than the limit.
 std::optional<std::string> read_all(std::istream& in) {
   std::string text;
@@ -85,10 +79,18 @@ json::object result_of(const suite_entry& suite, const json::value& one) {
 
 } // namespace
 
+std::vector<std::string> conform_suites() {
+  std::vector<std::string> names;
+  for (const auto& one : suites)
+    names.emplace_back(one.name);
+  return names;
+}
+
 int run_conform(std::string_view suite, std::istream& in, std::ostream& out, std::ostream& err) {
   const auto* const chosen = std::ranges::find(suites, suite, &suite_entry::name);
   if (chosen == suites.end()) {
-    err << fmt::format("troupe: conform: unknown suite '{}' (the suites are {})\n", suite, suite_names());
+    err << fmt::format("troupe: conform: unknown suite '{}' (the suites are {})\n", suite,
+                       fmt::join(conform_suites(), ", "));
     return exit_usage;
   }
   const auto cases = read_cases(in);

@@ -5,12 +5,16 @@
 
 #include <cstddef>
 #include <iosfwd>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe {
 
 /// Size limit of the JSON input; longer input is not parsed.
 constexpr std::size_t conform_input_max = std::size_t{64} << 20;
+
+std::vector<std::string> conform_suites();
 
 /// Reads a JSON array of cases from `in` and writes an array with their results to `out`, in the same order.
 /// The result of an invalid case is {"error": ".."}. Returns 0 if every case has a result. Returns 2, with

@@ -14,6 +14,7 @@ namespace troupe {
 struct background_process {
   int pid = 0;
   std::uint64_t started = 0; ///< in the kernel's ticks since it booted
+  bool operator==(const background_process&) const = default;
 };
 
 background_process this_process();

@@ -41,15 +41,27 @@ tl::unexpected<explained> openssl_failed(const std::string& doing) {
   return tl::unexpected(explained{fmt::format("{}: {}", doing, why ? why : "OpenSSL failed")});
 }
 
-/// Writes a new file through `write`.
+/// Writes a new file with what `write` makes. Whatever happens, it is complete or missing.
 template <class Write>
 expected<void, explained> write_pem(const std::filesystem::path& path, const Write& write) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (file < 0)
-    return unexpected(
-      explained{fmt::format("{} cannot be written: {}", path.string(), std::strerror(errno))});
-  const bio_ptr out{BIO_new_fd(file, BIO_CLOSE)};
-  return out && write(out.get()) == 1 ? expected<void, explained>{} : openssl_failed(path.string());
+  const bio_ptr made{BIO_new(BIO_s_mem())};
+  const char* text = nullptr;
+  const auto size = made && write(made.get()) == 1 ? BIO_get_mem_data(made.get(), &text) : 0;
+  if (size <= 0)
+    return openssl_failed(path.string());
+  const auto draft = path.string() + ".new";
+  ::unlink(draft.c_str()); // left over from a process that was killed
+  const int file = ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  const bool written = file >= 0 && ::write(file, text, static_cast<std::size_t>(size)) == size;
+  const bool closed =
+    file >= 0 && ::close(file) == 0; // some file systems notice only now that the disk is full
+  // link() instead of rename(), as it never overwrites a file.
+  const bool done = written && closed && ::link(draft.c_str(), path.c_str()) == 0;
+  const int why = errno;
+  ::unlink(draft.c_str());
+  return done ? expected<void, explained>{}
+              : unexpected(
+                  explained{fmt::format("{} cannot be written: {}", path.string(), std::strerror(why))});
 }
 
 template <class Object, class Read>
@@ -90,16 +102,29 @@ certificate_ptr begin_certificate(EVP_PKEY& key, const std::string& cluster, con
   return good ? std::move(made) : nullptr;
 }
 
-expected<void, explained> write_pair(const std::filesystem::path& folder, const std::string& name,
-                                     EVP_PKEY& key, X509& certificate) {
-  return write_pem(folder / (name + ".key"),
-                   [&](BIO* out) {
-                     return PEM_write_bio_PrivateKey(out, &key, nullptr, nullptr, 0, nullptr, nullptr);
-                   })
-    .and_then([&] {
-      return write_pem(folder / (name + ".pem"),
-                       [&](BIO* out) { return PEM_write_bio_X509(out, &certificate); });
+/// The key in NAME.key. It is made if it is missing, but not if there is a certificate already. So what was
+/// interrupted can go on.
+expected<key_ptr, explained> key_for(const std::filesystem::path& folder, const std::string& name) {
+  const auto path = folder / (name + ".key");
+  if (const auto certificate = folder / (name + ".pem"); std::filesystem::exists(certificate))
+    return unexpected(explained{certificate.string() + " exists already"});
+  if (!std::filesystem::exists(path)) {
+    const key_ptr key{EVP_EC_gen("P-256")};
+    const auto written = write_pem(path, [&](BIO* out) {
+      return key ? PEM_write_bio_PrivateKey(out, key.get(), nullptr, nullptr, 0, nullptr, nullptr) : 0;
     });
+    if (!written)
+      return unexpected(written.error());
+  }
+  auto key = read_pem<key_ptr>(path, [](auto... with) { return PEM_read_bio_PrivateKey(with...); });
+  if (!key)
+    return openssl_failed(path.string() + " cannot be read (delete it, and try again)");
+  return key;
+}
+
+expected<void, explained> write_certificate(const std::filesystem::path& folder, const std::string& name,
+                                            X509& certificate) {
+  return write_pem(folder / (name + ".pem"), [&](BIO* out) { return PEM_write_bio_X509(out, &certificate); });
 }
 
 /// The organisation in the subject, which is the id of the cluster.
@@ -113,16 +138,17 @@ std::string cluster_of(X509& certificate) {
 
 expected<void, explained> make_cluster_authority(const std::filesystem::path& folder,
                                                  const std::string& cluster) {
-  const key_ptr key{EVP_EC_gen("P-256")};
-  const auto made =
-    key ? begin_certificate(*key, cluster, authority_name, cluster_certificates_last) : nullptr;
+  const auto key = key_for(folder, authority_name);
+  if (!key)
+    return unexpected(key.error());
+  const auto made = begin_certificate(**key, cluster, authority_name, cluster_certificates_last);
   if (!made || X509_set_issuer_name(made.get(), X509_get_subject_name(made.get())) != 1 ||
       !add_extension(*made, *made, NID_basic_constraints, "critical,CA:TRUE") ||
       !add_extension(*made, *made, NID_key_usage, "critical,keyCertSign") ||
       !add_extension(*made, *made, NID_subject_key_identifier, "hash") ||
-      X509_sign(made.get(), key.get(), EVP_sha256()) == 0)
+      X509_sign(made.get(), key->get(), EVP_sha256()) == 0)
     return openssl_failed("the authority cannot be made");
-  return write_pair(folder, authority_name, *key, *made);
+  return write_certificate(folder, authority_name, *made);
 }
 
 expected<void, explained> issue_cluster_certificate(const std::filesystem::path& folder,
@@ -133,14 +159,16 @@ expected<void, explained> issue_cluster_certificate(const std::filesystem::path&
                                                [](auto... with) { return PEM_read_bio_PrivateKey(with...); });
   if (!authority || !authority_key)
     return openssl_failed(fmt::format("the authority in {} cannot be read", folder.string()));
-  const key_ptr key{EVP_EC_gen("P-256")};
-  const auto made = key ? begin_certificate(*key, cluster_of(*authority), name, valid_for) : nullptr;
+  const auto key = key_for(folder, name);
+  if (!key)
+    return unexpected(key.error());
+  const auto made = begin_certificate(**key, cluster_of(*authority), name, valid_for);
   if (!made || X509_set_issuer_name(made.get(), X509_get_subject_name(authority.get())) != 1 ||
       !add_extension(*made, *authority, NID_basic_constraints, "critical,CA:FALSE") ||
       !add_extension(*made, *authority, NID_key_usage, "critical,digitalSignature") ||
       X509_sign(made.get(), authority_key.get(), EVP_sha256()) == 0)
     return openssl_failed(fmt::format("the certificate of {} cannot be made", name));
-  return write_pair(folder, name, *key, *made);
+  return write_certificate(folder, name, *made);
 }
 
 } // namespace troupe::transport::tls

@@ -13,10 +13,11 @@ namespace troupe::transport::tls {
 
 constexpr std::chrono::days cluster_certificates_last{3'650};
 
-/// Writes authority.pem and authority.key. Never overwrites files.
+/// Writes authority.key and then authority.pem. Never overwrites files. If it was interrupted, it can be
+/// called again.
 expected<void, explained> make_cluster_authority(const std::filesystem::path& folder,
                                                  const std::string& cluster);
-/// Writes NAME.pem and NAME.key, signed by the authority in the same folder. Never overwrites files.
+/// The same for NAME.key and NAME.pem, signed by the authority in the same folder.
 expected<void, explained>
 issue_cluster_certificate(const std::filesystem::path& folder, const std::string& name,
                           std::chrono::seconds valid_for = cluster_certificates_last);

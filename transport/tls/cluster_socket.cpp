@@ -143,6 +143,8 @@ bool cluster_socket::judge(int result, std::size_t& done) {
     return true;
   const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
   why_ = reason ? reason : "it has closed the connection";
+  if (const auto verified = SSL_get_verify_result(ssl_.get()); verified != X509_V_OK)
+    why_ += fmt::format(" ({})", X509_verify_cert_error_string(verified));
   ERR_clear_error();
   return false;
 }

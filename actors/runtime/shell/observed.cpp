@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/runtime/shell/observed.hpp"
 
+#include "actors/runtime/shell/error.hpp"
+
 #include <caf/message.hpp>
+#include <caf/system_messages.hpp>
 
 #include <cxxabi.h>
 
 #include <cstdlib>
 #include <string_view>
+#include <thread>
 #include <typeindex>
 #include <unordered_map>
 
@@ -117,6 +121,14 @@ caf::mailbox_element_ptr traced(caf::mailbox_element_ptr what,
   if (alone ? !sampled(receiver->traces->options().sample_every) : !receiver->traces->admit(cause))
     return what;
   return caf::mailbox_element_ptr{new traced_message{std::move(what), receiver, alone}};
+}
+
+caf::mailbox_element_ptr carry_out_fault(std::int64_t fault, const caf::actor_addr& in) {
+  if (fault == actor_record::crash)
+    return caf::make_mailbox_element(nullptr, caf::make_message_id(caf::message_priority::high), {},
+                                     caf::exit_msg{in, crash_error("a user made it fail", {})});
+  std::this_thread::sleep_for(std::chrono::milliseconds{fault});
+  return nullptr;
 }
 
 void note_turn(const node_context& who, time_point begun) {

@@ -23,6 +23,8 @@ caf::mailbox_element_ptr traced(caf::mailbox_element_ptr what,
                                 const std::shared_ptr<const node_context>& receiver);
 /// Records that an actor has worked from `begun` until now, if that is long.
 void note_turn(const node_context& who, time_point begun);
+/// Carries out an injected fault: blocks this thread, or returns a message that makes the actor fail.
+caf::mailbox_element_ptr carry_out_fault(std::int64_t fault, const caf::actor_addr& in);
 
 template <class Base>
 class observed : public Base {
@@ -34,10 +36,6 @@ public:
       record_(context_->actors ? context_->actors->enter(context_->name) : nullptr) {
     if (record_)
       ++record_->running;
-  }
-  ~observed() override {
-    if (record_)
-      --record_->running;
   }
 
   using Base::enqueue;
@@ -53,9 +51,16 @@ public:
     if (!record_ && !context_->traces)
       return Base::resume(by, messages_max);
     const auto begun = context_->clock->now();
+    if (record_) {
+      record_->begin_turn(begun);
+      if (record_->fault.load(std::memory_order_relaxed) != 0)
+        if (auto crash = carry_out_fault(record_->fault.exchange(0), this->address()))
+          Base::enqueue(std::move(crash), by);
+    }
     const auto how = Base::resume(by, messages_max);
     // Another thread may run the actor already, so only use what never changes.
     if (record_) {
+      record_->end_turn(begun);
       const auto had = record_->waiting.load(std::memory_order_relaxed);
       const bool all = how == caf::resumable::awaiting_message || had < messages_max;
       record_->waiting.store(all ? 0 : static_cast<std::uint32_t>(had - messages_max),
@@ -63,6 +68,14 @@ public:
     }
     note_turn(*context_, begun);
     return how;
+  }
+
+protected:
+  /// CAF calls this once, when the actor ends. The object itself exists as long as others know the actor.
+  void on_cleanup(const caf::error& reason) override {
+    if (record_)
+      --record_->running;
+    Base::on_cleanup(reason);
   }
 
 private:

@@ -59,12 +59,25 @@ private:
   std::tuple<More...> more_;
 };
 
+/// CAF passes the actor to the constructor of its state if it can. A struct without constructors whose first
+/// member is a bool would take that for true.
+template <class Self>
+constexpr bool state_takes_actor_for_member() {
+  if constexpr (requires(Self & self) { self.state; }) {
+    using state = std::remove_cvref_t<decltype(std::declval<Self&>().state)>;
+    return std::is_aggregate_v<state> && std::is_constructible_v<state, Self*>;
+  }
+  return false;
+}
+
 /// Starts an actor in a chosen place: on `home` only, or on a thread of its own.
 template <caf::spawn_options Options = caf::no_spawn_options, class Behaviour, class... More>
 auto spawn_at(caf::actor_system& system, std::shared_ptr<caf::execution_unit> home, node_context context,
               Behaviour behaviour, More&&... more) {
   using wrapped = guarded_behaviour<Behaviour, std::decay_t<More>...>;
   using base = caf::infer_impl_from_fun_t<wrapped>;
+  static_assert(!state_takes_actor_for_member<typename wrapped::signature::self>(),
+                "give the state a constructor, or another first member");
   const auto shared = std::make_shared<const node_context>(std::move(context));
   caf::actor_config config{home.get()};
   caf::detail::init_fun_factory<base, wrapped> factory;

@@ -138,8 +138,10 @@ void supervisor::forget_actor(runner& one) {
 void supervisor::serve(const supervision::start_child& order) {
   auto& one = runners_.at(order.key);
   one.which = order.which;
-  if (context_.actors && !one.record)
+  if (context_.actors && !one.record) {
     one.record = context_.actors->enter(context_.name + "/" + order.key);
+    one.record->supervised = true;
+  }
   point_address(one.what.address, {.is_starting = true});
   std::string why = name_of(runtime_errc::not_started).data();
   try {
@@ -170,7 +172,11 @@ void supervisor::serve(const supervision::kill_child& order) {
 
 void supervisor::serve(const supervision::forget_child& order) {
   kills_->addresses.erase(order.key);
-  runners_.erase(order.key);
+  if (const auto known = runners_.find(order.key); known != runners_.end()) {
+    if (known->second.record)
+      known->second.record->supervised = false;
+    runners_.erase(known);
+  }
 }
 
 void supervisor::serve(const supervision::report_down& event) {

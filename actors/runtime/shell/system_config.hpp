@@ -20,7 +20,8 @@ struct system_options {
   std::size_t threads = 0; ///< scheduler threads; 0 = min(cores, 4)
 };
 
-/// Fills `config`. Add the errors of further subsystems with add_error_domain.
+/// Fills `config`. Add the errors of further subsystems with add_error_domain. If your program has an actor
+/// system of its own for a runtime, call this first, and then set what you want differently.
 void configure(caf::actor_system_config& config, const system_options& options = {});
 
 } // namespace troupe

@@ -75,6 +75,7 @@ peer::peers_handle::behavior_type peers_actor(self_ptr<peer::peers_handle, int> 
           [](const peer::use_locator&) {},
           [](const peer::located&) {},
           [](const peer::connect&) {},
+          [](const peer::configure&) {},
           [](const peer::reach&) {},
           [](const peer::disconnect&) {},
           [](const peer::protect&) {},

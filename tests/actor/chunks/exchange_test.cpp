@@ -61,7 +61,7 @@ struct scene {
   explicit scene(std::uint64_t quota = 1'000'000) {
     const auto values =
       store::value_store::open(disk, std::make_shared<store::memory_record_store>(), {quota}).value().store;
-    const auto stored = chunk_store::open(values, digest{1}, true, 1).value();
+    stored = chunk_store::open(values, digest{1}, true, 1).value();
     peers = spawn(on.system(), on.context("peers"), peers_of, &seen);
     setup->links.system = &on.system();
     setup->links.context = on.context("node");
@@ -72,8 +72,8 @@ struct scene {
     auto all = make_streams(setup);
     retrieval = std::move(single.lane);
     streams = std::move(all.lane);
-    std::vector<child> children{make_child({"store"}, setup->store, [stored](auto& in, const auto& as) {
-      return spawn_store(in, as, stored, false);
+    std::vector<child> children{make_child({"store"}, setup->store, [this](auto& in, const auto& as) {
+      return spawn_store(in, as, stored, setup->upstream, false);
     })};
     children.insert(children.end(), single.actors.begin(), single.actors.end());
     children.insert(children.end(), all.actors.begin(), all.actors.end());
@@ -156,6 +156,7 @@ struct scene {
   test::stage on;
   const std::shared_ptr<test::faulty_storage> disk =
     std::make_shared<test::faulty_storage>(std::make_shared<store::memory_storage>());
+  std::shared_ptr<chunk_store> stored;
   outside seen;
   const peer_id peer = key_pair::from_seed({}).id();
   peers_part peers;
@@ -372,7 +373,6 @@ TEST_CASE("chunk exchange: only a peer that should have chunks can say that it h
   now.open_lane();
   const bytes chunk(100);
   now.add({digest{0x80}, chunk});
-  post(now.setup->upstream, bins_grown{{0}});
   const auto only_here_after_news = [&] {
     now.say(stored_message{stream_of_bin(0), 1});
     now.on.run();
@@ -490,7 +490,7 @@ TEST_CASE("chunk exchange: a change of the table only concerns streams that begi
   now.on.run();
   // Nobody tells the server about this chunk yet. An offer would show that it has looked without a reason.
   const bytes chunk(100);
-  now.add({digest{0x80}, chunk});
+  REQUIRE(now.stored->put(std::array{chunk_store::item{digest{0x80}, chunk}}));
   now.on.pass(1s);
   now.change_table({peer, other});
   now.on.pass(1s);

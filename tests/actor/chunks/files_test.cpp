@@ -60,9 +60,9 @@ struct scene {
     stored = chunk_store::open(values, sha256(as_bytes("node")), true, 1).value();
     setup.links.system = &on.system();
     setup.links.caller = caller = spawn_caller(on.system(), on.context("caller"));
-    setup.store = spawn_store(on.system(), on.context("store"), stored, false);
     setup.retrieval = spawn(on.system(), on.context("retrieval"), found_elsewhere, &rest);
     setup.upstream = spawn(on.system(), on.context("upstream"), upstream_of, &rest);
+    setup.store = spawn_store(on.system(), on.context("store"), stored, setup.upstream, false);
     setup.downstream = spawn(on.system(), on.context("downstream"), downstream_of, &rest);
   }
   ~scene() { on.stop(caller, setup.store, setup.retrieval, setup.upstream, setup.downstream); }
@@ -142,6 +142,23 @@ TEST_CASE("chunk files: what was put can be read, from any byte on", "[actor][ch
   CHECK(now.read(now.users().read(file)).value() == text);
   CHECK(now.read(now.users().read(file, 5'000'000)).value() == text.substr(5'000'000));
   CHECK(now.read(now.users().read(now.put(""))).value().empty());
+}
+
+TEST_CASE("chunk files: peers hear of chunks that get new numbers", "[actor][chunks]") {
+  scene now;
+  const auto put = [&](const std::string& text) {
+    return now.ask<digest>([&](auto done) { now.users().put(whole_body(text), done); });
+  };
+  const auto text = random_text(1'000'000);
+  REQUIRE(put(text));
+  const auto before = now.stored->newest();
+  now.rest.grown.clear();
+  REQUIRE(put(text + "more")); // keeps the chunks of the first file, too
+  std::set<std::size_t> grown;
+  for (std::size_t bin = 0; bin < chunk_store::bins; ++bin)
+    if (now.stored->newest()[bin] > before[bin])
+      grown.insert(bin);
+  CHECK(now.rest.grown == grown);
 }
 
 TEST_CASE("chunk files: a file that does not fit is refused", "[actor][chunks]") {
@@ -306,6 +323,9 @@ TEST_CASE("chunk files: the routes", "[actor][chunks]") {
   const std::string address{boost::json::parse(told.body).at("address").as_string()};
   CHECK(address == to_hex(tree_of(as_bytes("some text")).root));
 
+  upload.headers = {{"content-type", "multipart/form-data; boundary=x"}}; // curl -F
+  CHECK(now.serve("POST", "", "", upload).status == 415);
+
   const auto got = now.serve("GET", "/*", "/" + address);
   REQUIRE(got.file);
   CHECK(got.file->size == 9);
@@ -350,7 +370,7 @@ TEST_CASE("chunk files: a sync that has no room on the disk gets it from deleted
   const auto values =
     store::value_store::open(disk, std::make_shared<store::memory_record_store>(), {100'000, 20'000});
   const auto stored = chunk_store::open(values.value().store, {}, true, 1).value();
-  const auto actor = spawn_store(on.system(), on.context("store"), stored, false);
+  const auto actor = spawn_store(on.system(), on.context("store"), stored, {}, false);
   const bytes chunk(1'000);
   // The second ones are closer, and take the place of the others.
   for (const auto first : {std::uint8_t{0x80}, std::uint8_t{1}})
@@ -371,7 +391,7 @@ TEST_CASE("chunk files: all who wait for a sync share one", "[actor][chunks]") {
   const auto disk = std::make_shared<test::faulty_storage>(std::make_shared<store::memory_storage>());
   const auto values = store::value_store::open(disk, std::make_shared<store::memory_record_store>(), {});
   const auto stored = chunk_store::open(values.value().store, {}, true, 1).value();
-  const auto actor = spawn_store(on.system(), on.context("store"), stored, false);
+  const auto actor = spawn_store(on.system(), on.context("store"), stored, {}, false);
   const bytes chunk(1'000);
   REQUIRE(stored->put(std::array{chunk_store::item{{0x80}, chunk}})); // which syncs, as it is the first one
   const auto before = disk->syncs;

@@ -32,13 +32,14 @@ public:
     setup->links.system = &on.system();
     setup->links.context = on.context(number);
     setup->links.peers = on.at(number).peers;
-    setup->store = spawn_store(on.system(), on.context(number).named("store"), stored, false);
     setup->counters = std::make_shared<chunk_counters>();
     std::vector<child> children;
     for (auto& part : {make_retrieval(setup), make_streams(setup)}) {
       children.insert(children.end(), part.actors.begin(), part.actors.end());
       on.mount(number, part.lane);
     }
+    setup->store =
+      spawn_store(on.system(), on.context(number).named("store"), stored, setup->upstream, false);
     actors_ = spawn_supervisor(on.system(), on.context(number).named("chunks"), {}, std::move(children));
     with_ = setup;
     const overlay::hive::view table{overlay::kademlia{self}, around, {}, as, 1};

@@ -20,9 +20,7 @@ struct bounce {
 
 using player = handle<takes<bounce>>;
 
-struct player_state {
-  player other;
-};
+struct player_state {};
 
 player::behavior_type wall_actor(self_ptr<player, player_state>, node_context, std::vector<int>* seen) {
   return {[seen](bounce b) { seen->push_back(b.left); }};

@@ -2,6 +2,7 @@
 // Every failure inside an actor appears as a line in the node's log and as an exit reason.
 // Nothing is printed on stdout.
 #include "actors/runtime/shell/spawn.hpp"
+#include "actors/runtime/trace/actor_table.hpp"
 
 #include "tests/support/stage.hpp"
 #include "tests/support/stdout_capture.hpp"
@@ -103,6 +104,34 @@ TEST_CASE("spawn: an exception of any other type is a crash too", "[actor][runti
   REQUIRE(causes[0].abnormal);
   on.stop(by);
   REQUIRE(output.text().empty());
+}
+
+TEST_CASE("spawn: a user can make an actor crash, but only once", "[actor][runtime]") {
+  stage on;
+  std::vector<exit_cause> causes;
+  auto counted = on.context("victim");
+  counted.actors = std::make_shared<actor_table>();
+  const auto record = counted.actors->enter(counted.name);
+  const auto one = spawn(on.system(), counted, victim_actor, std::string{});
+  const auto by = spawn(on.system(), on.context("watcher"), watcher_actor, one, &causes);
+  on.run();
+  REQUIRE_FALSE(counted.actors->inject(counted.name, actor_record::crash)); // nobody would restart it
+  record->supervised = true;
+  REQUIRE(counted.actors->inject(counted.name, actor_record::crash));
+  on.run();
+  REQUIRE(causes.empty()); // it has got no message yet
+  post(one, poke{0});
+  on.run();
+  REQUIRE(causes.size() == 1);
+  REQUIRE(causes[0].abnormal);
+  REQUIRE_FALSE(counted.actors->list(on.now()).front().running); // although `one` still refers to it
+  record->supervised = false;
+  REQUIRE(counted.actors->list(on.now()).empty());
+  const auto next = spawn(on.system(), counted, victim_actor, std::string{});
+  post(next, poke{0});
+  on.run();
+  REQUIRE(counted.actors->list(on.now()).front().running);
+  on.stop(next, by);
 }
 
 TEST_CASE("spawn: an unexpected message is logged and dropped", "[actor][runtime]") {

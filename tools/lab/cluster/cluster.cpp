@@ -22,12 +22,23 @@ cluster::cluster(cluster_options options)
   for (const auto& role : options_.what->roles)
     nodes_[role.node].role = role.what;
   for (node_index i = 0; i < nodes_.size(); ++i) {
-    auto& node = nodes_[i];
-    node.clock = std::make_shared<lab_clock>(options_.at->clock());
-    node.log = std::make_shared<lab_log>(
-      lab_log::options{i, options_.at, options_.tell, options_.marks, options_.print_log});
-    node.contacts = contacts_of(i);
+    equip(i);
+    nodes_[i].contacts = contacts_of(i);
   }
+}
+
+void cluster::equip(node_index i) {
+  auto& node = nodes_[i];
+  node.clock = std::make_shared<lab_clock>(options_.at->clock());
+  node.log = std::make_shared<lab_log>(
+    lab_log::options{i, options_.at, options_.tell, options_.marks, options_.print_log});
+}
+
+node_index cluster::add() {
+  const auto i = directory_->add();
+  nodes_.emplace_back();
+  equip(i);
+  return i;
 }
 
 cluster::~cluster() {
@@ -86,6 +97,8 @@ expected<std::unique_ptr<node_life>, explained> cluster::born(node_index i) {
   for (const auto& spec : options_.what->workloads)
     if (const auto* kind = named(services().workloads, spec.kind()); kind->prepare)
       kind->prepare(spec, life);
+  if (options_.prepare)
+    options_.prepare(life);
   if (!node.role.empty())
     return named(services().roles, node.role)->start(std::move(life), *options_.what, node.role);
   if (options_.what->algorithm != algorithm::troupe)

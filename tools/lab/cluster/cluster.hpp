@@ -20,6 +20,8 @@ struct cluster_options {
   std::shared_ptr<witness> tell;
   std::shared_ptr<mark_set> marks;
   bool print_log = false;
+  /// Changes the options of a node before each of its lives. May be null.
+  std::function<void(life_options&)> prepare = nullptr;
 };
 
 class cluster {
@@ -35,9 +37,12 @@ public:
   bool lies(node_index i) const { return !nodes_[i].role.empty(); }
   /// True if the node refused to start because its disk is damaged or lost. It stays down.
   bool broken(node_index i) const { return !nodes_[i].broken.empty(); }
+  const std::string& why_broken(node_index i) const { return nodes_[i].broken; } ///< or empty
   /// The initial members.
   const std::set<node_index>& voters() const { return voters_; }
 
+  /// Adds an honest node that does not vote and knows nobody. It is down until start().
+  node_index add();
   /// Starts every node, once all addresses are known.
   void start_all();
   /// Starts a node with its disk. Does nothing if it is up. Returns false if the disk cannot be read.
@@ -85,6 +90,7 @@ private:
     std::unique_ptr<node_life> life;
   };
 
+  void equip(node_index i);
   expected<void, explained> open(node_index i);
   expected<std::unique_ptr<node_life>, explained> born(node_index i);
   bool live(node_index i);

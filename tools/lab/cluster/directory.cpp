@@ -3,16 +3,20 @@
 
 namespace troupe::lab {
 
-directory::directory(std::size_t nodes, const random_stream& rng) {
-  const auto keys = rng.split("key");
-  for (node_index i = 0; i < nodes; ++i) {
-    std::array<std::uint8_t, 32> seed;
-    keys.split(node_name(i)).fill(seed);
-    auto key = key_pair::from_seed(seed);
-    const auto id = key.id();
-    numbers_.emplace(id, i);
-    nodes_.push_back({std::move(key), id, {}});
-  }
+directory::directory(std::size_t nodes, const random_stream& rng) : keys_(rng.split("key")) {
+  while (size() < nodes)
+    add();
+}
+
+node_index directory::add() {
+  const auto i = static_cast<node_index>(size());
+  std::array<std::uint8_t, 32> seed;
+  keys_.split(node_name(i)).fill(seed);
+  auto key = key_pair::from_seed(seed);
+  const auto id = key.id();
+  numbers_.emplace(id, i);
+  nodes_.push_back({std::move(key), id, {}});
+  return i;
 }
 
 std::optional<node_index> directory::find(const peer_id& who) const {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The keys and addresses of the nodes of a run by number, and their numbers by peer id. Filled at
-// the start, then only read.
+// the start, then only read. Simulations may add nodes later.
 #pragma once
 
 #include "messages/crypto/keys.hpp"
@@ -8,10 +8,10 @@
 #include "messages/types/random_stream.hpp"
 #include "tools/lab/run/run_record.hpp"
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace troupe::lab {
 
@@ -19,6 +19,7 @@ class directory {
 public:
   /// Draws each key from `rng` by the node's name, so a seed always gives the same keys.
   directory(std::size_t nodes, const random_stream& rng);
+  node_index add();
 
   std::size_t size() const { return nodes_.size(); }
   const peer_id& id(node_index which) const { return nodes_[which].id; }
@@ -34,7 +35,8 @@ private:
     peer_id id;
     multiaddr address;
   };
-  std::vector<entry> nodes_;
+  random_stream keys_;
+  std::deque<entry> nodes_; ///< references stay valid when a node is added
   std::map<peer_id, node_index> numbers_;
 };
 

@@ -7,7 +7,7 @@
 
 #include "actors/peer/peer_interface.hpp"
 #include "actors/runtime/node_context.hpp"
-#include "actors/runtime/setting.hpp"
+#include "actors/runtime/service_interface.hpp"
 #include "actors/runtime/shell/tickets.hpp"
 #include "tools/lab/cluster/directory.hpp"
 #include "tools/lab/cluster/slot_digests.hpp"
@@ -91,11 +91,13 @@ struct life_options {
   std::set<node_index> voters;      ///< the initial members
   /// Settings of its services that differ from the defaults, by "service.name".
   std::map<std::string, setting_value, std::less<>> settings;
+  std::vector<service> services = {}; ///< run in addition to those of every node
   bool first = true;             ///< the node's first life: its disk may be empty, and it trusts the voters
   std::shared_ptr<witness> tell; ///< called on the threads of actors
   bool crashable = false;        ///< some input crashes this node (crashing_payload)
   std::size_t peers_max = 1024;
-  bool newer = false; ///< it also speaks the next version of the session protocol
+  bool introduces = false; ///< tells peers about each other, and dials introduced ones
+  bool newer = false;      ///< it also speaks the next version of the session protocol
   /// For faulty nodes that run as in production: changes the lane of a service. Null: no change.
   std::function<peer::lane_spec(peer::lane_spec, const peer::peers_handle&)> spoil = nullptr;
 };

@@ -24,10 +24,14 @@ namespace {
 constexpr auto request_limit = node_life::answer_limit;
 
 struct opened_log {
-  std::shared_ptr<store::promise_log> log;
-  std::vector<bytes> records;
+  store::opened_promises promises;
   std::shared_ptr<brb::agreement_memory> memory;
 };
+
+/// The laboratory reads the memory of agreement. With another data type, the service opens its own.
+bool reads_agreement(const life_options& of) {
+  return !of.settings.contains("agreement.type");
+}
 
 expected<opened_log, explained> open_log(const life_options& of) {
   const auto& disk = of.storage;
@@ -36,12 +40,14 @@ expected<opened_log, explained> open_log(const life_options& of) {
                          : store::promise_log::open(disk, id, of.tuned.log_segment_size);
   if (!opened)
     return unexpected(opened.error());
+  if (!reads_agreement(of))
+    return opened_log{*std::move(opened), std::make_shared<brb::agreement_memory>()};
   auto memory = brb::remembered(*opened, *disk, data_types().front(), lab_network_id);
   if (!memory)
     return unexpected(memory.error());
   for (const auto& line : brb::lost_deliveries(opened->records))
     of.context.line(log_level::warn, line);
-  return opened_log{opened->log, std::move(opened->records), *std::move(memory)};
+  return opened_log{*std::move(opened), *std::move(memory)};
 }
 
 /// What a life has stored, as reported by its store. Thread-safe.
@@ -69,20 +75,25 @@ private:
 
 class production_life final : public node_life {
 public:
-  production_life(life_options options, opened_log opened)
-    : options_(std::move(options)), memory_(std::move(opened.memory)) {
+  production_life(life_options options, std::shared_ptr<brb::agreement_memory> memory)
+    : options_(std::move(options)), memory_(std::move(memory)) {}
+
+  /// Must be called first. Fails if one of its services cannot run.
+  expected<void, explained> begin(const store::opened_promises& promises) {
     options_.tell->saw({options_.at->now(), options_.self, started{}});
     tell_covered(memory_->base().delivered(), options_);
     // These slots are covered, even if the checkpoint cannot be read now.
     tell_covered(memory_->lost().covered, options_);
-    tell_stored(opened.records);
-    start(opened.log);
+    tell_stored(promises.records);
+    if (const auto tree = start(promises); !tree)
+      return tree;
     caf::actor_cast<caf::abstract_actor*>(handles_.root)->attach_functor([ended = ended_] { *ended = true; });
     options_.port.network->start(*options_.port.bridge);
     for (const auto voter : options_.first ? options_.voters : std::set<node_index>{})
       change({membership::change_kind::join, options_.nodes->id(voter)}, true, nullptr);
     for (const auto other : options_.contacts)
       connect_to(other);
+    return {};
   }
 
   void connect_to(node_index other) override {
@@ -183,21 +194,21 @@ private:
       tell(seen, options_, *stored_);
   }
 
-  void start(const std::shared_ptr<store::promise_log>& log) {
+  expected<void, explained> start(const store::opened_promises& promises) {
     const auto& own = options_.nodes->key(options_.self);
     node_parts parts{own, {}, {}, {}, std::make_shared<address_table>(own.id(), options_.port.address)};
     parts.peers.network = options_.port.network;
     parts.peers.bridge = options_.port.bridge;
     parts.peers.unit = options_.port.unit;
     parts.peers.network_id = lab_network_id;
-    parts.peers.introduce = false;
+    parts.peers.introduce = options_.introduces;
     parts.peers.counters = counters_;
     parts.peers.version_max = static_cast<std::uint16_t>(parts.peers.version_max + (options_.newer ? 1 : 0));
     apply(options_.tuned, parts.crypto);
     if (options_.signatures == lab::signatures::stub)
       parts.crypto.signatures = stub_scheme;
-    parts.start_store = [log, of = options_, kept = stored_, now = store_](caf::actor_system& system,
-                                                                           const node_context& as) {
+    parts.start_store = [log = promises.log, of = options_, kept = stored_,
+                         now = store_](caf::actor_system& system, const node_context& as) {
       lab_store_options how{log, of.faults, of.tuned.sync_max, of.port.unit != nullptr, {}, of.storage};
       how.stored = [of, kept](byte_view record) { tell(record, of, *kept); };
       const auto store = spawn_lab_store(system, as, std::move(how));
@@ -209,17 +220,24 @@ private:
       return tap(spoil ? spoil(std::move(lane), peers) : std::move(lane));
     };
     stored_state stored;
+    stored.promises = promises;
     stored.records = options_.storage;
     stored.values = [of = options_.storage](const std::string& name) { return of->files(name); };
     const auto adjust = [this](brb::agreement_options& how) {
-      how.memory = memory_;
+      if (reads_agreement(options_))
+        how.memory = memory_;
       how.based = [of = options_](const brb::base_state& base) { tell_covered(base.delivered(), of); };
       apply(options_.tuned, how);
     };
-    auto services =
-      make_services(services_with(agreement::agreement_service(adjust)), links, options_.settings, stored);
-    at_ = agreement::running_in(*services)->at;
+    auto all = services_with(agreement::agreement_service(adjust));
+    all.insert(all.end(), options_.services.begin(), options_.services.end());
+    auto services = make_services(all, links, options_.settings, stored);
+    if (!services)
+      return unexpected(services.error());
+    if (const auto* agreement = agreement::running_in(*services))
+      at_ = agreement->at;
     handles_ = start_tree(std::move(links), std::move(parts), std::move(*services));
+    return {};
   }
 
   static void tell_covered(const brb::delivered_vector& delivered, const life_options& of) {
@@ -325,7 +343,10 @@ expected<std::unique_ptr<node_life>, explained> start_production(life_options op
   auto opened = open_log(options);
   if (!opened)
     return unexpected(opened.error());
-  return std::make_unique<production_life>(std::move(options), std::move(*opened));
+  auto life = std::make_unique<production_life>(std::move(options), std::move(opened->memory));
+  if (const auto begun = life->begin(opened->promises); !begun)
+    return unexpected(begun.error());
+  return std::unique_ptr<node_life>{std::move(life)};
 }
 
 } // namespace troupe::lab

@@ -28,6 +28,7 @@ bool works_locally(fault_kind kind) {
   case fault_kind::pause:
   case fault_kind::slow:
   case fault_kind::kill_actor:
+  case fault_kind::block_actor:
     return false;
   default:
     return true;
@@ -35,13 +36,15 @@ bool works_locally(fault_kind kind) {
 }
 
 void nemesis::start() {
-  for (const auto& spec : options_.what->faults) {
-    if (!options_.virtual_at && !works_locally(spec.kind)) {
-      left_out_.insert(spec.kind);
-      continue;
-    }
-    plan_next(spec, 0, options_.load_from);
-  }
+  for (const auto& spec : options_.what->faults)
+    add(spec, options_.load_from);
+}
+
+void nemesis::add(const fault_spec& spec, duration from) {
+  if (options_.virtual_at || works_locally(spec.kind))
+    plan_next(specs_.emplace_back(spec), 0, from);
+  else
+    left_out_.insert(spec.kind);
 }
 
 void nemesis::plan_next(const fault_spec& spec, std::uint32_t done, duration from) {
@@ -49,7 +52,7 @@ void nemesis::plan_next(const fault_spec& spec, std::uint32_t done, duration fro
     return;
   if (spec.at && done > 0)
     return;
-  const auto when = spec.at ? options_.load_from + *spec.at : from + drawn_exponential(rng(), *spec.every);
+  const auto when = from + (spec.at ? *spec.at : drawn_exponential(rng(), *spec.every));
   options_.plan->at(when, [this, &spec, done, when] {
     if (over_)
       return;

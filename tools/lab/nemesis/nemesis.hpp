@@ -9,6 +9,7 @@
 #include "tools/lab/run/drawn_time.hpp"
 #include "tools/lab/venue/wire_faults.hpp"
 
+#include <deque>
 #include <functional>
 #include <set>
 #include <vector>
@@ -36,6 +37,8 @@ public:
 
   /// Puts the first fault of each kind on the agenda.
   void start();
+  /// Puts one more fault on the agenda. Its times count from `from`.
+  void add(const fault_spec& spec, duration from);
   /// Stops injecting faults, repairs everything, and restarts every node that can start.
   void mend_all();
 
@@ -62,6 +65,8 @@ private:
   deed partition(const fault_spec& spec);
   deed clog();
   bool kill_ready_actor(node_index victim, const std::string& style);
+  deed block_actor(const std::string& style, node_index victim);
+  caf::scheduled_actor* ready_actor(node_index victim, const std::string& style);
   std::optional<deed> crash(const fault_spec& spec, node_index victim);
   void begin_churn(const fault_spec& spec);
   void live_and_leave(const fault_spec& spec, node_index who);
@@ -78,6 +83,7 @@ private:
   duration now() const { return options_.nodes->at().now(); }
 
   nemesis_options options_;
+  std::deque<fault_spec> specs_; ///< the agenda's tasks refer to them
   std::vector<fault_record> faults_;
   std::map<std::size_t, mend> to_mend_; ///< by index of the record
   std::set<node_index> afflicted_;      ///< nodes that are down or paused

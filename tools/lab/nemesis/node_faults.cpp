@@ -192,6 +192,8 @@ std::optional<nemesis::deed> nemesis::on_actor(const fault_spec& spec, node_inde
     return deed{node_name(victim) + ", line " + std::to_string(nth), nullptr};
   }
   const auto tell = [&](const std::string& what) { nodes.tell({now(), victim, injected{what}}); };
+  if (spec.kind == fault_kind::block_actor)
+    return block_actor(spec.style, victim);
   if (spec.style == "store") {
     tell("the store ends");
     crash_actor(nodes.life(victim)->store());
@@ -201,21 +203,51 @@ std::optional<nemesis::deed> nemesis::on_actor(const fault_spec& spec, node_inde
   return deed{node_name(victim) + ", " + (spec.style.empty() ? "any" : spec.style), nullptr};
 }
 
+/// From when it next gets a message.
+nemesis::deed nemesis::block_actor(const std::string& style, node_index victim) {
+  afflicted_.insert(victim);
+  struct state {
+    std::optional<std::uint64_t> actor;
+    bool over = false;
+  };
+  const auto now = std::make_shared<state>();
+  options_.virtual_at->hunt([this, now, victim, style] {
+    const auto* chosen = now->over ? nullptr : ready_actor(victim, style);
+    if (!chosen)
+      return now->over;
+    now->actor = chosen->id();
+    options_.virtual_at->block(chosen->id());
+    return true;
+  });
+  return {node_name(victim) + ", " + style, [this, now, victim] {
+            now->over = true;
+            afflicted_.erase(victim);
+            if (now->actor)
+              options_.virtual_at->unblock(*now->actor);
+          }};
+}
+
 /// Crashes an actor between two messages. Returns false if no actor of this kind is ready to run.
 bool nemesis::kill_ready_actor(node_index victim, const std::string& style) {
-  auto& nodes = *options_.nodes;
-  if (!nodes.up(victim) || over_)
-    return over_;
-  const auto roots = nodes.life(victim)->roots();
+  if (over_)
+    return true;
+  const auto* chosen = ready_actor(victim, style);
+  if (!chosen)
+    return false;
+  options_.nodes->tell({now(), victim, injected{std::string{chosen->name()} + " ends"}});
+  crash_actor(chosen->address());
+  return true;
+}
+
+/// One that has messages and is supervised, or null.
+caf::scheduled_actor* nemesis::ready_actor(node_index victim, const std::string& style) {
+  if (!options_.nodes->up(victim))
+    return nullptr;
+  const auto roots = options_.nodes->life(victim)->roots();
   auto ready = options_.virtual_at->ready_actors(victim, {roots.begin(), roots.end()});
   if (style != "any")
     std::erase_if(ready, [&](const auto* actor) { return actor->name() != style; });
-  if (ready.empty())
-    return false;
-  const auto* chosen = ready[rng().below(ready.size())];
-  nodes.tell({now(), victim, injected{std::string{chosen->name()} + " ends"}});
-  crash_actor(chosen->address());
-  return true;
+  return ready.empty() ? nullptr : ready[rng().below(ready.size())];
 }
 
 } // namespace troupe::lab

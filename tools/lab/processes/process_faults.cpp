@@ -13,9 +13,34 @@ namespace troupe::lab {
 namespace {
 
 constexpr duration slow_period = std::chrono::milliseconds{100};
+// A supervisor allows three restarts in five seconds. More would end the node.
+constexpr duration between_actor_faults = std::chrono::milliseconds{2500};
+constexpr duration ask_again_after = std::chrono::milliseconds{200};
+
+bool hits_actor(const fault_spec& spec) {
+  return spec.kind == fault_kind::throw_in_handler || spec.kind == fault_kind::kill_actor ||
+         spec.kind == fault_kind::block_actor;
+}
+
+/// The names in the answer of `actors`, which ends each with a colon if there is more to say.
+std::vector<std::string> actors_named(const std::string& style, std::string_view told) {
+  std::vector<std::string> all;
+  while (!told.empty()) {
+    const auto line = told.substr(0, told.find('\n'));
+    told.remove_prefix(std::min(told.size(), line.size() + 1));
+    const std::string name{line.substr(0, line.find(": "))};
+    const auto last = name.substr(name.rfind('/') + 1);
+    if (style.empty() || style == "any" || last == style)
+      all.push_back(name);
+  }
+  return all;
+}
 
 bool works_on_processes(const fault_spec& spec) {
   switch (spec.kind) {
+  case fault_kind::throw_in_handler:
+  case fault_kind::kill_actor:
+  case fault_kind::block_actor:
   case fault_kind::partition:
   case fault_kind::cut:
   case fault_kind::break_link:
@@ -54,6 +79,8 @@ void process_faults::plan_next(const fault_spec& spec, std::uint32_t done, durat
 }
 
 void process_faults::strike(const fault_spec& spec) {
+  if (hits_actor(spec))
+    return strike_actor(spec);
   const auto whom = victims(spec);
   if (whom.empty())
     return;
@@ -73,6 +100,59 @@ void process_faults::strike(const fault_spec& spec) {
   with_.plan->at(with_.now() + lasts, [this, index] {
     if (auto mending = to_mend_.extract(index))
       mending.mapped()();
+  });
+}
+
+/// Asks a node for its actors, and hits one of them.
+void process_faults::strike_actor(const fault_spec& spec) {
+  std::vector<node_index> able;
+  for (node_index i = 0; i < with_.nodes->size(); ++i) {
+    const bool named = spec.nodes.empty() || std::ranges::count(spec.nodes, i) > 0;
+    const auto last = actor_struck_.find(i);
+    if (named && (*with_.nodes)[i].running &&
+        (last == actor_struck_.end() || with_.now() >= last->second + between_actor_faults))
+      able.push_back(i);
+  }
+  if (able.empty())
+    return;
+  const auto victim = able[with_.rng.below(able.size())];
+  actor_struck_[victim] = with_.now();
+  with_.call(victim, {"actors"}, [this, &spec, victim](const auto& told) {
+    const auto names = told ? actors_named(spec.style, *told) : std::vector<std::string>{};
+    if (!over_ && !names.empty())
+      hit_actor(spec, victim, names[with_.rng.below(names.size())]);
+  });
+}
+
+void process_faults::hit_actor(const fault_spec& spec, node_index on, const std::string& actor) {
+  const bool blocks = spec.kind == fault_kind::block_actor;
+  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(spec.lasts).count();
+  const auto order = blocks ? std::vector<std::string>{"block", actor, std::to_string(ms)}
+                            : std::vector<std::string>{"crash", actor};
+  with_.call(on, order, [this, &spec, on, actor, blocks](const auto& told) {
+    if (!told)
+      return; // the node has ended meanwhile
+    const auto end = with_.now() + (blocks ? spec.lasts : duration{});
+    done_.push_back({std::string{name_of(spec.kind)}, node_name(on) + ", " + actor, with_.now(), end});
+    if (blocks)
+      expect_report(on, actor, end);
+  });
+}
+
+/// While an actor is blocked, its node must say so.
+void process_faults::expect_report(node_index on, const std::string& actor, duration until) {
+  with_.call(on, {"actors"}, [this, on, actor, until](const auto& told) {
+    if (!told)
+      return; // the node has ended
+    const auto line = told->find(actor + ": ");
+    if (line != told->npos &&
+        told->substr(line, told->find('\n', line) - line).find("busy for") != told->npos)
+      return void(++blocked_seen_);
+    if (with_.now() < until)
+      return with_.plan->at(with_.now() + ask_again_after,
+                            [this, on, actor, until] { expect_report(on, actor, until); });
+    if (blocked_missed_.empty())
+      blocked_missed_ = fmt::format("{} did not report that {} was blocked", node_name(on), actor);
   });
 }
 

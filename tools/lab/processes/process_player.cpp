@@ -26,7 +26,8 @@ constexpr duration equal_limit = 60s; ///< for all nodes to read the same after 
 constexpr duration read_limit = 3s;
 constexpr duration look_after = 100ms;
 constexpr duration read_again_after = 200ms;
-constexpr std::size_t changes_kept = 400; // for the report
+constexpr std::size_t changes_kept = 400;        // for the report
+constexpr std::uint64_t memory_max = 512u << 20; ///< of each worker
 
 /// Users of one workload.
 struct users {
@@ -39,8 +40,11 @@ class process_player {
 public:
   process_player(const scenario& what, const experiment_options& how, worker_processes& on)
     : what_(what), how_(how), on_(on), nodes_(what.nodes), told_(what.nodes),
-      faults_(
-        {&what, &on, &plan_, random_stream{how.seed}.split("nemesis"), [this] { return now(); }, &nodes_}) {
+      faults_({&what, &on, &plan_, random_stream{how.seed}.split("nemesis"), [this] { return now(); },
+               &nodes_,
+               [this](node_index which, const words& order, process_faults::answered done) {
+                 call(which, order, std::move(done));
+               }}) {
     std::size_t number = 0;
     for (const auto& spec : what.workloads)
       users_.push_back(
@@ -122,6 +126,8 @@ private:
       if (nodes_[i].running && nodes_[i].address != told_[i])
         introduce(i);
     look_for_twins();
+    for (std::size_t worker = 0; worker < on_.workers(); ++worker)
+      memory_ = std::max(memory_, on_.memory(worker));
   }
 
   /// Tells a node that has started where the others are, as its own address is new, and perhaps theirs, too.
@@ -254,6 +260,13 @@ private:
     judge("equal-states", fmt::format("{} nodes", values.size()), unequal);
     judge("liveness", fmt::format("all nodes answered {} after the faults", duration_text(back.value_or(0s))),
           why_late(back, values));
+    judge("memory", fmt::format("at most {} MiB for each worker", memory_ >> 20),
+          memory_ <= memory_max
+            ? ""
+            : fmt::format("a worker used {} MiB, more than {}", memory_ >> 20, memory_max >> 20));
+    if (faults_.blocked_seen() > 0 || !faults_.blocked_missed().empty())
+      judge("blocked-actors", fmt::format("{} were reported by their nodes", faults_.blocked_seen()),
+            faults_.blocked_missed());
   }
 
   std::string why_late(const std::optional<duration>& back, const final_values& values) const {
@@ -328,6 +341,7 @@ private:
   std::size_t introductions_ = 0; ///< that wait for an answer
   std::deque<users> users_;
   process_faults faults_;
+  std::uint64_t memory_ = 0;  ///< the most that a worker has used
   std::size_t sightings_ = 0; ///< of a process that uses the data of a node
   std::string twins_;         ///< the first node that ran twice, and where
   duration twins_at_{};

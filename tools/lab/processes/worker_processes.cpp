@@ -6,6 +6,8 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <unistd.h>
+
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -100,6 +102,13 @@ worker_processes::~worker_processes() {
 
 pid_t worker_processes::process(std::size_t worker) const {
   return child_of(workers_[worker].keeper.pid);
+}
+
+std::uint64_t worker_processes::memory(std::size_t worker) const {
+  std::ifstream statm{fmt::format("/proc/{}/statm", process(worker))};
+  std::uint64_t all = 0, resident = 0;
+  statm >> all >> resident;
+  return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
 std::vector<placed_node> worker_processes::look() const {

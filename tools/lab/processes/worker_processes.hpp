@@ -42,6 +42,8 @@ public:
   link_proxy& link(std::size_t worker) { return *workers_[worker].link; }
   /// The process that runs the nodes. 0: it is being started again.
   pid_t process(std::size_t worker) const;
+  /// Bytes of memory that it uses; 0 while it is being started.
+  std::uint64_t memory(std::size_t worker) const;
   const troupe::cluster::client& client() const { return *client_; }
 
   /// By node. Empty if the controller does not answer.

@@ -2,26 +2,14 @@
 #include "tools/lab/result/replay_line.hpp"
 
 #include "tools/lab/result/results_json.hpp"
+#include "tools/testkit/shell_word.hpp"
 
 #include <fmt/format.h>
 
 namespace troupe::lab {
 namespace {
 
-constexpr std::string_view safe = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./+:@%,=";
 constexpr std::size_t revision_digits = 7;
-
-std::string shell_word(const std::string& word) {
-  if (!word.empty() && word.find_first_not_of(safe) == std::string::npos)
-    return word;
-  std::string out = "'";
-  for (const char c : word)
-    if (c == '\'')
-      out += "'\\''";
-    else
-      out += c;
-  return out + "'";
-}
 
 } // namespace
 

@@ -60,6 +60,7 @@ enum class fault_kind : std::uint8_t {
   // actors
   throw_in_handler, ///< "throw": crashes the handler of the `nth` message of one of the node's actors
   kill_actor,       ///< an actor ends between two messages; style: any, or the kind
+  block_actor,      ///< an actor does nothing for a while, and its messages wait; style as above
 };
 
 enum class fault_level : std::uint8_t { byte, record };

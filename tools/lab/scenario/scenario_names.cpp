@@ -10,7 +10,7 @@ namespace {
 
 static_assert(name_of(algorithm::bracha) == "bracha");
 static_assert(name_of(fault_kind::crash) == "crash" && name_of(fault_kind::torn_write) == "torn-write");
-static_assert(name_of(fault_kind::kill_actor) == fault_names.back());
+static_assert(name_of(fault_kind::block_actor) == fault_names.back());
 
 constexpr std::array<std::string_view, 4> partition_styles{"halves", "one-way", "bridge", "isolate"};
 constexpr std::array<std::string_view, 4> crash_styles{"restart", "lose-disk", "torn-write",
@@ -48,6 +48,7 @@ const fault_rule& rule_of(fault_kind which) {
     {.lasts = true, .level = true},                          // sync-fails
     {.nth = true},                                           // throw
     {.styles = actor_styles()},                              // kill-actor
+    {.lasts = true, .styles = actor_styles()},               // block-actor
   }};
   return rules[static_cast<std::size_t>(which)];
 }

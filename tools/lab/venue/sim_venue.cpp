@@ -107,11 +107,23 @@ void sim_venue::resume(node_index which, const peer_id& id) {
   hold_paused();
 }
 
+void sim_venue::block(std::uint64_t actor) {
+  blocked_.insert(actor);
+  hold_paused();
+}
+
+void sim_venue::unblock(std::uint64_t actor) {
+  blocked_.erase(actor);
+  hold_paused();
+}
+
 void sim_venue::hold_paused() {
-  if (paused_.empty())
+  if (paused_.empty() && blocked_.empty())
     return scheduler_.hold(nullptr);
   scheduler_.hold([this](caf::resumable& job) {
     const auto* actor = dynamic_cast<caf::scheduled_actor*>(&job);
+    if (actor && blocked_.contains(actor->id()))
+      return true;
     const auto owner = actor ? owners_->owner(actor->id()) : std::nullopt;
     return owner && paused_.contains(*owner);
   });

@@ -44,6 +44,9 @@ public:
   /// Nothing of the node runs until it is resumed.
   void pause(node_index which, const peer_id& id);
   void resume(node_index which, const peer_id& id);
+  /// The actor does not run until it is unblocked. Its messages wait.
+  void block(std::uint64_t actor);
+  void unblock(std::uint64_t actor);
 
   /// Equal for equal runs. Covers everything that the network delivered or lost, and the
   /// numbers added by the recorder.
@@ -67,6 +70,7 @@ private:
   transport::sim_world::trace_hook hook_;
   std::uint64_t deliveries_ = 0;
   std::set<node_index> paused_;
+  std::set<std::uint64_t> blocked_; ///< actors
   std::function<void()> after_event_;
   std::function<bool()> hunt_;
   configured config_;

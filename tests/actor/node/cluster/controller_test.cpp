@@ -1,23 +1,106 @@
 // SPDX-License-Identifier: BSD-3-Clause
+#include "actors/runtime/shell/caller.hpp"
 #include "node/cluster/controller_actor.hpp"
+#include "node/cluster/node_calls.hpp"
+#include "node/version.hpp"
 #include "tests/support/stage.hpp"
 
+#include <caf/typed_response_promise.hpp>
 #include <catch2/catch.hpp>
+
+namespace controller_test {
 
 using namespace troupe;
 using namespace troupe::cluster;
+using std::chrono::seconds;
+
+struct silent_state {
+  std::vector<caf::typed_response_promise<flat<wire::ClusterAnswer>>> calls;
+  static inline const char* name = "silent";
+};
+
+/// A worker that runs the node `a`, and answers no calls.
+worker_handle::behavior_type silent_worker(self_ptr<worker_handle, silent_state> self, node_context,
+                                           controller_handle controller) {
+  flatbuffers::FlatBufferBuilder b;
+  const auto nodes = write_nodes(b, {{"a", node_state::running}});
+  const auto cluster = b.CreateString("c1");
+  const auto version = b.CreateString(source_revision());
+  const auto name = b.CreateString("worker-1");
+  request(self, controller, seconds{1},
+          finished(b, wire::CreateClusterJoin(b, cluster, version, name, 1, 0, nodes)))
+    .then([](const flat<wire::ClusterWelcome>&) {}, [](const caf::error&) {});
+  return {[](const flat<wire::ClusterOrders>&) {}, [](const flat<wire::ClusterQuit>&) {},
+          [self](const flat<wire::ClusterCall>&) -> reply<flat<wire::ClusterAnswer>> {
+            self->state.calls.push_back(self->make_response_promise<flat<wire::ClusterAnswer>>());
+            return self->state.calls.back();
+          }};
+}
+
+struct scene {
+  test::stage on;
+  std::vector<std::pair<std::string, bool>> remembered;
+  controller_inside controller = spawn_controller(
+    on.system(), on.context("controller"),
+    {"c1", {{"a"}}, [this](const std::string& worker, bool drained) -> expected<void, explained> {
+       remembered.emplace_back(worker, drained);
+       return {};
+     }});
+
+  ~scene() { on.stop(controller); }
+  worker_handle join() {
+    auto made = spawn(on.system(), on.context("worker"), silent_worker, controller_handle{controller});
+    on.run();
+    return made;
+  }
+  /// Whether the controller carries it out.
+  bool tell(worker_order::kind what, const std::string& worker = {}) {
+    std::optional<bool> done;
+    post(controller, worker_order{what, worker, [&](const auto& how) { done = how.has_value(); }});
+    on.run();
+    return done.value();
+  }
+};
 
 TEST_CASE("cluster: an order for no worker is refused, and does not reach all of them", "[actor][cluster]") {
-  test::stage on;
-  const auto controller = spawn_controller(on.system(), on.context("controller"), {"c1", {{"a"}}});
-  const auto tell = [&](worker_order::kind what) {
-    std::optional<bool> done;
-    post(controller, worker_order{what, "", [&](const auto& how) { done = how.has_value(); }});
-    on.run();
-    return done;
-  };
-  REQUIRE(tell(worker_order::kind::kill) == false);
-  REQUIRE(tell(worker_order::kind::drain) == false);
-  REQUIRE(tell(worker_order::kind::end) == true);
-  on.stop(controller);
+  scene now;
+  REQUIRE_FALSE(now.tell(worker_order::kind::kill));
+  REQUIRE_FALSE(now.tell(worker_order::kind::drain));
+  REQUIRE(now.tell(worker_order::kind::end));
 }
+
+TEST_CASE("cluster: a drained worker can be resumed while it is away", "[actor][cluster]") {
+  scene now;
+  const auto worker = now.join();
+  REQUIRE_FALSE(now.tell(worker_order::kind::resume, "worker-1")); // it is not drained
+  REQUIRE(now.tell(worker_order::kind::drain, "worker-1"));
+  now.on.stop(worker);
+  REQUIRE(now.tell(worker_order::kind::resume, "worker-1"));
+  REQUIRE(now.remembered ==
+          std::vector<std::pair<std::string, bool>>{{"worker-1", true}, {"worker-1", false}});
+}
+
+TEST_CASE("cluster: large calls that wait cannot fill the memory", "[actor][cluster]") {
+  scene now;
+  const auto worker = now.join();
+  const auto caller = spawn_caller(now.on.system(), now.on.context("caller"));
+  flatbuffers::FlatBufferBuilder b;
+  const auto node = b.CreateString("a");
+  const auto data = b.CreateVector(std::vector<std::uint8_t>(call_bytes_max));
+  const auto put = wire::CreateClusterPut(b, 0, 0, data);
+  const auto call =
+    finished(b, wire::CreateClusterCall(b, node, 0, wire::ClusterRequest::ClusterPut, put.Union()));
+  std::vector<std::string> refused;
+  constexpr std::size_t sent = 100;
+  for (std::size_t i = 0; i < sent; ++i) // they share one copy of the data
+    request_from<flat<wire::ClusterAnswer>>(
+      caller, now.controller, seconds{40}, call,
+      [&](const flat<wire::ClusterAnswer>& told) { refused.push_back(text_of(told->error())); },
+      [](const std::string&) {});
+  now.on.run();
+  REQUIRE(refused.size() == sent - calls_bytes_max / call.view().size());
+  REQUIRE(refused.front() == no_room);
+  now.on.stop(caller, worker);
+}
+
+} // namespace controller_test

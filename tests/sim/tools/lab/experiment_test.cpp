@@ -116,6 +116,7 @@ TEST_CASE("experiment: every kind of fault happens and is reported", "[sim][lab]
     {"sync-fails", "at = \"1s\"\nlasts = \"500ms\""},
     {"throw", "at = \"1s\"\nnth = 1"},
     {"kill-actor", "every = \"200ms\""},
+    {"block-actor", "at = \"1s\"\nlasts = \"500ms\""},
   };
   for (const auto& [kind, keys] : all) {
     INFO(kind);

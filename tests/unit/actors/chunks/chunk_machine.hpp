@@ -46,8 +46,8 @@ inline bytes content_of(const digest& address, std::size_t size = chunk_size) {
   return made;
 }
 
-inline expected<std::vector<std::size_t>, store_errc> put(chunk_store& to, const addresses& which,
-                                                          std::size_t size = chunk_size) {
+inline expected<void, store_errc> put(chunk_store& to, const addresses& which,
+                                      std::size_t size = chunk_size) {
   std::vector<bytes> contents;
   std::vector<chunk_store::item> all;
   for (const auto& one : which)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What a node keeps for its users: pinned files, and uploaded chunks that no other node has.
+#include "tests/support/faulty_storage.hpp"
 #include "tests/unit/actors/chunks/chunk_machine.hpp"
 
 namespace chunk_store_test {
@@ -20,7 +21,9 @@ TEST_CASE("chunk store: pinned chunks stay until they are unpinned", "[unit][chu
     CHECK(on->read(one).value() == content_of(one));
   CHECK(has(on, at(0, 20)));
   CHECK_FALSE(has(on, at(0, 21)));
-  CHECK(put(*on.now, pinned).value().empty()); // peers still find them in the bin
+  const auto before = on->newest();
+  REQUIRE(put(*on.now, pinned));
+  CHECK(on->newest() == before); // peers still find them in the bin
   CHECK(listed_in(on, 0, 20) == addresses{pinned[0], pinned[1], pinned[2], pinned[3], pinned[4], at(0, 20)});
 
   REQUIRE(on->unpin(at(1, 2)));
@@ -42,7 +45,7 @@ TEST_CASE("chunk store: there is no room if all chunks are pinned", "[unit][chun
   REQUIRE(put(*on.now, all));
   REQUIRE(pin(*on.now, at(1, 1), 0, all));
   CHECK(put(*on.now, {at(5, 500)}).error() == store_errc::quota_exceeded);
-  CHECK(put(*on.now, all).value().empty());
+  CHECK(put(*on.now, all));
   CHECK(on->size() == 100);
   REQUIRE(on->unpin(at(1, 1)));
   CHECK(put(*on.now, {at(5, 500)}));
@@ -168,6 +171,45 @@ TEST_CASE("chunk store: knows how many chunks are on no other node", "[unit][chu
   on->note_copies(4, 1'000); // more than there are
   REQUIRE(put(*on.now, several(4, 100, 1)));
   CHECK(on->only_here() == 2);
+}
+
+/// Has room for 150,000 bytes, and a few short records.
+class small_disk final : public test::faulty_storage {
+public:
+  using faulty_storage::faulty_storage;
+  outcome append(const std::string& name, byte_view data) override {
+    auto used = data.size();
+    for (const auto& file : list().value())
+      used += size(file).value();
+    return data.size() > 1'000 && used > 150'000 ? outcome{unexpected(store_errc::no_space)}
+                                                 : faulty_storage::append(name, data);
+  }
+};
+
+TEST_CASE("chunk store: an upload gets room on a full disk that is smaller than the quota",
+          "[unit][chunks]") {
+  const auto disk = std::make_shared<small_disk>(std::make_shared<store::memory_storage>());
+  const auto values =
+    store::value_store::open(disk, std::make_shared<store::memory_record_store>(), {1'000'000, 10'000});
+  const auto on = chunk_store::open(values.value().store, self, true, 7).value();
+  std::uint64_t stored = 0;
+  while (stored < 1'000 && put(*on, several(1, stored, 5)))
+    stored += 5;
+  REQUIRE(stored < 150);
+  CHECK(put(*on, several(1, 2'000, 5)).error() == store_errc::no_space); // chunks of a peer
+  const auto upload = std::make_shared<int>();
+  on->work_for(upload);
+  CHECK(put(*on, several(1, 3'000, 5)));
+  CHECK(on->has(several(1, 3'000, 5)).value() == std::vector<bool>(5, true));
+}
+
+TEST_CASE("chunk store: deleted chunks do not wait for another node", "[unit][chunks]") {
+  machine on;
+  REQUIRE(put(*on.now, several(1, 0, 60)));
+  REQUIRE(put(*on.now, several(4, 100, 60))); // takes the place of the others
+  CHECK(on->only_here() == 60);
+  on->note_copies(4, endless);
+  CHECK(on->only_here() == 0);
 }
 
 TEST_CASE("chunk store: uploaded chunks stay until another node has them", "[unit][chunks]") {

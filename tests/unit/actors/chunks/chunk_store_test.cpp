@@ -7,7 +7,7 @@ namespace chunk_store_test {
 TEST_CASE("chunk store: chunks are in the bin of their proximity", "[unit][chunks]") {
   machine on;
   const addresses all{at(0, 1), at(3, 2), at(16, 3), at(200, 4), at(3, 5)};
-  CHECK(put(*on.now, all).value() == std::vector<std::size_t>{0, 3, 16});
+  REQUIRE(put(*on.now, all));
   CHECK(listed_in(on, 0) == addresses{all[0]});
   CHECK(listed_in(on, 3) == addresses{all[1], all[4]});
   CHECK(listed_in(on, 16) == addresses{all[2], all[3]});
@@ -22,9 +22,11 @@ TEST_CASE("chunk store: chunks are in the bin of their proximity", "[unit][chunk
 TEST_CASE("chunk store: chunks are stored once", "[unit][chunks]") {
   machine on;
   const addresses some{at(1, 1), at(1, 2), at(1, 1)};
-  CHECK(put(*on.now, some).value() == std::vector<std::size_t>{1});
-  CHECK(put(*on.now, some).value().empty());
-  CHECK(put(*on.now, {at(1, 2), at(2, 3)}).value() == std::vector<std::size_t>{2});
+  REQUIRE(put(*on.now, some));
+  REQUIRE(put(*on.now, some));
+  REQUIRE(put(*on.now, {at(1, 2), at(2, 3)}));
+  CHECK(on->newest()[1] == 2);
+  CHECK(on->newest()[2] == 1);
   CHECK(listed_in(on, 1) == addresses{some[0], some[1]});
   CHECK(on->used() == 3 * chunk_size);
 }
@@ -89,7 +91,10 @@ TEST_CASE("chunk store: the farthest and oldest chunks are deleted to make room"
   REQUIRE(put(*on.now, several(5, 2'000, 60)));
   CHECK(listed_in(on, 0).empty());
   CHECK(listed_in(on, 1).empty());
-  CHECK(listed_in(on, 2).empty()); // also from the depth on, if there is no other way
+  // Also from the depth on, if there is no other way. There, only the age counts.
+  CHECK(listed_in(on, 2) == addresses{at(2, 14), at(2, 114), at(2, 214), at(2, 314), at(2, 18), at(2, 118),
+                                      at(2, 218), at(2, 318)});
+  CHECK(listed_in(on, 3).size() == 9);
   CHECK(listed_in(on, 4).size() == 20);
   CHECK(on->used() <= on->quota());
 }
@@ -192,7 +197,7 @@ TEST_CASE("chunk store: a changed chunk is not returned, and can be put again", 
   on.disk->flip(file, static_cast<std::size_t>(place.begin() - log.begin()) + 500, 3);
   CHECK_FALSE(on->read(one).value());
   CHECK_FALSE(has(on, one));
-  CHECK(put(*on.now, {one}).value() == std::vector<std::size_t>{3});
+  REQUIRE(put(*on.now, {one}));
   CHECK(on->read(one).value() == content);
   CHECK(on->read(at(3, 2)).value());
 }

@@ -177,6 +177,19 @@ TEST_CASE("dial desk: an address without a peer id is redialled until somebody a
   REQUIRE(requests(desk).empty());
 }
 
+TEST_CASE("dial desk: addresses that are forgotten are not dialled again, and have no owner",
+          "[unit][peer]") {
+  dial_desk desk{random_stream{1}, 8};
+  desk.keep_unknown({address(1)}, {});
+  const auto asked = requests(desk);
+  desk.forget_unknown({address(1)});
+  REQUIRE(desk.unknown().empty());
+  REQUIRE(desk.under_way() == 0);
+  REQUIRE_FALSE(desk.reached(asked[0].id, someone(5), {}));
+  desk.expire(timer_id{1}, at(10s));
+  REQUIRE(requests(desk).empty());
+}
+
 TEST_CASE("dial desk: gives up an address that leads to this node", "[unit][peer]") {
   dial_desk desk{random_stream{1}, 8};
   desk.keep_unknown({address(1)}, {});

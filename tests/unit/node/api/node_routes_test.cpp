@@ -34,7 +34,9 @@ node_sources sources(bool ready = true) {
     answer({{alice, bob, carol}, {bob_itself, alice_as_seen_by_bob}});
   };
   made.status = [] { return R"({"ready":true})"; };
-  made.actors = [] { return std::vector<actor_status>{{"i:aaaaaa/services/echo", 5, 2, true}}; };
+  made.actors = [] {
+    return std::vector<actor_status>{{"i:aaaaaa/services/echo", 5, 2, true, std::chrono::seconds{3}}};
+  };
   made.events = std::make_shared<event_feed>();
   return made;
 }
@@ -71,9 +73,10 @@ TEST_CASE("node routes: status, peers and actors are JSON", "[unit][api]") {
   CHECK(one.status == 200);
   CHECK_THAT(one.body, Contains(R"("actor":"i:bbbbbb")") && !Contains("i:aaaaaa"));
   CHECK(ask(sources(), "/api/v1/peers/12D3KooX").status == 404);
-  CHECK(ask(sources(), "/api/v1/actors").body ==
-        R"({"actors":[{"name":"i:aaaaaa/services/echo","restarts":2,"waiting":5,"running":true}]})"
-        "\n");
+  CHECK(
+    ask(sources(), "/api/v1/actors").body ==
+    R"({"actors":[{"name":"i:aaaaaa/services/echo","restarts":2,"waiting":5,"busy_ms":3000,"running":true}]})"
+    "\n");
 }
 
 TEST_CASE("node routes: the network merges what the nodes of this process know", "[unit][api]") {

@@ -22,7 +22,8 @@ struct scene {
   time_point now{seconds{100}};
   std::map<std::string, names> ordered;
 
-  explicit scene(const names& nodes, bool settled = true) : machine({nodes}) {
+  explicit scene(const names& nodes, bool settled = true, const std::set<std::string>& drained = {})
+    : machine({nodes, 0, drained}) {
     machine.start(now);
     if (settled)
       settle();
@@ -51,6 +52,10 @@ struct scene {
   }
   void drain(const std::string& worker) {
     machine.handle(placement::drain{worker}, now);
+    take();
+  }
+  void resume(const std::string& worker) {
+    machine.handle(placement::resume{worker}, now);
     take();
   }
   /// The worker has done what it was told.
@@ -108,9 +113,30 @@ TEST_CASE("cluster: a drained worker keeps its nodes until another one can take 
   on.join("w2");
   REQUIRE(on.ordered["w1"].empty());
   REQUIRE(on.ordered["w2"] == names{"a", "b"});
-  on.join("w1"); // it was restarted, so it takes nodes again
-  on.lose("w2");
-  REQUIRE(on.ordered["w1"] == names{"a", "b"});
+}
+
+TEST_CASE("cluster: a drained worker takes nodes again when the operator says so, and not before",
+          "[unit][cluster]") {
+  scene on{{"a"}, true, {"w1"}}; // it was drained before this controller was started
+  on.join("w1");
+  REQUIRE(on.ordered["w1"].empty());
+  on.lose("w1");
+  on.join("w1");
+  REQUIRE(on.machine.snapshot().workers.front().drained);
+  REQUIRE(on.ordered["w1"].empty());
+  on.resume("w1");
+  REQUIRE(on.ordered["w1"] == names{"a"});
+}
+
+TEST_CASE("cluster: a drained worker that crashes gets its nodes back if nobody else can take them",
+          "[unit][cluster]") {
+  scene on{{"a"}};
+  on.join("w1");
+  on.obey("w1");
+  on.drain("w1");
+  on.lose("w1");
+  on.join("w1");
+  REQUIRE(on.ordered["w1"] == names{"a"});
 }
 
 TEST_CASE("cluster: after a restart of the controller, nodes stay where they run", "[unit][cluster]") {

@@ -97,7 +97,7 @@ TEST_CASE("cluster: certificates of another cluster, name or time are refused", 
   CHECK(refused(all.of("controller", "controller")) == "it has the certificate of 'controller'");
   CHECK_FALSE(refused(others.of("worker-1", "controller")).empty());
   REQUIRE(issue_cluster_certificate(all.at.path(), "old", std::chrono::seconds{-1}));
-  CHECK(refused(all.of("old", "controller")) == "certificate verify failed");
+  CHECK(refused(all.of("old", "controller")) == "certificate verify failed (certificate has expired)");
 }
 
 TEST_CASE("cluster: the side that connects checks the name, too", "[unit][tls][cluster]") {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The program of docs/protocols/chunks.md.
+// The program of docs/protocols/chunks.md, word for word below the line.
 // ----
-#include "actors/chunks/chunks_interface.hpp"
-#include "node/node.hpp"
+#include <troupe/chunks.hpp>
+#include <troupe/node.hpp>
 
 #include <iostream>
 
@@ -14,10 +14,9 @@ using answer = expected<T, chunks::chunk_problem>;
 int main() {
   runtime shared;
   node_config config;
-  config.listen = {"/ip4/127.0.0.1/tcp/0"};
-  const auto first = node::start(shared, {.config = config, .log = nullptr}).value();
+  const auto first = node::start(shared, {.config = config}).value();
   config.peers = {first->listen_addresses().front().text()};
-  const auto second = node::start(shared, {.config = config, .log = nullptr}).value();
+  const auto second = node::start(shared, {.config = config}).value();
 
   const auto file = ask<answer<digest>>(
     [&](auto done) { chunks::files{*first}.put(whole_body("some file contents"), done); });

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The program of docs/protocols/blocks.md.
+// The program of docs/protocols/blocks.md, word for word below the line.
 // ----
-#include "actors/blocks/blocks_interface.hpp"
-#include "node/node.hpp"
+#include <troupe/files.hpp>
+#include <troupe/node.hpp>
 
 #include <iostream>
 
@@ -14,10 +14,9 @@ using answer = expected<T, blocks::file_problem>;
 int main() {
   runtime shared;
   node_config config;
-  config.listen = {"/ip4/127.0.0.1/tcp/0"};
-  const auto first = node::start(shared, {.config = config, .log = nullptr}).value();
+  const auto first = node::start(shared, {.config = config}).value();
   config.peers = {first->listen_addresses().front().text()};
-  const auto second = node::start(shared, {.config = config, .log = nullptr}).value();
+  const auto second = node::start(shared, {.config = config}).value();
 
   const auto id = ask<answer<blocks::content_id>>([&](auto done) {
     blocks::files{*first}.put(whole_body("some file contents"), "hello.txt", "text/plain", done);

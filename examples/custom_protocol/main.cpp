@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The program of docs/tutorial-custom-protocol.md, word for word below the line; see examples_test.
+// The program of docs/tutorial-custom-protocol.md, word for word below the line.
 // ----
-#include "actors/peer/stream.hpp"
-#include "node/node.hpp"
+#include <troupe/node.hpp>
+#include <troupe/stream.hpp>
+
 #include <future>
 #include <iostream>
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The example of docs/protocols/pubsub.md, word for word below the line; system: examples_test compares them.
+// The program of docs/protocols/pubsub.md, word for word below the line.
 // ----
-#include "actors/pubsub/pubsub_interface.hpp"
-#include "messages/codec/utf8.hpp"
-#include "node/node.hpp"
+#include <troupe/node.hpp>
+#include <troupe/pubsub.hpp>
+#include <troupe/text.hpp>
+
 #include <iostream>
 
 // chat [ADDRESS]: sends the lines that you type to all who have joined, and prints theirs.

@@ -1,0 +1,5 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The voting group of a node, and the data that it agrees on: agreement::group.
+#pragma once
+
+#include "actors/agreement/agreement_interface.hpp"

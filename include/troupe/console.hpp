@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The console of a node: `console` prints its log, and `repl::session` runs commands such as `actors`.
+#pragma once
+
+#include "node/console/console.hpp"
+#include "node/repl/repl_session.hpp"

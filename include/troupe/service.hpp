@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Services of your own: actors under supervision, with protocols, settings, metrics and console commands.
+#pragma once
+
+#include "actors/runtime/service_interface.hpp"
+#include "actors/runtime/shell/spawn.hpp"
+#include "actors/runtime/shell/supervisor_interface.hpp"
+#include "messages/codec/frame_writer.hpp"

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Peer ids as text, and texts of strangers that are safe to print.
+#pragma once
+
+#include "messages/codec/peer_id_text.hpp"
+#include "messages/codec/utf8.hpp"

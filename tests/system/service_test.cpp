@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `troupe node` as a service: what systemd hears of it, when it hears nothing, and what a reload changes.
+#include "messages/crypto/keys.hpp"
+#include "node/node.hpp"
+#include "tests/support/scratch_folder.hpp"
+#include "tests/system/node_processes.hpp"
+#include "tools/process/source_tree.hpp"
+
+#include <catch2/catch.hpp>
+
+#include <algorithm>
+#include <atomic>
+#include <csignal>
+#include <fstream>
+#include <future>
+#include <sstream>
+#include <thread>
+
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+namespace service_test {
+
+using namespace troupe;
+using namespace std::chrono_literals;
+using Catch::Matchers::StartsWith;
+using test::node_process;
+
+namespace {
+
+/// Listens in place of systemd.
+class manager {
+public:
+  manager() {
+    sockaddr_un at{};
+    at.sun_family = AF_UNIX;
+    path().copy(at.sun_path, sizeof at.sun_path - 1);
+    REQUIRE(::bind(socket_, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0);
+  }
+  ~manager() { ::close(socket_); }
+  manager(const manager&) = delete;
+  manager& operator=(const manager&) = delete;
+
+  /// How it starts a node.
+  std::vector<std::string> starts(const std::string& more = "TROUPE_AGREEMENT_TYPE=none") const {
+    return {"env", "NOTIFY_SOCKET=" + path(), more, TROUPE_BINARY, "node"};
+  }
+  /// The next message, or nothing if none comes in time.
+  std::string next(std::chrono::milliseconds within = 30s) const {
+    pollfd one{socket_, POLLIN, 0};
+    if (::poll(&one, 1, static_cast<int>(within.count())) <= 0)
+      return {};
+    char text[4'096];
+    const auto size = ::recv(socket_, text, sizeof text, 0);
+    return {text, static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
+  }
+
+private:
+  std::string path() const { return (folder_.path() / "notify").string(); }
+
+  const test::scratch_folder folder_;
+  const int socket_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+};
+
+/// Something that blocks a thread of a node until it is released.
+struct obstacle {
+  std::promise<void> begun;
+  std::promise<void> released;
+
+  void block() {
+    begun.set_value();
+    released.get_future().wait();
+  }
+};
+
+/// Blocks the network's thread when the stream is closed.
+class blocking_stream final : public transport::lane_handler {
+public:
+  explicit blocking_stream(obstacle& by) : by_(by) {}
+  void opened(const transport::lane_ptr&, std::string_view) override {}
+  std::span<std::uint8_t> prepare(std::size_t) override { return buffer_; }
+  void commit(std::size_t) override {}
+  void closed(transport::transport_errc) override { by_.block(); }
+
+private:
+  obstacle& by_;
+  std::uint8_t buffer_[1] = {};
+};
+
+} // namespace
+
+TEST_CASE("service: a node says when it is ready, and when it ends", "[system][service]") {
+  const manager systemd;
+  node_process node{{}, systemd.starts()};
+  CHECK(systemd.next() == "READY=1\nSTATUS=listening on " + node.address());
+  node.process().signal(SIGTERM);
+  CHECK(systemd.next() == "STOPPING=1");
+  REQUIRE(node.process().wait() == 0);
+}
+
+TEST_CASE("service: the watchdog hears nothing while an actor hangs", "[system][service]") {
+  const manager systemd;
+  node_process node{{"--type", "none"}, systemd.starts("WATCHDOG_USEC=400000")};
+  CHECK_THAT(systemd.next(), StartsWith("READY=1\n"));
+  for (int i = 0; i < 3; ++i)
+    REQUIRE(systemd.next() == "WATCHDOG=1");
+  node.reply("block echo/echo 4000", "does nothing for 4000 ms");
+  int heard = 0;
+  while (heard < 10 && !systemd.next(1500ms).empty())
+    ++heard;
+  CHECK(heard < 10);
+  CHECK(systemd.next() == "WATCHDOG=1");
+}
+
+TEST_CASE("node: a watch is silent while the actors or the network's thread hang", "[system][service]") {
+  std::atomic<int> calls{0};
+  obstacle actors;
+  obstacle network;
+  runtime shared{1};
+  const auto made = node::start(shared, {node_config{}, nullptr});
+  REQUIRE(made);
+  auto& running = **made;
+  running.watch(10ms, [&calls] { ++calls; });
+  const auto goes_on = [&calls] {
+    const int before = calls;
+    for (int i = 0; i < 3'000 && calls < before + 3; ++i)
+      std::this_thread::sleep_for(10ms);
+    return calls >= before + 3;
+  };
+  REQUIRE(goes_on());
+  running.peers([&actors](const auto&) { actors.block(); });
+  for (auto* const one : {&actors, &network}) {
+    one->begun.get_future().wait();
+    std::this_thread::sleep_for(200ms);
+    const int before = calls;
+    std::this_thread::sleep_for(500ms);
+    CHECK(calls <= before + 1); // its answers may have been there already
+    one->released.set_value();
+    REQUIRE(goes_on());
+    if (one == &actors)
+      running.open_stream({key_pair::generate().id(), {}, "/nobody/1"},
+                          std::make_unique<blocking_stream>(network));
+  }
+}
+
+TEST_CASE("service: a reload changes the log and the peers, and names what needs a restart",
+          "[system][service]") {
+  const manager systemd;
+  const test::scratch_folder folder;
+  const auto file = (folder.path() / "troupe.toml").string();
+  const auto write = [&file](const std::string& text) { std::ofstream{file} << "[node]\n" << text; };
+  node_process other{{"--type", "none"}};
+  write("log = 'error'\n");
+  node_process node{{"--no-repl", "--config", file}, systemd.starts()};
+  CHECK_THAT(systemd.next(), StartsWith("READY=1\n"));
+
+  write("peers = ['" + other.address() + "']\nsigned_record = false\n[trace]\nslow_ms = 30\n");
+  node.process().signal(SIGHUP);
+  CHECK_THAT(systemd.next(), StartsWith("RELOADING=1\nMONOTONIC_USEC="));
+  CHECK_THAT(systemd.next(), StartsWith("READY=1\n"));
+  CHECK(node.process().read_until("[CONFIG] the settings have been read again"));
+  CHECK(node.process().read_until("restart the node to change") ==
+        "[CONFIG] restart the node to change node.signed_record, trace.slow_ms");
+  other.await("peers 2");
+
+  write("log = 'loud'\n");
+  node.process().signal(SIGHUP);
+  CHECK(node.process().read_until("[CONFIG] nothing is changed: " + file + ":2: node.log must be one of"));
+  node.process().signal(SIGTERM);
+  REQUIRE(node.process().wait() == 0);
+}
+
+TEST_CASE("service: a hangup ends a node that reads commands", "[system][service]") {
+  node_process node{{"--type", "none"},
+                    {"env", "--default-signal=HUP", TROUPE_BINARY, "node"}}; // despite nohup
+  node.process().signal(SIGHUP);
+  REQUIRE(node.process().wait(child_process::seconds{2}) == 0);
+}
+
+TEST_CASE("service: its settings are valid", "[system][service]") {
+  const auto checked =
+    run({TROUPE_BINARY, "config", "check", "--config", in_source_tree("tools/systemd/troupe.toml")});
+  CHECK(checked.output == "the settings are valid\n");
+}
+
+TEST_CASE("service: systemd accepts the units, and finds them safe", "[system][service]") {
+  if (run({"systemd-analyze", "--version"}).code != 0) {
+    WARN("there is no systemd-analyze, so nothing was tested");
+    return;
+  }
+  const test::scratch_folder folder;
+  for (const std::string name : {"troupe.service", "troupe-worker@.service"}) {
+    std::stringstream unit;
+    unit << std::ifstream{in_source_tree("tools/systemd/" + name)}.rdbuf();
+    auto text = unit.str();
+    const std::string start = "\nExecStart=troupe ";
+    REQUIRE(text.find(start) != std::string::npos);
+    text.replace(text.find(start), start.size(), "\nExecStart=" TROUPE_BINARY " "); // it may not be installed
+    const auto file = (folder.path() / name).string();
+    std::ofstream{file} << text;
+    for (const auto& asked : std::vector<std::vector<std::string>>{
+           {"systemd-analyze", "verify", "--man=no", file},
+           {"systemd-analyze", "security", "--offline=yes", "--threshold=20", "--no-pager", file}}) {
+      const auto answer = run(asked);
+      INFO(answer.output);
+      CHECK(answer.code == 0);
+    }
+  }
+}
+
+} // namespace service_test

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "tools/cli/reload.hpp"
+
+#include "node/config/check_config.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::cli {
+
+void reload_settings(const config_options& options, node_config& current, node& running, console& out) {
+  const auto say = [&running](log_level level, const std::string& what) {
+    running.links().context.line(level, "[CONFIG] " + what);
+  };
+  const auto loaded = load_settings(options);
+  if (!loaded) {
+    for (const auto& problem : loaded.error())
+      say(log_level::error, "nothing is changed: " + problem.text);
+    return;
+  }
+  const auto& wanted = loaded->config;
+  current.log = wanted.log;
+  current.peers = wanted.peers;
+  out.set_level(parse_log_level(current.log));
+  running.set_peers(peer_addresses(current));
+  say(log_level::info, "the settings have been read again");
+  std::vector<std::string_view> others;
+  for (const auto& each : settings())
+    if (each.get(current) != each.get(wanted))
+      others.push_back(each.key);
+  if (!others.empty())
+    say(log_level::warn, fmt::format("restart the node to change {}", fmt::join(others, ", ")));
+}
+
+} // namespace troupe::cli

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Reads the settings of a running node again.
+#pragma once
+
+#include "node/console/console.hpp"
+#include "node/node.hpp"
+#include "tools/cli/commands.hpp"
+
+namespace troupe::cli {
+
+/// Applies the log level and the peers, and logs which other settings need a restart. If the settings are
+/// invalid, logs why and changes nothing. `current` are those that the node runs with.
+void reload_settings(const config_options& options, node_config& current, node& running, console& out);
+
+} // namespace troupe::cli

@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# The libraries that programs with troupe link. Each is a package of Debian 12 and 13
+# (docs/decisions/0002-dependencies.md). It is installed, too: find_package(troupe) finds them on other machines with it.
+include(CMakeFindDependencyMacro)
+find_dependency(Threads)
+find_dependency(PkgConfig)
+find_dependency(CAF 0.17.6 COMPONENTS core io)
+find_dependency(FlatBuffers 2.0.8 CONFIG)
+find_dependency(Boost 1.81 CONFIG COMPONENTS json)
+find_dependency(OpenSSL 3.0)
+find_dependency(tl-expected CONFIG)
+find_dependency(fmt CONFIG)
+find_dependency(tomlplusplus CONFIG)
+pkg_check_modules(sodium IMPORTED_TARGET libsodium)
+pkg_check_modules(lmdb IMPORTED_TARGET lmdb)
+pkg_check_modules(isal IMPORTED_TARGET libisal)
+pkg_check_modules(edit IMPORTED_TARGET libedit)
+pkg_check_modules(prometheus IMPORTED_TARGET prometheus-cpp-core)
+include(FindPackageHandleStandardArgs)
+find_package_handle_standard_args(TroupeLibraries
+  REQUIRED_VARS sodium_FOUND lmdb_FOUND isal_FOUND edit_FOUND prometheus_FOUND)

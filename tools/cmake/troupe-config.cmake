@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# For find_package(troupe): defines troupe::node and troupe::test. The libraries are static unless BUILD_SHARED_LIBS is on.
+include(CMakeFindDependencyMacro)
+list(PREPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_LIST_DIR})
+find_dependency(TroupeLibraries)
+list(POP_FRONT CMAKE_MODULE_PATH)
+if(TARGET troupe::node)
+  return() # found before
+elseif(BUILD_SHARED_LIBS)
+  include(${CMAKE_CURRENT_LIST_DIR}/troupe-shared.cmake)
+else()
+  include(${CMAKE_CURRENT_LIST_DIR}/troupe-static.cmake)
+endif()
+include(${CMAKE_CURRENT_LIST_DIR}/troupe-test.cmake OPTIONAL)
