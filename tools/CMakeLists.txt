@@ -10,7 +10,7 @@ endforeach()
 add_library(troupe_test STATIC ${kit_sources})
 add_library(troupe::test ALIAS troupe_test)
 target_include_directories(troupe_test PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
-target_link_libraries(troupe_test PUBLIC troupe_node PRIVATE tomlplusplus::tomlplusplus)
+target_link_libraries(troupe_test PUBLIC troupe::node PRIVATE tomlplusplus::tomlplusplus)
 
 # The `troupe` command line. Everything but main is in a library, so that tests can use it.
 troupe_sources(sources ${CMAKE_CURRENT_SOURCE_DIR})

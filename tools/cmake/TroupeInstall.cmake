@@ -3,15 +3,6 @@
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
-set(layers troupe_messages troupe_transport troupe_machines troupe_actors troupe_page troupe_node)
-set(objects ${layers})
-list(TRANSFORM objects REPLACE "(.+)" "$<TARGET_OBJECTS:\\1>")
-add_library(troupe_shared SHARED ${objects})
-# PRIVATE are the libraries of the objects; those that the headers include are PUBLIC.
-target_link_libraries(troupe_shared PRIVATE troupe_node
-  PUBLIC CAF::core CAF::io flatbuffers::flatbuffers tl::expected Boost::headers)
-target_compile_features(troupe_shared PUBLIC cxx_std_20)
-set_target_properties(troupe_shared PROPERTIES OUTPUT_NAME troupe SOVERSION 0)
 set_target_properties(troupe_shared troupe_node PROPERTIES EXPORT_NAME node)
 
 # The headers include each other by their paths in this repository.
@@ -21,13 +12,8 @@ install(TARGETS troupe_wire ${layers} EXPORT troupe-static
   ARCHIVE COMPONENT development INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${internal})
 install(TARGETS troupe_shared EXPORT troupe-shared
   LIBRARY COMPONENT library NAMELINK_COMPONENT development INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${internal})
-set(exports troupe-static troupe-shared)
-if(TARGET troupe_test)
-  set_target_properties(troupe_test PROPERTIES EXPORT_NAME test)
-  install(TARGETS troupe_test EXPORT troupe-test ARCHIVE COMPONENT development)
-  list(APPEND exports troupe-test)
-endif()
-foreach(export IN LISTS exports)
+install(TARGETS troupe_test ARCHIVE COMPONENT development) # troupe-config.cmake makes its target
+foreach(export troupe-static troupe-shared)
   install(EXPORT ${export} NAMESPACE troupe:: DESTINATION ${package} COMPONENT development)
 endforeach()
 
@@ -40,8 +26,10 @@ set(cmake_files ${PROJECT_SOURCE_DIR}/tools/cmake)
 install(FILES ${cmake_files}/troupe-config.cmake ${cmake_files}/FindTroupeLibraries.cmake ${cmake_files}/FindCAF.cmake
   ${PROJECT_BINARY_DIR}/troupe-config-version.cmake DESTINATION ${package} COMPONENT development)
 file(RELATIVE_PATH to_prefix /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
-configure_file(${cmake_files}/troupe.pc.in ${PROJECT_BINARY_DIR}/troupe.pc @ONLY)
-install(FILES ${PROJECT_BINARY_DIR}/troupe.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
+foreach(name troupe troupe-static troupe-test)
+  configure_file(${cmake_files}/${name}.pc.in ${PROJECT_BINARY_DIR}/${name}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/${name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
+endforeach()
 install(TARGETS troupe RUNTIME COMPONENT program)
 
 # ---- Debian packages
@@ -66,11 +54,11 @@ foreach(component IN LISTS CPACK_COMPONENTS_ALL)
   install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${CPACK_DEBIAN_${upper}_PACKAGE_NAME}
     RENAME copyright COMPONENT ${component})
 endforeach()
-if(EXISTS ${PROJECT_SOURCE_DIR}/tools/systemd/troupe.toml)
-  # An upgrade keeps settings that were changed.
-  file(WRITE ${PROJECT_BINARY_DIR}/conffiles "/etc/troupe/troupe.toml\n")
-  set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${PROJECT_BINARY_DIR}/conffiles)
-endif()
+# An upgrade keeps settings that were changed.
+file(WRITE ${PROJECT_BINARY_DIR}/conffiles "/etc/troupe/troupe.toml\n")
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${PROJECT_BINARY_DIR}/conffiles
+  ${PROJECT_SOURCE_DIR}/tools/systemd/postinst ${PROJECT_SOURCE_DIR}/tools/systemd/prerm)
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS procps) # kill, for `systemctl reload`
 # Programs link the same libraries as troupe, and find some of them with pkg-config.
 file(STRINGS tools/packages.txt needed REGEX "^build (pkg-config|.+-dev)$")
 list(TRANSFORM needed REPLACE "^build " "")

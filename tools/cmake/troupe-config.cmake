@@ -11,4 +11,7 @@ elseif(BUILD_SHARED_LIBS)
 else()
   include(${CMAKE_CURRENT_LIST_DIR}/troupe-static.cmake)
 endif()
-include(${CMAKE_CURRENT_LIST_DIR}/troupe-test.cmake OPTIONAL)
+# One static library fits both kinds of troupe::node, which an exported target cannot express.
+add_library(troupe::test STATIC IMPORTED)
+set_target_properties(troupe::test PROPERTIES IMPORTED_LOCATION ${CMAKE_CURRENT_LIST_DIR}/../../libtroupe_test.a
+  INTERFACE_LINK_LIBRARIES "troupe::node;tomlplusplus::tomlplusplus")
