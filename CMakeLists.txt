@@ -21,7 +21,7 @@ if(PROJECT_IS_TOP_LEVEL)
 endif()
 
 enable_testing()
-if(TROUPE_TESTS)
+if(PROJECT_IS_TOP_LEVEL OR TROUPE_TESTS)
   add_subdirectory(examples)
 endif()
 add_subdirectory(tests)

@@ -6,6 +6,7 @@ add_subdirectory(page)
 target_link_libraries(troupe_node PUBLIC troupe_actors CAF::io
   PRIVATE troupe_page tomlplusplus::tomlplusplus Boost::json PkgConfig::prometheus PkgConfig::edit)
 
+file(CONFIGURE OUTPUT project_version.hpp CONTENT "#define TROUPE_VERSION \"@PROJECT_VERSION@\"\n" @ONLY)
 set(revision_header ${CMAKE_CURRENT_BINARY_DIR}/revision.hpp)
 add_custom_target(troupe_revision BYPRODUCTS ${revision_header}
   COMMAND ${CMAKE_COMMAND} -Dsource=${PROJECT_SOURCE_DIR} -Dout=${revision_header}

@@ -2,7 +2,8 @@
 // One node: a network, peers, a store and a list of services. Used by the command line, the HTTP API and
 // programs that embed troupe. Each service has its own class for its functions, such as agreement::group,
 // which is made from the node. A process can run many nodes on one runtime. All methods may be called from
-// any thread. Answers come on a thread of the runtime and must not block it.
+// any thread. Answers come on a thread of the runtime and must not block it. So do not call start, stop,
+// wait_until, mount or unmount there: these may wait.
 #pragma once
 
 #include "actors/datatype/data_types.hpp"
@@ -71,8 +72,10 @@ public:
   void connect(const multiaddr& to, answer<outcome> done);
   void disconnect(const peer_id& peer); ///< and does not dial it again
   /// Replaces the peers of the configuration (`node.peers`): connects to new ones and stays connected, and no
-  /// longer redials the others.
+  /// longer redials those that were removed, even if connect() was called for them, too.
   void set_peers(const std::vector<multiaddr>& all);
+  /// One entry for this node, and one for each peer that it knows, connected or not. There is no error: if
+  /// the node does not answer in time, the peers are missing.
   void peers(answer<std::vector<peer_status>> done);
   /// Measures one round trip of /ipfs/ping/1.0.0 over the open connection to `peer`.
   void ping(const peer_id& peer, answer<expected<duration, explained>> done);
@@ -99,6 +102,8 @@ public:
   /// for an answer of each service and of the network's thread, so there is no call while one of them hangs.
   /// For watchdogs. `alive` must not block.
   void watch(duration every, std::function<void()> alive);
+  /// The counters and gauges of the node and its services, as /metrics shows them: one entry for each name
+  /// and set of labels. The unit is a part of the name, such as _bytes. Never fails.
   void metrics(answer<std::vector<metric>> done);
   /// Blocks until `holds` returns true. It is called again whenever peers or the data of a service may have
   /// changed. Returns false after `limit`. Never call this on a thread of the runtime.
@@ -110,8 +115,8 @@ private:
   std::unique_ptr<impl> impl_;
 };
 
-/// Waits for an answer: `const auto peers = ask([&](auto done) { node.peers(done); })`. Never call this
-/// on a thread of the runtime.
+/// Waits for an answer: `ask<std::vector<peer_status>>([&](auto done) { node.peers(done); })`. Never call
+/// this on a thread of the runtime.
 template <class T, class Call>
 T ask(Call&& call) {
   auto answered = std::make_shared<std::promise<T>>();

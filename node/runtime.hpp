@@ -35,6 +35,7 @@ public:
   runtime(const runtime&) = delete;
   runtime& operator=(const runtime&) = delete;
 
+  /// The actor system of all nodes, also for actors of your own. For any thread, while the runtime exists.
   caf::actor_system& actors();
   /// The traces of all nodes.
   const std::shared_ptr<trace_recorder>& traces() const;

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/version.hpp"
 
+#include "project_version.hpp"
 #include "revision.hpp"
 
 namespace troupe {
 
+const char* program_version() {
+  return "troupe " TROUPE_VERSION;
+}
+
 const char* agent_version() {
-  return "troupe/0.1.0";
+  return "troupe/" TROUPE_VERSION;
 }
 
 const char* source_revision() {

@@ -3,6 +3,9 @@
 
 namespace troupe {
 
+/// What --version prints, such as "troupe 1.2.3".
+const char* program_version();
+
 /// The agentVersion that identify sends unless configured otherwise.
 const char* agent_version();
 

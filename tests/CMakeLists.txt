@@ -86,9 +86,18 @@ if(TROUPE_TESTS)
   set_tests_properties("check: headers stand alone" PROPERTIES PROCESSORS 2 TIMEOUT 900)
 endif()
 if(TROUPE_TESTS)
-  add_test(NAME "docs: the commands of all pages"
-    COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/docs/run_commands.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  set_tests_properties("docs: the commands of all pages" PROPERTIES LABELS docs TIMEOUT 600)
+  file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
+    ${PROJECT_SOURCE_DIR}/docs/*.md ${PROJECT_SOURCE_DIR}/examples/*.md)
+  foreach(page README.md ${pages})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${page}) # it may get its first block
+    file(STRINGS ${PROJECT_SOURCE_DIR}/${page} blocks REGEX "^```sh$")
+    if(blocks)
+      add_test(NAME "docs: ${page}"
+        COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/docs/run_commands.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${page})
+      # Pages name their ports, and other tests may take 4080.
+      set_tests_properties("docs: ${page}" PROPERTIES LABELS docs TIMEOUT 900 RUN_SERIAL ON)
+    endif()
+  endforeach()
   include(lab_sweep.cmake)
   add_subdirectory(mutation)
   add_subdirectory(determinism)

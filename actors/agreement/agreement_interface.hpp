@@ -61,8 +61,16 @@ public:
            brb::answer_when when = brb::answer_when::promised) const;
   void remove(std::uint64_t element, answer<outcome> done,
               brb::answer_when when = brb::answer_when::promised) const;
-  void read(answer<std::set<std::uint64_t>> done) const;
-  /// Runs a command of the data type, such as {"transfer", {peer id, "5"}}.
+  /// The elements that this node has now, or why it cannot tell.
+  void read(answer<expected<std::set<std::uint64_t>, explained>> done) const;
+  /// Runs a command of the data type, such as {"transfer", {peer id, "5"}}. A refusal is a name:
+  /// - UnknownAction, BadArgument, CommandTooLong, OperationTooLarge, or one of the type's own, such as
+  ///   InsufficientFunds: the command is wrong;
+  /// - NoGroup, SourceIsNotVotingMember: this node is no member yet;
+  /// - Overloaded, Restarting: try again later.
+  ///
+  /// After any other error, such as StoreFailed or no answer in five seconds for lack of a quorum, the
+  /// command may still happen. If you send it again, it may happen twice.
   void execute(command what, answer<outcome> done, brb::answer_when when = brb::answer_when::promised) const;
   /// Runs several commands in order, which may share broadcasts. `done` gets the error of each, or
   /// an empty text for success.

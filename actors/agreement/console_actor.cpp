@@ -267,7 +267,7 @@ std::vector<console_condition> console_conditions(const group& of) {
              const auto elements = set_in(wanted);
              if (!elements)
                return answer(unexpected(explained{"no set"}));
-             of.read([answer, elements](const std::set<std::uint64_t>& now) { answer(now == *elements); });
+             of.read([answer, elements](const auto& now) { answer(now && *now == *elements); });
            }}};
 }
 

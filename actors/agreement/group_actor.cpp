@@ -88,11 +88,15 @@ void group::remove(std::uint64_t element, answer<outcome> done, brb::answer_when
   execute({"remove", {std::to_string(element)}}, std::move(done), when);
 }
 
-void group::read(answer<std::set<std::uint64_t>> done) const {
+void group::read(answer<expected<std::set<std::uint64_t>, explained>> done) const {
   ask_part<datatype::value_read>(
     caller_, at_.data, datatype::read_value{},
-    [done](const datatype::value_read& value) { done(value.values); },
-    [done](const std::string&) { done({}); });
+    [done](const datatype::value_read& value) {
+      if (!value.text)
+        return done(unexpected(explained{value.text.error()}));
+      done(value.values);
+    },
+    [done](const std::string& why) { done(unexpected(explained{why})); });
 }
 
 void group::ask(command question, answer<expected<std::string, explained>> done) const {

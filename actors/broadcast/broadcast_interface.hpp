@@ -62,7 +62,11 @@ public:
   void broadcast(byte_view content, submission::answer done = nullptr) const;
   /// Sends a message to one node, which must be connected.
   void send(const peer_id& to, byte_view content, submission::answer done = nullptr) const;
+  /// Calls `what` for each message of another node, as long as you keep the result. It runs on a thread of
+  /// the runtime and must not block it. If the service is off, it is never called.
   [[nodiscard]] subscription on_message(message_handler what) const;
+  /// Gives the service a new agreed list of members. Returns at once, without an answer or an error;
+  /// members() shows which list is in use.
   void handle_event(event what) const;
   /// The agreed list, as this node sees it.
   void members(std::function<void(raintree::tree::status)> done) const;

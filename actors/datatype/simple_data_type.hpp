@@ -32,11 +32,18 @@ public:
 /// The operation of a simple type as text, such as `increase(2)`.
 std::string describe_command(byte_view operation);
 
+/// The name of a data type. Nobody copies its text, so only a constant compiles.
+struct data_type_name {
+  consteval data_type_name(const char* literal) : text(literal) {}
+  std::string_view text;
+};
+
 /// For node::options::data_type. Use a literal as name, and not that of another type.
 template <class Type>
-known_data_type data_type_named(std::string_view name) {
+known_data_type data_type_named(data_type_name name) {
   static_assert(std::is_base_of_v<simple_data_type, Type>);
-  return {name, []() -> std::unique_ptr<data_type> { return std::make_unique<Type>(); }, describe_command};
+  return {name.text, []() -> std::unique_ptr<data_type> { return std::make_unique<Type>(); },
+          describe_command};
 }
 
 } // namespace troupe

@@ -2,42 +2,23 @@
 // The counter of docs/embedding.md, word for word below the line.
 // ----
 // counter NUMBER: an HTTP service that counts visits. All processes count together, from number 1 on.
+#include "form_group.hpp"
+#include "visits.hpp"
+
 #include <troupe/agreement.hpp>
 #include <troupe/api.hpp>
-#include <troupe/data_type.hpp>
-#include <troupe/text.hpp>
 
-#include <algorithm>
-#include <charconv>
 #include <iostream>
-#include <utility>
 
 using namespace troupe;
-
-class visits final : public simple_data_type {
-public:
-  bool knows(const command& what) const override { return what.action == "count" && what.arguments.empty(); }
-  void carry_out(const peer_id&, const command&) override { ++total_; }
-  std::string read() const override { return std::to_string(total_); }
-  bool load(byte_view saved) override { // what read() has returned before a restart, or on another process
-    const auto text = as_text(saved);
-    const auto* const end = text.data() + text.size();
-    std::uint64_t total = 0;
-    if (const auto found = std::from_chars(text.data(), end, total);
-        found.ec != std::errc{} || found.ptr != end)
-      return false;
-    total_ = total;
-    return true;
-  }
-
-private:
-  std::uint64_t total_ = 0;
-};
 
 std::vector<api_route> routes(const agreement::group& group) {
   const auto count = [group](const http_request&, const http_reply& reply) {
     const auto answer = [reply](const node::outcome& done) {
-      reply(done ? json_response("{}") : http_error(503, done.error().text));
+      if (done)
+        reply(json_response("{}"));
+      else // not 503, which asks clients to try again
+        reply(http_error(500, "it may still be counted, so do not send it again: " + done.error().text));
     };
     group.execute({"count"}, answer, brb::answer_when::delivered); // `read` shows it from then on
   };
@@ -47,23 +28,6 @@ std::vector<api_route> routes(const agreement::group& group) {
     });
   };
   return {{"/visits", count, "POST"}, {"/visits", read}};
-}
-
-/// Process 1 founds the group, and lets everybody in who connects. The others trust process 1. Returns how
-/// many are in the group.
-std::size_t form_group(node& self, const agreement::group& group, bool is_first) {
-  const auto done = [](const node::outcome&) {}; // what has failed is tried again
-  std::size_t members = 0;
-  for (const auto& peer : ask<std::vector<peer_status>>([&](auto told) { self.peers(told); })) {
-    const auto who = parse_peer_id(peer.peer).value();
-    if (std::ranges::count(peer.marks, std::string{"voting"}) > 0)
-      ++members;
-    else if (is_first && peer.session)
-      group.join(who, done);
-    else if (is_first ? peer.self : peer.session && peer.address.ends_with("/tcp/9101"))
-      group.trust(who, done);
-  }
-  return members;
 }
 
 int main(int count, char** arguments) {
@@ -89,10 +53,5 @@ int main(int count, char** arguments) {
     return 1;
   }
   std::cout << (*server)->url() << "/visits" << std::endl;
-  for (std::size_t members = 0;;) {
-    const auto now = form_group(**self, group, number == 1);
-    if (std::exchange(members, now) != now)
-      std::cout << "processes that count together: " << now << std::endl;
-    (*self)->wait_until([] { return false; }, std::chrono::seconds{1}); // a pause
-  }
+  form_group(**self, number == 1, 9101);
 }

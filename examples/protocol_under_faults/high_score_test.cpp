@@ -90,7 +90,7 @@ int main() {
   using test::fault;
   test::for_seeds(1, 20, [](test::simulation& world) {
     for (int i = 0; i < 4; ++i)
-      world.add_node({score_service()});
+      world.add_node({.services = {score_service()}});
     world.connect_all();
     world.faults({{fault::crash}, {fault::partition}, {fault::pause}, {fault::actor_crash}});
     for (std::uint64_t points = 1; points <= 100; ++points) {

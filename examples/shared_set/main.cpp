@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // shared_set NUMBER: a set of numbers with an HTTP front end. All processes have the same set, and each can
 // change it. Process 1 founds the group, and the others join it (examples/README.md).
+#include "form_group.hpp"
+
 #include <troupe/agreement.hpp>
 #include <troupe/api.hpp>
-#include <troupe/text.hpp>
 
-#include <algorithm>
 #include <iostream>
-#include <utility>
 
 using namespace troupe;
 
@@ -23,7 +22,7 @@ http_handler change(const agreement::group& set, const std::string& action) {
       else if (done.error().text == "BadArgument")
         reply(http_error(400, "an item is a number from 0 to 18446744073709551615"));
       else
-        reply(http_error(503, "not done yet: " + done.error().text));
+        reply(http_error(503, "not done yet, but it may still happen: " + done.error().text));
     };
     set.execute({action, {std::string{asked.last_segment()}}}, answer, brb::answer_when::delivered);
   };
@@ -31,31 +30,15 @@ http_handler change(const agreement::group& set, const std::string& action) {
 
 http_handler list(const agreement::group& set) {
   return [set](const http_request&, const http_reply& reply) {
-    set.read([reply](const std::set<std::uint64_t>& items) {
+    set.read([reply](const expected<std::set<std::uint64_t>, explained>& items) {
+      if (!items)
+        return reply(http_error(503, items.error().text));
       std::string text;
-      for (const auto item : items)
+      for (const auto item : *items)
         text += (text.empty() ? "" : ", ") + std::to_string(item);
       reply(json_response("[" + text + "]"));
     });
   };
-}
-
-/// The first process proposes everybody who connects. A service that strangers can reach compares the ids
-/// with a list. Returns how many are in the group.
-std::size_t form_group(node& self, const agreement::group& set, bool is_first) {
-  const auto first_address = "/tcp/" + std::to_string(node_ports + 1);
-  const auto done = [](const node::outcome&) {}; // what has failed is tried again
-  std::size_t members = 0;
-  for (const auto& peer : ask<std::vector<peer_status>>([&](auto told) { self.peers(told); })) {
-    const auto who = parse_peer_id(peer.peer).value();
-    if (std::ranges::count(peer.marks, std::string{"voting"}) > 0)
-      ++members;
-    else if (is_first && peer.session)
-      set.join(who, done);
-    else if (is_first ? peer.self : peer.session && peer.address.ends_with(first_address))
-      set.trust(who, done);
-  }
-  return members;
 }
 
 int fail(const explained& why) {
@@ -89,10 +72,5 @@ int main(int count, char** arguments) {
     return fail(server.error());
   std::cout << (*server)->url() << "/items" << std::endl;
 
-  for (std::size_t members = 0;;) {
-    const auto now = form_group(**self, set, number == 1);
-    if (std::exchange(members, now) != now)
-      std::cout << "processes that share the set: " << now << std::endl;
-    (*self)->wait_until([] { return false; }, std::chrono::seconds{1}); // a pause
-  }
+  form_group(**self, number == 1, node_ports + 1);
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Messages to all nodes: broadcast::messenger.
+//
+// Stable (docs/embedding.md): broadcast::messenger, broadcast::incoming, broadcast::event, subscription.
 #pragma once
 
 #include "actors/broadcast/broadcast_interface.hpp"

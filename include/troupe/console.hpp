@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The console of a node: `console` prints its log, and `repl::session` runs commands such as `actors`.
+//
+// Preview (docs/embedding.md): console, repl::session.
 #pragma once
 
 #include "node/console/console.hpp"

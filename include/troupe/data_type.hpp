@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Replicated data types of your own: simple_data_type, and data_type for all others.
+//
+// Preview (docs/embedding.md): simple_data_type, data_type, data_type_named, known_data_type.
 #pragma once
 
 #include "actors/datatype/simple_data_type.hpp"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Nodes that find each other by their ids: overlay::nodes.
+//
+// Preview (docs/embedding.md): overlay::nodes.
 #pragma once
 
 #include "actors/overlay/overlay_interface.hpp"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Services of your own: actors under supervision, with protocols, settings, metrics and console commands.
+//
+// Preview (docs/embedding.md): service, service_parts, service_links, service_host, setting,
+// console_command, handle, spawn, spawn_proxy, spawn_supervisor, make_child, post, send, single_frame.
 #pragma once
 
 #include "actors/runtime/service_interface.hpp"

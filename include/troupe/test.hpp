@@ -2,13 +2,14 @@
 // Tests of your own services on simulated nodes: docs/testing.md. The nodes run the production code. Network,
 // disks, clocks and randomness are simulated, and a seed determines everything that happens.
 //
-// Preview: names may change in minor versions.
+// Preview (docs/embedding.md): simulation, node_options, fault, frame, frame_change, for_seeds.
 //
 // Everything runs on the thread of the test, and only while a function of `simulation` lets time pass. So
 // never wait for a future: use ask() or eventually(). All times are virtual. Link the CMake target
 // troupe::test.
 #pragma once
 
+#include "actors/datatype/data_types.hpp"
 #include "actors/runtime/service_interface.hpp"
 #include "messages/types/random_stream.hpp"
 #include "messages/types/time.hpp"
@@ -56,6 +57,15 @@ struct frame {
 /// Returns what the node `to` gets in place of a frame: the same one, another one, none, or several.
 using frame_change = std::function<std::vector<frame>(const peer_id& to, const frame& sent)>;
 
+/// What a simulated node runs, in all its lives.
+struct node_options {
+  std::vector<service> services = {}; ///< in addition to those of every node
+  /// Values that differ from the defaults, by "service.name".
+  std::map<std::string, setting_value, std::less<>> settings = {};
+  /// What the voting group replicates, if that is a type of your own: `data_type_named<visits>("visits")`.
+  std::optional<known_data_type> data_type = std::nullopt;
+};
+
 class simulation {
   struct parts;
 
@@ -97,14 +107,15 @@ public:
 
   // ---- nodes
 
-  /// Adds a node and starts it. It runs the services of every node and these. `settings` has values that
-  /// differ from the defaults, by "service.name". Throws std::invalid_argument if a name or setting is wrong,
-  /// and std::runtime_error if a service refuses to start. The reference is valid as long as the simulation.
-  const node& add_node(std::vector<service> services = {},
-                       std::map<std::string, setting_value, std::less<>> settings = {});
+  /// Adds a node and starts it. Throws std::invalid_argument if a name or setting is wrong, and
+  /// std::runtime_error if a service refuses to start. The reference is valid as long as the simulation.
+  const node& add_node(node_options with = {});
   const std::deque<node>& nodes() const;
   /// Connects each node to all others.
   void connect_all();
+  /// Makes one voting group of all nodes, and connects them. Call it once, in place of connect_all() and
+  /// before any fault. Lets time pass. Throws std::runtime_error if a node runs without agreement.
+  void form_group();
 
   // ---- time. All these throw std::runtime_error if an actor has crashed that no fault was to crash
 
@@ -131,7 +142,8 @@ public:
   // ---- faults
 
   /// These happen from now on, in addition to earlier ones. A node has at most one fault of its own at a
-  /// time. Throws std::invalid_argument if a node does not exist or a time is not above 0.
+  /// time, and at most one actor_crash in 2.5 s; further ones are left out.
+  /// Throws std::invalid_argument if a node does not exist or a time is not above 0.
   void faults(const std::vector<fault>& what);
   /// Ends all faults, and starts the nodes that are down. Nodes with changed frames stay faulty. Throws
   /// std::runtime_error if a service refuses to start.
@@ -154,7 +166,7 @@ private:
 
 /// Calls `test` for each seed from `first` to `last`. If it throws, prints story() and replay() on standard
 /// error, and throws the same again. With the environment variable TROUPE_SIM_SEED, only that seed runs; with
-/// TROUPE_SIM_LOG, all lines of the log are printed.
+/// TROUPE_SIM_LOG, all lines of the log are printed. Throws std::invalid_argument if `first` is above `last`.
 void for_seeds(std::uint64_t first, std::uint64_t last, const std::function<void(simulation& world)>& test);
 
 } // namespace troupe::test

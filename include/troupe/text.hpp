@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Peer ids as text, and texts of strangers that are safe to print.
+//
+// Stable (docs/embedding.md): parse_peer_id, short_name, printable.
 #pragma once
 
 #include "messages/codec/peer_id_text.hpp"

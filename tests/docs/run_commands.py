@@ -5,27 +5,35 @@ programs on the path. If the next block is `text`, its lines must appear in the 
 
 A comment in the line before a block says what is special about it:
   <!-- own terminal -->      Each line runs in a terminal of its own, until the end of the page. Lines of the `text` block that
-                             begin with ">" are typed there.
-  <!-- not run: REASON -->   It is skipped. So are blocks that install or build something, which need no comment.
+                             begin with ">" are typed there, and again if no answer comes.
+  <!-- repeat until it works -->   It reads something that takes a moment to arrive.
+  <!-- not run: REASON -->   It is skipped. If it builds or installs something, name the test that covers it.
+Any other comment is an error.
 """
 import argparse
+import contextlib
 import doctest
 import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BLOCK = re.compile(r"(?:^<!-- (?P<comment>.*) -->\n)?^```(?P<kind>\w+)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
-INSTALLS = re.compile(r"^(sudo|apt|apt-get|cmake|ctest|ninja|tools/dev|c\+\+|docker|systemctl)(\s|$)", re.MULTILINE)
-BLOCK_SECONDS = 90
+BLOCK = re.compile(r"(?:^<!-- (?P<comment>[^\n]*) -->\n)?^```(?P<kind>\w+)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
+TERMINAL, REPEAT, NOT_RUN = "own terminal", "repeat until it works", "not run: "
+LISTENS = re.compile(r"--(?:api 127\.0\.0\.1:|listen \S+/tcp/)(\d+)")
+BLOCK_SECONDS = 240
+RETYPE_SECONDS = 4  # a message is dropped while its actor starts
+STOP_SECONDS = 10
 TERMINAL_SECONDS = 40  # until a program has printed a line; others may use the machine
 # A failed check of the laboratory is a result. All other commands have to succeed.
 PRELUDE = r"""trap 'code=$?; [[ $code = 1 && $BASH_COMMAND == troupe\ lab* ]] || { echo "exit code $code: $BASH_COMMAND"; exit 99; }' ERR
+trap 'wait; exit' TERM
 """
 # What differs from run to run.
 VARIES = [(re.compile(pattern), name) for pattern, name in (
@@ -65,6 +73,7 @@ class Shell:
     """Its output goes to a file, so nobody waits for programs that it leaves in the background."""
 
     def __init__(self, commands, folder, path):
+        self.commands = commands
         self.output = tempfile.NamedTemporaryFile()
         environment = {**os.environ, "PATH": f"{path}{os.pathsep}{os.environ['PATH']}", "CURL_HOME": folder}
         self.process = subprocess.Popen(["bash", "-c", PRELUDE + commands + "\n:"], cwd=folder, env=environment, stdin=subprocess.PIPE,
@@ -74,8 +83,8 @@ class Shell:
         return pathlib.Path(self.output.name).read_text(errors="replace").splitlines()
 
     def type(self, line):
-        self.process.stdin.write(line.encode() + b"\n")
-        self.process.stdin.flush()
+        with contextlib.suppress(BrokenPipeError):  # the missing answer is reported
+            os.write(self.process.stdin.fileno(), line.encode() + b"\n")
 
     def finish(self):
         self.process.stdin.close()
@@ -85,35 +94,60 @@ class Shell:
             return False
 
     def kill(self, how):
+        """Returns whether one of its processes was left. With 0, it only looks."""
+        self.process.poll()
         try:
             os.killpg(self.process.pid, how)
         except ProcessLookupError:
-            pass
+            return False
+        return True
 
 
-def until(holds):
-    end = time.monotonic() + TERMINAL_SECONDS
-    while not holds() and time.monotonic() < end:
-        time.sleep(0.05)
-    return holds()
+def until(holds, seconds=TERMINAL_SECONDS, pause=0.05):
+    end = time.monotonic() + seconds
+    while not holds():
+        if time.monotonic() >= end:
+            return False
+        time.sleep(pause)
+    return True
+
+
+def listens(port):
+    with socket.socket() as probe:
+        probe.settimeout(1)
+        return probe.connect_ex(("127.0.0.1", int(port))) == 0
 
 
 def converse(shell, shown):
     """Types what the page types, and waits for what it shows. Returns the line that did not come."""
-    if not shown:  # until it has started, and says no more
-        until(lambda: shell.lines() or shell.process.poll() is not None)
-        time.sleep(1)
-        return None if shell.process.poll() is None else "(it has ended)"
-    wanted = []
+    if not until(lambda: shell.lines() and all(map(listens, LISTENS.findall(shell.commands)))):
+        return "(it starts)"
+    wanted, typed = [], []
+
+    def answered():
+        for one in typed:
+            shell.type(one)
+        return until(lambda: missing(wanted, shell.lines()) is None, RETYPE_SECONDS)
+
     for line in shown:
         if line.startswith(">"):
-            time.sleep(0.3)  # as people do
-            shell.type(line[2:])
-        else:
-            wanted.append(line)
-            if not until(lambda: missing(wanted, shell.lines()) is None):
-                return line
-    return None
+            typed.append(line[2:])
+            continue
+        wanted.append(line)
+        if not until(answered):
+            return line
+        typed.clear()
+    answered()  # types what the page shows no answer to
+    return None if shell.process.poll() is None else "(it goes on)"
+
+
+def blocks_in(text):
+    r"""A comment belongs only to the block directly below it.
+
+    >>> [one["comment"] for one in blocks_in("<!-- a -->\n```sh\n```\n```sh\n```\n<!-- b -->\n```sh\n```")]
+    ['a', None, 'b']
+    """
+    return list(BLOCK.finditer(text))
 
 
 class Page:
@@ -126,8 +160,11 @@ class Page:
         self.shells.append(Shell(commands, self.folder, self.programs))
         return self.shells[-1]
 
-    def run_block(self, commands, terminal, shown):
-        if terminal:
+    def run_block(self, commands, comment, shown):
+        if comment == REPEAT:
+            works = until(lambda: self.run_block(commands, "", shown) is None, pause=0.5)
+            return None if works else self.run_block(commands, "", shown)
+        if comment == TERMINAL:
             *others, last = commands.splitlines()
             for one in others:
                 if lost := converse(self.start(one), []):
@@ -137,34 +174,44 @@ class Page:
         return missing(shown, shell.lines()) if shell.finish() else "(all commands succeed)"
 
     def run(self):
-        blocks = list(BLOCK.finditer(self.text))
         with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as self.folder:
             os.symlink(ROOT / "tools", f"{self.folder}/tools")
             for name in ("notes.txt", "holiday.mp4"):  # files that pages work with
                 pathlib.Path(self.folder, name).write_bytes(os.urandom(1_500_000))
             pathlib.Path(self.folder, ".curlrc").write_text("silent\nshow-error\nfail\n")
-            for block, after in zip(blocks, [*blocks[1:], None]):
-                comment = block["comment"] or ""
-                if block["kind"] != "sh" or comment.startswith("not run: ") or INSTALLS.search(block["body"]):
-                    continue
-                has_output = after and after["kind"] == "text" and not after["comment"]
-                shown = after["body"].splitlines() if has_output else []
-                lost = self.run_block(block["body"], comment == "own terminal", shown)
-                if lost is not None:  # the blocks behind it may need this one
-                    line = self.text.count("\n", 0, block.start("body"))
-                    self.failure = "\n".join([f"{self.path}:{line}: missing: {lost}", *self.shells[-1].lines()[-40:]])
-                    break
-            self.end()
+            try:
+                self.failure = self.first_failure()
+            finally:
+                self.end()
+
+    def first_failure(self):
+        blocks = blocks_in(self.text)
+        for block, after in zip(blocks, [*blocks[1:], None]):
+            comment = block["comment"] or ""
+            line = self.text.count("\n", 0, block.start("body"))
+            if comment.startswith(NOT_RUN):
+                continue
+            if comment not in (("", TERMINAL, REPEAT) if block["kind"] == "sh" else ("",)):
+                return f"{self.path}:{line}: unknown comment: {comment}"
+            if block["kind"] != "sh":
+                continue
+            has_output = after and after["kind"] == "text" and not after["comment"]
+            lost = self.run_block(block["body"], comment, after["body"].splitlines() if has_output else [])
+            if lost is not None:  # the blocks behind it may need this one
+                return "\n".join([f"{self.path}:{line}: missing: {lost}", *self.shells[-1].lines()[-40:]])
+        return None
 
     def end(self):
-        for shell in self.shells:
-            shell.kill(signal.SIGTERM)
-        for network in ("cluster", "localnet"):  # these go on in the background
-            if pathlib.Path(self.folder, network).exists():
-                subprocess.run([self.programs / "troupe", network, "down"], cwd=self.folder, timeout=BLOCK_SECONDS, capture_output=True)
-        time.sleep(0.2)
-        for shell in self.shells:
-            shell.kill(signal.SIGKILL)
+        try:
+            for network in ("cluster", "localnet"):  # these go on in the background
+                if pathlib.Path(self.folder, network).exists():
+                    subprocess.run([self.programs / "troupe", network, "down"], cwd=self.folder, timeout=BLOCK_SECONDS, capture_output=True)
+        finally:
+            for how in (signal.SIGTERM, signal.SIGKILL):
+                left = [shell for shell in self.shells if shell.kill(how)]
+                until(lambda: not any(shell.kill(0) for shell in left), STOP_SECONDS)
+            for shell in self.shells:
+                shell.process.wait()
 
 
 def main():
@@ -181,12 +228,12 @@ def main():
         page = Page(path, given.programs.resolve())
         if "\n```sh\n" in page.text:
             page.run()
-        blocks += len(page.shells)
+        blocks += sum(one["kind"] == "sh" for one in blocks_in(page.text))
         if page.shells:
             print(f"{path}: {time.monotonic() - begun:.1f} s", flush=True)
         if page.failure:
             failures.append(page.failure)
-    print(f"{blocks} shells, {len(failures)} failures", *failures, sep="\n\n")
+    print(f"{blocks} blocks, {len(failures)} failures", *failures, sep="\n\n")
     return 1 if failures or not blocks else 0
 
 

@@ -45,10 +45,7 @@ TEST_CASE("completion: the scripts are valid", "[system][help]") {
     REQUIRE(script.code == 0);
     const auto checked = run({shell, "-n"}, script.output);
     INFO(shell << ": " << checked.output);
-    if (checked.code == 127)
-      WARN("there is no " << shell << ", so its script was not tested");
-    else
-      CHECK((checked.code == 0 && checked.output.empty()));
+    CHECK((checked.code == 0 && checked.output.empty()));
   }
 }
 
@@ -57,10 +54,7 @@ TEST_CASE("man: there is a page for each command, without warnings", "[system][h
   REQUIRE(run({TROUPE_BINARY, "man", folder.path().string()}).output.empty());
   for (const std::string page : {"troupe.1", "troupe-node.1", "troupe-cluster.1", "troupe-put.1"})
     CHECK(std::filesystem::exists(folder.path() / page));
-  if (run({"man", "--version"}).code != 0) {
-    WARN("there is no man, so the pages were not rendered");
-    return;
-  }
+  REQUIRE(run({"man", "--version"}).code == 0);
   for (const auto& page : std::filesystem::directory_iterator{folder.path()}) {
     const auto shown =
       run({"sh", "-c", "LC_ALL=C.UTF-8 man --warnings -l \"$0\" 2>&1 > /dev/null", page.path()});

@@ -24,6 +24,9 @@ struct example {
 const example examples[] = {
   {"docs/embedding.md", "first_node/main.cpp"},
   {"docs/embedding.md", "counter/main.cpp"},
+  {"docs/embedding.md", "counter/visits.hpp"},
+  {"docs/embedding.md", "counter/counter_test.cpp"},
+  {"docs/embedding.md", "form_group.hpp"},
   {"docs/tutorial-custom-protocol.md", "custom_protocol/main.cpp", "hello\n"},
   {"docs/protocols/blocks.md", "files/main.cpp", "hello.txt: 18 bytes\n"},
   {"docs/protocols/chunks.md", "chunks/main.cpp", "some file contents\n"},

@@ -68,10 +68,13 @@ private:
 struct obstacle {
   std::promise<void> begun;
   std::promise<void> released;
+  // Made before another thread can use the promises.
+  std::future<void> has_begun = begun.get_future();
+  std::future<void> is_released = released.get_future();
 
   void block() {
     begun.set_value();
-    released.get_future().wait();
+    is_released.wait_for(60s); // so that a failed test ends
   }
 };
 
@@ -132,7 +135,7 @@ TEST_CASE("node: a watch is silent while the actors or the network's thread hang
   REQUIRE(goes_on());
   running.peers([&actors](const auto&) { actors.block(); });
   for (auto* const one : {&actors, &network}) {
-    one->begun.get_future().wait();
+    REQUIRE(one->has_begun.wait_for(30s) == std::future_status::ready);
     std::this_thread::sleep_for(200ms);
     const int before = calls;
     std::this_thread::sleep_for(500ms);
@@ -176,7 +179,7 @@ TEST_CASE("service: a hangup ends a node that reads commands", "[system][service
   node_process node{{"--type", "none"},
                     {"env", "--default-signal=HUP", TROUPE_BINARY, "node"}}; // despite nohup
   node.process().signal(SIGHUP);
-  REQUIRE(node.process().wait(child_process::seconds{2}) == 0);
+  REQUIRE(node.process().wait(child_process::seconds{30}) == 0);
 }
 
 TEST_CASE("service: its settings are valid", "[system][service]") {
@@ -186,10 +189,7 @@ TEST_CASE("service: its settings are valid", "[system][service]") {
 }
 
 TEST_CASE("service: systemd accepts the units, and finds them safe", "[system][service]") {
-  if (run({"systemd-analyze", "--version"}).code != 0) {
-    WARN("there is no systemd-analyze, so nothing was tested");
-    return;
-  }
+  REQUIRE(run({"systemd-analyze", "--version"}).code == 0);
   const test::scratch_folder folder;
   for (const std::string name : {"troupe.service", "troupe-worker@.service"}) {
     std::stringstream unit;

@@ -227,7 +227,8 @@ private:
   }
 
   elements read(std::size_t i) {
-    return ask<elements>([&](auto answer) { group(i).read(answer); });
+    return ask<expected<elements, explained>>([&](auto answer) { group(i).read(answer); })
+      .value_or(elements{});
   }
   agreement::group group(std::size_t i) const { return agreement::group{*running_[i]}; }
 

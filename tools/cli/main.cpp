@@ -2,6 +2,7 @@
 // The `troupe` command line: names, flags and help texts. The functions behind them are
 // declared in commands.hpp.
 #include "node/runtime.hpp"
+#include "node/version.hpp"
 #include "tools/cli/bench_flags.hpp"
 #include "tools/cli/cluster_flags.hpp"
 #include "tools/cli/commands.hpp"
@@ -239,12 +240,10 @@ void add_trace(CLI::App& app, action& chosen) {
   exported.first->add_option("-o,--output", exported.second->output, "write to this file")->type_name("FILE");
 }
 
-constexpr const char* version = "troupe 0.1.0";
-
 int write_manual(const CLI::App& app, const std::filesystem::path& folder) {
   std::error_code failed;
   std::filesystem::create_directories(folder, failed);
-  for (const auto& page : manual_pages(app, version)) {
+  for (const auto& page : manual_pages(app, troupe::program_version())) {
     std::ofstream file{folder / page.file, std::ios::binary};
     if (!(file << page.text).flush())
       return fail("man",
@@ -304,7 +303,7 @@ int explain(const CLI::App& app, const CLI::ParseError& error) {
 int run(int argc, char** argv) {
   CLI::App app{"troupe: an actor-model distributed runtime", "troupe"};
   app.require_subcommand(1);
-  app.set_version_flag("--version", version);
+  app.set_version_flag("--version", troupe::program_version());
   action chosen;
   add_node(app, chosen);
   add_demo(app, chosen);

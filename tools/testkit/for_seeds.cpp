@@ -56,6 +56,9 @@ std::string simulation::replay() const {
 }
 
 void for_seeds(std::uint64_t first, std::uint64_t last, const std::function<void(simulation&)>& test) {
+  if (first > last)
+    throw std::invalid_argument{
+      fmt::format("there are no seeds from {} to {}: name the lower one first", first, last)};
   if (const auto only = chosen_seed())
     return play(*only, test);
   for (auto seed = first; seed <= last; ++seed)

@@ -1,27 +1,47 @@
 // SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/agreement_interface.hpp"
 #include "node/services.hpp"
 #include "node/tree/node_tree.hpp"
 #include "tools/testkit/simulation_parts.hpp"
 
 #include <fmt/format.h>
 
-#include <array>
 #include <stdexcept>
 
 namespace troupe::test {
 namespace {
 
 constexpr duration look_every = std::chrono::milliseconds{10};
+constexpr duration time_to_connect = std::chrono::seconds{1}; // many round trips
+
+lab::fault_kind kind_of(fault::kind what) {
+  switch (what) {
+  case fault::crash:
+  case fault::power_failure:
+    return lab::fault_kind::crash;
+  case fault::pause:
+    return lab::fault_kind::pause;
+  case fault::disk_full:
+    return lab::fault_kind::no_space;
+  case fault::partition:
+    return lab::fault_kind::partition;
+  case fault::cut:
+    return lab::fault_kind::cut;
+  case fault::lost_connection:
+    return lab::fault_kind::break_link;
+  case fault::slow_link:
+    return lab::fault_kind::slow_link;
+  case fault::actor_crash:
+    return lab::fault_kind::kill_actor;
+  }
+  throw std::invalid_argument{"there is no such kind of fault"};
+}
 
 lab::fault_spec spec_of(const fault& of, std::size_t nodes) {
-  using lab::fault_kind;
-  static constexpr std::array kinds{fault_kind::crash,      fault_kind::crash,     fault_kind::pause,
-                                    fault_kind::no_space,   fault_kind::partition, fault_kind::cut,
-                                    fault_kind::break_link, fault_kind::slow_link, fault_kind::kill_actor};
   if (of.lasts <= duration{0} || of.delay <= duration{0} || (!of.at && of.every <= duration{0}))
     throw std::invalid_argument{"a fault needs times above 0: check lasts, every and delay"};
   lab::fault_spec spec;
-  spec.kind = kinds.at(of.what);
+  spec.kind = kind_of(of.what);
   spec.at = of.at;
   if (!of.at)
     spec.every = of.every;
@@ -103,18 +123,17 @@ void simulation::node::change_frames(const std::string& protocol, frame_change h
 simulation::simulation(std::uint64_t seed) : parts_(std::make_unique<parts>(seed)) {}
 
 simulation::~simulation() {
-  parts_->venue.hunt(nullptr);
+  parts_->venue.end_hunts();
   for (const auto& each : parts_->nodes)
     each.crash();
 }
 
-const simulation::node& simulation::add_node(std::vector<service> services,
-                                             std::map<std::string, setting_value, std::less<>> settings) {
-  auto all = troupe::services();
-  all.insert(all.end(), services.begin(), services.end());
-  if (const auto valid = check_services(all, settings); !valid)
+const simulation::node& simulation::add_node(node_options with) {
+  auto all = services_with(agreement::agreement_service(nullptr, with.data_type));
+  all.insert(all.end(), with.services.begin(), with.services.end());
+  if (const auto valid = check_services(all, with.settings); !valid)
     throw std::invalid_argument{valid.error().text};
-  parts_->members.push_back({std::move(services), std::move(settings)});
+  parts_->members.push_back({std::move(with)});
   const auto& made = parts_->nodes.emplace_back(*parts_, parts_->cluster.add());
   made.start();
   return made;
@@ -128,6 +147,20 @@ void simulation::connect_all() {
   for (const auto& from : nodes())
     for (const auto& to : nodes())
       from.connect(to);
+}
+
+void simulation::form_group() {
+  for (const auto& each : nodes()) {
+    const agreement::group group{each};
+    for (const auto& voter : nodes()) {
+      const auto trusted =
+        ask<agreement::group::outcome>([&](auto done) { group.trust(voter.self(), done); });
+      if (!trusted)
+        throw std::runtime_error{fmt::format("{} forms no group: {}", each.name(), trusted.error().text)};
+    }
+  }
+  connect_all(); // only now, when all have the same group
+  run_for(time_to_connect);
 }
 
 // ---- time
@@ -164,7 +197,7 @@ void simulation::faults(const std::vector<fault>& what) {
 void simulation::heal() {
   parts_->plan.clear();
   parts_->nemesis->mend_all();
-  parts_->venue.hunt(nullptr); // for an actor to crash
+  parts_->venue.end_hunts(); // for an actor to crash
   parts_->renew_faults();
   for (const auto& each : nodes())
     each.start();

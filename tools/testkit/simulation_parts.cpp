@@ -55,6 +55,7 @@ simulation::parts::parts(std::uint64_t with)
              .print_log = std::getenv("TROUPE_SIM_LOG") != nullptr,
              .prepare = [this](lab::life_options& of) { prepare(of); }}) {
   venue.world()->set_detection(nothing.network.detection);
+  venue.hunt_on_all_nodes();
   renew_faults();
 }
 
@@ -67,8 +68,9 @@ void simulation::parts::renew_faults() {
 
 void simulation::parts::prepare(lab::life_options& of) {
   const auto& own = members[of.self];
-  of.services = own.services;
-  of.settings = own.settings;
+  of.services = own.runs.services;
+  of.settings = own.runs.settings;
+  of.data_type = own.runs.data_type;
   of.contacts = {own.contacts.begin(), own.contacts.end()};
   of.introduces = true;
   of.context.log = std::make_shared<keeping_log>(of.context.log, lines);

@@ -28,8 +28,7 @@ private:
 struct simulation::parts {
   /// What a node keeps in all its lives, besides its disk.
   struct member {
-    std::vector<service> services;
-    std::map<std::string, setting_value, std::less<>> settings;
+    node_options runs;
     std::set<lab::node_index> contacts = {};
     std::map<std::string, frame_change, std::less<>> changes = {}; ///< by protocol
   };

@@ -5,6 +5,7 @@
 // on the laboratory's thread.
 #pragma once
 
+#include "actors/datatype/data_types.hpp"
 #include "actors/peer/peer_interface.hpp"
 #include "actors/runtime/node_context.hpp"
 #include "actors/runtime/service_interface.hpp"
@@ -100,6 +101,7 @@ struct life_options {
   bool newer = false;      ///< it also speaks the next version of the session protocol
   /// For faulty nodes that run as in production: changes the lane of a service. Null: no change.
   std::function<peer::lane_spec(peer::lane_spec, const peer::peers_handle&)> spoil = nullptr;
+  std::optional<known_data_type> data_type = std::nullopt; ///< one that a user of the test kit brings
 };
 
 class node_life {

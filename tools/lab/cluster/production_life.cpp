@@ -30,7 +30,7 @@ struct opened_log {
 
 /// The laboratory reads the memory of agreement. With another data type, the service opens its own.
 bool reads_agreement(const life_options& of) {
-  return !of.settings.contains("agreement.type");
+  return !of.data_type && !of.settings.contains("agreement.type");
 }
 
 expected<opened_log, explained> open_log(const life_options& of) {
@@ -229,7 +229,7 @@ private:
       how.based = [of = options_](const brb::base_state& base) { tell_covered(base.delivered(), of); };
       apply(options_.tuned, how);
     };
-    auto all = services_with(agreement::agreement_service(adjust));
+    auto all = services_with(agreement::agreement_service(adjust, options_.data_type));
     all.insert(all.end(), options_.services.begin(), options_.services.end());
     auto services = make_services(all, links, options_.settings, stored);
     if (!services)

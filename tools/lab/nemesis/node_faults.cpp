@@ -199,7 +199,8 @@ std::optional<nemesis::deed> nemesis::on_actor(const fault_spec& spec, node_inde
     crash_actor(nodes.life(victim)->store());
     return deed{node_name(victim) + ", the store", nullptr};
   }
-  options_.virtual_at->hunt([this, victim, style = spec.style] { return kill_ready_actor(victim, style); });
+  options_.virtual_at->hunt(victim,
+                            [this, victim, style = spec.style] { return kill_ready_actor(victim, style); });
   return deed{node_name(victim) + ", " + (spec.style.empty() ? "any" : spec.style), nullptr};
 }
 
@@ -211,7 +212,7 @@ nemesis::deed nemesis::block_actor(const std::string& style, node_index victim) 
     bool over = false;
   };
   const auto now = std::make_shared<state>();
-  options_.virtual_at->hunt([this, now, victim, style] {
+  options_.virtual_at->hunt(victim, [this, now, victim, style] {
     const auto* chosen = now->over ? nullptr : ready_actor(victim, style);
     if (!chosen)
       return now->over;

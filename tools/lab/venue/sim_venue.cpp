@@ -46,8 +46,13 @@ sim_venue::sim_venue(const random_stream& rng, const tunables& tuned, std::share
 void sim_venue::end_event() {
   if (after_event_)
     after_event_();
-  if (hunt_ && hunt_())
-    hunt_ = nullptr;
+  std::erase_if(hunts_, [](const auto& each) { return each.second(); });
+}
+
+void sim_venue::hunt(node_index on, std::function<bool()> strike) {
+  if (one_hunt_)
+    end_hunts();
+  hunts_[on] = std::move(strike);
 }
 
 sim_venue::~sim_venue() {

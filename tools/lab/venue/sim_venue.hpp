@@ -12,6 +12,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 
+#include <map>
 #include <set>
 
 namespace troupe::lab {
@@ -38,7 +39,10 @@ public:
   void after_each_event(std::function<void()> hook) { after_event_ = std::move(hook); }
   /// `strike` is called after every run of an actor until it returns true. There is only
   /// one; a later one replaces it.
-  void hunt(std::function<bool()> strike) { hunt_ = std::move(strike); }
+  void hunt(node_index on, std::function<bool()> strike);
+  /// From now on there is one hunt for each node, and a later one replaces only that of its node.
+  void hunt_on_all_nodes() { one_hunt_ = false; }
+  void end_hunts() { hunts_.clear(); }
   /// The ready actors of a node, except those in `spared`. These can be crashed now.
   std::vector<caf::scheduled_actor*> ready_actors(node_index of, const std::set<std::uint64_t>& spared);
   /// Nothing of the node runs until it is resumed.
@@ -72,7 +76,8 @@ private:
   std::set<node_index> paused_;
   std::set<std::uint64_t> blocked_; ///< actors
   std::function<void()> after_event_;
-  std::function<bool()> hunt_;
+  std::map<node_index, std::function<bool()>> hunts_;
+  bool one_hunt_ = true;
   configured config_;
   caf::actor_system system_;
   sim_scheduler scheduler_;

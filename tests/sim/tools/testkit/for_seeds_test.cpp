@@ -78,6 +78,7 @@ TEST_CASE("for_seeds: runs each seed once, or only the chosen one", "[sim][testk
     const chosen_seed none{nullptr};
     for_seeds(3, 5, note);
     CHECK(seeds == std::vector<std::uint64_t>{3, 4, 5});
+    CHECK_THROWS_AS(for_seeds(20, 1, note), std::invalid_argument);
   }
   seeds.clear();
   {

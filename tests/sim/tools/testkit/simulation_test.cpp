@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The test kit for programs that embed troupe: nodes with a service of the test, their disks, and each fault.
 #include <troupe/agreement.hpp>
+#include <troupe/data_type.hpp>
 #include <troupe/service.hpp>
 #include <troupe/test.hpp>
 
 #include <catch2/catch.hpp>
 
 #include <algorithm>
+#include <sstream>
 
 namespace simulation_test {
 
@@ -14,6 +16,7 @@ using namespace troupe;
 using namespace std::chrono_literals;
 using test::fault;
 using test::simulation;
+using elements = expected<std::set<std::uint64_t>, explained>;
 
 namespace {
 
@@ -63,9 +66,39 @@ void write(const simulation::node& from, const simulation::node& to, std::string
 /// `count` connected nodes.
 void add_nodes(simulation& to, int count) {
   while (count-- > 0)
-    to.add_node({mail_service()});
+    to.add_node({.services = {mail_service()}});
   to.connect_all();
   to.run_for(1s);
+}
+
+/// One stroke for each command. The planted bug: it loses a stroke when it is loaded.
+template <bool HasBug>
+class strokes final : public simple_data_type {
+public:
+  bool knows(const command& what) const override { return what.action == "count"; }
+  void carry_out(const peer_id&, const command&) override { all_ += '|'; }
+  std::string read() const override { return all_; }
+  bool load(byte_view saved) override {
+    all_ = as_text(saved);
+    if (HasBug && !all_.empty())
+      all_.pop_back();
+    return true;
+  }
+
+private:
+  std::string all_;
+};
+
+template <class Name>
+concept names_a_type = requires(Name name) { data_type_named<strokes<false>>(name); };
+static_assert(!names_a_type<std::string> && !names_a_type<std::string_view>, "the name would dangle");
+
+bool all_read(simulation& world, const std::string& wanted) {
+  return std::ranges::all_of(world.nodes(), [&](const auto& each) {
+    const agreement::group group{each};
+    return world.ask<expected<std::string, explained>>([&](auto done) { group.ask({"read"}, done); })
+             .value_or("") == wanted;
+  });
 }
 
 } // namespace
@@ -98,26 +131,28 @@ TEST_CASE("test kit: classes for embedders work, and ask() waits for their answe
   using outcome = agreement::group::outcome;
   CHECK(world.ask<outcome>([&](auto done) { group.trust(node.self(), done); }));
   CHECK(world.ask<outcome>([&](auto done) { group.add(3, done, brb::answer_when::delivered); }));
-  CHECK(world.ask<std::set<std::uint64_t>>([&](auto done) { group.read(done); }) ==
-        std::set<std::uint64_t>{3});
+  CHECK(world.ask<elements>([&](auto done) { group.read(done); }).value() == std::set<std::uint64_t>{3});
   CHECK_THROWS_WITH(world.ask<int>([](const auto&) {}, 1s), Catch::Contains("simulation_test.cpp"));
   CHECK(world.now() > 1s);
 }
 
 TEST_CASE("test kit: nodes run with settings, also without agreement", "[sim][testkit]") {
   simulation world{3};
-  const auto& none = world.add_node({}, {{"agreement.type", std::string{"none"}}});
+  const auto& none = world.add_node({.settings = {{"agreement.type", std::string{"none"}}}});
   CHECK_FALSE(none.handles_of("agreement"));
-  const auto& other = world.add_node({}, {{"agreement.type", std::string{"register"}}});
+  CHECK_FALSE(world.ask<elements>([&](auto done) { agreement::group{none}.read(done); }).has_value());
+  CHECK_THROWS_WITH(world.form_group(), Catch::Contains("without agreement"));
+  const auto& other = world.add_node({.settings = {{"agreement.type", std::string{"register"}}}});
   CHECK(agreement::group{other}.type() == "register");
   other.crash();
   other.start();
   CHECK(agreement::group{other}.type() == "register");
-  CHECK_THROWS_WITH(world.add_node({}, {{"mail.size", true}}), Catch::Contains("mail.size"));
-  CHECK_THROWS_WITH(world.add_node({mail_service(), mail_service()}), Catch::Contains("called mail"));
+  CHECK_THROWS_WITH(world.add_node({.settings = {{"mail.size", true}}}), Catch::Contains("mail.size"));
+  CHECK_THROWS_WITH(world.add_node({.services = {mail_service(), mail_service()}}),
+                    Catch::Contains("called mail"));
   const service refuses{
     "refuses", {}, [](const auto&, const auto&, auto&) { return unexpected(explained{"it is Monday"}); }};
-  CHECK_THROWS_WITH(world.add_node({refuses}), Catch::Contains("does not start: it is Monday"));
+  CHECK_THROWS_WITH(world.add_node({.services = {refuses}}), Catch::Contains("does not start: it is Monday"));
 }
 
 TEST_CASE("test kit: a faulty node changes, drops and repeats frames", "[sim][testkit]") {
@@ -196,6 +231,49 @@ TEST_CASE("test kit: a crash that no fault has caused fails the test", "[sim][te
   world.run_for(1s);
   write(world.nodes()[1], world.nodes()[0], "crash");
   CHECK_THROWS_WITH(world.run_for(1s), Catch::Contains("a bug"));
+}
+
+TEST_CASE("test kit: it finds a bug that was planted in a data type", "[sim][testkit]") {
+  const bool has_bug = GENERATE(false, true);
+  const auto type =
+    has_bug ? data_type_named<strokes<true>>("strokes") : data_type_named<strokes<false>>("strokes");
+  simulation world{8};
+  for (int i = 0; i < 4; ++i)
+    world.add_node({.data_type = type});
+  world.form_group();
+  for (const auto& each : world.nodes()) {
+    const agreement::group group{each};
+    REQUIRE(world.ask<agreement::group::outcome>([&](auto done) { group.execute({"count"}, done); }));
+  }
+  const auto restart_and_compare = [&] {
+    world.run_for(30s); // until there is a checkpoint
+    for (const auto& each : world.nodes())
+      each.crash();
+    world.heal();
+    world.eventually(10s, [&] { return all_read(world, "||||"); });
+  };
+  if (has_bug)
+    CHECK_THROWS_AS(restart_and_compare(), std::runtime_error);
+  else
+    CHECK_NOTHROW(restart_and_compare());
+}
+
+TEST_CASE("test kit: actors of two nodes crash at the same time", "[sim][testkit]") {
+  simulation world{9};
+  add_nodes(world, 2);
+  world.faults({{.what = fault::actor_crash, .at = 0s, .nodes = {0}},
+                {.what = fault::actor_crash, .at = 0s, .nodes = {1}}});
+  world.run_for(10ms);
+  write(world.nodes()[0], world.nodes()[1], "a"); // only actors with a message crash
+  write(world.nodes()[1], world.nodes()[0], "a");
+  world.run_for(5s);
+  std::set<std::string> hit;
+  std::istringstream story{world.story()};
+  for (std::string line; std::getline(story, line);)
+    if (line.find(" ended: ") != std::string::npos)
+      hit.insert(line.substr(line.find(" s: ") + 4, 2));
+  INFO(world.story());
+  CHECK(hit == std::set<std::string>{"n1", "n2"});
 }
 
 } // namespace simulation_test
