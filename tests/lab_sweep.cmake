@@ -20,3 +20,11 @@ foreach(scenario ${process_scenarios})
     COMMAND troupe lab run ${scenario} --mode cluster --out ${CMAKE_BINARY_DIR}/lab-failures)
   set_tests_properties("lab: ${name} holds on worker processes" PROPERTIES LABELS lab TIMEOUT 120 PROCESSORS 2)
 endforeach()
+
+# The long ones take too much time for CTest.
+file(GLOB long_process_scenarios CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tools/lab/scenarios/long/cluster/*.toml)
+set(long_runs)
+foreach(scenario ${long_process_scenarios})
+  list(APPEND long_runs COMMAND troupe lab run ${scenario} --mode cluster --out ${CMAKE_BINARY_DIR}/cluster-sweep)
+endforeach()
+add_custom_target(cluster_sweep ${long_runs} USES_TERMINAL)

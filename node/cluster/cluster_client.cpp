@@ -15,11 +15,11 @@ namespace {
 
 constexpr std::chrono::seconds answer_limit{35}; // longer than that of the controller, which says more
 
-expected<std::string, explained> read_answer(const flat<wire::ClusterAnswer>& told) {
+call_result read_answer(const flat<wire::ClusterAnswer>& told) {
   if (!told)
-    return unexpected(explained{"the answer was damaged"});
+    return unexpected(call_error{{"the answer was damaged"}});
   if (auto why = text_of(told->error()); !why.empty())
-    return unexpected(explained{std::move(why)});
+    return unexpected(call_error{{std::move(why)}, told->failure()});
   if (const auto* data = told->data(); data && data->size() > 0)
     return std::string{data->begin(), data->end()};
   return text_of(told->text());
@@ -61,7 +61,7 @@ struct client::connection {
   }
   void call(self_pointer self, const flat<wire::ClusterCall>& what, const answer& done) {
     if (!has_room(calls, what))
-      return done(unexpected(explained{no_room}));
+      return done(unexpected(call_error{{no_room}}));
     const auto which = ++last_call;
     calls.emplace(
       which, waiting_call{what, what.view().size(), done, std::chrono::steady_clock::now() + answer_limit});
@@ -80,16 +80,16 @@ struct client::connection {
     request(self, controller, one.until - std::chrono::steady_clock::now(), one.what)
       .then([this, which](const flat<wire::ClusterAnswer>& told) { end(which, read_answer(told)); },
             [this, which](const caf::error&) {
-              end(which, unexpected(explained{"the controller does not answer"}));
+              end(which, unexpected(call_error{{"the controller does not answer"}}));
             });
   }
-  void end(std::uint64_t which, const expected<std::string, explained>& how) {
+  void end(std::uint64_t which, const call_result& how) {
     if (const auto waiting = calls.extract(which))
       waiting.mapped().done(how);
   }
   void fail_all(const std::string& why) {
     for (const auto& [which, one] : std::exchange(calls, {}))
-      one.done(unexpected(explained{why}));
+      one.done(unexpected(call_error{{why}}));
   }
   void lost(const caf::down_msg& down) {
     if (!controller || down.source != controller.address())
@@ -127,6 +127,8 @@ expected<std::unique_ptr<client>, explained> client::connect(runtime& on, const 
 
 client::~client() {
   end_and_wait(caller_);
+  if (connection_)
+    connection_->fail_all("the client was closed during the call, which may have been carried out or not");
 }
 
 template <class Request>
@@ -157,7 +159,7 @@ void client::publish(const std::string& node, const std::string& topic, byte_vie
 void client::put(const std::string& node, byte_view data, const std::string& name, const std::string& type,
                  answer done) const {
   if (data.size() > call_bytes_max)
-    return done(unexpected(explained{"a call takes at most 8 MiB: store the file in parts"}));
+    return done(unexpected(call_error{{"a call takes at most 8 MiB: store the file in parts"}}));
   flatbuffers::FlatBufferBuilder b;
   const auto named = b.CreateString(name);
   const auto typed = b.CreateString(type);

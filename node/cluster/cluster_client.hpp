@@ -9,10 +9,15 @@
 
 namespace troupe::cluster {
 
+struct call_error : explained {
+  wire::ClusterFailure code = wire::ClusterFailure::unknown;
+};
+using call_result = expected<std::string, call_error>;
+
 class client {
 public:
   /// Gets the output of a command, a CID, or the content of a file. The error is one line for the user.
-  using answer = std::function<void(expected<std::string, explained>)>;
+  using answer = std::function<void(call_result)>;
 
   /// Connects to the controller with the certificate "service" in `folder`, which also has authority.pem.
   /// `on` must have been made with cluster::configure. Blocks for at most five seconds.
@@ -20,7 +25,7 @@ public:
                                                               const std::filesystem::path& folder,
                                                               const std::string& controller,
                                                               std::shared_ptr<log_sink> log = nullptr);
-  ~client(); ///< after it, no answers come. Not to be called from within an answer.
+  ~client(); ///< fails all waiting calls, on this thread. Not to be called from within an answer.
   client(const client&) = delete;
   client& operator=(const client&) = delete;
 
@@ -30,7 +35,8 @@ public:
   /// Stores a file of at most 8 MiB, and answers with its CID.
   void put(const std::string& node, byte_view data, const std::string& name, const std::string& type,
            answer done) const;
-  /// Up to `length` bytes of a file from `offset` on, and at most 8 MiB. 0: as many as there are.
+  /// Up to `length` bytes of a file from `offset` on, and at most 8 MiB. 0: all, or an error if there are
+  /// more.
   void get(const std::string& node, const std::string& cid, answer done, std::uint64_t offset = 0,
            std::uint64_t length = 0) const;
 

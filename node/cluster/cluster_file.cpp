@@ -14,6 +14,9 @@
 #include <fstream>
 #include <sstream>
 
+#include <fcntl.h>
+#include <unistd.h>
+
 namespace troupe::cluster {
 namespace {
 
@@ -36,17 +39,8 @@ expected<void, explained> write_cluster_file(const fs::path& folder, const std::
   json::array names;
   for (std::size_t i = 1; i <= nodes; ++i)
     names.emplace_back(fmt::format("node-{}", i));
-  const auto whole = folder / "cluster.json";
-  const auto draft = whole.string() + ".new";
-  std::ofstream file{draft};
-  file << json::serialize(json::object{{"cluster", id}, {"nodes", std::move(names)}}) << '\n';
-  file.close();
-  std::error_code failed;
-  if (file)
-    fs::rename(draft, whole, failed);
-  if (file && !failed)
-    return {};
-  return unexpected(explained{whole.string() + " cannot be written: is the disk full?"});
+  return replace_file(folder / "cluster.json",
+                      json::serialize(json::object{{"cluster", id}, {"nodes", std::move(names)}}) + '\n');
 }
 
 /// Makes a new cluster. If that was interrupted earlier, it goes on there.
@@ -69,6 +63,21 @@ expected<void, explained> make_new(const fs::path& folder, std::size_t nodes) {
 }
 
 } // namespace
+
+expected<void, explained> replace_file(const fs::path& path, const std::string& text) {
+  const auto draft = path.string() + ".new";
+  // Not store::open_file: other users may read these files.
+  const store::unique_fd file{::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666)};
+  int why = file ? store::write_all(file.get(), as_bytes(text)) : errno;
+  if (!why && (::fsync(file.get()) != 0 || ::rename(draft.c_str(), path.c_str()) != 0))
+    why = errno;
+  if (!why)
+    why = store::sync_folder(fs::absolute(path).parent_path());
+  if (why)
+    return unexpected(
+      explained{fmt::format("{} cannot be written: {}", path.string(), store::error_text(why))});
+  return {};
+}
 
 expected<cluster_file, explained> read_cluster_file(const fs::path& folder) {
   std::ifstream file{folder / "cluster.json"};

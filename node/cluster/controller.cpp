@@ -52,6 +52,7 @@ json::object to_json(const placement::view& view, const std::string& cluster, st
                                  : one.drained ? "drained"
                                                : "connected"},
                        {"why", one.gone_why},
+                       {"losses", one.losses},
                        {"nodes", one.nodes}});
   return {{"cluster", cluster},
           {"nodes", std::move(nodes)},
@@ -97,7 +98,7 @@ struct controller::impl {
     request_from<placement::view>(
       caller, actor, view_limit, get_view{},
       [this, reply](const placement::view& now) {
-        reply(json_response(json::serialize(to_json(now, cluster, through->refused()))));
+        reply(json_response(json::serialize(to_json(now, cluster, through->refused()->count()))));
       },
       [reply](const std::string& why) { reply(http_error(503, why)); });
   }
@@ -150,7 +151,8 @@ expected<std::unique_ptr<controller>, explained> controller::start(runtime& on, 
     return write_drained(folder, worker, drained);
   };
   parts.actor = spawn_controller(
-    on.actors(), context, {file->id, {file->nodes, with.workers, read_drained(with.folder)}, remember});
+    on.actors(), context,
+    {file->id, {file->nodes, with.workers, read_drained(with.folder)}, remember, parts.through->refused()});
   const auto port = parts.through->publish(controller_handle{parts.actor}, with.listen);
   if (!port)
     return unexpected(port.error());

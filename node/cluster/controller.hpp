@@ -16,6 +16,9 @@ struct cluster_file {
   std::vector<std::string> nodes;
 };
 expected<cluster_file, explained> read_cluster_file(const std::filesystem::path& folder);
+
+/// Replaces a file durably and as a whole, so that readers never see a part of it.
+expected<void, explained> replace_file(const std::filesystem::path& path, const std::string& text);
 /// Makes the folder of a new cluster, with its certificates: for the controller, for services, and for
 /// `workers` workers. In the folder of an existing one, adds the nodes and certificates that are missing,
 /// for example after an interruption.

@@ -143,10 +143,10 @@ reply<flat<wire::ClusterAnswer>> controller_state::call(self_pointer self,
                                                         const flat<wire::ClusterCall>& what) {
   const auto to = workers.find(core->machine().worker_of(what->node()->str()));
   if (to == workers.end())
-    return call_failed(
-      core->machine().has_node(what->node()->str())
-        ? fmt::format("{} does not run now", what->node()->str())
-        : fmt::format("there is no node {} (see troupe cluster status)", what->node()->str()));
+    return core->machine().has_node(what->node()->str())
+             ? not_running(what->node()->str())
+             : call_failed(
+                 fmt::format("there is no node {} (see troupe cluster status)", what->node()->str()));
   if (!has_room(calls, what))
     return call_failed(no_room);
   const auto which = ++last_call;
@@ -179,13 +179,12 @@ inside::behavior_type controller_actor(self_pointer self, node_context context, 
   });
   core.start();
   return {
-    checked<wire::ClusterJoin>([&state, self, cluster = with.cluster](
+    checked<wire::ClusterJoin>([&state, self, cluster = with.cluster, counted = with.refused](
                                  const flat<wire::ClusterJoin>& who) -> reply<flat<wire::ClusterWelcome>> {
       const bool try_again = state.is_taken(*who);
       const auto refused = state.join(self, *who, cluster);
       if (!refused.empty())
-        state.core->context().line(log_level::warn,
-                                   fmt::format("refused {}: {}", who->worker()->str(), refused));
+        counted->add(who->worker()->str(), refused);
       flatbuffers::FlatBufferBuilder b;
       return finished(b, wire::CreateClusterWelcomeDirect(b, refused.c_str(), try_again));
     }),

@@ -6,6 +6,7 @@
 #include "actors/runtime/shell/spawn.hpp"
 #include "node/cluster/cluster_interface.hpp"
 #include "node/cluster/placement.hpp"
+#include "node/cluster/refusals.hpp"
 
 namespace troupe::cluster {
 
@@ -31,6 +32,7 @@ struct controller_setup {
   placement::options nodes;
   /// Keeps in mind, also for the next controller, whether a worker is drained. Blocks only for a moment.
   std::function<expected<void, explained>(const std::string& worker, bool drained)> remember;
+  std::shared_ptr<refusals> refused = std::make_shared<refusals>();
 };
 
 controller_inside spawn_controller(caf::actor_system& system, const node_context& context,

@@ -52,7 +52,7 @@ void execute(node& on, const words& line, const call_answer& done) {
     return done(call_failed(arguments.error().text));
   const auto run = [what = *what, done](const words& given) {
     what.run(given, [done](const expected<std::string, explained>& told) {
-      done(told ? call_succeeded(*told) : call_failed(told.error().text));
+      done(told ? call_succeeded(*told) : call_failed(told.error().text, wire::ClusterFailure::command));
     });
   };
   if (std::ranges::count(what->arguments, console_command::argument::peer) == 0)
@@ -84,6 +84,10 @@ void put(const node& on, const wire::ClusterPut& what, const call_answer& done) 
                         });
 }
 
+flat<wire::ClusterAnswer> too_large() {
+  return call_failed(fmt::format("a call returns at most {} bytes: read the file in parts", call_bytes_max));
+}
+
 /// Reads up to `wanted` bytes of a body.
 class part_reader : public std::enable_shared_from_this<part_reader> {
 public:
@@ -94,6 +98,8 @@ public:
       if (!piece)
         return self->done_(call_failed(piece.error().text));
       self->read_ += piece->substr(0, self->wanted_ - self->read_.size());
+      if (self->read_.size() > call_bytes_max)
+        return self->done_(too_large());
       if (piece->empty() || self->read_.size() == self->wanted_)
         return self->done_(call_succeeded({}, as_bytes(self->read_)));
       self->go_on();
@@ -111,10 +117,10 @@ void get(const node& on, const wire::ClusterGet& what, const call_answer& done) 
   const auto cid = blocks::parse_content_id(what.cid()->str());
   if (!cid)
     return done(call_failed("that is no CID"));
-  const auto wanted = what.length() == 0 ? call_bytes_max : what.length();
-  if (wanted > call_bytes_max)
-    return done(
-      call_failed(fmt::format("a call returns at most {} bytes: read the file in parts", call_bytes_max)));
+  if (what.length() > call_bytes_max)
+    return done(too_large());
+  // One more byte shows whether the rest of the file is too large.
+  const auto wanted = what.length() == 0 ? call_bytes_max + 1 : what.length();
   std::make_shared<part_reader>(blocks::files{on}.read(*cid, what.offset()), wanted, done)->go_on();
 }
 
@@ -143,9 +149,14 @@ void carry_out(node& on, const flat<wire::ClusterCall>& what, const call_answer&
   done(call_failed("this node does not know the request"));
 }
 
-flat<wire::ClusterAnswer> call_failed(const std::string& why) {
+flat<wire::ClusterAnswer> call_failed(const std::string& why, wire::ClusterFailure code) {
   flatbuffers::FlatBufferBuilder b;
-  return finished(b, wire::CreateClusterAnswerDirect(b, why.empty() ? "it failed" : why.c_str()));
+  return finished(
+    b, wire::CreateClusterAnswerDirect(b, why.empty() ? "it failed" : why.c_str(), nullptr, nullptr, code));
+}
+
+flat<wire::ClusterAnswer> not_running(const std::string& node) {
+  return call_failed(node + " does not run now", wire::ClusterFailure::not_running);
 }
 
 flat<wire::ClusterAnswer> call_succeeded(const std::string& text, byte_view data) {

@@ -33,7 +33,9 @@ bool has_room(const Calls& waiting, const flat<wire::ClusterCall>& next) {
 /// Calls `done` once, on any thread, unless the node ends before. Does not block.
 void carry_out(node& on, const flat<wire::ClusterCall>& what, const call_answer& done);
 
-flat<wire::ClusterAnswer> call_failed(const std::string& why);
+flat<wire::ClusterAnswer> call_failed(const std::string& why,
+                                      wire::ClusterFailure code = wire::ClusterFailure::unknown);
+flat<wire::ClusterAnswer> not_running(const std::string& node);
 flat<wire::ClusterAnswer> call_succeeded(const std::string& text, byte_view data = {});
 
 } // namespace troupe::cluster

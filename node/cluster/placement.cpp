@@ -30,7 +30,7 @@ void placement::expire(timer_id, time_point) {
 std::string placement::handle(const joined& one, time_point now) {
   if (!workers_.contains(one.worker) && workers_.size() >= workers_max)
     return fmt::format("this cluster has had {} workers already: restart the controller", workers_max);
-  workers_[one.worker] = {one.host};
+  workers_[one.worker] = {.host = one.host, .losses = workers_[one.worker].losses};
   for (const auto& each : one.nodes) {
     const auto known = nodes_.find(each.name);
     if (known == nodes_.end() || each.state != node_state::running)
@@ -53,8 +53,12 @@ std::string placement::handle(const joined& one, time_point now) {
 void placement::handle(const reported& news, time_point) {
   for (const auto& each : news.nodes)
     if (const auto known = nodes_.find(each.name);
-        known != nodes_.end() && known->second.worker == news.worker)
+        known != nodes_.end() && known->second.worker == news.worker) {
+      if (!each.why.empty() && each.why != known->second.now.why)
+        effects_.push(note{note::level::warn,
+                           fmt::format("{} does not run on {}: {}", each.name, news.worker, each.why)});
       known->second.now = each;
+    }
   for (const auto& [name, one] : workers_)
     if (one.peers < peers_told) // so that the first nodes hear of each other
       give_orders(name, false);
@@ -65,6 +69,7 @@ void placement::handle(const left& one, time_point) {
   if (known == workers_.end())
     return;
   known->second.present = false;
+  ++known->second.losses;
   known->second.gone_why = one.why;
   known->second.ordered.clear();
   effects_.push(note{note::level::warn, fmt::format("{} is lost: {}", one.worker, one.why)});
@@ -166,7 +171,8 @@ placement::view placement::snapshot() const {
   for (const auto& [name, place] : nodes_)
     made.nodes.push_back(place);
   for (const auto& [name, one] : workers_)
-    made.workers.push_back({name, one.host, one.present, is_drained(name), one.gone_why, load_of(name)});
+    made.workers.push_back(
+      {name, one.host, one.present, is_drained(name), one.gone_why, load_of(name), one.losses});
   return made;
 }
 

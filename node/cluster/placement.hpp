@@ -98,6 +98,7 @@ public:
     bool drained = false;
     std::string gone_why = {};
     std::size_t nodes = 0;
+    std::size_t losses = 0; ///< how often it was lost
   };
   struct view {
     std::vector<node_view> nodes;
@@ -114,6 +115,7 @@ private:
     std::string host;
     bool present = true;
     std::string gone_why = {};
+    std::size_t losses = 0;
     // What it was sent last:
     std::vector<std::string> ordered = {};
     std::size_t peers = 0;

@@ -45,16 +45,15 @@ plane::plane(caf::actor_system& system,
              std::shared_ptr<const transport::tls::cluster_credentials> credentials,
              std::shared_ptr<log_sink> log)
   : system_(system), credentials_(std::move(credentials)),
-    middleman_(spawn_tls_middleman(
-      system, credentials_,
-      [refused = refused_, log = std::move(log), clock = make_system_clock(system),
-       last = std::make_shared<std::string>()](const std::string& from, const std::string& why) {
-        ++*refused;
-        const auto line = fmt::format("refused a connection with {}: {}", from, why);
-        // Many try again and again: then the first line is enough.
-        if (std::exchange(*last, line) != line && log && log->wants(log_level::warn))
+    refused_(std::make_shared<refusals>(
+      [log = std::move(log), clock = make_system_clock(system)](const std::string& line) {
+        if (log && log->wants(log_level::warn))
           log->write(log_level::warn, "cluster", clock->now(), line);
-      })) {}
+      })),
+    middleman_(spawn_tls_middleman(system, credentials_,
+                                   [refused = refused_](const std::string& from, const std::string& why) {
+                                     refused->add("a connection with " + from, why);
+                                   })) {}
 
 plane::~plane() {
   caf::anon_send_exit(middleman_, caf::exit_reason::kill);

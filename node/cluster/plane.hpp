@@ -4,11 +4,11 @@
 
 #include "actors/runtime/node_context.hpp"
 #include "node/cluster/cluster_interface.hpp"
+#include "node/cluster/refusals.hpp"
 #include "node/cluster/tls_middleman.hpp"
 #include "node/runtime.hpp"
 #include "transport/http/http_client.hpp"
 
-#include <atomic>
 #include <future>
 #include <set>
 
@@ -37,8 +37,7 @@ public:
   expected<std::uint16_t, explained> publish(const Handle& who, const http_address& at) {
     return publish(caf::actor_cast<caf::strong_actor_ptr>(who), system_.message_types(who), at);
   }
-  /// Connections that were refused.
-  std::uint64_t refused() const { return *refused_; }
+  const std::shared_ptr<refusals>& refused() const { return refused_; }
 
 private:
   expected<std::uint16_t, explained> publish(const caf::strong_actor_ptr& who,
@@ -48,7 +47,7 @@ private:
 
   caf::actor_system& system_;
   std::shared_ptr<const transport::tls::cluster_credentials> credentials_;
-  std::shared_ptr<std::atomic<std::uint64_t>> refused_ = std::make_shared<std::atomic<std::uint64_t>>(0);
+  std::shared_ptr<refusals> refused_;
   caf::io::middleman_actor middleman_;
 };
 

@@ -27,6 +27,9 @@ public:
   worker(const worker&) = delete;
   worker& operator=(const worker&) = delete;
 
+  /// False if its actor has not answered for 30 seconds. Call it regularly, from one thread. Does not block.
+  bool is_responsive();
+
 private:
   worker();
   struct impl;

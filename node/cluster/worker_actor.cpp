@@ -11,6 +11,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <fmt/format.h>
 
+#include <atomic>
 #include <csignal>
 
 #include <unistd.h>
@@ -20,15 +21,19 @@ namespace {
 
 constexpr std::chrono::seconds join_limit{2};
 constexpr std::chrono::milliseconds try_again_after{200};
+constexpr std::chrono::seconds unresponsive_after{30}; // far more than a busy machine needs
 
 struct look_for_controller {};
 struct nodes_changed {};
+struct probe_worker {
+  std::atomic<bool>* answered;
+};
 struct call_ended {
   std::uint64_t which;
   flat<wire::ClusterAnswer> how;
 };
-using worker_inside =
-  worker_handle::extend<takes<look_for_controller>, takes<nodes_changed>, takes<call_ended>>;
+using worker_inside = worker_handle::extend<takes<look_for_controller>, takes<nodes_changed>,
+                                            takes<probe_worker>, takes<call_ended>>;
 using worker_pointer = self_ptr<worker_inside, struct worker_state>;
 
 /// The worker keeps these until its actor has ended.
@@ -128,7 +133,7 @@ reply<flat<wire::ClusterAnswer>> worker_state::call(worker_pointer self,
     post(to, call_ended{which, std::move(how)});
   };
   if (!parts->nodes->with_node(what->node()->str(), [&](node& on) { carry_out(on, what, done); }))
-    done(call_failed(fmt::format("{} does not run now", what->node()->str())));
+    done(not_running(what->node()->str()));
   return answer;
 }
 
@@ -149,8 +154,9 @@ worker_inside::behavior_type worker_actor(worker_pointer self, node_context cont
       state.look_again(self, "the connection has ended");
   });
   state.look(self);
-  return {checked<wire::ClusterOrders>([&state](const flat<wire::ClusterOrders>& what) {
+  return {checked<wire::ClusterOrders>([&state, self](const flat<wire::ClusterOrders>& what) {
             state.parts->nodes->want(texts_of(what->nodes()), texts_of(what->peers()));
+            state.report(self); // a node that was moved away and back may never have stopped
           }),
           checked<wire::ClusterQuit>([&state](const flat<wire::ClusterQuit>& how) {
             if (how->crash())
@@ -161,6 +167,7 @@ worker_inside::behavior_type worker_actor(worker_pointer self, node_context cont
             [&state, self](const flat<wire::ClusterCall>& what) { return state.call(self, what); }),
           [&state, self](look_for_controller) { state.look(self); },
           [&state, self](nodes_changed) { state.report(self); },
+          [](probe_worker asked) { *asked.answered = true; },
           [&state](call_ended& one) {
             if (auto waiting = state.calls.extract(one.which))
               waiting.mapped().answer.deliver(std::move(one.how));
@@ -191,6 +198,8 @@ struct worker::impl {
   std::unique_ptr<plane> through;
   std::unique_ptr<node_host> nodes;
   worker_inside actor;
+  std::atomic<bool> answered{true};
+  std::chrono::steady_clock::time_point probed;
 };
 
 worker::worker() = default;
@@ -222,6 +231,15 @@ expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options 
                       worker_parts{&parts.with, parts.through.get(), parts.nodes.get()});
   actor->second = parts.actor;
   return made;
+}
+
+bool worker::is_responsive() {
+  const auto now = std::chrono::steady_clock::now();
+  if (impl_->answered.exchange(false)) {
+    impl_->probed = now;
+    post(impl_->actor, probe_worker{&impl_->answered});
+  }
+  return now - impl_->probed < unresponsive_after;
 }
 
 worker::~worker() {

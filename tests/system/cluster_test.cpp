@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A controller and workers as processes, with the commands of docs/cluster.md.
 #include "actors/runtime/shell/clock.hpp"
+#include "actors/store/posix_file.hpp"
 #include "node/cluster/cluster_client.hpp"
+#include "node/cluster/node_calls.hpp"
 #include "node/node.hpp"
 #include "tools/process/child_process.hpp"
 
@@ -17,6 +19,9 @@
 #include <set>
 #include <sstream>
 #include <thread>
+
+#include <fcntl.h>
+#include <sys/file.h>
 
 namespace cluster_test {
 
@@ -110,6 +115,12 @@ struct test_cluster {
     children >> child;
     return child;
   }
+  std::unique_ptr<troupe::cluster::client> connect(runtime& on) const {
+    auto made = troupe::cluster::client::connect(on, folder + "/certificates",
+                                                 file("controller.json").at("listen").as_string().c_str());
+    REQUIRE(made);
+    return std::move(*made);
+  }
 };
 
 TEST_CASE("cluster: the nodes of a killed worker go on elsewhere with their data", "[system][cluster]") {
@@ -118,8 +129,8 @@ TEST_CASE("cluster: the nodes of a killed worker go on elsewhere with their data
   REQUIRE(on.call("node-1", {"add", "3"}).code == 0);
   const auto before = on.worker_of("node-1");
   REQUIRE(on.cluster({"kill", before}).code == 0);
-  REQUIRE(soon([&] { return on.worker_of("node-1") != before; }));
-  REQUIRE(soon([&] { return on.call("node-1", {"read"}).output == "{3}\n"; }));
+  REQUIRE(on.call("node-1", {"read"}).output == "{3}\n");
+  REQUIRE(on.worker_of("node-1") != before);
   REQUIRE(on.node("node-1").at("moved_why").as_string() == before + " was lost");
   // It is started again, and can take nodes back.
   REQUIRE(soon([&] { return on.cluster({"drain", on.worker_of("node-1")}).code == 0; }));
@@ -154,6 +165,7 @@ TEST_CASE("cluster: a drained worker stays drained until an operator resumes it"
   const test_cluster on{1, 2};
   REQUIRE(on.cluster({"drain", "worker-1"}).code == 0);
   const auto before = on.process_with_nodes("worker-1");
+  REQUIRE(before > 0);
   ::kill(before, SIGKILL);
   REQUIRE(soon([&] {
     const auto now = on.process_with_nodes("worker-1");
@@ -224,11 +236,17 @@ TEST_CASE("cluster: a service calls nodes from another process", "[system][clust
   REQUIRE(cid);
   REQUIRE(ask<answer>([&](auto done) { (*client)->get("node-1", *cid, done); }) == text);
   REQUIRE(ask<answer>([&](auto done) { (*client)->get("node-2", *cid, done, 199'999); }) == "x");
-  REQUIRE(soon([&] { // the other node has subscribed
-    return !ask<answer>([&](auto done) {
-      (*client)->execute("node-2", {"subscribe", "news"}, done);
-    }) || ask<answer>([&](auto done) { (*client)->publish("node-1", "news", as_bytes("hello"), done); });
+  REQUIRE(ask<answer>([&](auto done) { (*client)->execute("node-2", {"subscribe", "news"}, done); }));
+  REQUIRE(soon([&] {
+    return ask<answer>([&](auto done) { (*client)->publish("node-1", "news", as_bytes("hello"), done); })
+      .has_value();
   }));
+  const std::string largest(cluster::call_bytes_max, 'y');
+  const auto whole =
+    ask<answer>([&](auto done) { (*client)->put("node-1", as_bytes(largest), "b", "text/plain", done); });
+  REQUIRE(whole);
+  REQUIRE(ask<answer>([&](auto done) { (*client)->get("node-1", *whole, done); }).value_or("").size() ==
+          largest.size());
   const auto missing = ask<answer>([&](auto done) { (*client)->execute("node-7", {"read"}, done); });
   REQUIRE(missing.error().text == "there is no node node-7 (see troupe cluster status)");
   const auto unknown = ask<answer>([&](auto done) { (*client)->execute("node-1", {"nonsense"}, done); });
@@ -245,6 +263,59 @@ TEST_CASE("cluster: the commands of the node itself can be called, too", "[syste
   const auto peers = on.call("node-1", {"peers"});
   INFO(peers.output);
   REQUIRE(peers.output.find(address.substr(0, address.find("/p2p/"))) != std::string::npos);
+}
+
+TEST_CASE("cluster: a locked data directory only keeps its own node down", "[system][cluster]") {
+  const test_cluster on{2, 2};
+  REQUIRE(on.cluster({"down"}).code == 0);
+  {
+    const auto lock = store::open_file(on.folder + "/nodes/node-1/lock", O_RDWR);
+    REQUIRE(lock);
+    REQUIRE(::flock(lock->get(), LOCK_EX) == 0);
+    const auto up = on.cluster({"up", "--listen", "127.0.0.1:0"});
+    REQUIRE(up.code == 3);
+    REQUIRE_THAT(up.output, Catch::Contains("releases its data"));
+    REQUIRE(on.cluster({"drain", on.worker_of("node-2")}).code == 0);
+  }
+  REQUIRE(soon([&] { return on.cluster({"status"}).code == 0; }));
+}
+
+TEST_CASE("cluster: a node that cannot write at failover stays down, and says why", "[system][cluster]") {
+  const test_cluster on{2, 2};
+  const auto data = on.folder + "/nodes/node-1";
+  std::filesystem::rename(data, data + ".away");
+  std::ofstream{data} << "no directory";
+  REQUIRE(on.cluster({"kill", on.worker_of("node-1")}).code == 0);
+  REQUIRE(soon([&] { return !on.node("node-1").at("why").as_string().empty(); }));
+  REQUIRE(on.cluster({"status"}).code == 3);
+  REQUIRE(on.call("node-2", {"peers"}).code == 0);
+}
+
+TEST_CASE("cluster: a node whose supervisor gives up starts again with its data", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  REQUIRE(on.call("node-1", {"trust", "me"}).code == 0);
+  REQUIRE(on.call("node-1", {"add", "3"}).code == 0);
+  runtime shared{2, cluster::configure};
+  const auto client = on.connect(shared);
+  const auto before = on.node("node-1").at("address");
+  REQUIRE(soon([&] {
+    for (const auto& each :
+         {words{"crash", "peers"}, words{"peers"}, words{"crash", "store"}, words{"add", "3"}})
+      client->execute("node-1", each, [](const auto&) {});
+    return on.node("node-1").at("address") != before;
+  }));
+  REQUIRE(soon([&] { return on.call("node-1", {"read"}).output == "{3}\n"; }));
+}
+
+TEST_CASE("cluster: a client that ends answers the calls that wait", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  runtime shared{2, cluster::configure};
+  std::atomic<int> answered{0};
+  auto client = on.connect(shared);
+  for (int i = 0; i < 100; ++i)
+    client->execute("node-1", {"help"}, [&](const auto&) { ++answered; });
+  client.reset();
+  REQUIRE(answered == 100);
 }
 
 /// Adds numbers to a node while its worker is killed again and again. TROUPE_KILLS sets how often.
@@ -268,7 +339,20 @@ void add_during_kills(std::size_t kills) {
         acknowledged.push_back(number);
       return acknowledged.size() >= wanted;
     }));
-    ::kill(on.process_with_nodes(on.worker_of("node-1")), SIGKILL);
+    pid_t victim = 0;
+    REQUIRE(soon([&] { return (victim = on.process_with_nodes(on.worker_of("node-1"))) > 0; }));
+    std::map<std::uint64_t, std::future<bool>> in_flight;
+    for (; in_flight.size() < 50; ++next) {
+      const auto added = std::make_shared<std::promise<bool>>();
+      in_flight[next] = added->get_future();
+      (*client)->execute("node-1", {"add", std::to_string(next)},
+                         [added](const auto& told) { added->set_value(told.has_value()); });
+    }
+    in_flight.begin()->second.wait();
+    ::kill(victim, SIGKILL);
+    for (auto& [number, added] : in_flight)
+      if (added.get())
+        acknowledged.push_back(number);
   }
   std::string all;
   REQUIRE(soon([&] {

@@ -108,7 +108,7 @@ json::object measure_messages(unsigned samples) {
     throw std::runtime_error{made.error().text};
   message_runs ours{{bench::own_path(), "bench", "cluster-member"}, {64, 256, 1'024}};
   message_runs erlang{{"escript", in_source_tree("tools/bench/erlang_member.escript")}, {1, 64, 256, 1'024}};
-  auto skipped = erlang_missing();
+  const auto skipped = erlang_missing();
   for (unsigned i = 0; i < samples; ++i) {
     ours.take(folder.path());
     if (!skipped.empty())
@@ -116,7 +116,7 @@ json::object measure_messages(unsigned samples) {
     try {
       erlang.take(folder.path());
     } catch (const std::exception& why) {
-      skipped = fmt::format("Erlang: {}", why.what());
+      throw std::runtime_error{fmt::format("Erlang: {}", why.what())};
     }
   }
   auto all = ours.summary();

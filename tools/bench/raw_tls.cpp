@@ -127,7 +127,7 @@ expected<double, explained> raw_tls_stream_mb_s(std::uint64_t total) {
     receive(listener, total);
   ::close(listener);
   const double seconds = send(bound, total);
-  if (seconds < 0)
+  if (seconds < 0 && receiver > 0)
     ::kill(receiver, SIGKILL);
   int status = 0;
   ::waitpid(receiver, &status, 0);

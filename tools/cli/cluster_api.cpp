@@ -32,15 +32,7 @@ json::object read_object(const fs::path& path) {
 }
 
 expected<void, explained> write_object(const fs::path& path, const json::object& what) {
-  const auto next = path.string() + ".new";
-  std::ofstream file{next};
-  file << json::serialize(what) << '\n';
-  file.close();
-  std::error_code failed;
-  if (file)
-    fs::rename(next, path, failed);
-  return file && !failed ? expected<void, explained>{}
-                         : unexpected(explained{path.string() + " cannot be written"});
+  return cluster::replace_file(path, json::serialize(what) + '\n');
 }
 
 fs::path file_of_controller(const cluster_options& options) {

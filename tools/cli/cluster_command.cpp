@@ -20,7 +20,9 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t usual_nodes = 4;
 constexpr std::chrono::seconds drain_limit{60};
-constexpr std::chrono::milliseconds drain_looks{50};
+constexpr std::chrono::milliseconds ask_again_every{50};
+constexpr std::chrono::seconds kill_limit{20};     // a silent worker is lost after five seconds
+constexpr std::chrono::seconds failover_limit{10}; // for a call whose node is moving
 
 void print_status(const json::object& now) {
   std::cout << fmt::format("{:<12}{:<12}{:<7}{}\n", "worker", "state", "nodes", "host");
@@ -48,6 +50,31 @@ bool can_drain(const json::object& now, const std::string& name) {
            const auto& one = each.as_object();
            return text_in(one, "name") != name && text_in(one, "state") == "connected";
          });
+}
+
+void wait_a_moment() {
+  std::promise<void>{}.get_future().wait_for(ask_again_every);
+}
+
+/// How many nodes of the worker do not run elsewhere yet. Those that could not start before only have to
+/// move.
+std::size_t left_to_move(const json::object& before, const json::object& now, const std::string& worker) {
+  std::set<std::string> moving;
+  for (const auto& each : before.at("nodes").as_array())
+    if (const auto& one = each.as_object(); text_in(one, "worker") == worker && text_in(one, "why").empty())
+      moving.insert(text_in(one, "name"));
+  return static_cast<std::size_t>(std::ranges::count_if(now.at("nodes").as_array(), [&](const auto& each) {
+    const auto& one = each.as_object();
+    return text_in(one, "worker") == worker ||
+           (moving.contains(text_in(one, "name")) && text_in(one, "state") != "running");
+  }));
+}
+
+std::size_t losses_of(const json::object& now, const std::string& worker) {
+  for (const auto& each : now.at("workers").as_array())
+    if (text_in(each.as_object(), "name") == worker)
+      return each.at("losses").to_number<std::size_t>();
+  return 0;
 }
 
 } // namespace
@@ -81,7 +108,9 @@ int run_cluster_status(const cluster_options& options) {
 
 int run_cluster_drain(const cluster_options& options) {
   const auto before = ask_controller(options);
-  if (before && !can_drain(*before, options.name))
+  if (!before)
+    return cluster_failed(before.error().text);
+  if (!can_drain(*before, options.name))
     return cluster_failed(
       fmt::format("no other worker can take the nodes of {} (start one, or resume one)", options.name));
   if (const auto done = ask_controller(options, "POST", "/drain/" + options.name); !done)
@@ -92,17 +121,18 @@ int run_cluster_drain(const cluster_options& options) {
     const auto now = ask_controller(options);
     if (!now)
       return cluster_failed(now.error().text);
-    const auto left = nodes_of(*now, options.name).value_or(0);
-    if (left == 0 && running_nodes(*now) == now->at("nodes").as_array().size()) {
+    const auto left = left_to_move(*before, *now, options.name);
+    if (left == 0) {
       shown.end();
       std::cout << fmt::format("{0} has no nodes now, and gets none until: troupe cluster resume {0}\n",
                                options.name);
       return exit_ok;
     }
     shown.say(fmt::format("{} nodes left", left));
-    std::promise<void>{}.get_future().wait_for(drain_looks);
+    wait_a_moment();
   }
-  return cluster_failed(fmt::format("{} still has nodes (see troupe cluster status)", options.name));
+  return cluster_failed(
+    fmt::format("not all nodes of {} run elsewhere (see troupe cluster status)", options.name));
 }
 
 int run_cluster_resume(const cluster_options& options) {
@@ -116,8 +146,20 @@ int run_cluster_balance(const cluster_options& options) {
 }
 
 int run_cluster_kill(const cluster_options& options) {
-  const auto done = ask_controller(options, "POST", "/kill/" + options.name);
-  return done ? exit_ok : cluster_failed(done.error().text);
+  const auto before = ask_controller(options);
+  const auto done = before ? ask_controller(options, "POST", "/kill/" + options.name) : before;
+  if (!done)
+    return cluster_failed(done.error().text);
+  const auto until = std::chrono::steady_clock::now() + kill_limit;
+  while (std::chrono::steady_clock::now() < until) {
+    const auto now = ask_controller(options);
+    if (!now)
+      return cluster_failed(now.error().text);
+    if (losses_of(*now, options.name) > losses_of(*before, options.name)) // it may be back already
+      return exit_ok;
+    wait_a_moment();
+  }
+  return cluster_failed(fmt::format("{} has not ended (see troupe cluster status)", options.name));
 }
 
 int run_cluster_call(const cluster_options& options) {
@@ -128,8 +170,17 @@ int run_cluster_call(const cluster_options& options) {
   const auto client = cluster::client::connect(shared, fs::path{options.folder} / "certificates", at->listen);
   if (!client)
     return cluster_failed(client.error().text);
-  const auto told = ask<expected<std::string, explained>>(
-    [&](auto done) { (*client)->execute(options.name, options.words, done); });
+  const auto call_once = [&] {
+    return ask<cluster::call_result>(
+      [&](auto done) { (*client)->execute(options.name, options.words, done); });
+  };
+  const auto until = std::chrono::steady_clock::now() + failover_limit;
+  auto told = call_once();
+  while (!told && told.error().code == wire::ClusterFailure::not_running &&
+         std::chrono::steady_clock::now() < until) {
+    wait_a_moment();
+    told = call_once();
+  }
   if (!told)
     return cluster_failed(told.error().text);
   std::cout << *told << (told->empty() ? "" : "\n");

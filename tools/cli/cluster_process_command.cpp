@@ -10,7 +10,9 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <mutex>
+#include <thread>
 
 #include <unistd.h>
 
@@ -18,6 +20,9 @@ namespace troupe::cli {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr unsigned worker_threads_min = 2;
+constexpr unsigned worker_threads_max = 4; // as for a single node
 
 /// The controller, in this process.
 expected<void, explained> control(const cluster_options& options) {
@@ -56,7 +61,9 @@ expected<void, explained> work(const cluster_options& options) {
   const auto controller = transport::parse_http_address(options.listen);
   if (!controller)
     return unexpected(controller.error());
-  runtime shared{0, cluster::configure};
+  // With one thread, a blocked actor would stop all nodes, and nobody could report it.
+  runtime shared{std::clamp(std::thread::hardware_concurrency(), worker_threads_min, worker_threads_max),
+                 cluster::configure};
   std::mutex guard;
   std::string refused;
   const auto ended = [&](const std::string& why) {
@@ -71,7 +78,7 @@ expected<void, explained> work(const cluster_options& options) {
     shared, {fs::absolute(options.folder), options.name, *controller, listen, out, ended});
   if (!running)
     return unexpected(running.error());
-  beat_until_stopped(stop.descriptor());
+  beat_until_stopped(stop.descriptor(), [&] { return (*running)->is_responsive(); });
   running->reset();
   const std::lock_guard hold{guard};
   return refused.empty() ? expected<void, explained>{}

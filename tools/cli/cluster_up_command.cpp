@@ -142,7 +142,13 @@ expected<void, explained> start_all(const cluster_options& options, std::vector<
       const auto count = now->at("nodes").as_array().size();
       const auto running = running_nodes(*now);
       shown.say(fmt::format("{} of {} nodes run", running, count));
-      return count - running;
+      // A node that has failed to start is no reason to end the others: the status shows it.
+      return static_cast<std::size_t>(
+        std::ranges::count_if(now->at("nodes").as_array(), [](const auto& each) {
+          const auto& one = each.as_object();
+          return text_in(one, "state") != "running" &&
+                 (text_in(one, "worker").empty() || text_in(one, "why").empty());
+        }));
     },
     "not all nodes run");
 }

@@ -68,13 +68,15 @@ bool wait_readable(int descriptor, std::chrono::milliseconds within) {
 
 /// Follows the program until it ends or freezes. Returns nothing if this process should stop.
 std::optional<program_end> follow(const beating_program& one, int stop_descriptor) {
+  auto limit = heart_start_max;
   for (;;) {
     pollfd both[2]{{one.socket, POLLIN, 0}, {stop_descriptor, POLLIN, 0}};
-    const int ready = ::poll(both, 2, static_cast<int>(heart_silence_max.count()));
+    const int ready = ::poll(both, 2, static_cast<int>(limit.count()));
     if (ready < 0)
       continue; // a signal
     if (both[1].revents != 0)
       return std::nullopt;
+    limit = heart_silence_max;
     char beats[64];
     if (ready > 0 && ::read(one.socket, beats, sizeof beats) > 0)
       continue;
@@ -110,13 +112,14 @@ int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
   }
 }
 
-void beat_until_stopped(int stop_descriptor) {
+void beat_until_stopped(int stop_descriptor, const std::function<bool()>& is_well) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   for (;;) {
+    if ((!is_well || is_well()) && ::send(STDIN_FILENO, ".", 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 &&
+        errno != EAGAIN && errno != EINTR)
+      break;
     pollfd both[2]{{STDIN_FILENO, POLLIN, 0}, {stop_descriptor, POLLIN, 0}};
     if (::poll(both, 2, static_cast<int>(heart_beat_every.count())) > 0)
-      break;
-    if (::send(STDIN_FILENO, ".", 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 && errno != EAGAIN && errno != EINTR)
       break;
   }
   ::shutdown(STDIN_FILENO, SHUT_WR); // it ends now, and is not frozen

@@ -13,6 +13,7 @@ namespace troupe {
 
 constexpr std::chrono::milliseconds heart_beat_every{200};
 constexpr std::chrono::milliseconds heart_silence_max{2'000}; ///< then the program counts as frozen
+constexpr std::chrono::milliseconds heart_start_max{30'000};  ///< for the first beat: loading can be slow
 
 /// Runs the program until it ends by itself, and returns its exit code. Ends it, and returns 0, once
 /// `stop_descriptor` is readable. `say` gets a line for each restart.
@@ -20,7 +21,7 @@ int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
                const std::function<void(const std::string&)>& say);
 
 /// In the program: sends beats until the socket is closed or `stop_descriptor` is readable. If the process
-/// that keeps it alive is killed, this one is, too.
-void beat_until_stopped(int stop_descriptor);
+/// that keeps it alive is killed, this one is, too. No beats are sent while `is_well` returns false.
+void beat_until_stopped(int stop_descriptor, const std::function<bool()>& is_well = {});
 
 } // namespace troupe

@@ -17,8 +17,9 @@ using namespace troupe;
 TEST_CASE("heart: a program that crashes or freezes is started again", "[system][heart]") {
   const temporary_directory directory;
   // The first run crashes, the second one freezes, and the third one ends by itself.
-  const std::string script = "; echo >> runs; "
-                             "case $(wc -l < runs) in 1) kill -9 $$;; 2) kill -STOP $$;; esac; exit 7";
+  const std::string script =
+    "; echo >> runs; "
+    "case $(wc -l < runs) in 1) kill -9 $$;; 2) echo >&0; kill -STOP $$;; esac; exit 7";
   int never[2];
   REQUIRE(::pipe(never) == 0);
   std::vector<std::string> said;
@@ -56,6 +57,32 @@ TEST_CASE("heart: a program says when it begins to end, as that may take long", 
     ::close(each);
   REQUIRE(seen == 1);
   REQUIRE(lives == 0);
+}
+
+TEST_CASE("heart: a program that starts slowly is not killed", "[system][heart]") {
+  REQUIRE(keep_alive({"sh", "-c", "sleep 3; exit 7"}, -1, [](const std::string& line) { FAIL(line); }) == 7);
+}
+
+TEST_CASE("heart: a program that is not well does not beat", "[system][heart]") {
+  int ends[2];
+  REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
+  const auto program = ::fork();
+  REQUIRE(program >= 0);
+  if (program == 0) {
+    ::dup2(ends[1], STDIN_FILENO);
+    beat_until_stopped(-1, [asked = 0]() mutable {
+      if (++asked == 3)
+        ::_exit(0);
+      return false;
+    });
+    ::_exit(1);
+  }
+  ::close(ends[1]);
+  char beat = 0;
+  CHECK(::read(ends[0], &beat, 1) == 0);
+  ::kill(program, SIGKILL);
+  ::waitpid(program, nullptr, 0);
+  ::close(ends[0]);
 }
 
 } // namespace heart_test

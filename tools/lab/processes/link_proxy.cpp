@@ -98,7 +98,7 @@ std::optional<proxied> accept_one(int listener, std::uint16_t to) {
 
 /// Waits until something can be moved. What is held back is not even looked at: a closed socket would be
 /// reported again and again.
-void wait_for_news(int news, int listener, const std::list<proxied>& all, bool held) {
+void wait_for_news(int news, int listener, const std::list<proxied>& all, bool held, bool muted) {
   const auto now = steady_clock::now();
   std::vector<pollfd> wanted{{news, POLLIN, 0}};
   auto next = steady_clock::time_point::max();
@@ -107,7 +107,8 @@ void wait_for_news(int news, int listener, const std::list<proxied>& all, bool h
   for (const auto& ends : all)
     for (std::size_t i = 0; !held && i < ends.size(); ++i) {
       const auto& other = ends[1 - i];
-      const int events = (ends[i].takes_more() ? POLLIN : 0) | (other.has_due(now) ? POLLOUT : 0);
+      const bool gets = !(muted && i == 1) && other.has_due(now);
+      const int events = (ends[i].takes_more() ? POLLIN : 0) | (gets ? POLLOUT : 0);
       if (events != 0)
         wanted.push_back({ends[i].socket.get(), static_cast<short>(events), 0});
       if (!other.sent.empty() && !other.has_due(now))
@@ -176,14 +177,14 @@ void link_proxy::run(const std::stop_token& ended) {
       if (all.size() < connections_max)
         if (auto made = accept_one(listener_.get(), to_))
           all.push_back(std::move(*made));
-      std::erase_if(all, [delay = now.delay](proxied& ends) {
+      std::erase_if(all, [delay = now.delay, muted = now.muted](proxied& ends) {
         for (auto& each : ends)
           receive(each, delay);
-        const bool there = pass_on(ends[0], ends[1]);
+        const bool there = muted || pass_on(ends[0], ends[1]);
         return !pass_on(ends[1], ends[0]) || !there;
       });
     }
-    wait_for_news(news_.get(), listener_.get(), all, now.held);
+    wait_for_news(news_.get(), listener_.get(), all, now.held, now.muted);
   }
 }
 

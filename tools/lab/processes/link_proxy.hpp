@@ -17,6 +17,7 @@ public:
   struct conditions {
     bool held = false;                 ///< nothing passes, and new connections wait; all goes on afterwards
     std::chrono::milliseconds delay{}; ///< of all data, in both directions
+    bool muted = false;                ///< only what the worker sends is held back
   };
 
   /// Listens on a free port, and connects each connection to port `to` of loopback.

@@ -20,9 +20,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr duration group_limit = 60s; ///< for all nodes to start, connect and trust each other
-constexpr duration back_limit = 10s;  ///< for all nodes to run again and answer after the faults
-constexpr duration equal_limit = 60s; ///< for all nodes to read the same after that
+constexpr duration group_limit = 60s;   ///< for all nodes to start, connect and trust each other
+constexpr duration back_limit = 10s;    ///< for all nodes to run again and answer after the faults
+constexpr duration equal_limit = 60s;   ///< for all nodes to read the same after that
+constexpr duration effects_limit = 40s; ///< for the last faults to show their effect
 constexpr duration read_limit = 3s;
 constexpr duration look_after = 100ms;
 constexpr duration read_again_after = 200ms;
@@ -64,6 +65,10 @@ public:
       plan_next(each, {});
     faults_.start();
     pass_until("load", duration::max(), [this] { return now() >= what_.load && asked_all(); });
+    faults_.plan_no_more();
+    pass_until("load", now() + effects_limit, [this] { return faults_.awaited().empty(); });
+    judge("faults-struck", fmt::format("{} faults", faults_.done().size()),
+          faults_.missed().empty() ? faults_.awaited() : faults_.missed());
     record_.load_until = now();
     faults_.mend_all();
     settle();
@@ -72,7 +77,7 @@ public:
 
 private:
   using words = std::vector<std::string>;
-  using answer = expected<std::string, explained>;
+  using answer = troupe::cluster::call_result;
 
   duration now() const { return std::chrono::steady_clock::now() - begun_; }
 
@@ -138,7 +143,7 @@ private:
         ++introductions_;
         call(who, {"peer", nodes_[other].address}, [this, who](const answer& told) {
           --introductions_;
-          if (!told && !told.error().text.starts_with("[P2P]")) // or else the node goes on trying
+          if (!told && told.error().code != wire::ClusterFailure::command) // or else the node goes on trying
             told_[who].clear();
         });
       }
@@ -231,8 +236,9 @@ private:
         return;
       one.error = told.error().text;
       // After any other error the operation may still happen.
-      one.outcome = one.error.ends_with("does not run now") ? operation_record::result::failed
-                                                            : operation_record::result::unknown;
+      one.outcome = told.error().code == wire::ClusterFailure::not_running
+                      ? operation_record::result::failed
+                      : operation_record::result::unknown;
     });
   }
 
@@ -264,9 +270,6 @@ private:
           memory_ <= memory_max
             ? ""
             : fmt::format("a worker used {} MiB, more than {}", memory_ >> 20, memory_max >> 20));
-    if (faults_.blocked_seen() > 0 || !faults_.blocked_missed().empty())
-      judge("blocked-actors", fmt::format("{} were reported by their nodes", faults_.blocked_seen()),
-            faults_.blocked_missed());
   }
 
   std::string why_late(const std::optional<duration>& back, const final_values& values) const {

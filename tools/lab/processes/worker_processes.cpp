@@ -44,6 +44,13 @@ std::set<fs::path> files_of(pid_t process) {
   return all;
 }
 
+/// Null if the controller does not answer.
+json::value status_at(const std::string& api) {
+  const auto told = cli::transfer({api, {}, false}, {"GET", "/cluster"}, look_limit);
+  boost::system::error_code failed;
+  return told && told->status == 200 ? json::parse(told->body, failed) : json::value{};
+}
+
 } // namespace
 
 std::string cluster_name(node_index which) {
@@ -111,11 +118,17 @@ std::uint64_t worker_processes::memory(std::size_t worker) const {
   return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
+bool worker_processes::is_lost(std::size_t worker) const {
+  if (const auto read = status_at(controller_->api()); read.is_object())
+    for (const auto& each : read.at("workers").as_array())
+      if (each.at("name").as_string() == name(worker))
+        return each.at("state").as_string() == "lost";
+  return false;
+}
+
 std::vector<placed_node> worker_processes::look() const {
-  const auto told = cli::transfer({controller_->api(), {}, false}, {"GET", "/cluster"}, look_limit);
-  boost::system::error_code failed;
-  const auto read = told && told->status == 200 ? json::parse(told->body, failed) : json::value{};
-  if (failed || !read.is_object())
+  const auto read = status_at(controller_->api());
+  if (!read.is_object())
     return {};
   std::vector<placed_node> all(nodes_);
   for (node_index i = 0; i < all.size(); ++i)

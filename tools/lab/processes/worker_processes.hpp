@@ -48,6 +48,8 @@ public:
 
   /// By node. Empty if the controller does not answer.
   std::vector<placed_node> look() const;
+  /// Whether the controller says that it has lost the worker.
+  bool is_lost(std::size_t worker) const;
   /// For each node, the workers whose process has its database open. Says nothing about nodes that start.
   std::vector<std::set<std::size_t>> users_of_data() const;
 

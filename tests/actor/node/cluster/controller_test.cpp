@@ -40,12 +40,18 @@ worker_handle::behavior_type silent_worker(self_ptr<worker_handle, silent_state>
 struct scene {
   test::stage on;
   std::vector<std::pair<std::string, bool>> remembered;
-  controller_inside controller = spawn_controller(
-    on.system(), on.context("controller"),
-    {"c1", {{"a"}}, [this](const std::string& worker, bool drained) -> expected<void, explained> {
-       remembered.emplace_back(worker, drained);
-       return {};
-     }});
+  std::vector<std::string> logged;
+  std::shared_ptr<refusals> refused =
+    std::make_shared<refusals>([this](const std::string& line) { logged.push_back(line); });
+  controller_inside controller =
+    spawn_controller(on.system(), on.context("controller"),
+                     {"c1",
+                      {{"a"}},
+                      [this](const std::string& worker, bool drained) -> expected<void, explained> {
+                        remembered.emplace_back(worker, drained);
+                        return {};
+                      },
+                      refused});
 
   ~scene() { on.stop(controller); }
   worker_handle join() {
@@ -100,6 +106,36 @@ TEST_CASE("cluster: large calls that wait cannot fill the memory", "[actor][clus
   now.on.run();
   REQUIRE(refused.size() == sent - calls_bytes_max / call.view().size());
   REQUIRE(refused.front() == no_room);
+  now.on.stop(caller, worker);
+}
+
+TEST_CASE("cluster: a wrong version, cluster or name is refused, counted and logged once",
+          "[actor][cluster]") {
+  scene now;
+  const auto worker = now.join();
+  const auto caller = spawn_caller(now.on.system(), now.on.context("caller"));
+  const auto refusal = [&](const char* id, const std::string& version, const char* name) {
+    flatbuffers::FlatBufferBuilder b;
+    std::string why;
+    request_from<flat<wire::ClusterWelcome>>(
+      caller, now.controller, seconds{1},
+      finished(b, wire::CreateClusterJoinDirect(b, id, version.c_str(), name, 2)),
+      [&](const flat<wire::ClusterWelcome>& told) { why = text_of(told->refused()); },
+      [](const std::string&) {});
+    now.on.run();
+    return why;
+  };
+  const std::string ours{source_revision()};
+  for (int i = 0; i < 2; ++i) {
+    CHECK(refusal("c1", "old", "worker-2").starts_with("it has version old"));
+    CHECK(refusal("c2", ours, "worker-2").starts_with("it belongs to another cluster"));
+    CHECK(refusal("c1", ours, "worker-1").starts_with("worker-1 is connected already"));
+  }
+  CHECK(now.refused->count() == 6);
+  CHECK(now.logged.size() == 3);
+  for (std::size_t i = 0; i < refusals::lines_max; ++i)
+    now.refused->add(std::to_string(i), "a stranger");
+  CHECK(now.logged.size() == refusals::lines_max);
   now.on.stop(caller, worker);
 }
 

@@ -78,6 +78,21 @@ TEST_CASE("lab link proxy: what is held back arrives afterwards, in order", "[sy
   REQUIRE(all == "bc");
 }
 
+TEST_CASE("lab link proxy: holds back one direction", "[system][lab]") {
+  const proxied_connection on;
+  on.proxy->set({.muted = true});
+  char got = 0;
+  for (int i = 0; i < 2; ++i) { // by the second time, the proxy has its orders
+    REQUIRE(::send(on.far.get(), "a", 1, 0) == 1);
+    REQUIRE(readable(on.near, 5'000));
+    REQUIRE(::recv(on.near.get(), &got, 1, 0) == 1);
+  }
+  REQUIRE(::send(on.near.get(), "b", 1, 0) == 1);
+  REQUIRE_FALSE(readable(on.far, 100));
+  on.proxy->set({});
+  REQUIRE(readable(on.far, 5'000));
+}
+
 TEST_CASE("lab link proxy: closes connections", "[system][lab]") {
   const proxied_connection on;
   on.proxy->close_connections();
