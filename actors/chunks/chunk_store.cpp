@@ -95,7 +95,7 @@ chunk_store::result chunk_store::load() {
       progress_.emplace(one.id, 0);
     else
       load_pin(one.content);
-  return {};
+  return in_->each_key([this](const digest& address) { filter_->add(address); });
 }
 
 chunk_store::result chunk_store::save() {
@@ -122,10 +122,10 @@ void chunk_store::set_depth(std::size_t depth) {
     (void)save(); // if it fails, an older depth is there after a restart
 }
 
-chunk_store::result chunk_store::sync() {
+chunk_store::result chunk_store::sync(store::synced what) {
   std::erase_if(found_, [](const auto& one) { return one.first.expired(); });
   has_new_copies_ = has_new_copies_ && !save();
-  const auto done = in_->sync();
+  const auto done = in_->sync(what);
   const bool has_lost = !done && done.error() == store_errc::record_damaged;
   if (has_lost)
     (void)forget_progress(); // so peers offer lost chunks again
@@ -180,7 +180,7 @@ expected<chunk_store::binned, store_errc> chunk_store::select(std::span<const it
   binned made;
   std::set<digest> seen;
   for (const auto& one : from) {
-    const auto known = in_->has(one.address);
+    const auto known = is_stored(one.address);
     if (!known)
       return unexpected(known.error());
     if (*known == stored && seen.insert(one.address).second)
@@ -197,6 +197,8 @@ chunk_store::result chunk_store::add(const binned& what, const std::optional<dig
     for (std::span rest{what[bin]}; !rest.empty();) {
       const auto group = rest.first(std::min(rest.size(), group_max));
       rest = rest.subspan(group.size());
+      for (const auto& one : group)
+        filter_->add(one.key);
       const auto id = group_id(bin, newest_[bin] + 1);
       newest_[bin] += group.size(); // also if this fails, as the log may have a part of it
       const auto done = in_->declare({id, 0, root ? to_bytes(*root) : bytes{}}).and_then([&] {
@@ -230,7 +232,7 @@ chunk_store::result chunk_store::reserve(const binned& next) {
       reserved_[bin] = last + reserved_ahead;
   if (reserved_ == before)
     return {};
-  const auto done = save().and_then([&] { return sync(); });
+  const auto done = save().and_then([&] { return sync(store::synced::log); });
   if (!done)
     reserved_ = before;
   return done;
@@ -300,7 +302,7 @@ expected<std::optional<bytes>, store_errc> chunk_store::read(const digest& addre
 expected<std::vector<bool>, store_errc> chunk_store::has(std::span<const digest> addresses) {
   std::vector<bool> made;
   for (const auto& one : addresses) {
-    const auto known = in_->has(one);
+    const auto known = is_stored(one);
     if (!known)
       return unexpected(known.error());
     made.push_back(*known);

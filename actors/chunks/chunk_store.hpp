@@ -6,6 +6,7 @@
 // other node has. Blocking. Single-threaded.
 #pragma once
 
+#include "actors/chunks/address_filter.hpp"
 #include "actors/chunks/intervals.hpp"
 #include "actors/store/segments/value_store.hpp"
 
@@ -42,6 +43,7 @@ public:
   /// With its span. Nothing if it is not stored, or has changed on the disk. Then it can be put again.
   expected<std::optional<bytes>, store::store_errc> read(const digest& address);
   expected<std::vector<bool>, store::store_errc> has(std::span<const digest> addresses);
+  std::shared_ptr<const address_filter> filter() const { return filter_; }
 
   struct listed {
     std::vector<digest> addresses; ///< by number, ascending
@@ -131,7 +133,7 @@ public:
     return std::min(numbers, size()); // some numbers have no chunk any more
   }
 
-  expected<void, store::store_errc> sync();
+  expected<void, store::store_errc> sync(store::synced what = store::synced::all);
   /// Calls back once everything that was stored before is durable, within the next sync() that succeeds. So
   /// many can share one. `is_safe`: false if the disk has lost some chunks. Only the latest 4,096 are kept.
   void when_synced(std::function<void(bool is_safe)> done);
@@ -166,6 +168,9 @@ private:
   result save();
   result forget_progress();
   static digest progress_id(const digest& of);
+  expected<bool, store::store_errc> is_stored(const digest& address) {
+    return filter_->may_have(address) ? in_->has(address) : false;
+  }
   expected<binned, store::store_errc> select(std::span<const item> from, bool stored);
   result add_missing(std::span<const item> chunks);
   result add(const binned& what, const std::optional<digest>& root);
@@ -180,6 +185,7 @@ private:
   result check_pins();
 
   std::shared_ptr<store::value_store> in_;
+  std::shared_ptr<address_filter> filter_ = std::make_shared<address_filter>(in_->quota() / chunk_size);
   digest self_;
   std::uint64_t epoch_ = 0;
   std::array<std::uint64_t, bins> newest_{};

@@ -132,6 +132,7 @@ using downloads_handle = handle<takes<read_more>, takes<downloads_input>, takes<
 struct exchange_setup {
   service_links links;
   store_handle store;
+  std::shared_ptr<const address_filter> stored = {}; ///< null: the store is always asked
   // Set by make_retrieval and make_streams:
   retrieval_handle retrieval = {};
   upstream_handle upstream = {};
@@ -156,14 +157,16 @@ exchange_parts make_streams(const std::shared_ptr<exchange_setup>& setup);
 class chunk_source {
 public:
   chunk_source() = default;
-  explicit chunk_source(const exchange_setup& of) : store_(of.store), retrieval_(of.retrieval) {}
+  explicit chunk_source(const exchange_setup& of)
+    : store_(of.store), stored_(of.stored), retrieval_(of.retrieval) {}
   void get(const digest& chunk, duration within, chunk_answer done) const;
-  /// Only from this node. Calls back on the store's thread, with nothing if the chunk is not stored. If the
-  /// store restarts, `done` is destroyed without a call.
+  /// Only from this node. Calls back at once or on the store's thread, with nothing if the chunk is not
+  /// stored. If the store restarts, `done` is destroyed without a call.
   void get_stored(const digest& chunk, std::function<void(std::optional<bytes>)> done) const;
 
 private:
   store_handle store_;
+  std::shared_ptr<const address_filter> stored_;
   retrieval_handle retrieval_;
 };
 

@@ -63,7 +63,7 @@ private:
 /// member is a bool would take that for true.
 template <class Self>
 constexpr bool state_takes_actor_for_member() {
-  if constexpr (requires(Self & self) { self.state; }) {
+  if constexpr (requires(Self& self) { self.state; }) {
     using state = std::remove_cvref_t<decltype(std::declval<Self&>().state)>;
     return std::is_aggregate_v<state> && std::is_constructible_v<state, Self*>;
   }

@@ -8,6 +8,10 @@
 
 namespace troupe::store {
 
+/// The log is enough to make changes durable, and much faster: with random keys, a sync rewrites most of the
+/// index. But the next start has to read all of the log that the index does not cover.
+enum class synced : std::uint8_t { log, all };
+
 class value_store {
 public:
   struct options {
@@ -62,10 +66,13 @@ public:
   expected<bool, store_errc> compact();
   /// Makes everything durable. After an error, the next call first writes again what may have been lost. If
   /// some of that is damaged, it fails once more, with record_damaged. The rest is durable then.
-  expected<void, store_errc> sync();
+  expected<void, store_errc> sync(synced what = synced::all);
 
   expected<bool, store_errc> has(const digest& key) {
     return index_.find_value(key).map([](const auto& found) { return found && found->at.segment > 0; });
+  }
+  expected<void, store_errc> each_key(const std::function<void(const digest&)>& visit) {
+    return index_.each_value([&](const digest& key, const auto&) { visit(key); });
   }
   /// Bytes from `from` on, fewer at the end of the value. Nothing if it is not stored.
   expected<std::optional<bytes>, store_errc> read(const digest& key, std::size_t from, std::size_t size);

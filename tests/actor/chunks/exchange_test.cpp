@@ -67,6 +67,7 @@ struct scene {
     setup->links.context = on.context("node");
     setup->links.peers = caf::actor_cast<peer::peers_handle>(caf::actor_cast<caf::strong_actor_ptr>(peers));
     setup->store = spawn_proxy<store_handle>(on.system(), on.context("store-address"));
+    setup->stored = stored->filter();
     setup->counters = std::make_shared<chunk_counters>();
     auto single = make_retrieval(setup);
     auto all = make_streams(setup);
@@ -515,8 +516,9 @@ TEST_CASE("chunk exchange: users and peers get stored chunks in the same way", "
   const chunk_source from{*now.setup};
   for (const auto& one : {address, digest{}})
     from.get_stored(one, [&](std::optional<bytes> what) { found.push_back(std::move(what)); });
+  CHECK(found.size() == 1); // a chunk that is elsewhere does not wait for the store
   now.on.run();
-  CHECK(found == std::vector<std::optional<bytes>>{chunk, std::nullopt});
+  CHECK(found == std::vector<std::optional<bytes>>{std::nullopt, chunk});
   CHECK(now.retrieval.sink({now.peer, nullptr}, frames_in(encode(request_message{7, address, 1}))));
   now.on.run();
   REQUIRE(now.seen.sent.size() == 1);

@@ -19,6 +19,30 @@ TEST_CASE("chunk store: chunks are in the bin of their proximity", "[unit][chunk
   CHECK(on->has(addresses{all[1], at(3, 6)}).value() == std::vector<bool>{true, false});
 }
 
+TEST_CASE("chunk store: a full filter knows all its addresses, and few others", "[unit][chunks]") {
+  const auto address = [](int i) { return sha256(as_bytes(std::to_string(i))); };
+  chunks::address_filter filter{1'000};
+  for (int i = 0; i < 1'000; ++i)
+    filter.add(address(i));
+  int others = 0;
+  for (int i = 0; i < 1'000; ++i) {
+    REQUIRE(filter.may_have(address(i)));
+    others += filter.may_have(address(1'000 + i));
+  }
+  CHECK(others < 60);
+}
+
+TEST_CASE("chunk store: the filter knows the chunks after a power cut", "[unit][chunks]") {
+  machine on;
+  REQUIRE(put(*on.now, {at(1, 1)}));
+  REQUIRE(on->sync(GENERATE(store::synced::log, store::synced::all)));
+  on.disk->lose_unsynced();
+  on.records->lose_unsynced();
+  on.open();
+  CHECK(on->read(at(1, 1)).value());
+  CHECK(on->filter()->may_have(at(1, 1)));
+}
+
 TEST_CASE("chunk store: chunks are stored once", "[unit][chunks]") {
   machine on;
   const addresses some{at(1, 1), at(1, 2), at(1, 1)};
