@@ -302,7 +302,10 @@ expected<std::optional<bytes>, store_errc> chunk_store::read(const digest& addre
 expected<std::vector<bool>, store_errc> chunk_store::has(std::span<const digest> addresses) {
   std::vector<bool> made;
   for (const auto& one : addresses) {
-    const auto known = is_stored(one);
+    auto known = is_stored(one);
+    // An upload relies on what it finds, and can replace a chunk that has changed on the disk.
+    if (known && *known && !upload_.expired())
+      known = read(one).map([](const auto& data) { return data.has_value(); });
     if (!known)
       return unexpected(known.error());
     made.push_back(*known);

@@ -226,6 +226,21 @@ TEST_CASE("chunk store: a changed chunk is not returned, and can be put again", 
   CHECK(on->read(at(3, 2)).value());
 }
 
+TEST_CASE("chunk store: an upload replaces a changed chunk that nobody has read", "[unit][chunks]") {
+  machine on;
+  const addresses all{at(3, 1), at(3, 2)};
+  REQUIRE(put(*on.now, all));
+  const auto file = on.disk->list().value().back();
+  const auto log = on.disk->read(file).value();
+  const auto place = std::ranges::search(log, content_of(all[0]));
+  on.disk->flip(file, static_cast<std::size_t>(place.begin() - log.begin()) + 500, 3);
+  const auto upload = std::make_shared<int>();
+  on->work_for(upload);
+  CHECK(on->has(all).value() == std::vector<bool>{false, true});
+  REQUIRE(put(*on.now, all));
+  CHECK(on->read(all[0]).value() == content_of(all[0]));
+}
+
 TEST_CASE("chunk store: a damaged list of chunks stops neither lists nor deletion", "[unit][chunks]") {
   machine on;
   REQUIRE(put(*on.now, several(3, 0, 10)));
