@@ -14,6 +14,22 @@ bool is_data_only(const part_record& what) {
   return what.collection == digest{};
 }
 
+/// Values of the index whose segment is gone, or is too short for them.
+expected<std::vector<digest>, store_errc> values_beyond(value_log& log, value_index& index) {
+  std::vector<digest> made;
+  std::map<std::uint32_t, std::uint64_t> sizes; // at least; so only a few values of a segment need a read
+  const auto done = index.each_value([&](const digest& key, const value_index::value& one) {
+    const auto end = one.at.offset + one.size;
+    if (one.at.segment == 0 || end <= sizes[one.at.segment])
+      return;
+    if (const auto last = log.read({one.at.segment, end - 1}, 1))
+      sizes[one.at.segment] = end;
+    else if (last.error() == store_errc::record_damaged)
+      made.push_back(key);
+  });
+  return done.map([&] { return std::move(made); });
+}
+
 } // namespace
 
 // ---- opening
@@ -47,6 +63,12 @@ expected<value_store::opened, store_errc> value_store::recover() {
   if (!lost)
     return unexpected(lost.error());
   found.lost = *lost;
+  const auto gone = values_beyond(log_, index_);
+  if (!gone)
+    return unexpected(gone.error());
+  for (const auto& key : *gone)
+    if (const auto done = forget(key); !done)
+      return unexpected(done.error());
   if (const auto done = drop_incomplete(found.damaged); !done)
     return unexpected(done.error());
   index_.set_end(log_.end());

@@ -357,6 +357,23 @@ TEST_CASE("value store: parts of a segment that somebody has deleted can be put 
   CHECK(check_all(on.store()) == parts);
 }
 
+TEST_CASE("value store: a missing or shortened segment is noticed at the start", "[unit][store]") {
+  machine on;
+  std::uint32_t parts = 0;
+  for (; on.disk->list().value().size() < 3; ++parts)
+    REQUIRE(put(on.store(), 1, parts, {parts}));
+  REQUIRE(on.store().sync());
+  const auto segment = GENERATE(0u, 2u);
+  const bool is_missing = GENERATE(false, true);
+  const auto file = on.disk->list().value()[segment];
+  REQUIRE((is_missing ? on.disk->remove(file) : on.disk->truncate(file, on.disk->size(file).value() - 1)));
+  on.open();
+  CHECK(on.now.damaged > 0);
+  CHECK(check_all(on.store()) == parts - on.now.damaged);
+  on.open();
+  CHECK(on.now.damaged == 0);
+}
+
 class small_disk final : public memory_storage {
 public:
   std::uint64_t capacity = 50'000; ///< bytes
