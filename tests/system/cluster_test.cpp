@@ -223,6 +223,17 @@ TEST_CASE("cluster: foreign workers are refused, and disturb nobody", "[system][
   REQUIRE(on.cluster({"status"}).code == 0);
 }
 
+TEST_CASE("cluster: a worker needs an address of its own machine", "[system][cluster]") {
+  const temporary_directory empty;
+  const auto worker = [&](const char* address) {
+    return run({TROUPE_BINARY, "cluster", "worker", "--folder", empty.path(), "--join", "127.0.0.1:1",
+                "--name", "worker-1", "--address", address})
+      .output;
+  };
+  CHECK_THAT(worker("203.0.113.77"), Catch::Contains("choose an address of this machine"));
+  CHECK_THAT(worker("127.0.0.1"), Catch::Contains("no usable certificate")); // the next step
+}
+
 TEST_CASE("cluster: a service calls nodes from another process", "[system][cluster]") {
   const test_cluster on{2, 1};
   const auto listen = std::string{on.file("controller.json").at("listen").as_string()};

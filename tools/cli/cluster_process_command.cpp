@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe cluster controller` and `worker`: the processes of a cluster, in the foreground.
+#include "actors/store/posix_file.hpp"
 #include "node/cluster/controller.hpp"
 #include "node/cluster/worker.hpp"
 #include "node/console/console.hpp"
@@ -11,9 +12,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <mutex>
 #include <thread>
 
+#include <netdb.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace troupe::cli {
@@ -52,6 +56,25 @@ expected<void, explained> control(const cluster_options& options) {
   std::error_code ignored;
   fs::remove(file_of_controller(options), ignored);
   return written;
+}
+
+/// A worker with a wrong address must not join: it would take nodes, and could start none of them.
+expected<void, explained> check_own_address(const std::string& address) {
+  if (address.empty())
+    return {};
+  addrinfo wanted{};
+  wanted.ai_flags = AI_NUMERICHOST;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(address.c_str(), nullptr, &wanted, &found) != 0)
+    return unexpected(explained{fmt::format("--address {} is no IP address, such as 10.0.0.2", address)});
+  const store::unique_fd probe{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const int why = probe && ::bind(probe.get(), found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
+  ::freeaddrinfo(found);
+  if (why)
+    return unexpected(
+      explained{fmt::format("nodes cannot listen on --address {}: {} (choose an address of this machine)",
+                            address, std::generic_category().message(why))});
+  return {};
 }
 
 /// A worker, in this process. The error says why the controller has refused it.
@@ -97,6 +120,8 @@ int run_cluster_worker(const cluster_options& options) {
     const auto done = work(options);
     return done ? exit_ok : cluster_failed(done.error().text);
   }
+  if (const auto usable = check_own_address(options.address); !usable)
+    return cluster_failed(usable.error().text);
   const repl::stop_signal stop;
   std::vector<std::string> again{fs::read_symlink("/proc/self/exe").string(),
                                  "cluster",
