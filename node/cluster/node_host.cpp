@@ -31,6 +31,16 @@ private:
   std::shared_ptr<log_sink> to_;
 };
 
+/// std::filesystem throws when the storage fails. That must not end the other nodes of the worker.
+template <class Start>
+auto or_error(const Start& start) -> decltype(start()) {
+  try {
+    return start();
+  } catch (const std::exception& why) {
+    return unexpected(explained{why.what()});
+  }
+}
+
 } // namespace
 
 using std::chrono::steady_clock;
@@ -121,9 +131,11 @@ bool node_host::start_one(std::unique_lock<std::mutex>& hold) {
     }
     wake_.notify_one();
   };
-  auto made = with_.config(name).and_then([&](node_config config) {
-    auto log = std::make_shared<node_log>(name, parse_log_level(config.log), with_.log);
-    return node::start(runtime_, {.config = std::move(config), .log = std::move(log), .gave_up = gave_up});
+  auto made = or_error([&] {
+    return with_.config(name).and_then([&](node_config config) {
+      auto log = std::make_shared<node_log>(name, parse_log_level(config.log), with_.log);
+      return node::start(runtime_, {.config = std::move(config), .log = std::move(log), .gave_up = gave_up});
+    });
   });
   hold.lock();
   one.started = steady_clock::now();

@@ -234,6 +234,17 @@ TEST_CASE("cluster: a worker needs an address of its own machine", "[system][clu
   CHECK_THAT(worker("127.0.0.1"), Catch::Contains("no usable certificate")); // the next step
 }
 
+TEST_CASE("cluster: an error of the storage at failover ends no other worker", "[system][cluster]") {
+  const test_cluster on{1, 2};
+  REQUIRE(
+    soon([&] { return on.state_of("worker-1") == "connected" && on.state_of("worker-2") == "connected"; }));
+  std::filesystem::create_symlink("node.toml", on.folder + "/node.toml"); // a loop, so stat fails
+  REQUIRE(on.cluster({"kill", on.worker_of("node-1")}).code == 0);
+  REQUIRE(soon([&] { return on.cluster({"status"}).output.find("node.toml") != std::string::npos; }));
+  std::filesystem::remove(on.folder + "/node.toml");
+  REQUIRE(soon([&] { return on.cluster({"status"}).code == 0; }));
+}
+
 TEST_CASE("cluster: a service calls nodes from another process", "[system][cluster]") {
   const test_cluster on{2, 1};
   const auto listen = std::string{on.file("controller.json").at("listen").as_string()};
