@@ -245,6 +245,18 @@ TEST_CASE("cluster: an error of the storage at failover ends no other worker", "
   REQUIRE(soon([&] { return on.cluster({"status"}).code == 0; }));
 }
 
+TEST_CASE("cluster: down in a copy of the folder does not end the original", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  const temporary_directory copy;
+  for (const std::string name : {"/cluster.json", "/controller.json", "/processes.json"})
+    std::filesystem::copy_file(on.folder + name, copy.path() + name);
+  CHECK(run({TROUPE_BINARY, "cluster", "down", "--folder", copy.path()}).code == 1);
+  CHECK(on.cluster({"status"}).code == 0);
+  const auto link = copy.path() + "/link"; // another path is no copy
+  std::filesystem::create_symlink(on.folder, link);
+  CHECK(run({TROUPE_BINARY, "cluster", "status", "--folder", link}).code == 0);
+}
+
 TEST_CASE("cluster: a service calls nodes from another process", "[system][cluster]") {
   const test_cluster on{2, 1};
   const auto listen = std::string{on.file("controller.json").at("listen").as_string()};

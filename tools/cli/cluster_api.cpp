@@ -17,6 +17,21 @@ namespace troupe::cli {
 namespace json = boost::json;
 namespace fs = std::filesystem;
 
+namespace {
+
+/// Whether the file was written as another one, which still exists. That is not so if the folder was renamed,
+/// or has another path on this machine.
+bool is_copied(const fs::path& path, const json::object& content) {
+  const auto* written = content.if_contains("path");
+  if (!written || !written->is_string())
+    return false;
+  const fs::path original{written->get_string().c_str()};
+  std::error_code failed;
+  return fs::exists(original, failed) && !fs::equivalent(original, path, failed) && !failed;
+}
+
+} // namespace
+
 int cluster_failed(const std::string& why) {
   complain("cluster: " + why);
   return exit_failed;
@@ -27,12 +42,17 @@ json::object read_object(const fs::path& path) {
   std::stringstream text;
   text << file.rdbuf();
   boost::system::error_code failed;
-  const auto read = json::parse(text.str(), failed);
-  return failed || !read.is_object() ? json::object{} : read.get_object();
+  json::parse_options how;
+  how.allow_invalid_utf8 = true; // a path can have any bytes
+  const auto read = json::parse(text.str(), failed, {}, how);
+  return failed || !read.is_object() || is_copied(path, read.get_object()) ? json::object{}
+                                                                           : read.get_object();
 }
 
 expected<void, explained> write_object(const fs::path& path, const json::object& what) {
-  return cluster::replace_file(path, json::serialize(what) + '\n');
+  auto marked = what;
+  marked["path"] = fs::absolute(path).string();
+  return cluster::replace_file(path, json::serialize(marked) + '\n');
 }
 
 fs::path file_of_controller(const cluster_options& options) {

@@ -15,7 +15,8 @@ namespace troupe::cli {
 /// Prints the error, and returns exit_failed.
 int cluster_failed(const std::string& why);
 
-/// Empty if there is no such file, or it cannot be read.
+/// Empty if there is no such file, or it cannot be read. Also in a copy of the folder, where it names the
+/// processes of the original.
 boost::json::object read_object(const std::filesystem::path& path);
 /// Replaces the file as a whole, so that readers never see a part of it.
 expected<void, explained> write_object(const std::filesystem::path& path, const boost::json::object& what);
