@@ -257,6 +257,14 @@ TEST_CASE("cluster: down in a copy of the folder does not end the original", "[s
   CHECK(run({TROUPE_BINARY, "cluster", "status", "--folder", link}).code == 0);
 }
 
+TEST_CASE("cluster: only one up runs at a time", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  const auto lock = store::open_file(on.folder + "/up.lock", O_RDWR | O_CREAT);
+  REQUIRE(lock);
+  REQUIRE(::flock(lock->get(), LOCK_EX | LOCK_NB) == 0); // the processes have not inherited it
+  CHECK_THAT(on.cluster({"up"}).output, Catch::Contains("is being started already"));
+}
+
 TEST_CASE("cluster: a service calls nodes from another process", "[system][cluster]") {
   const test_cluster on{2, 1};
   const auto listen = std::string{on.file("controller.json").at("listen").as_string()};

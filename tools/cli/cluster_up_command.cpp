@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe cluster up` and `down`: the controller and workers of this machine, in the background.
 // FOLDER/processes.json lists them.
+#include "actors/store/posix_file.hpp"
 #include "node/cluster/controller.hpp"
 #include "tools/cli/cluster_api.hpp"
 #include "tools/cli/progress_line.hpp"
@@ -9,10 +10,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <fstream>
 #include <iostream>
 #include <limits>
 #include <tuple>
+
+#include <fcntl.h>
+#include <sys/file.h>
 
 namespace troupe::cli {
 namespace {
@@ -158,6 +163,11 @@ expected<void, explained> start_all(const cluster_options& options, std::vector<
 int run_cluster_up(const cluster_options& options) {
   if (const auto known = cluster::read_cluster_file(options.folder); !known)
     return cluster_failed(known.error().text);
+  // Two at once would overwrite each other's list of processes. Other errors show in the next steps.
+  const auto lock = store::open_file(fs::path{options.folder} / "up.lock", O_RDWR | O_CREAT);
+  if (lock && ::flock(lock->get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return cluster_failed(
+      fmt::format("{} is being started already (see troupe cluster status)", options.folder));
   auto all = read_processes(options);
   if (std::ranges::any_of(all, [](const auto& one) { return is_running(one.process); }))
     return cluster_failed(fmt::format(
