@@ -56,6 +56,17 @@ public:
     const auto size = ::recv(socket_, text, sizeof text, 0);
     return {text, static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
   }
+  /// Leaves no room for another message.
+  void fill() const {
+    sockaddr_un at{};
+    at.sun_family = AF_UNIX;
+    path().copy(at.sun_path, sizeof at.sun_path - 1);
+    for (bool sent = true; sent;) {
+      const int from = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0); // one alone has a limit of its own
+      sent = ::sendto(from, "\n", 1, MSG_DONTWAIT, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 1;
+      ::close(from);
+    }
+  }
 
 private:
   std::string path() const { return (folder_.path() / "notify").string(); }
@@ -173,6 +184,15 @@ TEST_CASE("service: a reload changes the log and the peers, and names what needs
   CHECK(node.process().read_until("[CONFIG] nothing is changed: " + file + ":2: node.log must be one of"));
   node.process().signal(SIGTERM);
   REQUIRE(node.process().wait() == 0);
+}
+
+TEST_CASE("service: a node stops although its manager reads nothing", "[system][service]") {
+  const manager systemd;
+  node_process node{{"--no-repl"}, systemd.starts()};
+  REQUIRE_THAT(systemd.next(), StartsWith("READY=1\n"));
+  systemd.fill();
+  node.process().signal(SIGTERM);
+  REQUIRE(node.process().wait(child_process::seconds{30}) == 0);
 }
 
 TEST_CASE("service: a hangup ends a node that reads commands", "[system][service]") {

@@ -40,8 +40,10 @@ void tell_service_manager(std::string_view lines) {
   if (socket < 0)
     return;
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
+  // A manager that does not read must not block a running node. It can do without all messages but READY.
+  const int flags = MSG_NOSIGNAL | (lines.starts_with("READY=1") ? 0 : MSG_DONTWAIT);
   static_cast<void>(
-    ::sendto(socket, lines.data(), lines.size(), MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&to), size));
+    ::sendto(socket, lines.data(), lines.size(), flags, reinterpret_cast<const sockaddr*>(&to), size));
   ::close(socket);
 }
 

@@ -10,7 +10,7 @@
 
 namespace troupe {
 
-/// Does nothing if there is no such socket.
+/// Does nothing if there is no such socket. If it is full, READY=1 waits, and other messages are lost.
 void tell_service_manager(std::string_view lines);
 
 /// If this process says WATCHDOG=1 less often than that, it counts as hanging and is restarted. Empty: it
