@@ -39,6 +39,24 @@ TEST_CASE("completion: bash offers commands, flags, values and files", "[system]
   CHECK(completed("nonsense --x ") == "\n");
 }
 
+TEST_CASE("completion: in bash, an escaped space does not end a word", "[system][help]") {
+  CHECK(completed("lab run --mode a\\ --mode si") != "sim\n");
+}
+
+TEST_CASE("completion: the path of the program may begin with a tilde", "[system][help]") {
+  const test::scratch_folder home;
+  std::filesystem::create_symlink(TROUPE_BINARY, home.path() / "troupe");
+  const auto offers = [&home](const std::string& shell, const std::string& commands) {
+    const auto script = run({TROUPE_BINARY, "completion", shell}).output;
+    return run({"env", "HOME=" + home.path().string(), shell, "-c", script + commands}).output;
+  };
+  const auto cluster = Catch::Matchers::Contains("cluster");
+  CHECK_THAT(offers("bash", "COMP_LINE='~/troupe clu' COMP_POINT=12 _troupe; echo $COMPREPLY"), cluster);
+  CHECK_THAT(offers("zsh", "_describe() { echo $found }; words=('~/troupe' clu); CURRENT=2 _troupe"),
+             cluster);
+  CHECK_THAT(offers("fish", "complete -C '~/troupe clu'"), cluster);
+}
+
 TEST_CASE("completion: the scripts are valid", "[system][help]") {
   for (const std::string shell : {"bash", "zsh", "fish"}) {
     const auto script = run({TROUPE_BINARY, "completion", shell});

@@ -13,8 +13,9 @@ namespace {
 constexpr std::string_view for_bash = R"(# Completion of troupe for bash, printed by `troupe completion bash`.
 _troupe() {
   local words line
-  read -ra words <<< "${COMP_LINE:0:COMP_POINT}"
-  [[ ${COMP_LINE:0:COMP_POINT} == *[[:space:]] ]] && words+=("")
+  read -a words <<< "${COMP_LINE:0:COMP_POINT}"
+  [[ ${COMP_LINE:0:COMP_POINT} == *[^\\][[:space:]] ]] && words+=("")
+  [[ ${words[0]} == "~/"* ]] && words[0]=$HOME${words[0]:1}
   COMPREPLY=()
   while IFS=$'\t' read -r line _; do
     case $line in
@@ -31,7 +32,7 @@ constexpr std::string_view for_zsh = R"(#compdef troupe
 # Completion of troupe for zsh, printed by `troupe completion zsh`.
 _troupe() {
   local -a found
-  found=("${(@f)$("${(Q)words[1]}" complete "${(@Q)words[2,CURRENT]}" 2>/dev/null)}")
+  found=("${(@f)$("${${(Q)words[1]}/#\~\//$HOME/}" complete "${(@Q)words[2,CURRENT]}" 2>/dev/null)}")
   case $found[1] in
     '') return 1 ;;
     :files) _files ;;
@@ -45,6 +46,8 @@ if [ "$funcstack[1]" = _troupe ]; then _troupe "$@"; else compdef _troupe troupe
 constexpr std::string_view for_fish = R"(# Completion of troupe for fish, printed by `troupe completion fish`.
 function __troupe_complete
   set -l words (commandline -opc)
+  set words[1] (string replace -r -- '^~/' $HOME/ $words[1])
+  type -q -- $words[1]; or return
   set -l last (commandline -ct)
   set -l found ($words[1] complete $words[2..] "$last" 2>/dev/null)
   switch "$found[1]"
