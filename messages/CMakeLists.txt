@@ -21,5 +21,6 @@ add_library(troupe_messages STATIC ${sources})
 target_compile_features(troupe_messages PUBLIC cxx_std_20)
 target_include_directories(troupe_messages PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
-target_link_libraries(troupe_messages PUBLIC troupe_wire tl::expected fmt::fmt PRIVATE OpenSSL::Crypto PkgConfig::sodium PkgConfig::isal)
+target_link_libraries(troupe_messages PUBLIC troupe_wire tl::expected fmt::fmt
+  PRIVATE OpenSSL::Crypto PkgConfig::troupe_sodium PkgConfig::troupe_isal)
 add_dependencies(troupe_messages troupe_wire_headers)

@@ -4,7 +4,7 @@ troupe_sources(sources ${CMAKE_CURRENT_SOURCE_DIR})
 add_library(troupe_node STATIC ${sources})
 add_subdirectory(page)
 target_link_libraries(troupe_node PUBLIC troupe_actors CAF::io
-  PRIVATE troupe_page tomlplusplus::tomlplusplus Boost::json PkgConfig::prometheus PkgConfig::edit)
+  PRIVATE troupe_page tomlplusplus::tomlplusplus Boost::json PkgConfig::troupe_prometheus PkgConfig::troupe_edit)
 
 file(CONFIGURE OUTPUT project_version.hpp CONTENT "#define TROUPE_VERSION \"@PROJECT_VERSION@\"\n" @ONLY)
 set(revision_header ${CMAKE_CURRENT_BINARY_DIR}/revision.hpp)

@@ -1,10 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # For find_package(troupe): defines troupe::node and troupe::test. The libraries are static unless BUILD_SHARED_LIBS is on.
 include(CMakeFindDependencyMacro)
-list(PREPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_LIST_DIR})
-find_dependency(TroupeLibraries)
-list(POP_FRONT CMAKE_MODULE_PATH)
-if(TARGET troupe::node)
+
+# In a function, so that the caller keeps its variables, such as CMAKE_MODULE_PATH and Boost_LIBRARIES.
+function(troupe_find_libraries)
+  set(troupe_FOUND FALSE PARENT_SCOPE)
+  list(PREPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_LIST_DIR})
+  find_dependency(TroupeLibraries) # returns if one is missing
+  set(troupe_FOUND TRUE PARENT_SCOPE)
+endfunction()
+
+troupe_find_libraries()
+if(NOT troupe_FOUND)
+  set(troupe_NOT_FOUND_MESSAGE "A library that troupe needs is missing. find_package(troupe REQUIRED) names it.")
+  return()
+elseif(TARGET troupe::node)
   return() # found before
 elseif(BUILD_SHARED_LIBS)
   include(${CMAKE_CURRENT_LIST_DIR}/troupe-shared.cmake)

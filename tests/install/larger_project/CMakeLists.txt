@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# Finds troupe in several folders, and keeps its own variables and names. It is only configured.
+cmake_minimum_required(VERSION 3.25)
+project(larger_project LANGUAGES CXX)
+set(CMAKE_MODULE_PATH mine)
+set(Boost_LIBRARIES mine)
+
+set(CMAKE_DISABLE_FIND_PACKAGE_fmt ON)
+find_package(troupe QUIET)
+if(troupe_FOUND)
+  message(SEND_ERROR "troupe was found without a library that it needs")
+endif()
+unset(CMAKE_DISABLE_FIND_PACKAGE_fmt)
+
+add_subdirectory(part before)
+find_package(troupe REQUIRED)
+find_package(troupe REQUIRED)
+add_subdirectory(part after)
+
+foreach(name CMAKE_MODULE_PATH Boost_LIBRARIES)
+  if(NOT "${${name}}" STREQUAL "mine")
+    message(SEND_ERROR "troupe has changed ${name} to ${${name}}")
+  endif()
+endforeach()
+get_directory_property(targets IMPORTED_TARGETS)
+list(FILTER targets INCLUDE REGEX "^PkgConfig::")
+list(FILTER targets EXCLUDE REGEX "::troupe_")
+if(targets)
+  message(SEND_ERROR "troupe has taken names that this project may need: ${targets}")
+endif()
