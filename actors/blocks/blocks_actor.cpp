@@ -21,7 +21,7 @@ expected<std::shared_ptr<store::value_store>, explained>
 open_store(const service_links& links, std::uint64_t quota, stored_state& state) {
   const auto folder = state.directory ? state.directory->path() / "files" : std::filesystem::path{};
   const auto opened =
-    store::open_values(folder, state.values ? state.values("files") : nullptr, links.self, quota);
+    store::open_values(folder, state.values ? state.values("files") : nullptr, links.self, {.quota = quota});
   if (!opened)
     return unexpected(opened.error());
   if (const auto done = opened->store->remove_undeclared(); !done)

@@ -125,6 +125,7 @@ void chunk_store::set_depth(std::size_t depth) {
 chunk_store::result chunk_store::sync(store::synced what) {
   std::erase_if(found_, [](const auto& one) { return one.first.expired(); });
   has_new_copies_ = has_new_copies_ && !save();
+  has_new_damage_ = has_new_damage_ && !check_pins();
   const auto done = in_->sync(what);
   const bool has_lost = !done && done.error() == store_errc::record_damaged;
   if (has_lost)
@@ -296,6 +297,7 @@ expected<std::optional<bytes>, store_errc> chunk_store::read(const digest& addre
     return std::optional{*std::move(found)};
   if (found.error() != store_errc::record_damaged)
     return unexpected(found.error());
+  has_new_damage_ |= in_->has(address).value_or(false);
   return in_->forget(address).map([] { return std::optional<bytes>{}; });
 }
 

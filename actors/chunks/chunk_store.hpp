@@ -191,6 +191,7 @@ private:
   std::array<std::uint64_t, bins> newest_{};
   std::array<std::uint64_t, bins> copied_{};   // numbers up to these are on other nodes, too
   bool has_new_copies_ = false;                // since the last sync
+  bool has_new_damage_ = false;                // since the pins were checked
   std::array<std::uint64_t, bins> reserved_{}; // numbers up to these are never used again after a restart
   // When chunks were last deleted from each bin while the node was not responsible for it. Each such event is
   // one later than all before.

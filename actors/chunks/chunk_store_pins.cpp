@@ -111,11 +111,11 @@ chunk_store::result chunk_store::save_pin(const digest& root, pin_state& how, st
 /// After damage, files that may have lost chunks are pinned from the start again.
 chunk_store::result chunk_store::check_pins() {
   const auto is_whole = [&](const digest& group) {
-    const auto parts = in_->parts_of(group);
-    return parts && !parts->empty(); // a part that has lost a chunk was dropped
+    const auto part = in_->part(group, 0);
+    return part && *part && in_->has_all_of(**part);
   };
   for (auto& [root, how] : pins_)
-    if (how.chunks != all_chunks || !std::ranges::all_of(how.groups, is_whole))
+    if ((how.chunks != all_chunks && how.upload.expired()) || !std::ranges::all_of(how.groups, is_whole))
       if (const auto done = save_pin(root, how, 0); !done)
         return done;
   return {};

@@ -23,8 +23,8 @@ std::vector<metric> metrics_of(const chunk_counters& from) {
 expected<std::shared_ptr<chunk_store>, explained> open_chunks(const service_links& links, const digest& self,
                                                               std::uint64_t quota, stored_state& state) {
   const auto folder = state.directory ? state.directory->path() / "chunks" : std::filesystem::path{};
-  const auto values =
-    store::open_values(folder, state.values ? state.values("chunks") : nullptr, links.self, quota);
+  const auto values = store::open_values(folder, state.values ? state.values("chunks") : nullptr, links.self,
+                                         {.quota = quota, .keeps_damaged = true});
   if (!values)
     return unexpected(values.error());
   const bool complete = values->lost == 0 && values->damaged == 0;

@@ -34,11 +34,11 @@ expected<std::shared_ptr<record_store>, explained> open_index(const fs::path& fo
 } // namespace
 
 expected<value_store::opened, explained> open_values(const fs::path& folder, std::shared_ptr<storage> log,
-                                                     const peer_id& identity, std::uint64_t quota) {
+                                                     const peer_id& identity, value_store::options how) {
   std::shared_ptr<record_store> index = std::make_shared<memory_record_store>();
   if (!log && folder.empty()) {
     log = std::make_shared<memory_storage>();
-    quota = std::min(quota, memory_quota_max);
+    how.quota = std::min(how.quota, memory_quota_max);
   } else if (!log) {
     std::error_code failed;
     fs::create_directories(folder / "log", failed);
@@ -50,7 +50,7 @@ expected<value_store::opened, explained> open_values(const fs::path& folder, std
     index = *std::move(opened);
     log = std::make_shared<folder_storage>(folder / "log");
   }
-  auto opened = value_store::open(log, index, {.quota = quota});
+  auto opened = value_store::open(log, index, how);
   if (!opened)
     return cannot_open(folder, describe(opened.error()));
   return *std::move(opened);

@@ -15,6 +15,6 @@ constexpr std::uint64_t memory_quota_max = 1u << 30; ///< bytes, for nodes witho
 /// The error is one line for the user.
 expected<value_store::opened, explained> open_values(const std::filesystem::path& folder,
                                                      std::shared_ptr<storage> log, const peer_id& identity,
-                                                     std::uint64_t quota);
+                                                     value_store::options how);
 
 } // namespace troupe::store

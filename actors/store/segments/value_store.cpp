@@ -78,7 +78,7 @@ expected<value_store::opened, store_errc> value_store::recover() {
 }
 
 /// Drops parts whose values are not all there, and values that no part needs.
-value_store::result value_store::drop_incomplete(std::size_t& dropped) {
+value_store::result value_store::drop_incomplete(std::size_t& damaged) {
   bool misses = false;
   std::vector<std::pair<digest, value_index::value>> unused;
   const auto read = index_.each_value([&](const digest& key, const value_index::value& one) {
@@ -102,16 +102,14 @@ value_store::result value_store::drop_incomplete(std::size_t& dropped) {
     if (!one)
       return unexpected(one.error());
     if (!*one) {
-      ++dropped;
+      ++damaged;
       continue;
     }
-    const bool whole = std::ranges::all_of((*one)->entries, [&](const part_record::entry& each) {
-      const auto known = index_.find_value(each.key);
-      return known && *known && (*known)->at.segment > 0;
-    });
-    if (whole)
+    if (has_all_of(**one))
       continue;
-    ++dropped;
+    ++damaged;
+    if (is_.keeps_damaged)
+      continue;
     if (const auto done = release(collection, number, **one); !done)
       return done;
   }
@@ -318,6 +316,10 @@ value_store::result value_store::remove_undeclared() {
 }
 
 // ---- reading
+
+bool value_store::has_all_of(const part_record& part) {
+  return std::ranges::all_of(part.entries, [&](const auto& one) { return has(one.key).value_or(false); });
+}
 
 expected<std::optional<bytes>, store_errc> value_store::read(const digest& key, std::size_t from,
                                                              std::size_t size) {

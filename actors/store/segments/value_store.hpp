@@ -19,6 +19,8 @@ public:
     /// until the space of deleted values is freed.
     std::uint64_t quota = std::uint64_t{20} << 30;
     std::size_t segment_size = 64u << 20; ///< bytes
+    /// Whether a part that has lost a value stays, as its other values are of use without it.
+    bool keeps_damaged = false;
   };
   struct value {
     digest key;
@@ -31,7 +33,7 @@ public:
     std::shared_ptr<value_store> store;
     bool rebuilt = false;    ///< the index was missing or did not fit
     std::uint64_t lost = 0;  ///< bytes of interrupted writes or damaged records
-    std::size_t damaged = 0; ///< parts with damaged data, which were dropped
+    std::size_t damaged = 0; ///< parts with damaged data; see options::keeps_damaged
   };
   /// Both must be used by this store alone.
   static expected<opened, store_errc> open(std::shared_ptr<storage> log, std::shared_ptr<record_store> index,
@@ -49,7 +51,7 @@ public:
   /// Forgets a part, and the data of its values that has changed, so that it can be put again.
   expected<void, store_errc> drop(const digest& collection, std::uint32_t number);
   /// Forgets the data of a value, because it has changed. The next put can bring it again. If that does not
-  /// happen before the store is opened again, the parts that contain it are dropped.
+  /// happen before the store is opened again, the parts that contain it count as damaged.
   expected<void, store_errc> forget(const digest& key);
   /// Deletes a collection with all its parts. Does nothing if there is none.
   expected<void, store_errc> remove(const digest& collection);
@@ -81,6 +83,7 @@ public:
   expected<bytes, store_errc> read_all(std::span<const digest> keys, std::size_t spacing);
   /// Forgets a part whose record is damaged, and then returns nothing.
   expected<std::optional<part_record>, store_errc> part(const digest& collection, std::uint32_t number);
+  bool has_all_of(const part_record& part);
   expected<std::vector<std::uint32_t>, store_errc> parts_of(const digest& collection) {
     return index_.parts_of(collection);
   }
@@ -100,7 +103,7 @@ private:
     : log_(std::move(log), how.segment_size), index_(std::move(index)), is_(how) {}
 
   expected<opened, store_errc> recover();
-  result drop_incomplete(std::size_t& dropped);
+  result drop_incomplete(std::size_t& damaged);
   result apply(const value_log::found& what);
   result apply(const part_record& what, const value_log::found& in);
   result release(const digest& collection, std::uint32_t number, const part_record& part);

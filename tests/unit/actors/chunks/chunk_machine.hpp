@@ -61,7 +61,7 @@ inline bool pin(chunk_store& in, const digest& root, std::uint64_t first, const 
 }
 
 struct machine {
-  store::value_store::options how{.quota = 100 * chunk_size, .segment_size = 20'000};
+  store::value_store::options how{.quota = 100 * chunk_size, .segment_size = 20'000, .keeps_damaged = true};
   std::shared_ptr<store::memory_storage> disk = std::make_shared<store::memory_storage>();
   std::shared_ptr<store::memory_record_store> records = std::make_shared<store::memory_record_store>();
   store::value_store::opened values = {};

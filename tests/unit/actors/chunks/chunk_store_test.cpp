@@ -210,19 +210,36 @@ TEST_CASE("chunk store: the oldest progress is forgotten", "[unit][chunks]") {
 
 // ---- disks that fail
 
+void damage(machine& on, const digest& chunk) {
+  const auto file = on.disk->list().value().back();
+  const auto log = on.disk->read(file).value();
+  const auto place = std::ranges::search(log, content_of(chunk));
+  on.disk->flip(file, static_cast<std::size_t>(place.begin() - log.begin()) + 500, 3);
+}
+
+TEST_CASE("chunk store: a changed chunk costs no others, and makes its pin incomplete", "[unit][chunks]") {
+  machine on;
+  const auto all = several(3, 0, 5);
+  REQUIRE(put(*on.now, all));
+  REQUIRE(pin(*on.now, at(1, 1), 0, all));
+  REQUIRE(on->end_pin(at(1, 1), 5).value());
+  damage(on, all[2]);
+  REQUIRE_FALSE(on->read(all[2]).value());
+  REQUIRE(on->sync());
+  CHECK_FALSE(on->pinned().at(0).is_complete);
+  on.open();
+  CHECK(on->has(all).value() == std::vector<bool>{true, true, false, true, true});
+}
+
 TEST_CASE("chunk store: a changed chunk is not returned, and can be put again", "[unit][chunks]") {
   machine on;
   const auto one = at(3, 1);
   REQUIRE(put(*on.now, {one, at(3, 2)}));
-  const auto file = on.disk->list().value().back();
-  const auto log = on.disk->read(file).value();
-  const auto content = content_of(one);
-  const auto place = std::ranges::search(log, content);
-  on.disk->flip(file, static_cast<std::size_t>(place.begin() - log.begin()) + 500, 3);
+  damage(on, one);
   CHECK_FALSE(on->read(one).value());
   CHECK_FALSE(has(on, one));
   REQUIRE(put(*on.now, {one}));
-  CHECK(on->read(one).value() == content);
+  CHECK(on->read(one).value() == content_of(one));
   CHECK(on->read(at(3, 2)).value());
 }
 
@@ -230,10 +247,7 @@ TEST_CASE("chunk store: an upload replaces a changed chunk that nobody has read"
   machine on;
   const addresses all{at(3, 1), at(3, 2)};
   REQUIRE(put(*on.now, all));
-  const auto file = on.disk->list().value().back();
-  const auto log = on.disk->read(file).value();
-  const auto place = std::ranges::search(log, content_of(all[0]));
-  on.disk->flip(file, static_cast<std::size_t>(place.begin() - log.begin()) + 500, 3);
+  damage(on, all[0]);
   const auto upload = std::make_shared<int>();
   on->work_for(upload);
   CHECK(on->has(all).value() == std::vector<bool>{false, true});
