@@ -179,7 +179,7 @@ public:
   using faulty_storage::faulty_storage;
   outcome append(const std::string& name, byte_view data) override {
     auto used = data.size();
-    for (const auto& file : list().value())
+    for (const auto files = list().value(); const auto& file : files)
       used += size(file).value();
     return data.size() > 1'000 && used > 150'000 ? outcome{unexpected(store_errc::no_space)}
                                                  : faulty_storage::append(name, data);

@@ -11,6 +11,7 @@ using namespace std::chrono_literals;
 TEST_CASE("actor table: tells how long an actor has been busy", "[unit][runtime]") {
   actor_table actors;
   const auto one = actors.enter("n1/one");
+  one->running = 1;
   const time_point begun{10s};
   CHECK(actors.list(begun).front().busy == duration{});
   one->begin_turn(begun);
@@ -22,6 +23,7 @@ TEST_CASE("actor table: tells how long an actor has been busy", "[unit][runtime]
 TEST_CASE("actor table: of two busy actors with one name, the first counts", "[unit][runtime]") {
   actor_table actors;
   const auto both = actors.enter("n1/peer");
+  both->running = 1;
   both->begin_turn(time_point{1s});
   both->begin_turn(time_point{2s});
   both->end_turn(time_point{2s});
