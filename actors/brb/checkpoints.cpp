@@ -176,9 +176,10 @@ void checkpoints::answer(const peer_id& proposer, const checkpoint_statement& wh
 
 void checkpoints::diverged(const peer_id& from) {
   ++diverged_;
-  effects_.push(note{
-    note::level::error,
-    fmt::format("[BRB] {} names another state than ours for what both have delivered", short_name(from))});
+  effects_.push(note{note::level::error,
+                     fmt::format("[BRB] {} has another state after the same operations: it is faulty, or the "
+                                 "data type is (check load, and that the order of sources does not matter)",
+                                 short_name(from))});
 }
 
 void checkpoints::handle(const signed_off& input, time_point) {

@@ -310,7 +310,8 @@ void files::remove(const digest& file, answer<std::monostate> done) const {
     if (!was_kept)
       return done(unexpected(was_kept.error()));
     if (!*was_kept)
-      return done(unexpected(chunk_problem{404, "this node does not keep the file (check its address)"}));
+      return done(unexpected(
+        chunk_problem{404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
     done(std::monostate{});
   };
   ask_chunk_store<bool>(parts_.store, told, [file](chunk_store& in) { return in.let_go(file); });

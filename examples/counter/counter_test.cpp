@@ -18,15 +18,15 @@ void count_on(test::simulation& world, const agreement::group& group) {
     throw std::runtime_error{counted.error().text};
 }
 
-bool all_read(test::simulation& world, const std::string& wanted) {
+void require_all_read(test::simulation& world, const std::string& wanted) {
   for (const auto& each : world.nodes()) {
     const agreement::group group{each};
-    const auto total =
-      world.ask<expected<std::string, explained>>([&](auto done) { group.ask({"read"}, done); });
-    if (!total || *total != wanted)
-      return false;
+    const auto read = [&] {
+      return world.ask<expected<std::string, explained>>([&](auto done) { group.ask({"read"}, done); });
+    };
+    if (!world.run_until([&] { return read() == wanted; }, 3min))
+      throw std::runtime_error{each.name() + " reads " + read().value_or("nothing") + ", not " + wanted};
   }
-  return true;
 }
 
 int main() {
@@ -41,14 +41,14 @@ int main() {
       count_on(world, agreement::group{world.nodes()[world.rng().below(3)]});
       world.run_for(500ms);
     }
-    world.heal();
-    world.eventually(3min, [&] { return all_read(world, "20"); });
+    world.heal(); // ends the faults, and starts the nodes that are down
+    require_all_read(world, "20");
 
     // Nodes save their data at least every ten seconds. After a crash, load() gets what they have saved.
     world.run_for(30s);
     for (const auto& each : world.nodes())
       each.crash();
     world.heal();
-    world.eventually(1min, [&] { return all_read(world, "20"); });
+    require_all_read(world, "20");
   });
 }

@@ -17,6 +17,8 @@ std::vector<api_route> routes(const agreement::group& group) {
     const auto answer = [reply](const node::outcome& done) {
       if (done)
         reply(json_response("{}"));
+      else if (done.error().text == "NoGroup" || done.error().text == "SourceIsNotVotingMember")
+        reply(http_error(503, "not counted, as this process has not joined the others yet"));
       else // not 503, which asks clients to try again
         reply(http_error(500, "it may still be counted, so do not send it again: " + done.error().text));
     };

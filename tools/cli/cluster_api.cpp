@@ -62,8 +62,8 @@ fs::path file_of_controller(const cluster_options& options) {
 expected<running_controller, explained> find_controller(const cluster_options& options) {
   const auto file = read_object(file_of_controller(options));
   if (!file.contains("started"))
-    return unexpected(
-      explained{fmt::format("no controller runs in {} (start one with: troupe cluster up)", options.folder)});
+    return unexpected(explained{fmt::format(
+      "no controller runs in {} (start one with: troupe cluster up, or give --folder)", options.folder)});
   return running_controller{text_in(file, "listen"),
                             text_in(file, "api"),
                             text_in(file, "host"),

@@ -40,11 +40,17 @@ std::string command_line() {
 
 void play(std::uint64_t seed, const std::function<void(simulation&)>& test) {
   simulation world{seed};
+  const auto report = [&](const std::string& why) {
+    std::cerr << world.story() << why << "Seed " << seed << " failed after " << in_seconds(world.now())
+              << " s of virtual time. Run it again:\n  " << world.replay() << std::endl;
+  };
   try {
     test(world);
-  } catch (...) {
-    std::cerr << world.story() << "Seed " << seed << " failed after " << in_seconds(world.now())
-              << " s of virtual time. Run it again:\n  " << world.replay() << std::endl;
+  } catch (const std::exception& why) {
+    report(fmt::format("{}\n", why.what()));
+    throw;
+  } catch (...) { // of a test framework, which prints the reason itself
+    report("");
     throw;
   }
 }

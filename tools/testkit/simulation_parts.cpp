@@ -21,7 +21,8 @@ public:
 
   bool wants(log_level level) const override { return next_->wants(level); }
   void write(log_level level, std::string_view actor, time_point at, std::string_view line) override {
-    if (level >= log_level::info)
+    // The steps of each broadcast would push out all other lines.
+    if (level > log_level::info || (level == log_level::info && !line.starts_with("[BRB]")))
       lines_->push_back(fmt::format("{:.6f} s: {}: {}", in_seconds(at.time_since_epoch()), actor, line));
     if (lines_->size() > lines_kept)
       lines_->pop_front();
