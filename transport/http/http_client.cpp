@@ -25,6 +25,7 @@ using asio::ip::tcp;
 namespace {
 
 constexpr std::size_t fetched_at_once = 1u << 20; // of an answer's body
+constexpr std::size_t received_at_once = 64u << 10;
 
 /// One request over a connection of its own.
 class fetching {
@@ -111,6 +112,7 @@ private:
     parser.body_limit(boost::none);
     parser.skip(asked.method == "HEAD");
     boost::beast::flat_buffer buffer;
+    buffer.reserve(received_at_once); // otherwise Beast reads 512 bytes at a time
     auto failed = await([&](auto done) {
       http::async_read_header(socket_, buffer, parser,
                               [done](error_code result, std::size_t) { done(result); });
