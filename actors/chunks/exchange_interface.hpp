@@ -9,6 +9,7 @@
 #include "actors/chunks/fetch.hpp"
 #include "actors/chunks/handover.hpp"
 #include "actors/chunks/publishers.hpp"
+#include "actors/chunks/recent_chunks.hpp"
 #include "actors/chunks/steady_depth.hpp"
 #include "actors/chunks/stream_server.hpp"
 #include "actors/overlay/overlay_interface.hpp"
@@ -133,6 +134,7 @@ struct exchange_setup {
   service_links links;
   store_handle store;
   std::shared_ptr<const address_filter> stored = {}; ///< null: the store is always asked
+  std::shared_ptr<recent_chunks> recent = std::make_shared<recent_chunks>();
   // Set by make_retrieval and make_streams:
   retrieval_handle retrieval = {};
   upstream_handle upstream = {};
@@ -158,7 +160,8 @@ class chunk_source {
 public:
   chunk_source() = default;
   explicit chunk_source(const exchange_setup& of)
-    : store_(of.store), stored_(of.stored), retrieval_(of.retrieval) {}
+    : store_(of.store), stored_(of.stored), recent_(of.recent), caller_(of.links.caller),
+      retrieval_(of.retrieval) {}
   void get(const digest& chunk, duration within, chunk_answer done) const;
   /// Only from this node. Calls back at once or on the store's thread, with nothing if the chunk is not
   /// stored. If the store restarts, `done` is destroyed without a call.
@@ -167,6 +170,8 @@ public:
 private:
   store_handle store_;
   std::shared_ptr<const address_filter> stored_;
+  std::shared_ptr<const recent_chunks> recent_;
+  caller_handle caller_;
   retrieval_handle retrieval_;
 };
 

@@ -9,15 +9,12 @@
 
 #include <fmt/format.h>
 
-#include <deque>
-
 namespace troupe::chunks {
 namespace {
 
 constexpr std::size_t fetches_max = 4'096;
 constexpr std::size_t waiters_max = 65'536;
 constexpr std::size_t requests_max = 1'024; // of one peer, that wait for other nodes
-constexpr std::size_t recent_max = 4'096;   // chunks, 16 MiB
 constexpr std::size_t unpaid_max = 4u << 20;
 constexpr std::chrono::seconds forwarded_within{10};
 constexpr std::uint32_t bad_request_cost = 20;
@@ -36,29 +33,6 @@ using retrieval_inside =
   retrieval_address::extend_with<fetch_owner>::extend<takes<not_stored>, takes<timer_fired>>;
 using retrieval_pointer = self_ptr<retrieval_inside, struct retrieval_state>;
 
-/// A cache of chunks that came from other nodes lately. Many are requested again soon: popular ones, and
-/// those of a file that a user has looked up and then reads.
-class recent_chunks {
-public:
-  void add(const digest& which, bytes chunk) {
-    if (!chunks_.try_emplace(which, std::move(chunk)).second)
-      return;
-    order_.push_back(which);
-    if (order_.size() > recent_max) {
-      chunks_.erase(order_.front());
-      order_.pop_front();
-    }
-  }
-  const bytes* find(const digest& which) const {
-    const auto known = chunks_.find(which);
-    return known == chunks_.end() ? nullptr : &known->second;
-  }
-
-private:
-  std::map<digest, bytes> chunks_;
-  std::deque<digest> order_;
-};
-
 struct retrieval_state {
   using request_key = std::pair<peer_id, std::uint64_t>;
   using waiter_key = std::pair<digest, std::uint64_t>; ///< the chunk, and who waits for it
@@ -76,7 +50,6 @@ struct retrieval_state {
   std::optional<supervisor> children;
   std::shared_ptr<const surroundings> around = std::make_shared<surroundings>();
   answer_times times;
-  recent_chunks recent;
   std::map<digest, open_fetch> fetches;
   std::map<std::uint64_t, digest> by_id; ///< by the first id of the requests
   std::map<waiter_key, waiter> waiters;
@@ -158,7 +131,7 @@ void retrieval_state::take(retrieval_pointer self, fetch_told& told) {
     if (!over.chunk)
       return;
     ++with->counters->retrieved;
-    recent.add(told.chunk, *over.chunk);
+    with->recent->add(told.chunk, *over.chunk);
     if (!is_responsible(*around, told.chunk))
       return;
     send(self, with->store, store_job{[which = told.chunk, chunk = std::move(*over.chunk)](chunk_store& in) {
@@ -213,7 +186,7 @@ void retrieval_state::reply_to(retrieval_pointer self, const request_key& reques
 }
 
 void retrieval_state::take(retrieval_pointer self, const want_chunk& order) {
-  if (const auto* const known = recent.find(order.chunk))
+  if (const auto known = with->recent->find(order.chunk))
     return order.done(*known);
   add(self, order.chunk,
       {{.who = 0, .until = with->links.context.clock->now() + order.within}, order.done, {}});
@@ -224,7 +197,7 @@ void retrieval_state::take(retrieval_pointer self, const want_chunk& order) {
 void retrieval_state::take(retrieval_pointer self, const peer::received& how, const request_message& what) {
   const auto& from = how.from;
   const request_key key{from, what.id};
-  if (const auto* const known = recent.find(what.address))
+  if (const auto known = with->recent->find(what.address))
     return reply_to(self, key, *known);
   const auto first = requests.lower_bound({from, 0});
   const auto open = std::distance(first, requests.upper_bound({from, ~std::uint64_t{0}}));

@@ -86,12 +86,15 @@ void chunk_source::get(const digest& chunk, duration within, chunk_answer done) 
   // Jobs are lost if an actor restarts.
   const auto sure = std::make_shared<sure_answer<expected<bytes, explained>>>(
     std::move(done), unexpected(explained{job_was_lost}));
-  get_stored(chunk, [=, others = retrieval_](std::optional<bytes> found) {
+  const auto then = [=, others = retrieval_](std::optional<bytes> found) {
     if (found)
       sure->end(*std::move(found));
     else
       post(others, want_chunk{chunk, within, [sure](auto how) { sure->end(std::move(how)); }});
-  });
+  };
+  if (auto known = recent_->find(chunk)) // on another actor, so that readers of files do not recurse
+    return post(caller_, call{[then, known = std::move(known)](auto*) { then(known); }});
+  get_stored(chunk, then);
 }
 
 void chunk_source::get_stored(const digest& chunk, std::function<void(std::optional<bytes>)> done) const {

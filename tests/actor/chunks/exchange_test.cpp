@@ -67,6 +67,7 @@ struct scene {
     setup->links.context = on.context("node");
     setup->links.peers = caf::actor_cast<peer::peers_handle>(caf::actor_cast<caf::strong_actor_ptr>(peers));
     setup->store = spawn_proxy<store_handle>(on.system(), on.context("store-address"));
+    setup->links.caller = spawn_caller(on.system(), on.context("caller"));
     setup->stored = stored->filter();
     setup->counters = std::make_shared<chunk_counters>();
     auto single = make_retrieval(setup);
@@ -504,6 +505,22 @@ TEST_CASE("chunk exchange: a change of the table only concerns streams that begi
   now.change_table({other});
   now.on.pass(1s);
   CHECK(now.got<quit_message>().size() == 1);
+}
+
+TEST_CASE("chunk exchange: recent chunks need no store, until newer ones replace them", "[actor][chunks]") {
+  scene now;
+  const auto address = address_of_chunk(peer_chunk());
+  now.setup->stored = nullptr;
+  now.setup->recent->add(address, peer_chunk());
+  auto without_store = *now.setup;
+  without_store.store = spawn_proxy<store_handle>(now.on.system(), now.on.context("never-started"));
+  const auto found = std::make_shared<bytes>();
+  chunk_source{without_store}.get(address, 1s, [found](const auto& how) { *found = how.value_or(bytes{}); });
+  now.on.run();
+  CHECK(*found == peer_chunk());
+  for (std::size_t i = 0; i < recent_chunks::chunks_max; ++i)
+    now.setup->recent->add(sha256(as_bytes(std::to_string(i))), {});
+  CHECK_FALSE(now.setup->recent->find(address));
 }
 
 TEST_CASE("chunk exchange: users and peers get stored chunks in the same way", "[actor][chunks]") {
