@@ -13,25 +13,9 @@ namespace {
 
 using store::store_errc;
 
-// Everything is in collections of the value store. The first byte of an id says what the collection is:
-constexpr std::uint8_t state_kind = 1; // the epoch, what is known about the bins, and the depth
-// Chunks that were put together, in one part. The id has the bin and the number of the first chunk, so that
-// groups are in the order in which they are deleted. The content is the root of the file that pins them, or
-// that was uploaded with them, and then also the number of the last chunk.
-constexpr std::uint8_t group_kind = 2;
-// progress_kind: what has come of one stream (chunk_store_progress.cpp)
-// 4: how much of a file is pinned (chunk_store_pins.cpp)
-
 constexpr std::size_t group_max = 1'024;         // chunks
 constexpr std::size_t awaiting_max = 4'096;      // when_synced()
 constexpr std::uint64_t reserved_ahead = 65'536; // numbers; the disk syncs once for so many chunks of a bin
-
-digest group_id(std::size_t bin, std::uint64_t first) {
-  digest made{group_kind, static_cast<std::uint8_t>(bin)};
-  for (std::size_t i = 0; i < 8; ++i)
-    made[2 + i] = static_cast<std::uint8_t>(first >> (56 - 8 * i));
-  return made;
-}
 
 std::size_t bin_of_group(const digest& id) {
   return id[1];
@@ -45,6 +29,13 @@ std::uint64_t first_of_group(const digest& id) {
 }
 
 } // namespace
+
+digest chunk_store::group_id(std::size_t bin, std::uint64_t first) {
+  digest made{group_kind, static_cast<std::uint8_t>(bin)};
+  for (std::size_t i = 0; i < 8; ++i)
+    made[2 + i] = static_cast<std::uint8_t>(first >> (56 - 8 * i));
+  return made;
+}
 
 // ---- opening
 
@@ -95,7 +86,18 @@ chunk_store::result chunk_store::load() {
       progress_.emplace(one.id, 0);
     else
       load_pin(one.content);
+  estimate_order();
   return in_->each_key([this](const digest& address) { filter_->add(address); });
+}
+
+/// The order of groups in different bins is not stored. But all bins grow at the same time.
+void chunk_store::estimate_order() {
+  std::array<std::uint64_t, bins> counts{}, seen{};
+  for (const auto& [id, how] : groups_)
+    ++counts[bin_of_group(id)];
+  additions_ = groups_.size() + 1;
+  for (auto& [id, how] : groups_)
+    how.order = ++seen[bin_of_group(id)] * additions_ / counts[bin_of_group(id)];
 }
 
 chunk_store::result chunk_store::save() {
@@ -122,10 +124,11 @@ void chunk_store::set_depth(std::size_t depth) {
     (void)save(); // if it fails, an older depth is there after a restart
 }
 
-chunk_store::result chunk_store::sync(store::synced what) {
+chunk_store::result chunk_store::sync(store::sync_scope what) {
   std::erase_if(found_, [](const auto& one) { return one.first.expired(); });
   has_new_copies_ = has_new_copies_ && !save();
-  has_new_damage_ = has_new_damage_ && !check_pins();
+  if (in_->forgotten() != pins_checked_at_)
+    (void)check_pins(); // the next sync tries again
   const auto done = in_->sync(what);
   const bool has_lost = !done && done.error() == store_errc::record_damaged;
   if (has_lost)
@@ -155,9 +158,11 @@ chunk_store::result chunk_store::put(std::span<const item> chunks) {
     if (const auto done = make_room(std::min(quota() / 10 * 9, quota() - size)); !done)
       return done;
   const auto done = add_missing(chunks);
-  // The disk can be smaller than the quota. Only users get room there, as peers try again and again.
-  if (done || done.error() != store_errc::no_space || upload_.expired())
+  // The disk can be smaller than the quota. Only uploads get room there, as streams try again and again.
+  // Deleting may free no segment, so nothing more is deleted until something was stored.
+  if (done || done.error() != store_errc::no_space || upload_.expired() || disk_full_at_ == additions_)
     return done;
+  disk_full_at_ = additions_;
   return make_room(used() - std::min(used(), std::max(size, used() / 10))).and_then([&] {
     return add_missing(chunks);
   });
@@ -233,7 +238,7 @@ chunk_store::result chunk_store::reserve(const binned& next) {
       reserved_[bin] = last + reserved_ahead;
   if (reserved_ == before)
     return {};
-  const auto done = save().and_then([&] { return sync(store::synced::log); });
+  const auto done = save().and_then([&] { return sync(store::sync_scope::log); });
   if (!done)
     reserved_ = before;
   return done;
@@ -297,7 +302,6 @@ expected<std::optional<bytes>, store_errc> chunk_store::read(const digest& addre
     return std::optional{*std::move(found)};
   if (found.error() != store_errc::record_damaged)
     return unexpected(found.error());
-  has_new_damage_ |= in_->has(address).value_or(false);
   return in_->forget(address).map([] { return std::optional<bytes>{}; });
 }
 

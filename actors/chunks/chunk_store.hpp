@@ -133,7 +133,7 @@ public:
     return std::min(numbers, size()); // some numbers have no chunk any more
   }
 
-  expected<void, store::store_errc> sync(store::synced what = store::synced::all);
+  expected<void, store::store_errc> sync(store::sync_scope what = store::sync_scope::all);
   /// Calls back once everything that was stored before is durable, within the next sync() that succeeds. So
   /// many can share one. `is_safe`: false if the disk has lost some chunks. Only the latest 4,096 are kept.
   void when_synced(std::function<void(bool is_safe)> done);
@@ -147,14 +147,23 @@ public:
 
 private:
   using result = expected<void, store::store_errc>;
-  static constexpr std::uint8_t progress_kind = 3; // the first byte of ids, as in chunk_store.cpp
+  /// Everything is in collections of the value store. The first byte of an id says what the collection is.
+  enum kind : std::uint8_t {
+    state_kind = 1, ///< the epoch, what is known about the bins, and the depth
+    /// Chunks that were put together, in one part. The id has the bin and the number of the first chunk. The
+    /// content is the root of the file that pins them, or that was uploaded with them, and then also the
+    /// number of the last chunk.
+    group_kind,
+    progress_kind, ///< what has come of one stream
+    pin_kind,      ///< how much of a file is pinned
+  };
   using binned = std::array<std::vector<store::value_store::value>, bins>;
   struct stored_group {
     bool is_pinned;
     std::weak_ptr<const void> upload; ///< that needs some of its chunks
     std::uint64_t last;               ///< of its numbers; may be too large after a restart
     std::optional<digest> file = {};  ///< see keep_uploaded()
-    std::uint64_t order = 0;          ///< in which they were added, in all bins; 0: before the start
+    std::uint64_t order = 0;          ///< in which they were added, in all bins
   };
   struct pin_state {
     std::vector<digest> groups = {};
@@ -165,8 +174,11 @@ private:
   chunk_store(std::shared_ptr<store::value_store> in, const digest& self) : in_(std::move(in)), self_(self) {}
 
   result load();
+  void estimate_order();
   result save();
   result forget_progress();
+  static digest group_id(std::size_t bin, std::uint64_t first);
+  static digest pin_id(digest root);
   static digest progress_id(const digest& of);
   expected<bool, store::store_errc> is_stored(const digest& address) {
     return filter_->may_have(address) ? in_->has(address) : false;
@@ -191,13 +203,14 @@ private:
   std::array<std::uint64_t, bins> newest_{};
   std::array<std::uint64_t, bins> copied_{};   // numbers up to these are on other nodes, too
   bool has_new_copies_ = false;                // since the last sync
-  bool has_new_damage_ = false;                // since the pins were checked
+  std::uint64_t pins_checked_at_ = 0;          // value_store::forgotten() then
   std::array<std::uint64_t, bins> reserved_{}; // numbers up to these are never used again after a restart
   // When chunks were last deleted from each bin while the node was not responsible for it. Each such event is
   // one later than all before.
   std::array<std::uint64_t, bins> losses_{};
   std::map<digest, stored_group> groups_;
-  std::uint64_t additions_ = 0;              // of groups, since the start
+  std::uint64_t additions_ = 0;              // of groups
+  std::uint64_t disk_full_at_ = 0;           // additions_ when chunks were last deleted for a full disk
   std::map<digest, pin_state> pins_;         // by root
   std::map<digest, std::uint64_t> progress_; // the order in which it was saved
   std::uint64_t saves_ = 0;

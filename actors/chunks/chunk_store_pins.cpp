@@ -9,15 +9,14 @@
 namespace troupe::chunks {
 namespace {
 
-constexpr std::uint8_t pin_kind = 4; // the first byte of ids, as in chunk_store.cpp
 constexpr auto all_chunks = ~std::uint64_t{0};
 
-digest pin_id(digest root) {
+} // namespace
+
+digest chunk_store::pin_id(digest root) {
   root[0] = pin_kind;
   return root;
 }
-
-} // namespace
 
 // ---- uploads
 
@@ -110,14 +109,28 @@ chunk_store::result chunk_store::save_pin(const digest& root, pin_state& how, st
 
 /// After damage, files that may have lost chunks are pinned from the start again.
 chunk_store::result chunk_store::check_pins() {
-  const auto is_whole = [&](const digest& group) {
-    const auto part = in_->part(group, 0);
-    return part && *part && in_->has_all_of(**part);
-  };
-  for (auto& [root, how] : pins_)
-    if ((how.chunks != all_chunks && how.upload.expired()) || !std::ranges::all_of(how.groups, is_whole))
-      if (const auto done = save_pin(root, how, 0); !done)
-        return done;
+  bool has_checked_all = true;
+  for (auto& [root, how] : pins_) {
+    if (!how.upload.expired()) { // it would take a new start for an unpin
+      has_checked_all = false;
+      continue;
+    }
+    bool is_whole = true;
+    for (const auto& group : std::vector(how.groups)) {
+      const auto part = in_->part(group, 0);
+      if (!part)
+        return unexpected(part.error());
+      is_whole = is_whole && *part && in_->has_all_of(**part);
+      if (!*part && in_->remove(group)) { // its list never comes back
+        groups_.erase(group);
+        std::erase(how.groups, group);
+      }
+    }
+    if (const auto done = is_whole ? result{} : save_pin(root, how, 0); !done)
+      return done;
+  }
+  if (has_checked_all)
+    pins_checked_at_ = in_->forgotten();
   return {};
 }
 

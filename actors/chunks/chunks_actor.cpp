@@ -50,7 +50,7 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const auto setup = std::make_shared<exchange_setup>();
   setup->links = links;
   setup->store = spawn_proxy<store_handle>(*links.system, links.context.named("chunks-address"));
-  setup->stored = (*store)->filter();
+  setup->filter = (*store)->filter();
   setup->counters = std::make_shared<chunk_counters>();
   setup->overlay = std::any_cast<const overlay::running&>(overlay->second).at;
   setup->syncs = with.flag("sync");

@@ -133,7 +133,7 @@ using downloads_handle = handle<takes<read_more>, takes<downloads_input>, takes<
 struct exchange_setup {
   service_links links;
   store_handle store;
-  std::shared_ptr<const address_filter> stored = {}; ///< null: the store is always asked
+  std::shared_ptr<const address_filter> filter = {}; ///< null: the store is always asked
   std::shared_ptr<recent_chunks> recent = std::make_shared<recent_chunks>();
   // Set by make_retrieval and make_streams:
   retrieval_handle retrieval = {};
@@ -160,7 +160,7 @@ class chunk_source {
 public:
   chunk_source() = default;
   explicit chunk_source(const exchange_setup& of)
-    : store_(of.store), stored_(of.stored), recent_(of.recent), caller_(of.links.caller),
+    : store_(of.store), filter_(of.filter), recent_(of.recent), caller_(of.links.caller),
       retrieval_(of.retrieval) {}
   void get(const digest& chunk, duration within, chunk_answer done) const;
   /// Only from this node. Calls back at once or on the store's thread, with nothing if the chunk is not
@@ -169,7 +169,7 @@ public:
 
 private:
   store_handle store_;
-  std::shared_ptr<const address_filter> stored_;
+  std::shared_ptr<const address_filter> filter_;
   std::shared_ptr<const recent_chunks> recent_;
   caller_handle caller_;
   retrieval_handle retrieval_;

@@ -21,7 +21,7 @@ struct store_actor_state {
 };
 using store_pointer = self_ptr<store_inside, store_actor_state>;
 
-bool sync_store(const node_context& context, chunk_store& in, store::synced what) {
+bool sync_store(const node_context& context, chunk_store& in, store::sync_scope what) {
   const auto done = in.sync(what);
   if (!done)
     context.line(log_level::error, std::string{"new chunks could not be written to the disk: "} +
@@ -31,7 +31,7 @@ bool sync_store(const node_context& context, chunk_store& in, store::synced what
 
 /// Frees one segment at a time, so that jobs need not wait long.
 void tidy_up(store_pointer self, const node_context& context, chunk_store& in) {
-  const bool is_synced = sync_store(context, in, store::synced::all);
+  const bool is_synced = sync_store(context, in, store::sync_scope::all);
   if (is_synced)
     self->state.is_syncing = false;
   const auto freed = in.compact(); // in any case, as a sync may need room on the disk
@@ -67,7 +67,7 @@ store_inside::behavior_type store_actor(store_pointer self, node_context context
               send_after(self, handle<takes<sync_chunks>>{self}, synced_after, sync_chunks{});
           },
           [=](tidy_chunks) { tidy_up(self, context, *in); },
-          [=](sync_chunks) { self->state.is_syncing = !sync_store(context, *in, store::synced::log); }};
+          [=](sync_chunks) { self->state.is_syncing = !sync_store(context, *in, store::sync_scope::log); }};
 }
 
 } // namespace
@@ -98,7 +98,7 @@ void chunk_source::get(const digest& chunk, duration within, chunk_answer done) 
 }
 
 void chunk_source::get_stored(const digest& chunk, std::function<void(std::optional<bytes>)> done) const {
-  if (stored_ && !stored_->may_have(chunk))
+  if (filter_ && !filter_->may_have(chunk))
     return done(std::nullopt);
   const auto job = [chunk, done = std::move(done)](chunk_store& in) {
     done(in.read(chunk).value_or(std::nullopt)); // if the disk has failed, others may have it

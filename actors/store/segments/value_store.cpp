@@ -9,6 +9,7 @@ namespace troupe::store {
 namespace {
 
 constexpr std::size_t unsynced_index_max = 4u << 20; // bytes; the record store must not sync before the log
+constexpr log_place loss_reported{0, 1}; // of a missing value, so that only one start counts it as damage
 
 bool is_data_only(const part_record& what) {
   return what.collection == digest{};
@@ -79,12 +80,12 @@ expected<value_store::opened, store_errc> value_store::recover() {
 
 /// Drops parts whose values are not all there, and values that no part needs.
 value_store::result value_store::drop_incomplete(std::size_t& damaged) {
-  bool misses = false;
-  std::vector<std::pair<digest, value_index::value>> unused;
+  std::vector<std::pair<digest, value_index::value>> unused, lost;
   const auto read = index_.each_value([&](const digest& key, const value_index::value& one) {
-    misses |= one.at.segment == 0 && one.references > 0;
     if (one.references == 0)
       unused.emplace_back(key, one);
+    else if (one.at == log_place{})
+      lost.emplace_back(key, one);
   });
   if (!read)
     return read;
@@ -92,7 +93,12 @@ value_store::result value_store::drop_incomplete(std::size_t& damaged) {
     count(one, false);
     index_.set_value(key, std::nullopt);
   }
-  if (const auto done = index_.commit(); !done || !misses)
+  if (is_.keeps_damaged) {
+    damaged = lost.size();
+    for (const auto& [key, one] : std::exchange(lost, {}))
+      index_.set_value(key, value_index::value{.at = loss_reported, .references = one.references});
+  }
+  if (const auto done = index_.commit(); !done || lost.empty())
     return done;
   const auto all = index_.all_parts();
   if (!all)
@@ -108,8 +114,6 @@ value_store::result value_store::drop_incomplete(std::size_t& damaged) {
     if (has_all_of(**one))
       continue;
     ++damaged;
-    if (is_.keeps_damaged)
-      continue;
     if (const auto done = release(collection, number, **one); !done)
       return done;
   }
@@ -275,8 +279,9 @@ value_store::result value_store::drop(const digest& collection, std::uint32_t nu
 
 value_store::result value_store::forget(const digest& key) {
   const auto known = index_.find_value(key);
-  if (!known || !*known)
+  if (!known || !*known || (*known)->at.segment == 0)
     return known.map([](const auto&) {});
+  ++forgotten_;
   count(**known, false);
   index_.set_value(key, value_index::value{.at = {}, .references = (*known)->references});
   return index_.commit();

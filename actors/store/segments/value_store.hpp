@@ -10,7 +10,7 @@ namespace troupe::store {
 
 /// The log is enough to make changes durable, and much faster: with random keys, a sync rewrites most of the
 /// index. But the next start has to read all of the log that the index does not cover.
-enum class synced : std::uint8_t { log, all };
+enum class sync_scope : std::uint8_t { log, all };
 
 class value_store {
 public:
@@ -33,7 +33,7 @@ public:
     std::shared_ptr<value_store> store;
     bool rebuilt = false;    ///< the index was missing or did not fit
     std::uint64_t lost = 0;  ///< bytes of interrupted writes or damaged records
-    std::size_t damaged = 0; ///< parts with damaged data; see options::keeps_damaged
+    std::size_t damaged = 0; ///< dropped parts; with keeps_damaged, values lost since the last start
   };
   /// Both must be used by this store alone.
   static expected<opened, store_errc> open(std::shared_ptr<storage> log, std::shared_ptr<record_store> index,
@@ -68,7 +68,7 @@ public:
   expected<bool, store_errc> compact();
   /// Makes everything durable. After an error, the next call first writes again what may have been lost. If
   /// some of that is damaged, it fails once more, with record_damaged. The rest is durable then.
-  expected<void, store_errc> sync(synced what = synced::all);
+  expected<void, store_errc> sync(sync_scope what = sync_scope::all);
 
   expected<bool, store_errc> has(const digest& key) {
     return index_.find_value(key).map([](const auto& found) { return found && found->at.segment > 0; });
@@ -92,8 +92,9 @@ public:
   }
   expected<std::vector<collection>, store_errc> collections() { return index_.collections(); }
 
-  std::uint64_t size() const { return size_; } ///< number of values
-  std::uint64_t used() const { return used_; } ///< bytes of values
+  std::uint64_t size() const { return size_; }           ///< number of values
+  std::uint64_t used() const { return used_; }           ///< bytes of values
+  std::uint64_t forgotten() const { return forgotten_; } ///< damaged values since open()
   std::uint64_t quota() const { return is_.quota; }
 
 private:
@@ -126,6 +127,7 @@ private:
   options is_;
   std::uint64_t size_ = 0;
   std::uint64_t used_ = 0;
+  std::uint64_t forgotten_ = 0;
   std::map<std::uint32_t, std::uint64_t> live_;   // bytes of values by segment
   std::map<std::uint32_t, std::uint64_t> copied_; // bytes of records that compaction has copied there
   std::set<digest> discarded_;                    // collections that could not be removed yet

@@ -13,13 +13,13 @@ constexpr std::size_t copies_max = 65'536; // records that wait for a sync
 
 } // namespace
 
-value_store::result value_store::sync(synced what) {
+value_store::result value_store::sync(sync_scope what) {
   while (!log_.doubtful().empty()) {
     const auto next = *log_.doubtful().begin();
     if (const auto done = free_segment(next); !done && log_.doubtful().contains(next))
       return done;
   }
-  const auto done = what == synced::all ? flush() : log_.sync();
+  const auto done = what == sync_scope::all ? flush() : log_.sync();
   if (done && std::exchange(has_lost_, false))
     return unexpected(store_errc::record_damaged);
   return done;

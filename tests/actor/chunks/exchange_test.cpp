@@ -68,7 +68,7 @@ struct scene {
     setup->links.peers = caf::actor_cast<peer::peers_handle>(caf::actor_cast<caf::strong_actor_ptr>(peers));
     setup->store = spawn_proxy<store_handle>(on.system(), on.context("store-address"));
     setup->links.caller = spawn_caller(on.system(), on.context("caller"));
-    setup->stored = stored->filter();
+    setup->filter = stored->filter();
     setup->counters = std::make_shared<chunk_counters>();
     auto single = make_retrieval(setup);
     auto all = make_streams(setup);
@@ -507,10 +507,26 @@ TEST_CASE("chunk exchange: a change of the table only concerns streams that begi
   CHECK(now.got<quit_message>().size() == 1);
 }
 
+TEST_CASE("chunk exchange: a live stream without a range begins at the cursor, as in Swarm",
+          "[actor][chunks]") {
+  const auto cursor = GENERATE(as<std::uint8_t>{}, 0, 10);
+  scene now;
+  now.open_lane();
+  now.change_table({{now.peer, digest{}, overlay::role::full}});
+  const bytes chunk(100);
+  for (std::uint8_t i = 0; i < cursor; ++i)
+    now.add({digest{0x80, i}, chunk});
+  now.say(subscribe_message{2, stream_of_bin(0), 0, 0});
+  now.on.pass(1s);
+  now.add({digest{0x81}, chunk});
+  now.on.pass(1s);
+  CHECK(now.got<offered_message>().at(0).first == (cursor == 0 ? 1u : 10u));
+}
+
 TEST_CASE("chunk exchange: recent chunks need no store, until newer ones replace them", "[actor][chunks]") {
   scene now;
   const auto address = address_of_chunk(peer_chunk());
-  now.setup->stored = nullptr;
+  now.setup->filter = nullptr;
   now.setup->recent->add(address, peer_chunk());
   auto without_store = *now.setup;
   without_store.store = spawn_proxy<store_handle>(now.on.system(), now.on.context("never-started"));

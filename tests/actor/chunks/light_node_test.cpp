@@ -31,6 +31,7 @@ public:
     const auto setup = std::make_shared<exchange_setup>();
     setup->links.system = &on.system();
     setup->links.context = on.context(number);
+    setup->links.caller = spawn_caller(on.system(), on.context(number).named("caller"));
     setup->links.peers = on.at(number).peers;
     setup->counters = std::make_shared<chunk_counters>();
     std::vector<child> children;

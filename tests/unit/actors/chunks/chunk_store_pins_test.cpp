@@ -177,12 +177,13 @@ TEST_CASE("chunk store: knows how many chunks are on no other node", "[unit][chu
 class small_disk final : public test::faulty_storage {
 public:
   using faulty_storage::faulty_storage;
+  std::size_t room = 150'000;
   outcome append(const std::string& name, byte_view data) override {
     auto used = data.size();
     for (const auto files = list().value(); const auto& file : files)
       used += size(file).value();
-    return data.size() > 1'000 && used > 150'000 ? outcome{unexpected(store_errc::no_space)}
-                                                 : faulty_storage::append(name, data);
+    return data.size() > 1'000 && used > room ? outcome{unexpected(store_errc::no_space)}
+                                              : faulty_storage::append(name, data);
   }
 };
 
@@ -201,6 +202,11 @@ TEST_CASE("chunk store: an upload gets room on a full disk that is smaller than 
   on->work_for(upload);
   CHECK(put(*on, several(1, 3'000, 5)));
   CHECK(on->has(several(1, 3'000, 5)).value() == std::vector<bool>(5, true));
+  disk->room = 0; // deleting does not help, so it is tried only once
+  REQUIRE_FALSE(put(*on, several(1, 4'000, 5)));
+  const auto left = on->size();
+  REQUIRE_FALSE(put(*on, several(1, 4'000, 5)));
+  CHECK(on->size() == left);
 }
 
 TEST_CASE("chunk store: deleted chunks do not wait for another node", "[unit][chunks]") {

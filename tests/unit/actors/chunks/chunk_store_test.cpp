@@ -35,7 +35,7 @@ TEST_CASE("chunk store: a full filter knows all its addresses, and few others", 
 TEST_CASE("chunk store: the filter knows the chunks after a power cut", "[unit][chunks]") {
   machine on;
   REQUIRE(put(*on.now, {at(1, 1)}));
-  REQUIRE(on->sync(GENERATE(store::synced::log, store::synced::all)));
+  REQUIRE(on->sync(GENERATE(store::sync_scope::log, store::sync_scope::all)));
   on.disk->lose_unsynced();
   on.records->lose_unsynced();
   on.open();
@@ -229,6 +229,37 @@ TEST_CASE("chunk store: a changed chunk costs no others, and makes its pin incom
   CHECK_FALSE(on->pinned().at(0).is_complete);
   on.open();
   CHECK(on->has(all).value() == std::vector<bool>{true, true, false, true, true});
+  const auto epoch = on->epoch();
+  REQUIRE_FALSE(on->read(all[2]).value());
+  REQUIRE(on->sync());
+  on.open();
+  CHECK(on->epoch() == epoch); // only the first start has everything offered again
+}
+
+TEST_CASE("chunk store: damage does not interrupt a pin, but counts when it has ended", "[unit][chunks]") {
+  machine on;
+  const auto all = several(3, 0, 5);
+  auto upload = std::make_shared<int>();
+  on->work_for(upload);
+  REQUIRE(put(*on.now, all));
+  REQUIRE(pin(*on.now, at(1, 1), 0, all));
+  damage(on, all[2]);
+  REQUIRE(on.values.store->forget(all[2])); // as compaction does
+  REQUIRE(on->sync());
+  CHECK(on->end_pin(at(1, 1), 5).value());
+  upload.reset();
+  REQUIRE(on->sync());
+  CHECK_FALSE(on->pinned().at(0).is_complete);
+}
+
+TEST_CASE("chunk store: the oldest chunks of all bins go first after a restart, too", "[unit][chunks]") {
+  machine on;
+  for (std::uint64_t i = 0; i < 25; ++i)
+    REQUIRE(put(*on.now, {at(0, i), at(1, 100 + i), at(2, 200 + i), at(3, 300 + i)}));
+  on.open();
+  REQUIRE(put(*on.now, several(4, 1'000, 40)));
+  for (std::size_t bin = 0; bin < 4; ++bin)
+    CHECK(listed_in(on, bin) == several(bin, 100 * bin + 10, 15));
 }
 
 TEST_CASE("chunk store: a changed chunk is not returned, and can be put again", "[unit][chunks]") {

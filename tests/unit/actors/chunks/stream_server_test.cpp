@@ -134,6 +134,8 @@ TEST_CASE("stream server: a range is offered, and the wanted chunks are sent", "
 TEST_CASE("stream server: Swarm's exchanges begin with the same ranges", "[unit][chunks]") {
   serving to;
   to.give(subscribe_message{1, bin, 5, 8}); // "history only"
+  CHECK(to.collects.back().first == 5);
+  CHECK(to.collects.back().last == 8);
   to.found(6, 9);
   to.give(subscribe_message{2, bin, 0, 0}); // "live and history", whose live part begins at the cursor
   CHECK(to.collects.back().first == 0);
