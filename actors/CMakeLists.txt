@@ -2,9 +2,9 @@
 # Two libraries from one folder: the pure machines, which do not use CAF, and the shells that run them in actors.
 troupe_sources(all_sources ${CMAKE_CURRENT_SOURCE_DIR})
 set(shells ${all_sources})
-list(FILTER shells INCLUDE REGEX "(_actor\\.cpp|/runtime/shell/.*)$")
+list(FILTER shells INCLUDE REGEX "(_(actor|service|console|facade)\\.cpp|/runtime/shell/.*)$")
 set(machines ${all_sources})
-list(FILTER machines EXCLUDE REGEX "(_actor\\.cpp|/runtime/shell/.*)$")
+list(FILTER machines EXCLUDE REGEX "(_(actor|service|console|facade)\\.cpp|/runtime/shell/.*)$")
 
 add_library(troupe_machines STATIC ${machines})
 target_link_libraries(troupe_machines PUBLIC troupe_messages PRIVATE PkgConfig::troupe_lmdb Boost::json)

@@ -6,7 +6,7 @@
 // wait_until, mount or unmount there: these may wait.
 #pragma once
 
-#include "actors/datatype/data_types.hpp"
+#include "actors/agreement/types/data_types.hpp"
 #include "actors/runtime/service_interface.hpp"
 #include "messages/types/multiaddr.hpp"
 #include "messages/types/time.hpp"

@@ -4,7 +4,7 @@
 // through `agreement::group`.
 #pragma once
 
-#include "actors/brb/agreement_interface.hpp"
+#include "actors/agreement/replica_interface.hpp"
 #include "actors/runtime/service_interface.hpp"
 
 #include <set>
@@ -19,12 +19,12 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust = 
 
 /// The service's service_parts::handles.
 struct running {
-  brb::agreement_handles at;
-  std::string type; ///< name of the data type
-  std::shared_ptr<const brb::agreement_memory> memory;
+  brb::replica_handle replica;
+  std::string type;                                  ///< name of the data type
+  std::shared_ptr<const brb::replica_memory> memory; ///< other threads may only read its counters
 };
 
-/// The one of these services; null if it does not run.
+/// Finds agreement among the running services. Null if it does not run.
 const running* running_in(const std::vector<running_service>& all);
 
 /// The voting group of a node, and the data that it agrees on. Methods may be called from any thread.
@@ -38,7 +38,7 @@ public:
 
   explicit group(const service_host& on);
   group(const service_links& links, const running& parts)
-    : caller_(links.caller), at_(parts.at), type_(parts.type) {}
+    : caller_(links.caller), replica_(parts.replica), type_(parts.type) {}
 
   // ---- members
 
@@ -67,10 +67,10 @@ public:
   /// - UnknownAction, BadArgument, CommandTooLong, OperationTooLarge, or one of the type's own, such as
   ///   InsufficientFunds: the command is wrong;
   /// - NoGroup, SourceIsNotVotingMember: this node is no member yet;
-  /// - Overloaded, Restarting: try again later.
+  /// - Overloaded, SourceAlreadyHasPendingMsg: too many commands wait; try again later.
   ///
-  /// After any other error, such as StoreFailed or no answer in five seconds for lack of a quorum, the
-  /// command may still happen. If you send it again, it may happen twice.
+  /// After any other error, such as StoreFailed, "restarting" or "no answer in time" for lack of a
+  /// quorum, the command may still happen. If you send it again, it may happen twice.
   void execute(command what, answer<outcome> done, brb::answer_when when = brb::answer_when::promised) const;
   /// Runs several commands in order, which may share broadcasts. `done` gets the error of each, or
   /// an empty text for success.
@@ -90,7 +90,7 @@ private:
   void change(const peer_id& who, membership::change_kind kind, bool forced, answer<outcome> done) const;
 
   caller_handle caller_;
-  brb::agreement_handles at_; ///< null without agreement
+  brb::replica_handle replica_; ///< null without agreement
   std::string type_ = "none";
 };
 

@@ -8,8 +8,9 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cstdlib>
-#include <memory>
+#include <new>
+
+#include <sys/mman.h>
 
 namespace troupe::chunks {
 
@@ -18,13 +19,17 @@ public:
   static constexpr std::uint64_t words_max = 8u << 20; ///< 64 MiB
 
   /// Takes a byte for each of the chunks. With so many, about 4 % of other addresses pass.
-  explicit address_filter(std::uint64_t chunks)
-    : size_(std::min(chunks / 8 + 1, words_max)),
-      // Pages from calloc take no memory before they are written.
-      words_(static_cast<std::uint64_t*>(std::calloc(size_, sizeof(std::uint64_t))), std::free) {
-    if (!words_)
+  explicit address_filter(std::uint64_t chunks) : size_(std::min(chunks / 8 + 1, words_max)) {
+    // These pages take no memory and no time before they are written. calloc() may clear all of them.
+    void* const pages =
+      ::mmap(nullptr, size_ * sizeof(*words_), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (pages == MAP_FAILED)
       throw std::bad_alloc{};
+    words_ = static_cast<std::uint64_t*>(pages);
   }
+  ~address_filter() { ::munmap(words_, size_ * sizeof(*words_)); }
+  address_filter(const address_filter&) = delete;
+  address_filter& operator=(const address_filter&) = delete;
 
   void add(const digest& address) { word(address) |= bits(address); }
   /// False only if the address was never added.
@@ -43,7 +48,7 @@ private:
   }
 
   std::uint64_t size_;
-  std::unique_ptr<std::uint64_t[], void (*)(void*)> words_;
+  std::uint64_t* words_ = nullptr;
 };
 
 } // namespace troupe::chunks

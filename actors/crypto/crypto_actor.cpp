@@ -29,6 +29,20 @@ bool valid(const scheme& by, seen_cache& seen, signature_counters& counted, cons
   return true;
 }
 
+crypto_result result_of(const crypto_job& job, const scheme& by, const key_pair& identity,
+                        signature_counters& counted) {
+  crypto_result result{job.id, {}, {}};
+  for (const auto& one : job.checks) {
+    counted.checked_one();
+    result.valid.push_back(by.verify(one.signer, one.message, one.seal));
+  }
+  for (const auto& one : job.to_sign) {
+    counted.signed_one();
+    result.signatures.push_back(by.sign(identity, one));
+  }
+  return result;
+}
+
 crypto_handle::behavior_type crypto_actor(self_ptr<crypto_handle, worker_state> self, node_context,
                                           key_pair identity, scheme by, std::size_t seen_max,
                                           std::shared_ptr<waiting_bytes> load,
@@ -43,6 +57,9 @@ crypto_handle::behavior_type crypto_actor(self_ptr<crypto_handle, worker_state> 
             counted->signed_one();
             const auto made = by.sign(identity, order.what.message);
             send(self, order.who, signed_off{order.what.id, bytes{made.begin(), made.end()}});
+          },
+          [self, by, identity, counted](const crypto_order& order) {
+            send(self, order.who, result_of(order.what, by, identity, *counted));
           }};
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The crypto workers of a node, which verify and sign for its machines. Each is a child of the node's own
 // supervisor. Shells reach them through a crypto_desk (actors/runtime/shell/crypto_desk.hpp). The results are
-// one-way messages, verified and signed_off, with the ticket of the request.
+// one-way messages, which carry the ticket of the request.
 #pragma once
 
 #include "actors/runtime/shell/crypto_desk.hpp"

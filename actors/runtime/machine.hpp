@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace troupe {
 
@@ -29,10 +30,10 @@ struct arm {
 struct cancel {
   timer_id timer;
 };
-/// Append the record to the promise log and sync it. Answered with persisted{ticket}.
+/// Append the records to the promise log, in order, and sync them. Answered with persisted{ticket}.
 struct persist {
   ticket id;
-  bytes record;
+  std::vector<bytes> records;
 };
 /// Check an Ed25519 signature. Answered with verified{ticket, valid}.
 struct verify {

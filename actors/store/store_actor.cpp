@@ -22,7 +22,7 @@ using inside = store_handle::extend<takes<commit_group>>;
 struct store_state {
   struct waiting {
     ticket id;
-    ticket_taker who;
+    persist_taker who;
   };
   std::vector<waiting> group;         ///< in the order of their records
   std::vector<bytes> records;         ///< to be synced together
@@ -82,19 +82,20 @@ void commit(self_pointer self, const node_context& context, const store_options&
 }
 
 void take(self_pointer self, const node_context& context, const store_options& options,
-          const persist_order& order) {
+          persist_order& order) {
   auto& state = self->state;
-  const auto& record = order.what.record;
-  if (!state.now.refusing.empty() || record.empty() || record.size() > record_size_max) {
+  auto& records = order.what.records;
+  const auto misfit = [](const bytes& one) { return one.empty() || one.size() > record_size_max; };
+  if (!state.now.refusing.empty() || std::ranges::any_of(records, misfit)) {
     // Answers the earlier orders first.
     commit(self, context, options);
     return answer(self, {order.what.id, order.who}, false);
   }
   state.group.push_back({order.what.id, order.who});
-  state.records.push_back(record);
+  std::ranges::move(records, std::back_inserter(state.records));
   if (state.group.size() == 1)
     send(self, handle<takes<commit_group>>{self}, commit_group{});
-  if (state.group.size() == group_max)
+  if (state.records.size() >= group_max)
     commit(self, context, options);
 }
 
@@ -138,7 +139,13 @@ inside::behavior_type store_actor(self_pointer self, node_context context, store
   self->state.now.refusing = options.refusing;
   if (options.log)
     self->state.now.records = options.log->records();
-  return {[=](const persist_order& order) { take(self, context, options, order); },
+  self->set_exit_handler([=](caf::exit_msg& told) {
+    if (told.reason == caf::exit_reason::user_shutdown)
+      commit(self, context, options); // actors that have stopped before may have left orders
+    if (failed(told.reason))
+      self->quit(told.reason);
+  });
+  return {[=](persist_order& order) { take(self, context, options, order); },
           [=](const record_order& order) { take(self, context, options, order); },
           [=](const supersede_order& order) { take(self, context, options, order); },
           [self](const get_status&) { return self->state.now; },

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The typed handles of the store. A machine's shell sends persist_order{persist{ticket, record}, who}. Once
-// the record is synced, `who` gets persisted{ticket, stored}. If `stored` is false, the message that depends
-// on the promise must not be sent. Answers have the order of the orders. promise_log::open reads the promises
-// of earlier runs. Orders about records (record_store.hpp) use the same queue.
+// The typed handles of the store. A machine's shell sends persist_order{persist{ticket, records}, who}. Once
+// the records are synced, `who` gets persisted{ticket, stored}. If `stored` is false, the message that
+// depends on the promise must not be sent. Answers have the order of the orders. promise_log::open reads the
+// promises of earlier runs. Orders about records (record_store.hpp) use the same queue.
 #pragma once
 
 #include "actors/runtime/shell/tickets.hpp"
@@ -27,7 +27,7 @@ struct record_order {
 /// next such order tries again.
 struct supersede_order {
   ticket id;
-  ticket_taker who;
+  persist_taker who;
   std::vector<record_change> records;
   live_test live; ///< called on the store's thread with every promise in the log; must not be null
   bytes says;     ///< the record that the log keeps instead; empty = none

@@ -4,4 +4,4 @@
 // Preview (docs/embedding.md): simple_data_type, data_type, data_type_named, known_data_type.
 #pragma once
 
-#include "actors/datatype/simple_data_type.hpp"
+#include "actors/agreement/types/simple_data_type.hpp"

@@ -9,7 +9,7 @@
 // troupe::test.
 #pragma once
 
-#include "actors/datatype/data_types.hpp"
+#include "actors/agreement/types/data_types.hpp"
 #include "actors/runtime/service_interface.hpp"
 #include "messages/types/random_stream.hpp"
 #include "messages/types/time.hpp"

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "messages/types/peer_id.hpp"
 
-#include <fmt/format.h>
-
 namespace troupe {
 namespace {
 
@@ -38,7 +36,11 @@ std::string short_name(const peer_id& id) {
   const auto key = id.ed25519_key();
   const auto hash = id.multihash();
   const auto* first = key ? key->data() : hash.data() + 2;
-  return fmt::format("i:{:02x}{:02x}{:02x}", first[0], first[1], first[2]);
+  // Every packet has log lines with names, so this avoids the cost of fmt.
+  std::string name = "i:";
+  for (const auto byte : byte_view{first, 3})
+    name.append({"0123456789abcdef"[byte >> 4], "0123456789abcdef"[byte & 15]});
+  return name;
 }
 
 } // namespace troupe

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Passes any bytes to every decoder of the agreement protocols. The first byte chooses the table. Whatever
 // decodes must be encoded and decoded again to the same value.
-#include "actors/brb/coded_payload.hpp"
+#include "actors/agreement/broadcast/coded_payload.hpp"
 #include "messages/codec/orswot_codec.hpp"
 #include "messages/codec/promise_codec.hpp"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Runs a voting group of four against this input. Each byte chooses the next event: a forged or honest vote,
-// the result of a ticket in any order, or a timer. Each own vote must follow from the one before, and must be
-// stored before it is sent.
-#include "actors/membership/voting_group.hpp"
+// the result of a crypto job in any order, the result of a write, or time. Each own vote must be stored
+// before it is sent.
+#include "actors/agreement/group/voting.hpp"
 
 #include <cstdlib>
 
@@ -19,43 +19,66 @@ peer_id member(std::size_t i) {
 }
 
 struct conversation {
-  membership::voting_group group{membership::voting_group_options{member(0), std::string{network}}};
-  std::vector<verify> checks;
-  std::vector<sign> wishes;
-  std::vector<persist> orders;
+  brb::agreement_options options{.self = member(0), .network = std::string{network}};
+  brb::replica_memory memory{options.network};
+  brb::outbox out;
+  brb::journal journal{memory, out};
+  membership::consents joiners{{options, memory, journal, out}};
+  membership::voting group{{options, memory, journal, out}, joiners};
+  const membership::view& view = memory.members.view;
+
+  std::vector<crypto_job> jobs;
+  std::optional<persist> write;
   std::vector<membership::signed_vote_ptr> votes;
   std::set<digest> stored;
+  std::set<digest> made_up; ///< the input's votes, which may be in our name
 
   void drain() {
-    while (auto effect = group.poll()) {
-      if (auto* one = std::get_if<verify>(&*effect))
-        checks.push_back(std::move(*one));
-      else if (auto* wish = std::get_if<sign>(&*effect))
-        wishes.push_back(std::move(*wish));
-      else if (auto* order = std::get_if<persist>(&*effect))
-        orders.push_back(std::move(*order));
-      else if (const auto* sent = std::get_if<membership::send_vote>(&*effect)) {
-        // It was sent before it was stored.
-        if (sent->vote->voter == member(0) && !stored.contains(sent->vote->id))
-          std::abort();
-        votes.push_back(sent->vote);
-      }
+    journal.flush();
+    out.flush();
+    while (auto next = out.poll()) {
+      if (auto* job = std::get_if<crypto_job>(&next->what))
+        jobs.push_back(std::move(*job));
+      else if (auto* order = std::get_if<persist>(&next->what))
+        write = std::move(*order);
+      else if (const auto* sent = std::get_if<brb::send_packet>(&next->what))
+        if (const auto* vote = std::get_if<membership::signed_vote_ptr>(&sent->what))
+          on_sent(*vote);
     }
   }
 
-  void answer_order(std::uint8_t choice) {
-    if (orders.empty())
+  void on_sent(const membership::signed_vote_ptr& vote) {
+    if (vote->voter == member(0) && !stored.contains(vote->id) && !made_up.contains(vote->id))
+      std::abort();
+    votes.push_back(vote);
+  }
+
+  void answer_job(std::uint8_t which, std::uint8_t what) {
+    if (jobs.empty())
       return;
-    const auto at = choice % orders.size();
-    const auto order = orders[at];
-    orders.erase(orders.begin() + static_cast<std::ptrdiff_t>(at));
-    const bool kept = choice < 200;
-    const auto record = decode_promise(order.record, network);
-    if (const auto* own = record ? std::get_if<own_vote_promise>(&*record) : nullptr; own && kept)
-      stored.insert(own->vote->id);
-    if (const auto* decided = record ? std::get_if<decided_promise>(&*record) : nullptr; decided && kept)
-      stored.insert(decided->vote->id);
-    group.handle(persisted{order.id, kept}, time_point{});
+    const auto job = jobs.begin() + static_cast<std::ptrdiff_t>(which % jobs.size());
+    out.on_result(crypto_result{job->id, std::vector<bool>(job->checks.size(), what < 220),
+                                std::vector<signature>(job->to_sign.size())});
+    jobs.erase(job);
+  }
+
+  void answer_write(bool kept) {
+    const auto order = std::exchange(write, std::nullopt);
+    if (!order)
+      return;
+    for (const auto& record : kept ? order->records : std::vector<bytes>{}) {
+      const auto read = decode_promise(record, network);
+      if (const auto* own = read ? std::get_if<own_vote_promise>(&*read) : nullptr)
+        stored.insert(own->vote->id);
+      if (const auto* decided = read ? std::get_if<decided_promise>(&*read) : nullptr)
+        stored.insert(decided->vote->id);
+    }
+    out.on_result(persisted{order->id, kept});
+  }
+
+  void pass(duration span) {
+    out.set_time(out.now() + span);
+    out.wake(out.now());
   }
 
   /// Two votes that may contradict each other.
@@ -71,24 +94,15 @@ struct conversation {
 
   /// A joiner answers, or a sponsor asks.
   void consent(std::uint8_t who, std::uint8_t what) {
-    const auto view = group.snapshot();
     const auto gen = view.gen.next();
+    const membership::join_consent given{gen, generation{gen.value() + membership::consent_window - 1}, {}};
     if (what & 1)
-      group.handle(
-        membership::consent_asked{member(who % 7), {*view.group, gen, generation{gen.value() + what}}},
-        time_point{});
+      joiners.on_request(member(who % 7), {*view.group, gen, generation{gen.value() + what}});
     else
-      group.handle(
-        membership::consent_received{
-          member(who % 7),
-          {*view.group, what & 2 ? std::optional{membership::join_consent{
-                                     gen, generation{gen.value() + membership::consent_window - 1}, {}}}
-                                 : std::nullopt}},
-        time_point{});
+      joiners.on_answer(member(who % 7), {*view.group, what & 2 ? std::optional{given} : std::nullopt});
   }
 
   void vote(std::uint8_t voter, std::uint8_t what) {
-    const auto view = group.snapshot();
     const auto gen = generation{view.gen.value() + what % 3};
     auto made =
       what % 4 == 0 || votes.size() < 2
@@ -104,10 +118,11 @@ struct conversation {
             {votes[voter % votes.size()], votes[what % votes.size()]}, accused(voter, what));
     if (!made)
       return;
+    made_up.insert(made->id);
     votes.push_back(std::make_shared<membership::signed_vote>(std::move(*made)));
     if (votes.size() > 32)
       votes.erase(votes.begin());
-    group.handle(membership::vote_received{member(voter % 6), votes.back()}, time_point{});
+    group.on_vote(member(voter % 6), votes.back());
   }
 };
 
@@ -116,8 +131,7 @@ struct conversation {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   conversation with;
   for (std::size_t i = 0; i < 4; ++i)
-    (void)with.group.handle(membership::force_change{{membership::change_kind::join, member(i)}},
-                            time_point{});
+    with.group.force({membership::change_kind::join, member(i)});
   for (std::size_t i = 0; i + 2 < size && i < 600; i += 3) {
     const auto first = data[i + 1];
     const auto second = data[i + 2];
@@ -126,32 +140,22 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       with.vote(first, second);
       break;
     case 1:
-      with.answer_order(first);
+      with.answer_write(first < 200);
       break;
     case 2:
-      if (!with.checks.empty()) {
-        const auto at = first % with.checks.size();
-        with.group.handle(verified{with.checks[at].id, second < 220}, time_point{});
-        with.checks.erase(with.checks.begin() + static_cast<std::ptrdiff_t>(at));
-      }
-      break;
     case 3:
-      if (!with.wishes.empty())
-        with.group.handle(
-          signed_off{with.wishes[first % with.wishes.size()].id, bytes(second < 230 ? 64 : 3, second)},
-          time_point{});
+      with.answer_job(first, second);
       break;
     case 4:
-      (void)with.group.handle(
-        membership::propose_change{
-          {first & 1 ? membership::change_kind::join : membership::change_kind::leave, member(second % 7)}},
-        time_point{});
+      with.group.propose(
+        {first & 1 ? membership::change_kind::join : membership::change_kind::leave, member(second % 7)},
+        [](auto) {});
       break;
     case 5:
       with.consent(first, second);
       break;
     default:
-      with.group.expire(timer_id{first % 2 + std::uint64_t{1}}, time_point{std::chrono::hours{1}});
+      with.pass(std::chrono::seconds{first % 32});
     }
     with.drain();
   }

@@ -22,28 +22,29 @@ function(troupe_mutation name)
   set_tests_properties("mutation: ${name} is caught" PROPERTIES LABELS mutation TIMEOUT 240)
 endfunction()
 
-troupe_mutation(wrong_quorum SOURCE actors/brb/quorum.cpp
+troupe_mutation(wrong_quorum SOURCE actors/agreement/group/quorum.cpp
   FIND "return 2 * members / 3 + 1;" REPLACE "return members / 3 + 1;"
   SCENARIO equivocating-source CHECK agreement SEEDS 50)
-troupe_mutation(skipped_lock SOURCE actors/brb/locking_window.cpp
-  FIND "effects_.push(persist{id, encode(promise{lock_promise{*opened.what}})});"
-  REPLACE "handle(persisted{id, opened.what != nullptr}, time_point{});"
+troupe_mutation(skipped_lock SOURCE actors/agreement/broadcast/locks.cpp
+  FIND "journal_.write(std::move(promised));" REPLACE "memory_.remember(std::move(promised));"
   SCENARIO crashes CHECK locked-first SEEDS 20)
-troupe_mutation(forgotten_lock SOURCE actors/brb/locking_window.cpp
-  FIND "effects_.push(lock_begun{opened.what});" REPLACE "static_cast<void>(lock_begun{});"
+troupe_mutation(sent_before_sync SOURCE actors/agreement/journal.cpp
+  FIND "waiting_.front().position <= synced_" REPLACE "true"
+  SCENARIO crashes CHECK locked-first SEEDS 20)
+# A restarted replica does not know what it has sent to the disk.
+troupe_mutation(forgotten_lock SOURCE actors/agreement/broadcast/operations.cpp
+  FIND "for (const auto& [sequence, lock] : own.locks)" REPLACE "for (const auto& [sequence, lock] : source_memory{}.locks)"
   SCENARIO crash-while-storing CHECK no-double-echo SEEDS 50)
-troupe_mutation(forged_vote_accepted SOURCE actors/membership/voting_group.cpp
-  FIND "check->second.valid = check->second.valid && input.valid;" REPLACE "check->second.valid = true;"
+troupe_mutation(forged_vote_accepted SOURCE actors/agreement/group/voting.cpp
+  FIND "if (!valid)" REPLACE "if (!valid && checks.empty())"
   SCENARIO forged-votes CHECK votes-cast SEEDS 50)
-troupe_mutation(premature_prune SOURCE actors/brb/checkpoint_records.cpp
+troupe_mutation(premature_prune SOURCE actors/agreement/checkpoint/checkpoint_records.cpp
   FIND "return !slot || slot->sequence > at(covered, slot->source);"
   REPLACE "return !slot || slot->sequence > at(covered, slot->source) + 4;"
   SCENARIO crashes CHECK durability SEEDS 100)
-troupe_mutation(totality_dropped SOURCE actors/brb/totality.cpp
-  FIND "effects_.push(send_packet{who, certificate_out{what, with_payload}});"
-  REPLACE "static_cast<void>(with_payload);"
+troupe_mutation(totality_dropped SOURCE actors/agreement/sync/totality.cpp
+  FIND "if (help(peer, state) ||" REPLACE "if (peer.empty() ||"
   SCENARIO withheld-certificate-quick CHECK liveness SEEDS 5)
-troupe_mutation(unheeded_import SOURCE actors/brb/lock_import.cpp
-  FIND "return one.header.sequence == header.sequence && one.header != header;" 
-  REPLACE "return one.header.sequence == 0 && header.sequence == 0;"
+troupe_mutation(unheeded_import SOURCE actors/agreement/sync/lock_import.cpp
+  FIND "one.header.sequence == header.sequence && one.header != header" REPLACE "header.sequence == 0"
   SCENARIO joiners-without-locks CHECK agreement SEEDS 10)

@@ -1,321 +1,273 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Connects the machines of a node: an effect of one machine becomes an input of
-// another, a record or a message.
 #include "tests/support/agreement_cluster.hpp"
 
-#include <algorithm>
+#include "actors/agreement/checkpoint/checkpoint_records.hpp"
+#include "actors/agreement/checkpoint/recovery.hpp"
+#include "messages/types/overloaded.hpp"
 
 namespace troupe::test {
 
-peer_id actor_number(std::size_t i) {
-  std::array<std::uint8_t, 32> key{};
-  key[0] = static_cast<std::uint8_t>(i >> 8);
-  key[1] = static_cast<std::uint8_t>(i);
-  key[31] = 7;
-  wire::Key32 raw;
-  std::copy(key.begin(), key.end(), reinterpret_cast<std::uint8_t*>(&raw));
-  return actor_of(raw);
+namespace {
+
+constexpr request_id for_execute{1};
+constexpr request_id for_change{2};
+
+} // namespace
+
+// ---- one node
+
+agreement_node::agreement_node(agreement_cluster& cluster, std::size_t number, const known_data_type& type)
+  : id(actor_number(number)), cluster_(cluster), number_(number),
+    driver_(std::make_unique<machine_driver>(number, view_of(0))) {
+  auto& options = driver_->options;
+  options.type = type;
+  options.batch_operations = 1;
+  options.checkpoint_every = 0;
+  options.anti_entropy_every = std::chrono::hours{1000};
+  start();
 }
 
-signature stub_sign(const peer_id& signer, byte_view message) {
-  const auto first = sha256({signer.multihash(), message});
-  const auto second = sha256({first, message});
-  signature result;
-  std::copy(first.begin(), first.end(), result.begin());
-  std::copy(second.begin(), second.end(), result.begin() + 32);
+void agreement_node::start() {
+  driver_->out.verbose = false;
+  driver_->on_effect = [this](const brb::effect& next) {
+    if (!alive)
+      return;
+    replica_->on_event(next);
+    carry_out(next);
+  };
+  driver_->on_flush = [this] { replica_->flush(); };
+  feed([this] { replica_.emplace(driver_->shared()); });
+}
+
+void agreement_node::restart() {
+  instances_.clear();
+  replica_.reset();
+  auto& records = driver_->records;
+  records.resize(std::exchange(records_at_death_, std::nullopt).value_or(records.size()));
+  std::vector<std::string> remarks;
+  auto next =
+    std::make_unique<machine_driver>(number_, brb::recover({nullptr, records}, driver_->checkpoint_store,
+                                                           driver_->options.type, cluster_network, remarks)
+                                                .value());
+  next->options = driver_->options;
+  next->records = std::move(records);
+  if (const auto& saved = next->memory->checkpoint; saved.proof)
+    static_cast<void>(next->checkpoint_store.write(brb::records_of(saved)));
+  driver_ = std::move(next);
+  alive = true;
+  start();
+}
+
+void agreement_node::feed(const brb::outbox::task& input) {
+  if (!alive)
+    return;
+  input();
+  driver_->settle();
+  stopped_.clear();
+  std::erase_if(driver_->effects, [](const brb::effect& one) {
+    return !std::holds_alternative<brb::refusal>(one) && !std::holds_alternative<note>(one);
+  });
+}
+
+void agreement_node::carry_out(const brb::effect& order) {
+  std::visit(overloaded{
+               [&](const brb::send_packet& one) { cluster_.send(id, one.to, one.what); },
+               [&](const persist& one) { die_if_told(one); },
+               [&](const brb::answer& one) {
+                 if (one.to == for_execute)
+                   answers.push_back(one.errors.at(0));
+                 else if (one.to == for_change)
+                   last_change_ = one.errors.at(0);
+               },
+               [&](const brb::start_instance& one) {
+                 instances_[one.request->header.sequence] =
+                   std::make_unique<brb::instance>(driver_->options, driver_->out, one);
+               },
+               [&](const brb::tell_instance& one) {
+                 std::visit([&](const auto& input) { instances_.at(one.sequence)->handle(input); }, one.what);
+               },
+               [&](const brb::stop_instance& one) {
+                 if (auto ended = instances_.extract(one.sequence))
+                   stopped_.push_back(std::move(ended.mapped()));
+               },
+               [](const auto&) {},
+             },
+             order);
+}
+
+void agreement_node::die_if_told(const persist& order) {
+  const auto first = driver_->records.size();
+  for (auto n = first; alive && cluster_.kill_at_record && n < first + order.records.size(); ++n)
+    if (const int fate = cluster_.kill_at_record(*this, n); fate != 0) {
+      alive = false;
+      records_at_death_ = fate == 1 ? n : n + 1;
+    }
+}
+
+std::string agreement_node::change(membership::change_kind kind, std::size_t other, bool forced) {
+  last_change_.reset();
+  feed([&] { replica_->change_members(for_change, {kind, actor_number(other)}, forced); });
+  return last_change_.value_or("");
+}
+
+std::string agreement_node::join(std::size_t other) {
+  change(membership::change_kind::join, other, false);
+  if (!last_change_ && cluster_.deliver_one(id, actor_number(other)))
+    cluster_.deliver_one(actor_number(other), id);
+  return last_change_.value_or("");
+}
+
+void agreement_node::execute(std::string action, std::uint64_t value, brb::answer_when when) {
+  execute(command{std::move(action), {std::to_string(value)}}, when);
+}
+
+void agreement_node::execute(command what, brb::answer_when when) {
+  feed([&] { replica_->execute(for_execute, {what}, when); });
+}
+
+void agreement_node::ask(std::size_t other) {
+  feed([&] { replica_->catch_up(actor_number(other)); });
+}
+
+void agreement_node::retry() {
+  feed([&] { replica_->retry(); });
+}
+
+void agreement_node::receive(const peer_id& from, const brb::packet& what) {
+  feed([&] {
+    if (const auto decoded = brb::to_packet(brb::to_frame(what), cluster_network))
+      replica_->on_packet(from, *decoded);
+    else
+      driver_->out.refuse(from, decoded.error());
+  });
+}
+
+bool agreement_node::quiet() const {
+  return instances_.empty() && memory().of(id).locks.empty() && view().in_progress.empty();
+}
+
+// ---- the cluster
+
+agreement_cluster::agreement_cluster(std::size_t count, std::size_t members, std::uint64_t seed,
+                                     std::string_view type)
+  : agreement_cluster(count, members, seed, **find_data_type(type)) {}
+
+agreement_cluster::agreement_cluster(std::size_t count, std::size_t members, std::uint64_t seed,
+                                     const known_data_type& type)
+  : rng(seed) {
+  for (std::size_t i = 0; i < count; ++i)
+    nodes.push_back(std::make_unique<agreement_node>(*this, i, type));
+  for (auto& one : nodes) {
+    for (std::size_t i = 0; i < members; ++i)
+      one->trust(i);
+    for (const auto& other : nodes)
+      if (other != one)
+        one->feed([&] { one->replica_->on_connected(other->id); });
+  }
+  run();
+  pass(brb::heartbeat);
+  run();
+  for (auto& one : nodes)
+    one->driver().effects.clear();
+}
+
+agreement_node* agreement_cluster::find(const peer_id& id) {
+  const auto found = std::ranges::find(nodes, id, &agreement_node::id);
+  return found == nodes.end() ? nullptr : found->get();
+}
+
+void agreement_cluster::configure(const std::function<void(brb::agreement_options&)>& change) {
+  for (auto& one : nodes)
+    change(one->driver().options);
+}
+
+void agreement_cluster::send(const peer_id& from, const peer_id& to, brb::packet what) {
+  if (!find(to))
+    return;
+  if (brb::is_voting(what) && !std::holds_alternative<membership::signed_vote_ptr>(what))
+    links[{from, to}].push_front({order_++, std::move(what)}); // for agreement_node::join
+  else if (!lose || !lose(from, to, what))
+    links[{from, to}].push_back({order_++, std::move(what)});
+}
+
+bool agreement_cluster::deliver_one(const peer_id& from, const peer_id& to) {
+  const auto link = links.find({from, to});
+  if (link == links.end() || link->second.empty())
+    return false;
+  const auto next = std::move(link->second.front());
+  link->second.pop_front();
+  find(to)->receive(from, next.what);
+  return true;
+}
+
+bool agreement_cluster::deliver_random() {
+  std::vector<const std::pair<peer_id, peer_id>*> busy;
+  for (const auto& [ends, queue] : links)
+    if (!queue.empty())
+      busy.push_back(&ends);
+  if (busy.empty())
+    return false;
+  const auto& [from, to] = *busy[static_cast<std::size_t>(rng.below(busy.size()))];
+  return deliver_one(from, to);
+}
+
+void agreement_cluster::run() {
+  const auto age = [](const auto& link) {
+    return link.second.empty() ? ~std::uint64_t{0} : link.second.front().order;
+  };
+  for (bool more = !links.empty(); more;) {
+    const auto& [from, to] = std::ranges::min_element(links, {}, age)->first;
+    more = deliver_one(from, to);
+  }
+}
+
+void agreement_cluster::pass(duration span) {
+  for (auto& one : nodes)
+    one->feed([&] { one->driver().pass(span); });
+}
+
+void agreement_cluster::anti_entropy_round() {
+  run();
+  for (std::size_t i = 0; i < size(); ++i)
+    for (std::size_t j = 0; j < size(); ++j)
+      if (i != j && nodes[j]->alive)
+        nodes[i]->ask(j);
+  run();
+  pass(brb::page_lost_after);
+  run();
+}
+
+void agreement_cluster::restart(std::size_t i) {
+  auto& one = *nodes[i];
+  for (auto& [ends, queue] : links)
+    if (ends.first == one.id || ends.second == one.id)
+      queue.clear();
+  one.restart();
+  for (auto& other : nodes) {
+    if (other->id == one.id || !other->alive)
+      continue;
+    one.feed([&] { one.replica_->on_connected(other->id); });
+    other->feed([&] {
+      other->replica_->on_disconnected(one.id);
+      other->replica_->on_connected(one.id);
+    });
+  }
+}
+
+std::size_t agreement_cluster::queued() const {
+  std::size_t result = 0;
+  for (const auto& [ends, queue] : links)
+    result += queue.size();
   return result;
 }
 
-membership::join_consent consent_by(const peer_id& joiner, const group_id& group, generation first) {
-  const generation last{first.value() + membership::consent_window - 1};
-  return {first, last,
-          stub_sign(joiner, membership::consent_digest(cluster_network, group, joiner, first, last))};
+bool agreement_cluster::all_read(const std::string& expected) const {
+  return std::ranges::all_of(nodes, [&](const auto& one) { return one->read() == expected; });
 }
 
-agreement_node::agreement_node(agreement_cluster& cluster, std::size_t number, bool readable)
-  : id(actor_number(number)), cluster_(cluster), readable_(readable) {
-  build();
-}
-
-void agreement_node::build() {
-  const auto restored = brb::replay(records, cluster_network);
-  const bool readable = readable_ && restored.readable;
-  todo_.clear();
-  timers_.clear();
-  instances_.clear();
-  windows.clear();
-  dropped_.clear();
-  membership::voting_group_options options{id, std::string{cluster_network}};
-  options.promises_readable = readable;
-  options.consents = consents;
-  group_ = std::make_unique<membership::voting_group>(options);
-  book_ = std::make_unique<datatype::ledger>(cluster_.type.make(), id);
-  for (const auto& record : restored.membership)
-    group_->restore(record);
-  view_ = std::make_shared<const membership::view>(group_->snapshot());
-  operations_ =
-    std::make_unique<brb::operations>(brb::operations_options{id, readable, cluster_.batches}, view_);
-  catching_up_ = std::make_unique<brb::anti_entropy>(brb::anti_entropy_options{id}, view_);
-  readable_ = readable;
-  for (const auto& [source, promises] : restored.sources)
-    for (const auto& record : promises) {
-      window(source).restore(record);
-      if (const auto* done = std::get_if<delivered_promise>(&record)) {
-        catching_up_->handle(brb::certificate_delivered{done->what}, cluster_.now);
-        book_->apply(*done->what);
-        if (source == id)
-          operations_->restore_delivered(done->what->header.sequence);
-      } else if (const auto* lock = std::get_if<lock_promise>(&record); lock && source == id) {
-        operations_->restore_locked(lock->what);
-      }
-    }
-  group_->start(cluster_.now);
-  operations_->start(cluster_.now);
-}
-
-brb::source_window& agreement_node::window(const peer_id& source) {
-  auto& found = windows[source];
-  if (!found) {
-    found = std::make_unique<brb::source_window>(
-      brb::source_window_options{id, std::string{cluster_network}, source, cluster_.type.describe, readable_},
-      view_);
-    found->start(cluster_.now);
-  }
-  return *found;
-}
-
-brb::instance* agreement_node::instance_of(std::uint64_t sequence) {
-  const auto found = instances_.find(sequence);
-  return found == instances_.end() ? nullptr : found->second.get();
-}
-
-void agreement_node::start_instance(const brb::operations::start_instance& what) {
-  group_->handle(membership::operation_started{}, cluster_.now);
-  auto& made = instances_[what.header.sequence];
-  brb::instance_options with{id, std::string{cluster_network}, what.header, what.payload,
-                             cluster_.type.describe};
-  with.coding = cluster_.coding;
-  made = std::make_unique<brb::instance>(with, view_);
-  made->start(cluster_.now);
-}
-
-void agreement_node::publish() {
-  view_ = std::make_shared<const membership::view>(group_->snapshot());
-  later([this] {
-    const brb::view_update update{view_};
-    operations_->handle(update, cluster_.now);
-    catching_up_->handle(update, cluster_.now);
-    for (auto& [source, one] : windows)
-      one->handle(update, cluster_.now);
-    if (update.now->is_member(id, update.now->gen))
-      for (const auto& member : members())
-        window(member);
-    for (auto& [sequence, one] : instances_)
-      one->handle(update, cluster_.now);
-  });
-}
-
-template <class Machine>
-bool agreement_node::drain(Machine& machine) {
-  bool any = false;
-  while (alive) {
-    auto next = machine.poll();
-    if (!next)
-      break;
-    any = true;
-    std::visit([&](const auto& effect) { perform(machine, effect); }, *next);
-  }
-  return any;
-}
-
-void agreement_node::settle() {
-  for (bool any = true; any && alive;) {
-    any = drain(*group_);
-    any = drain(*operations_) || any;
-    any = drain(*catching_up_) || any;
-    for (auto& [source, one] : windows)
-      any = drain(*one) || any;
-    for (auto& [sequence, one] : instances_)
-      any = drain(*one) || any;
-    for (const auto sequence : std::exchange(dropped_, {}))
-      instances_.erase(sequence);
-    while (alive && !todo_.empty()) {
-      any = true;
-      const auto work = std::move(todo_.front());
-      todo_.pop_front();
-      work();
-    }
-  }
-}
-
-template <class Machine>
-void agreement_node::ticket_effects(Machine& machine, const persist& what) {
-  const int fate = cluster_.kill_at_record ? cluster_.kill_at_record(*this, records.size()) : 0;
-  if (fate == 1) {
-    alive = false;
-    return;
-  }
-  records.push_back(what.record);
-  if (fate == 2) {
-    alive = false;
-    return;
-  }
-  later([this, &machine, ticket = what.id] {
-    if constexpr (requires { machine.handle(persisted{}, time_point{}); })
-      machine.handle(persisted{ticket, true}, cluster_.now);
-  });
-}
-
-template <class M>
-void agreement_node::perform(M&, const brb::send_packet& e) {
-  if (e.to == id)
-    later([this, what = e.what] { route(id, what); });
-  else
-    cluster_.send(id, e.to, e.what);
-}
-
-template <class M>
-void agreement_node::perform(M&, const membership::send_vote& e) {
-  cluster_.send(id, e.to, e.vote);
-}
-
-template <class M>
-void agreement_node::perform(M&, const membership::ask_consent& e) {
-  auto* joiner = cluster_.find(e.to);
-  if (!joiner || !joiner->alive)
-    return;
-  joiner->group_->handle(membership::consent_asked{id, e.what}, cluster_.now);
-  joiner->settle();
-}
-
-template <class M>
-void agreement_node::perform(M&, const membership::send_consent& e) {
-  auto* sponsor = cluster_.find(e.to);
-  sponsor->later([sponsor, answer = membership::consent_received{id, e.what}] {
-    sponsor->group_->handle(answer, sponsor->cluster_.now);
-  });
-}
-
-template <class M>
-void agreement_node::perform(M&, const membership::catch_up&) {
-  for (const auto& member : members())
-    if (member != id)
-      (void)catching_up_->handle(brb::ask_peer{member}, cluster_.now);
-}
-
-template <class M>
-void agreement_node::perform(M& m, const verify& e) {
-  ++signatures_checked;
-  const auto seal = stub_sign(e.signer, e.message);
-  const bool valid = std::equal(seal.begin(), seal.end(), e.signed_by.begin(), e.signed_by.end());
-  if constexpr (requires { m.handle(verified{}, time_point{}); })
-    later([this, &m, ticket = e.id, valid] { m.handle(verified{ticket, valid}, cluster_.now); });
-}
-
-template <class M>
-void agreement_node::perform(M& m, const sign& e) {
-  ++signatures_made;
-  const auto seal = stub_sign(id, e.message);
-  if constexpr (requires { m.handle(signed_off{}, time_point{}); })
-    later([this, &m, out = signed_off{e.id, to_bytes(seal)}] { m.handle(out, cluster_.now); });
-}
-
-template <class M>
-void agreement_node::perform(M& m, const arm& e) {
-  // Things that a window delays for a shorter time than one step here happen at once.
-  if constexpr (std::is_same_v<M, brb::source_window>)
-    if (e.after < std::chrono::milliseconds{100})
-      return m.expire(e.timer, cluster_.now);
-  timers_[{&m, e.timer}] = [this, &m, timer = e.timer, due = cluster_.now + e.after] {
-    cluster_.now = std::max(cluster_.now, due);
-    m.expire(timer, cluster_.now);
-  };
-}
-
-template <class M>
-void agreement_node::perform(M& m, const cancel& e) {
-  timers_.erase({&m, e.timer});
-}
-
-template <class M>
-void agreement_node::perform(M&, const report& e) {
-  if constexpr (std::is_same_v<M, membership::voting_group>)
-    reports.emplace_back(membership::name(static_cast<membership::membership_errc>(e.code)));
-  else
-    reports.emplace_back(brb::name(static_cast<brb::brb_errc>(e.code)));
-}
-
-template <class M>
-void agreement_node::perform(M& m, const brb::source_window::validate& e) {
-  if constexpr (requires { m.handle(brb::validated{}, time_point{}); })
-    later([this, &m, e] {
-      const auto source =
-        std::find_if(windows.begin(), windows.end(), [&](const auto& w) { return w.second.get() == &m; });
-      m.handle(brb::validated{e.id, book_->validate(source->first, e)}, cluster_.now);
-    });
-}
-
-template <class M>
-void agreement_node::perform(M&, const brb::source_window::deliver& e) {
-  book_->apply(*e.what);
-  catching_up_->handle(brb::certificate_delivered{e.what}, cluster_.now);
-  if (e.what->header.source == id)
-    operations_->handle(brb::own_delivered{e.what->header.sequence}, cluster_.now);
-}
-
-template <class M>
-void agreement_node::perform(M&, const brb::source_window::hand_locks& e) {
-  cluster_.send(id, e.to, std::make_shared<const brb::lock_answer>(e.what));
-}
-
-template <class M>
-void agreement_node::perform(M&, const brb::own_refusal& e) {
-  if (auto* own = instance_of(e.header.sequence))
-    own->handle(e, cluster_.now);
-}
-
-template <class M>
-void agreement_node::perform(M&, const brb::source_window::behind& e) {
-  if (e.peer != id)
-    (void)catching_up_->handle(brb::ask_peer{e.peer}, cluster_.now);
-}
-
-template <class M>
-void agreement_node::perform(M& m, const brb::instance::settled&) {
-  if constexpr (std::is_same_v<M, brb::instance>)
-    operations_->handle(brb::instance_settled{m.snapshot().sequence}, cluster_.now);
-}
-
-template <class M>
-void agreement_node::perform(M& m, const brb::instance::failed& e) {
-  if constexpr (std::is_same_v<M, brb::instance>) {
-    dropped_.insert(m.snapshot().sequence);
-    operations_->handle(brb::instance_failed{m.snapshot().sequence, e.why, e.detail}, cluster_.now);
-  }
-}
-
-template <class M>
-void agreement_node::perform(M& m, const brb::instance::finished&) {
-  if constexpr (std::is_same_v<M, brb::instance>) {
-    dropped_.insert(m.snapshot().sequence);
-    operations_->handle(brb::instance_finished{m.snapshot().sequence}, cluster_.now);
-  }
-}
-
-template <class M>
-void agreement_node::perform(M&, const brb::anti_entropy::apply_votes& e) {
-  for (const auto& vote : e.votes)
-    group_->handle(membership::vote_received{e.from, vote}, cluster_.now);
-}
-
-template <class M>
-void agreement_node::perform(M&, const brb::anti_entropy::apply_certificates& e) {
-  window(e.source).handle(brb::backlog_received{e.from, e.certificates}, cluster_.now);
-}
-
-template <class M>
-void agreement_node::perform(M&, const brb::operations::prepare& e) {
-  later([this, e] { operations_->handle(book_->prepare(e), cluster_.now); });
+void drain(agreement_cluster& cluster) {
+  for (int round = 0; round < 3; ++round)
+    cluster.anti_entropy_round();
 }
 
 } // namespace troupe::test

@@ -42,7 +42,6 @@ public:
       text += fmt::format("{}{}: {}", text.empty() ? "" : ", ", mark, size);
     return "{" + text + "}";
   }
-  digest state() const override { return sha256(as_bytes(read())); }
   bytes save() const override { return to_bytes(as_bytes(read())); }
   bool load(byte_view) override { return false; }
 

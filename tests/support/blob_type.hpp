@@ -3,7 +3,7 @@
 // It counts the applied ones.
 #pragma once
 
-#include "actors/datatype/data_types.hpp"
+#include "actors/agreement/types/data_types.hpp"
 
 namespace troupe::test {
 

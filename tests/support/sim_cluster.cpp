@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tests/support/sim_cluster.hpp"
 
-#include "actors/brb/checkpoint_records.hpp"
+#include "actors/agreement/checkpoint/recovery.hpp"
 #include "messages/types/assert.hpp"
 #include "node/services.hpp"
 
@@ -14,13 +14,20 @@ namespace {
 constexpr std::chrono::seconds request_limit{5};
 const std::string network_id = "sim";
 
-std::map<slot_key, brb::certificate_ptr> delivered_in(const brb::agreement_memory& memory) {
+/// The slots after the last checkpoint.
+std::map<slot_key, brb::certificate_ptr> delivered_in(const brb::replica_memory& memory) {
   std::map<slot_key, brb::certificate_ptr> found;
-  for (const auto& [source, kept] : memory.sources)
-    for (const auto& record : kept->promises())
-      if (const auto* done = std::get_if<delivered_promise>(&record))
-        found.emplace(slot_key{source, done->what->header.sequence}, done->what);
+  for (const auto& [id, source] : memory.sources)
+    for (const auto& done : source.certificates)
+      if (done->header.sequence > brb::at(memory.checkpoint.delivered(), id))
+        found.emplace(slot_key{id, done->header.sequence}, done);
   return found;
+}
+
+std::shared_ptr<brb::replica_memory> recovered(const store::opened_promises& log,
+                                               store::record_store& records) {
+  std::vector<std::string> remarks;
+  return brb::recover(log, records, data_types().front(), network_id, remarks).value();
 }
 
 /// Small, so that a run fills several.
@@ -82,7 +89,7 @@ void sim_cluster::start(std::size_t i, const std::set<std::size_t>& contacts) {
   life.network = std::make_shared<transport::sim_network>(at_.world(), at_.key(node.name));
   life.bridge = std::make_shared<peer::network_bridge>(*life.network);
   const auto promises = open_log(node.disk, node.id);
-  life.memory = *brb::remembered(promises, *node.records, data_types().front(), network_id);
+  life.memory = recovered(promises, *node.records);
   TROUPE_ASSERT(life.network->listen(node.address).has_value());
 
   node_parts parts{at_.key(node.name), {}, {}, {}, std::make_shared<address_table>(node.id, node.address)};
@@ -105,7 +112,7 @@ void sim_cluster::start(std::size_t i, const std::set<std::size_t>& contacts) {
     how.memory = life.memory;
     how.checkpoint_every = checkpoint_every;
     if (unbatched)
-      how.batches = {.operations = 1, .delay = {}};
+      how.batch_operations = 1;
   };
   auto services = make_services(services_with(agreement::agreement_service(adjust)), links, {}, stored);
   for (auto& one : *services)
@@ -117,7 +124,7 @@ void sim_cluster::start(std::size_t i, const std::set<std::size_t>& contacts) {
         return started;
       };
   life.restarts = parts.restarts;
-  life.agreement = agreement::running_in(*services)->at;
+  life.replica = agreement::running_in(*services)->replica;
   life.handles = start_tree(std::move(links), std::move(parts), std::move(*services));
   life.ended = std::make_shared<bool>(false);
   sink_->protect(life.handles.root.address());
@@ -199,23 +206,28 @@ void sim_cluster::request_on(std::size_t on, std::function<void(caller_handle::p
 }
 
 void sim_cluster::trust(std::size_t on, std::size_t whom) {
-  post(nodes_[on].life->agreement.membership,
-       membership::change_members{{membership::change_kind::join, id(whom)}, true});
+  post(nodes_[on].life->replica, brb::change_members{{membership::change_kind::join, id(whom)}, true});
 }
 
 void sim_cluster::join(std::size_t on, std::size_t whom, answered done) {
-  request_on(on, [to = nodes_[on].life->agreement.membership, who = id(whom), done](auto* self) {
-    request(self, to, request_limit, membership::change_members{{membership::change_kind::join, who}, false})
-      .then([done](const troupe::outcome& answer) { done(answer.error); },
-            [done](const caf::error&) { done("no answer"); });
+  request_on(on, [to = nodes_[on].life->replica, who = id(whom), done](auto* self) {
+    request(self, to, request_limit, brb::change_members{{membership::change_kind::join, who}, false})
+      .then(
+        [done](const brb::executed& answer) {
+          done(answer.errors.front() == brb::replica_restarted ? "no answer" : answer.errors.front());
+        },
+        [done](const caf::error&) { done("no answer"); });
   });
 }
 
 void sim_cluster::execute(std::size_t on, const std::string& action, std::uint64_t value, answered done) {
-  request_on(on, [to = nodes_[on].life->agreement.front, action, value, done](auto* self) {
-    request(self, to, request_limit, brb::execute{{{action, {std::to_string(value)}}}})
-      .then([done](const brb::executed& answer) { done(answer.errors.front()); },
-            [done](const caf::error&) { done("no answer"); });
+  if (!nodes_[on].life)
+    return;
+  const auto& life = *nodes_[on].life;
+  const agreement::group group{life.handles.links, *agreement::running_in(life.handles.services)};
+  group.execute({action, {std::to_string(value)}}, [done](const agreement::group::outcome& how) {
+    const auto error = how ? "" : how.error().text;
+    done(error == brb::replica_restarted || error == brb::no_answer_in_time ? "no answer" : error);
   });
 }
 
@@ -223,13 +235,11 @@ std::shared_ptr<sim_cluster::status> sim_cluster::ask(std::size_t on) {
   auto found = std::make_shared<status>();
   if (!up(on))
     return found;
-  request_on(on, [to = nodes_[on].life->agreement, found](auto* self) {
-    request(self, to.membership, request_limit, membership::get_view{})
-      .then([found](const membership::view_message& told) { found->view = told.now; },
-            [](const caf::error&) {});
-    request(self, to.data, request_limit, datatype::read_value{})
-      .then([found](const datatype::value_read& told) { found->values = told.values; },
-            [](const caf::error&) {});
+  request_on(on, [to = nodes_[on].life->replica, found](auto* self) {
+    request(self, to, request_limit, brb::get_view{})
+      .then([found](const brb::view_message& told) { found->view = told.now; }, [](const caf::error&) {});
+    request(self, to, request_limit, brb::read_value{})
+      .then([found](const brb::value_read& told) { found->values = told.values; }, [](const caf::error&) {});
   });
   return found;
 }
@@ -240,19 +250,18 @@ std::map<slot_key, brb::certificate_ptr> sim_cluster::delivered(std::size_t on) 
 
 std::map<slot_key, digest> sim_cluster::locked(std::size_t on) const {
   std::map<slot_key, digest> found;
-  for (const auto& [source, kept] : nodes_[on].life->memory->sources)
-    for (const auto& record : kept->promises())
-      if (const auto* lock = std::get_if<lock_promise>(&record))
-        found.emplace(slot_key{source, lock->what.header.sequence},
-                      brb::header_digest(network_id, lock->what.header));
+  const auto& memory = *nodes_[on].life->memory;
+  for (const auto& [id, source] : memory.sources)
+    for (const auto& [sequence, lock] : source.locks)
+      if (std::ranges::count(memory.unsynced, encode(lock_promise{*lock})) == 0)
+        found.emplace(slot_key{id, sequence}, brb::header_digest(network_id, lock->header));
   return found;
 }
 
 std::map<slot_key, brb::certificate_ptr> sim_cluster::stored(std::size_t on) const {
   // Of a copy: opening cuts a torn tail off.
   const auto copy = std::make_shared<store::memory_storage>(*nodes_[on].platter);
-  return delivered_in(
-    **brb::remembered(open_log(copy, id(on)), *nodes_[on].records, data_types().front(), network_id));
+  return delivered_in(*recovered(open_log(copy, id(on)), *nodes_[on].records));
 }
 
 } // namespace troupe::test

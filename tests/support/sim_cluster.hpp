@@ -56,7 +56,7 @@ public:
   tree_host host(std::size_t i) const { return tree_host{nodes_[i].life->handles}; }
   /// The node's store crashes, with the orders that wait in it.
   void crash_store(std::size_t i);
-  /// Service and child, such as {"agreement", "brb"}.
+  /// Service and child, such as {"agreement", "replica"}.
   using service_actor = std::pair<std::string, std::string>;
   /// The children of the node's services as they run now.
   const std::map<service_actor, caf::actor_addr>& service_actors(std::size_t i) const {
@@ -95,9 +95,9 @@ public:
   /// What the node has delivered, from the memory its actors are restarted with.
   std::map<slot_key, brb::certificate_ptr> delivered(std::size_t on) const;
   /// How far its last checkpoint goes.
-  brb::delivered_vector base(std::size_t on) const { return nodes_[on].life->memory->base().delivered(); }
+  brb::delivered_vector base(std::size_t on) const { return nodes_[on].life->memory->checkpoint.delivered(); }
   /// False while it waits for another checkpoint.
-  bool whole(std::size_t on) const { return nodes_[on].life->memory->whole(); }
+  bool whole(std::size_t on) const { return !nodes_[on].life->memory->lost; }
   store::memory_record_store& records(std::size_t on) { return *nodes_[on].records; }
   /// What it has locked and not delivered.
   std::map<slot_key, digest> locked(std::size_t on) const;
@@ -115,10 +115,10 @@ private:
   struct running {
     std::shared_ptr<transport::sim_network> network;
     std::shared_ptr<peer::network_bridge> bridge;
-    std::shared_ptr<brb::agreement_memory> memory;
+    std::shared_ptr<brb::replica_memory> memory;
     std::shared_ptr<peer::peers_memory> peers;
     node_handles handles;
-    brb::agreement_handles agreement;
+    brb::replica_handle replica;
     std::shared_ptr<caf::actor_addr> store = std::make_shared<caf::actor_addr>(); ///< the one that runs
     std::shared_ptr<std::map<service_actor, caf::actor_addr>> actors =
       std::make_shared<std::map<service_actor, caf::actor_addr>>();

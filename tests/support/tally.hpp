@@ -2,7 +2,7 @@
 // A data type as embedding programs write it: a sum, with the command `add NUMBER`.
 #pragma once
 
-#include "actors/datatype/simple_data_type.hpp"
+#include "actors/agreement/types/simple_data_type.hpp"
 
 #include <charconv>
 #include <optional>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tests/support/typed_group.hpp"
 
-#include "actors/brb/quorum.hpp"
-#include "tests/support/agreement_cluster.hpp"
+#include "actors/agreement/group/quorum.hpp"
+#include "tests/support/machine_driver.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -64,7 +64,7 @@ void typed_group::deliver_all() {
 bool typed_group::agrees() const {
   const auto& first = *replicas_.front().type;
   for (const auto& other : replicas_)
-    if (other.type->state() != first.state() || other.type->save() != first.save())
+    if (other.type->save() != first.save())
       return false;
   return true;
 }
@@ -94,17 +94,16 @@ std::vector<sourced> interleaved(const std::vector<std::vector<sourced>>& by_sou
 
 void require_saved(const data_type& of, data_type& fresh) {
   const auto saved = of.save();
-  const auto before = fresh.state();
+  const auto before = fresh.save();
   for (std::size_t size = 0; size < saved.size(); ++size) {
     REQUIRE_FALSE(fresh.load(byte_view{saved}.first(size)));
-    REQUIRE(fresh.state() == before);
+    REQUIRE(fresh.save() == before);
   }
   auto longer = saved;
   longer.push_back(0);
   REQUIRE_FALSE(fresh.load(longer));
-  REQUIRE(fresh.state() == before);
+  REQUIRE(fresh.save() == before);
   REQUIRE(fresh.load(saved));
-  REQUIRE(fresh.state() == of.state());
   REQUIRE(fresh.save() == saved);
   REQUIRE(fresh.read() == of.read());
 }

@@ -4,7 +4,7 @@
 // in the order of each source.
 #pragma once
 
-#include "actors/datatype/data_type.hpp"
+#include "actors/agreement/types/data_type.hpp"
 
 #include <functional>
 #include <vector>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Restarting a node with its data directory: another data type is refused, known peers are found again
 // without flags, and a damaged checkpoint is fetched from the group.
-#include "actors/brb/signed_network.hpp"
+#include "actors/agreement/checkpoint/recovery.hpp"
 #include "actors/store/data_directory.hpp"
 #include "messages/codec/promise_codec.hpp"
 #include "tests/system/node_processes.hpp"

@@ -31,16 +31,18 @@ struct taken {
   run_samples tenth;
 };
 
-void take(const run_spec& what, double measured_s, taken& all) {
+void take(const run_spec& what, const brb_bench_options& options, taken& all) {
   const temporary_directory data;
   brb_group group{
     {what.algorithm == original_name ? broadcast_algorithm::original : broadcast_algorithm::troupe,
      what.where, what.members, what.fsync ? data.path() : "", what.batch, what.op_bytes}};
   if (!group.ready())
     return add(all.full, {}, what.where);
-  add(all.full, group.load(0, measured_s), what.where);
+  add(all.full, group.load(0, options.seconds), what.where);
+  const bool rate_given = options.light_rate > 0 && what.batch > 1;
   if (const auto ops_s = all.full.ops_s.back(); ops_s > 0)
-    add(all.tenth, group.load(ops_s * low_load, measured_s), what.where);
+    add(all.tenth, group.load(rate_given ? options.light_rate : ops_s * low_load, options.seconds),
+        what.where);
 }
 
 void add(run_samples& to, const std::optional<crate_figures>& from) {
@@ -143,7 +145,7 @@ std::vector<taken> take_all(const std::vector<run_spec>& specs, const std::optio
       if (specs[i].algorithm == crate_name)
         take(*crate, specs[i], options.seconds, all[i]);
       else
-        take(specs[i], options.seconds, all[i]);
+        take(specs[i], options, all[i]);
     }
   }
   return all;

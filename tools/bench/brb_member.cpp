@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/bench/brb_member.hpp"
 
-#include "actors/brb/packets.hpp"
+#include "actors/agreement/broadcast/batch_pacer.hpp"
 #include "messages/codec/register_codec.hpp"
 
 #include <algorithm>

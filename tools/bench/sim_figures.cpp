@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/bench/sim_figures.hpp"
 
-#include "actors/brb/packets.hpp"
+#include "actors/agreement/broadcast/batch_pacer.hpp"
 #include "tools/bench/bench_listener.hpp"
 #include "tools/bench/forked.hpp"
 #include "tools/bench/sim_cluster.hpp"

@@ -18,7 +18,7 @@ MAY_SEE = {
     "examples": set(),  # only the public headers, <troupe/...>
 }
 LAYERS = {"messages", "transport", "actors", "node", "tools", "tests"}
-CAF_SEAM = re.compile(r"^actors/.*(_actor\.[ch]pp|_interface\.hpp)$|^actors/runtime/shell/")
+CAF_SEAM = re.compile(r"^actors/.*(_actor\.[ch]pp|_interface\.hpp|_(service|console|facade)\.cpp)$|^actors/runtime/shell/")
 SHELL = re.compile(r"(_actor\.hpp|_interface\.hpp)$|^actors/runtime/shell/")
 
 

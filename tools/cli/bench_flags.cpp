@@ -134,6 +134,10 @@ void add_bench(CLI::App& app, std::function<int()>& chosen) {
     ->check(CLI::IsMember(std::vector<std::size_t>{4, 7, 16}));
   brb->add_flag("--long", broadcast->long_runs,
                 "restart, join, memory and disk over ten million operations too");
+  brb
+    ->add_option("--light-rate", broadcast->light_rate,
+                 "operations per second under light load with batches, instead of a tenth of full load")
+    ->check(CLI::Range(1.0, 1e6));
   brb->add_option("--batch", broadcast->batches, "batches of these sizes only: 1, 256")
     ->delimiter(',')
     ->check(CLI::IsMember(std::vector<std::uint64_t>{1, 256}));

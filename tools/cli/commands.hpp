@@ -156,6 +156,8 @@ struct brb_bench_options {
   unsigned samples = 5;
   std::vector<std::size_t> members; ///< only groups of these sizes; empty = all
   bool long_runs = false; ///< also measure restart, join, memory and disk over ten million operations
+  double light_rate =
+    0; ///< operations per second of batched groups under light load; 0 = a tenth of full load
   std::vector<std::uint64_t> batches; ///< only batches of these sizes; empty = all
 };
 int run_bench_brb(const brb_bench_options& options);

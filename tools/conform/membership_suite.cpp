@@ -2,7 +2,7 @@
 // A voting group that receives votes one after another. The results say which votes it refuses, which it
 // casts, and what it decides. The machine is the same as in a node. Keys are numbers and signatures are
 // hashes, so that cases can be written by hand.
-#include "actors/membership/voting_group.hpp"
+#include "actors/agreement/group/voting.hpp"
 #include "tools/conform/suites.hpp"
 #include "tools/lab/cluster/stub_signatures.hpp"
 
@@ -24,7 +24,6 @@ constexpr std::string_view network = "conform";
 constexpr std::uint64_t number_max = 255; ///< largest number of a member
 constexpr std::size_t members_max = 64;   ///< members in one case
 constexpr std::size_t case_votes_max = 256;
-constexpr time_point now{};
 
 template <class Value>
 using or_why = expected<Value, explained>;
@@ -89,23 +88,19 @@ public:
     const auto self = number_in(from.if_contains("self"), "self", number_max);
     if (!self)
       return unexpected{self.error()};
-    voting_group_options how{actor(*self), std::string{network}};
+    options_.self = actor(*self);
     if (const auto* cap = from.if_contains("soft_max")) {
       const auto most = number_in(cap, "soft_max", members_max);
       if (!most)
         return unexpected{most.error()};
-      how.members_soft_max = *most;
+      options_.members_soft_max = *most;
     }
     std::set<peer_id> first;
     for (const auto number : *genesis)
       first.insert(actor(number));
     group_id_ = make_group_id(network, first);
-    group_ = std::make_unique<voting_group>(how);
-    self_ = how.self;
     for (const auto& who : first)
-      group_->restore(promise{forced_promise{generation{0}, {change_kind::join, who}}});
-    group_->start(now);
-    serve();
+      memory_.members.force(generation{0}, {change_kind::join, who});
     return {};
   }
 
@@ -135,16 +130,16 @@ public:
       if (!read)
         refused_.push_back(json::object{{"vote", at}, {"error", std::string{name(read.error())}}});
       else
-        group_->handle(vote_received{(*read)->voter, *read}, now);
+        voting_.on_vote((*read)->voter, *read);
       serve();
     }
     return {};
   }
 
   json::object result() const {
-    const auto view = group_->snapshot();
+    const auto& view = memory_.members.view;
     json::array members;
-    for (const auto& who : *view.members_of(view.gen))
+    for (const auto& who : view.voters())
       members.push_back(number_of(who));
     json::array faulty;
     for (const auto& who : view.faulty)
@@ -255,35 +250,54 @@ private:
   }
 
   void serve() {
-    while (const auto effect = group_->poll()) {
-      if (const auto* check = std::get_if<verify>(&*effect))
-        group_->handle(verified{check->id, lab::stub_verify(check->signer, check->message, check->signed_by)},
-                       now);
-      else if (const auto* wish = std::get_if<sign>(&*effect))
-        group_->handle(signed_off{wish->id, to_bytes(lab::stub_sign(self_, wish->message))}, now);
-      else if (const auto* order = std::get_if<persist>(&*effect))
-        stored(*order);
-      else if (const auto* complaint = std::get_if<report>(&*effect))
-        refused_.push_back(json::object{
-          {"vote", received_}, {"error", std::string{name(static_cast<membership_errc>(complaint->code))}}});
+    for (flush(); const auto next = out_.poll(); flush()) {
+      if (const auto* job = std::get_if<crypto_job>(&next->what))
+        answer(*job);
+      else if (const auto* order = std::get_if<persist>(&next->what))
+        store(*order);
+      else if (const auto* dropped = std::get_if<brb::refusal>(&next->what))
+        refused_.push_back(
+          json::object{{"vote", received_}, {"error", name(std::get<membership_errc>(dropped->why))}});
     }
   }
 
+  void flush() {
+    do
+      journal_.flush();
+    while (out_.flush());
+  }
+
+  void answer(const crypto_job& job) {
+    crypto_result result{job.id, {}, {}};
+    for (const auto& check : job.checks)
+      result.valid.push_back(lab::stub_verify(check.signer, check.message, check.seal));
+    for (const auto& message : job.to_sign)
+      result.signatures.push_back(lab::stub_sign(options_.self, message));
+    out_.on_result(result);
+  }
+
   /// Records our own votes when they are stored, which is before others get them.
-  void stored(const persist& order) {
-    const auto record = decode_promise(order.record, network);
-    const auto* own = record ? std::get_if<own_vote_promise>(&*record) : nullptr;
-    const auto* decided = record ? std::get_if<decided_promise>(&*record) : nullptr;
-    if (own)
-      cast_.emplace_back(text_of(*own->vote));
-    else if (decided && decided->vote->voter == self_)
-      cast_.emplace_back(text_of(*decided->vote));
-    group_->handle(persisted{order.id, true}, now);
+  void store(const persist& order) {
+    for (const auto& one : order.records) {
+      const auto record = decode_promise(one, network);
+      const auto* own = record ? std::get_if<own_vote_promise>(&*record) : nullptr;
+      const auto* decided = record ? std::get_if<decided_promise>(&*record) : nullptr;
+      if (own)
+        cast_.emplace_back(text_of(*own->vote));
+      else if (decided && decided->vote->voter == options_.self)
+        cast_.emplace_back(text_of(*decided->vote));
+    }
+    out_.on_result(persisted{order.id, true});
   }
 
   group_id group_id_{};
-  peer_id self_;
-  std::unique_ptr<voting_group> group_;
+  brb::agreement_options options_{.self = {}, .network = std::string{network}};
+  brb::replica_memory memory_{options_.network};
+  brb::outbox out_;
+  brb::journal journal_{memory_, out_};
+  brb::replica_part shared_{options_, memory_, journal_, out_};
+  consents consents_{shared_};
+  voting voting_{shared_, consents_};
   std::vector<signed_vote_ptr> votes_;
   std::uint64_t received_ = 0;
   json::array cast_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Applies operations to one replica of the observed-remove set, in order. The results are its answer to each
 // and its final content. Actors are names; an actor's key is the SHA-256 of its name.
-#include "actors/datatype/orswot.hpp"
+#include "actors/agreement/types/orswot.hpp"
 #include "tools/conform/suites.hpp"
 
 #include <boost/json.hpp>

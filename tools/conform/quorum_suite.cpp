@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 #include "tools/conform/suites.hpp"
 
 #include <boost/json/value.hpp>

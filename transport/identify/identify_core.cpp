@@ -72,7 +72,7 @@ bytes identify_service::core::message_for(const link_ptr& to) {
 /// Ignores records that are of an older type, of another key or have an invalid signature.
 void identify_service::core::take_record(peer_state& peer, const bytes& envelope,
                                          std::vector<multiaddr>& addresses) {
-  const auto record = verify_signed_peer_record(envelope);
+  const auto record = seams.verify_record(envelope);
   // Ignore a record that is older than the one we have.
   if (!record || record->peer != peer.on->remote() || record->seq < peer.record_seq)
     return;

@@ -68,7 +68,7 @@ struct identify_service::core : std::enable_shared_from_this<core> {
   bool stopped = false;
 
 private:
-  static void take_record(peer_state& peer, const bytes& envelope, std::vector<multiaddr>& addresses);
+  void take_record(peer_state& peer, const bytes& envelope, std::vector<multiaddr>& addresses);
 };
 
 } // namespace troupe::transport

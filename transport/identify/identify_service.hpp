@@ -4,6 +4,7 @@
 // real or simulated, owns one and provides the functions it needs. Network's thread only.
 #pragma once
 
+#include "messages/codec/peer_record.hpp"
 #include "messages/crypto/keys.hpp"
 #include "messages/types/time.hpp"
 #include "transport/identify/observed_addresses.hpp"
@@ -41,6 +42,8 @@ struct identify_seams {
   /// Calls network_observer::link_identified.
   std::function<void(const link_ptr&, const identity&)> identified;
   std::function<void()> addresses_changed; ///< calls network_observer::addresses_changed
+  std::function<expected<peer_record, codec_errc>(byte_view envelope)> verify_record =
+    verify_signed_peer_record;
 };
 
 class identify_service {

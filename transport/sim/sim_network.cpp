@@ -201,7 +201,8 @@ identify_seams sim_network::seams_for_identify() {
     [this] {
       if (observer_ != nullptr)
         observer_->addresses_changed();
-    }};
+    },
+    [this](byte_view envelope) { return world_.verify_record(envelope); }};
 }
 
 void sim_network::announce_changes() {

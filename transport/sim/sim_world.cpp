@@ -180,4 +180,12 @@ sim_network* sim_world::find(const peer_id& id) {
   return number == numbers_.end() ? nullptr : nodes_.at(number->second);
 }
 
+expected<peer_record, codec_errc> sim_world::verify_record(byte_view envelope) {
+  if (const auto known = records_.find(to_bytes(envelope)); known != records_.end())
+    return known->second;
+  if (records_.size() > 2 * nodes_.size())
+    records_.clear(); // most are outdated
+  return records_.emplace(to_bytes(envelope), verify_signed_peer_record(envelope)).first->second;
+}
+
 } // namespace troupe::transport

@@ -5,6 +5,7 @@
 // calls next_due() and advance(); for actors that is actors/runtime/shell/sim_scheduler.hpp.
 #pragma once
 
+#include "messages/codec/peer_record.hpp"
 #include "messages/types/multiaddr.hpp"
 #include "messages/types/random_stream.hpp"
 #include "messages/types/strong.hpp"
@@ -123,6 +124,8 @@ private:
   void detach(node_number node, const peer_id& id);
   sim_network* find(const peer_id& id);
   void schedule_for(node_number node, time_point at, std::function<void()> task);
+  /// Each neighbour of a node checks the same record, and Ed25519 costs more than the rest of a connection.
+  expected<peer_record, codec_errc> verify_record(byte_view envelope);
   void release_held();
   void end_blocked_links(time_point blocked_by);
   void for_each_link(const std::function<void(sim_link&)>& task);
@@ -145,6 +148,7 @@ private:
   };
   std::map<node_number, pause_of> paused_;
   trace_hook trace_;
+  std::map<bytes, expected<peer_record, codec_errc>> records_; ///< about one for each node
 };
 
 } // namespace troupe::transport

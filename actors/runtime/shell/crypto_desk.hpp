@@ -66,6 +66,14 @@ public:
     send(self, to.who, sign_order{std::move(what), ticket_taker{self}});
   }
 
+  /// `self` gets a crypto_result. Jobs take turns among the workers. The caller limits how many it has
+  /// outstanding, and knows which signatures it has seen.
+  template <class Self>
+  void run(Self* self, crypto_job what) const {
+    const auto& to = (*workers_)[what.id.value() % workers_->size()];
+    send(self, to.who, crypto_order{std::move(what), handle<takes<crypto_result>>{self}});
+  }
+
   const std::vector<worker>& workers() const { return *workers_; }
   const std::shared_ptr<signature_counters>& counted() const { return counted_; }
 

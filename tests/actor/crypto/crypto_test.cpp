@@ -20,12 +20,13 @@ struct ask {
 struct outcomes {
   std::map<ticket, bool> checks;
   std::map<ticket, bytes> signatures;
+  std::vector<crypto_result> jobs;
 };
 
 struct no_state {};
 
 // Uses the desk like the shell of a machine.
-using asker = ticket_taker::extend<takes<ask>, takes<sign>>;
+using asker = ticket_taker::extend<takes<ask>, takes<sign>, takes<crypto_job>, takes<crypto_result>>;
 
 asker::behavior_type asker_actor(self_ptr<asker, no_state> self, node_context, crypto_desk desk,
                                  outcomes* out) {
@@ -36,7 +37,9 @@ asker::behavior_type asker_actor(self_ptr<asker, no_state> self, node_context, c
             for (const auto& one : all.orders)
               desk.check(self, one);
           },
-          [self, desk](const sign& what) { desk.sign(self, what); }};
+          [self, desk](const sign& what) { desk.sign(self, what); },
+          [self, desk](const crypto_job& job) { desk.run(self, job); },
+          [out](const crypto_result& done) { out->jobs.push_back(done); }};
 }
 
 key_pair key_of(std::uint8_t fill) {
@@ -185,4 +188,19 @@ TEST_CASE("crypto: counts the checks of requesting actors too", "[actor][crypto]
     orders.push_back(at.order(i, bytes(20, i)));
   at.check(orders);
   REQUIRE(counted->checked == 5);
+}
+
+TEST_CASE("crypto: a job has one result for all of its signatures", "[actor][crypto]") {
+  scene at;
+  const auto message = sha256(bytes{1});
+  const signature_check genuine{at.me.id(), message, at.me.sign(message)};
+  const signature_check forged{key_of(9).id(), message, genuine.seal};
+  post(at.user, crypto_job{ticket{5}, {genuine, forged, genuine}, {message}});
+  at.on.run();
+  REQUIRE(at.heard.jobs.size() == 1);
+  CHECK(at.heard.jobs[0].id == ticket{5});
+  CHECK(at.heard.jobs[0].valid == std::vector{true, false, true});
+  CHECK(at.heard.jobs[0].signatures == std::vector{genuine.seal});
+  CHECK(at.desk.counted()->checked == 3);
+  CHECK(at.desk.counted()->made == 1);
 }

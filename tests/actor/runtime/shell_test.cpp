@@ -71,7 +71,7 @@ puppet_inside::behavior_type puppet_actor(self_ptr<puppet_inside, puppet_state> 
           [self](const signed_off& outcome) { self->state.core->feed(outcome); }};
 }
 
-using desk_handle = handle<takes<persist_order>, takes<verify_order>, takes<sign_order>>;
+using desk_handle = handle<takes<persist_order>, takes<verify_order>, takes<sign_order>, takes<crypto_order>>;
 
 desk_handle::behavior_type desk_actor(self_ptr<desk_handle, int> self, node_context) {
   return {[self](const persist_order& order) {
@@ -82,7 +82,8 @@ desk_handle::behavior_type desk_actor(self_ptr<desk_handle, int> self, node_cont
           },
           [self](const sign_order& order) {
             send(self, order.who, signed_off{order.what.id, bytes{1}});
-          }};
+          },
+          [](const crypto_order&) {}};
 }
 
 struct scene {
@@ -144,7 +145,7 @@ TEST_CASE("shell: arming a timer again replaces it", "[actor][runtime]") {
 
 TEST_CASE("shell: tickets go to the desk and their results come back", "[actor][runtime]") {
   scene at;
-  at.tell_it(persist{ticket{7}, bytes{1}});
+  at.tell_it(persist{ticket{7}, {bytes{1}}});
   at.tell_it(verify{ticket{8}, {}, {}, {}});
   at.tell_it(sign{ticket{9}, {}});
   REQUIRE(at.heard ==

@@ -54,7 +54,7 @@ struct scene {
   ~scene() { on.stop(desk, taker, asker); }
 
   void order(std::uint64_t id, bytes record) {
-    post(desk, persist_order{{ticket{id}, std::move(record)}, taker});
+    post(desk, persist_order{{ticket{id}, {std::move(record)}}, taker});
   }
   void change(std::vector<record_change> changes, bool synced = false) {
     post(desk, record_order{std::move(changes), synced});
@@ -104,6 +104,23 @@ TEST_CASE("store: waiting orders are synced together and answered in order", "[a
   REQUIRE(now.commits == 2);
   REQUIRE(now.refused == 0);
   REQUIRE(now.refusing.empty());
+}
+
+TEST_CASE("store: the records of one order are stored or refused together", "[actor][store]") {
+  scene at;
+  post(at.desk, persist_order{{ticket{1}, {bytes{1}, bytes{}}}, at.taker});
+  post(at.desk, persist_order{{ticket{2}, {bytes{2}, bytes{3}}}, at.taker});
+  at.on.run();
+  REQUIRE(at.out.answers == answer_list{{1, false}, {2, true}});
+  REQUIRE(at.stored() == std::vector<bytes>{{2}, {3}});
+}
+
+TEST_CASE("store: orders that wait when it is asked to stop are stored", "[actor][store]") {
+  scene at;
+  at.order(1, bytes{1});
+  ask_to_stop(at.desk);
+  at.on.run();
+  REQUIRE(at.stored() == std::vector<bytes>{{1}});
 }
 
 TEST_CASE("store: a group has at most 64 records", "[actor][store]") {

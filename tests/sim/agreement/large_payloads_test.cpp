@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Large payloads on the cluster of machines without actors. They are delivered with message loss and with
+// Large payloads on a cluster of replicas. They are delivered with message loss and with
 // faulty members that forward fragments, and the source sends fewer bytes than with full copies.
-#include "messages/codec/brb_codec.hpp"
 #include "tests/support/agreement_cluster.hpp"
 #include "tests/support/blob_type.hpp"
 
@@ -17,28 +16,17 @@ using namespace troupe::test;
 
 namespace {
 
-struct frame_bytes {
-  std::size_t operator()(const brb::send_ptr& what) const { return brb::encode(*what).view().size(); }
-  std::size_t operator()(const brb::fragment_ptr& what) const { return brb::encode(*what).view().size(); }
-  std::size_t operator()(const brb::checkpoint_ptr& what) const { return brb::encode(*what).view().size(); }
-  std::size_t operator()(const brb::lock_answer_ptr& what) const { return brb::encode(*what).view().size(); }
-  std::size_t operator()(const brb::certificate_out& what) const {
-    return brb::encode(*what.what, what.with_payload).view().size();
-  }
-  template <class Message>
-  std::size_t operator()(const Message& what) const {
-    return brb::encode(what).view().size();
-  }
-};
-
 using traffic = std::map<peer_id, std::size_t>; ///< payload bytes of frames by sender
 
 void count(agreement_cluster& in, traffic& to) {
-  in.lose = [&to](const peer_id& from, const peer_id&, const cluster_message& what) {
-    if (const auto* packet = std::get_if<brb::packet>(&what))
-      to[from] += std::visit(frame_bytes{}, *packet);
+  in.lose = [&to](const peer_id& from, const peer_id&, const brb::packet& what) {
+    to[from] += std::visit([](const auto& one) { return one.view().size(); }, brb::to_frame(what));
     return false;
   };
+}
+
+void use(agreement_cluster& in, brb::coding_rules rules) {
+  in.configure([&](auto& options) { options.coding = rules; });
 }
 
 command put(std::size_t size, std::uint64_t mark) {
@@ -48,7 +36,7 @@ command put(std::size_t size, std::uint64_t mark) {
 /// The traffic of one broadcast of `size` bytes by member 0 of `members`.
 traffic traffic_of(std::size_t members, std::size_t size, brb::coding_rules rules) {
   agreement_cluster cluster(members, members, 1, blob_type);
-  cluster.coding = rules;
+  use(cluster, rules);
   traffic sent;
   count(cluster, sent);
   cluster[0].execute(put(size, 1));
@@ -68,8 +56,8 @@ std::size_t busiest(const traffic& of) {
 constexpr brb::coding_rules never{0, 7};
 constexpr brb::coding_rules always{1, 4};
 
-std::ptrdiff_t reported(const agreement_node& by, const std::string& what) {
-  return std::count(by.reports.begin(), by.reports.end(), what);
+std::ptrdiff_t count_of(const std::vector<brb::refusal::reason>& refused, brb::brb_errc code) {
+  return std::ranges::count(refused, brb::refusal::reason{code});
 }
 
 void play_to_the_end(agreement_cluster& cluster) {
@@ -108,11 +96,10 @@ TEST_CASE("large payloads: full copies are sent below the threshold and in small
 TEST_CASE("large payloads: fragments alone are enough for every group size from four on", "[sim][brb]") {
   for (std::size_t n = 4; n <= 16; ++n) {
     agreement_cluster cluster(n, n, 1, blob_type);
-    cluster.coding = always;
+    use(cluster, always);
     bool full = false;
-    cluster.lose = [&](const auto&, const auto&, const cluster_message& what) {
-      const auto* packet = std::get_if<brb::packet>(&what);
-      full = full || (packet && std::holds_alternative<brb::send_ptr>(*packet));
+    cluster.lose = [&](const auto&, const auto&, const brb::packet& what) {
+      full = full || std::holds_alternative<brb::send_ptr>(what);
       return false;
     };
     cluster[n - 1].execute(put(1001, 1));
@@ -125,10 +112,9 @@ TEST_CASE("large payloads: fragments alone are enough for every group size from 
 
 TEST_CASE("large payloads: a third of the members may forward nothing", "[sim][brb]") {
   agreement_cluster cluster(7, 7, 1, blob_type);
-  cluster.coding = always;
-  cluster.lose = [](const peer_id& from, const peer_id&, const cluster_message& what) {
-    const auto* packet = std::get_if<brb::packet>(&what);
-    return packet && std::holds_alternative<brb::fragment_ptr>(*packet) &&
+  use(cluster, always);
+  cluster.lose = [](const peer_id& from, const peer_id&, const brb::packet& what) {
+    return std::holds_alternative<brb::fragment_ptr>(what) &&
            (from == actor_number(2) || from == actor_number(5));
   };
   cluster[0].execute(put(100'000, 1));
@@ -151,10 +137,10 @@ TEST_CASE("large payloads: prop seven members with message loss deliver all and 
                              "7: 100007, 8: 100008}"));
     for (auto& node : cluster.nodes) {
       REQUIRE(node->quiet());
-      REQUIRE(reported(*node, "BadFragment") == 0);
-      REQUIRE(reported(*node, "BadEncoding") == 0);
-      for (const auto& [source, window] : node->windows)
-        REQUIRE(window->fragment_bytes() == 0);
+      const auto refused = node->refused();
+      REQUIRE(count_of(refused, brb::brb_errc::bad_fragment) == 0);
+      REQUIRE(count_of(refused, brb::brb_errc::bad_encoding) == 0);
+      REQUIRE(node->memory().counters.fragment_bytes.load() == 0);
     }
   }
 }
@@ -163,13 +149,12 @@ TEST_CASE("large payloads: prop members that forward changed fragments are repor
           "[sim][brb]") {
   for (std::uint64_t seed = 1; seed <= 15; ++seed) {
     agreement_cluster cluster(7, 7, seed, blob_type);
-    cluster.coding = always;
+    use(cluster, always);
     bool spoilt = false;
     bool spoiling = false;
     // Members 5 and 6 flip a bit in half of the fragments that they forward.
-    cluster.lose = [&](const peer_id& from, const peer_id& to, const cluster_message& what) {
-      const auto* packet = std::get_if<brb::packet>(&what);
-      const auto* fragment = packet ? std::get_if<brb::fragment_ptr>(packet) : nullptr;
+    cluster.lose = [&](const peer_id& from, const peer_id& to, const brb::packet& what) {
+      const auto* fragment = std::get_if<brb::fragment_ptr>(&what);
       if (spoiling)
         return false;
       if (!fragment || from < actor_number(5) || !cluster.rng.chance(500'000))
@@ -192,9 +177,10 @@ TEST_CASE("large payloads: prop members that forward changed fragments are repor
     REQUIRE(cluster.all_read("{1: 500, 2: 1000, 3: 1500, 4: 2000, 5: 2500, 6: 3000}"));
     std::ptrdiff_t caught = 0;
     for (auto& node : cluster.nodes) {
-      caught += reported(*node, "BadFragment");
-      REQUIRE(reported(*node, "BadEncoding") == 0);
-      REQUIRE(reported(*node, "Signature") == 0);
+      const auto refused = node->refused();
+      caught += count_of(refused, brb::brb_errc::bad_fragment);
+      REQUIRE(count_of(refused, brb::brb_errc::bad_encoding) == 0);
+      REQUIRE(count_of(refused, brb::brb_errc::signature) == 0);
     }
     REQUIRE(caught > 0);
   }

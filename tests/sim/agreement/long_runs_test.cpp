@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Tests on the cluster of machines without actors that are too slow for the unit tests: hundreds of
+// Tests on a cluster of replicas that are too slow for the unit tests: hundreds of
 // operations, six sponsors at once.
 #include "tests/support/agreement_cluster.hpp"
 
@@ -10,18 +10,9 @@ namespace long_runs_test {
 using namespace troupe;
 using namespace troupe::test;
 
-namespace {
-
-/// All nodes ask all others until nobody learns anything new.
-void drain(agreement_cluster& cluster) {
-  for (int round = 0; round < 3; ++round)
-    cluster.anti_entropy_round();
-}
-
-} // namespace
-
 TEST_CASE("broadcast: a new member catches up over two pages", "[sim][brb]") {
   agreement_cluster cluster(2);
+  cluster.configure([](auto& options) { options.manual_anti_entropy = true; });
   cluster[0].trust(0);
   cluster[1].trust(0);
   std::string all;
@@ -31,8 +22,7 @@ TEST_CASE("broadcast: a new member catches up over two pages", "[sim][brb]") {
   }
   std::size_t pages = 0;
   cluster.lose = [&](const auto&, const auto&, const auto& what) {
-    const auto* packet = std::get_if<brb::packet>(&what);
-    pages += packet && std::holds_alternative<brb::anti_entropy_page>(*packet);
+    pages += std::holds_alternative<brb::anti_entropy_page>(what);
     return false;
   };
   REQUIRE(cluster[0].join(1).empty());

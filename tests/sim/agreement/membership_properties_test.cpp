@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The properties that brb_membership tests, under harder conditions: all nodes are members from the start, so
 // faulty ones have a vote, and there are at least sixty actions.
-#include "tests/support/crafted_votes.hpp"
+#include "tests/support/agreement_cluster.hpp"
 
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -26,11 +26,9 @@ std::vector<Value> at_most(std::size_t count) {
 
 std::vector<orswot::operation> delivered_by(const agreement_node& node) {
   std::vector<orswot::operation> all;
-  const auto restored = brb::replay(node.records, cluster_network);
-  for (const auto& [source, promises] : restored.sources)
-    for (const auto& record : promises)
-      if (const auto* done = std::get_if<delivered_promise>(&record))
-        all.push_back(*orswot::decode(done->what->payload));
+  for (const auto& [source, known] : node.memory().sources)
+    for (const auto& proof : known.certificates)
+      all.push_back(*orswot::decode(proof->payload));
   return all;
 }
 
@@ -66,7 +64,6 @@ public:
 
   agreement_cluster& settled() {
     for (int round = 0; round < 6; ++round) {
-      cluster_.now += std::chrono::seconds{3}; // a waiting request is answered by then
       cluster_.anti_entropy_round();
       cluster_.expire_all();
       cluster_.run();

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The property tests of the original crates on the cluster of machines without actors, with fixed seeds.
+// The property tests of the original crates on a cluster of replicas, with fixed seeds.
+#include "tests/support/agreement_cluster.hpp"
 #include "tests/support/crafted_votes.hpp"
 
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -10,16 +11,6 @@ namespace properties_test {
 
 using namespace troupe;
 using namespace troupe::test;
-using membership::change_kind;
-
-namespace {
-
-membership::signed_vote_ptr sealed(expected<membership::signed_vote, agreement_codec_errc> vote) {
-  vote->seal = stub_sign(vote->voter, vote->id);
-  return std::make_shared<membership::signed_vote>(std::move(*vote));
-}
-
-} // namespace
 
 TEST_CASE("broadcast: prop adds and removes with message loss end as the last reads say", "[sim][brb]") {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
@@ -89,31 +80,25 @@ TEST_CASE("voting group: prop_bft_consensus forged votes of up to a third never 
     for (std::size_t i = 0; i < 3; ++i)
       cluster[i].join(6 + i % 2);
     std::vector<membership::signed_vote_ptr> seen;
-    const std::set<peer_id> six{actor_number(0), actor_number(1), actor_number(2),
-                                actor_number(3), actor_number(4), actor_number(5)};
+    const crafted_votes by{6};
     for (int action = 0; action < 80; ++action) {
       cluster.deliver_random();
       const auto victim = static_cast<std::size_t>(cluster.rng.below(5));
       for (const auto& vote : cluster[victim].view().in_progress)
         if (seen.size() < 12)
           seen.push_back(vote);
-      if (cluster.rng.chance(300'000)) {
-        const auto who = actor_number(6 + cluster.rng.below(2));
-        cluster[victim].receive(actor_number(5), sealed(membership::make_proposal(
-                                                   cluster_network, make_group_id(cluster_network, six),
-                                                   generation{1}, actor_number(5), {change_kind::join, who},
-                                                   consent_by(who, make_group_id(cluster_network, six)))));
-      }
+      if (cluster.rng.chance(300'000))
+        cluster[victim].receive(actor_number(5), by.join(5, 6 + cluster.rng.below(2)));
       if (!seen.empty() && cluster.rng.chance(300'000)) {
         std::vector<membership::signed_vote_ptr> picked{
           seen[static_cast<std::size_t>(cluster.rng.below(seen.size()))],
           seen[static_cast<std::size_t>(cluster.rng.below(seen.size()))]};
         const auto kind = cluster.rng.chance(500'000) ? membership::ballot_kind::merge
                                                       : membership::ballot_kind::super_majority;
-        auto forged = membership::make_ballot(cluster_network, make_group_id(cluster_network, six),
-                                              generation{1}, actor_number(5), kind, picked);
+        auto forged =
+          membership::make_ballot(cluster_network, by.group(), generation{1}, actor_number(5), kind, picked);
         if (forged)
-          cluster[victim].receive(actor_number(5), sealed(std::move(forged)));
+          cluster[victim].receive(actor_number(5), crafted_votes::sealed(*std::move(forged)));
       }
     }
     drain(cluster);

@@ -365,8 +365,7 @@ void run_seeds(std::uint64_t first, std::uint64_t count) {
   CHECK(accepted > 10 * (last - first));
   if (last - first < 100)
     return;
-  for (const std::string kind : {"a writer", "membership", "datatype", "brb", "receiver", "instance", "peers",
-                                 "peer", "crypto", "the store"}) {
+  for (const std::string kind : {"a writer", "replica", "instance", "peers", "peer", "crypto", "the store"}) {
     INFO("crashes of " << kind);
     CHECK(crashed[kind] > 0);
   }

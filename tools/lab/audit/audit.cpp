@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/audit/audit.hpp"
 
-#include "actors/brb/certificate_check.hpp"
-#include "actors/brb/checkpoint_records.hpp"
-#include "actors/brb/signed_network.hpp"
-#include "actors/datatype/data_types.hpp"
-#include "actors/membership/voting_group.hpp"
+#include "actors/agreement/broadcast/certificate_check.hpp"
+#include "actors/agreement/checkpoint/checkpoint_records.hpp"
+#include "actors/agreement/checkpoint/recovery.hpp"
+#include "actors/agreement/types/data_types.hpp"
 #include "messages/codec/promise_seal.hpp"
 #include "messages/crypto/keys.hpp"
 #include "node/config/node_config.hpp"
@@ -47,9 +46,9 @@ decoded_node decode(const stored_node& from, const std::string& network,
                     std::vector<std::string>& violations) {
   decoded_node result;
   result.from = &from;
-  membership::voting_group group{{.self = from.id, .network = network}};
+  brb::replica_memory memory{network};
   const auto add_electorates = [&] {
-    result.group = group.snapshot();
+    result.group = memory.members.view;
     for (const auto& [g, members] : result.group.members)
       result.electorates[g].insert(members);
   };
@@ -73,7 +72,7 @@ decoded_node decode(const stored_node& from, const std::string& network,
                         (from.compacted && forced && forced->change.kind == membership::change_kind::leave);
       if (forced && used)
         add_electorates();
-      group.restore(*read);
+      memory.remember(*read);
     }
   }
   add_electorates();
@@ -167,7 +166,7 @@ private:
     return best;
   }
 
-  proof outcome_of(const expected<std::vector<brb::seal_check>, brb::brb_errc>& seals) {
+  proof outcome_of(const brb::quorum_checks& seals) {
     if (!seals)
       return proof::no_quorum;
     const bool all = std::ranges::all_of(*seals, [&](const auto& one) { return valid(one); });
@@ -189,7 +188,7 @@ private:
       say("{}: the certificate of {} has a false signature", by.from->path, text_of(where));
   }
 
-  bool valid(const brb::seal_check& one) {
+  bool valid(const signature_check& one) {
     const auto known = valid_seals_.find({one.signer, one.message});
     if (known != valid_seals_.end() && known->second == one.seal)
       return true;
@@ -234,8 +233,7 @@ private:
       say("{}: its checkpoint is older than what its promise log relies on", of.from->path);
     const auto& what = (*stored)->what;
     const auto outcome = judge(of, what.gen, [&](const auto& members) {
-      return brb::seals_to_verify(brb::checkpoint_digest(report_.network, what), (*stored)->signers,
-                                  (*stored)->seals, members);
+      return brb::seals_to_verify(report_.network, **stored, members);
     });
     if (outcome == proof::no_quorum || outcome == proof::false_signature)
       say("{}: its checkpoint is not signed by a quorum of generation {}", of.from->path, what.gen.value());

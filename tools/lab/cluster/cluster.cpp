@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/cluster/cluster.hpp"
 
-#include "actors/brb/checkpoint_records.hpp"
+#include "actors/agreement/checkpoint/checkpoint_records.hpp"
 #include "actors/store/promise_log.hpp"
 #include "tools/lab/services/agreement/stored_promise.hpp"
 #include "tools/lab/services/services.hpp"
@@ -217,7 +217,7 @@ std::map<slot, digest> cluster::stored(node_index i) const {
     if (const auto seen = seen_in(record, {i, options_.at->now(), *directory_}))
       if (const auto* done = event_in<delivered>(*seen))
         all.emplace(done->where, done->what);
-  if (const auto base = brb::read_base(*nodes_[i].storage, data_types().front()))
+  if (const auto base = brb::read_checkpoint(*nodes_[i].storage))
     digests_->add(base->delivered(), *directory_, all);
   return all;
 }

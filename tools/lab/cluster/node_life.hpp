@@ -5,7 +5,7 @@
 // on the laboratory's thread.
 #pragma once
 
-#include "actors/datatype/data_types.hpp"
+#include "actors/agreement/types/data_types.hpp"
 #include "actors/peer/peer_interface.hpp"
 #include "actors/runtime/node_context.hpp"
 #include "actors/runtime/service_interface.hpp"
@@ -61,7 +61,7 @@ struct node_memory {
   std::map<slot, digest> delivered;
   std::map<slot, digest> open; ///< locked, but not delivered
   std::size_t pending = 0;     ///< the node's own unfinished operations
-  std::size_t unrecorded = 0;  ///< deliveries whose records are not synced yet
+  std::size_t unrecorded = 0;  ///< records that are not synced yet
 };
 
 /// The amount of data that should not grow. Cheap to compute, as it is read often.

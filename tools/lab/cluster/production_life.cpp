@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A node as in production (node/tree/node_tree.cpp) with the laboratory's network, disk and clock.
 #include "actors/agreement/agreement_interface.hpp"
-#include "actors/brb/checkpoint_records.hpp"
-#include "actors/brb/damaged_promises.hpp"
+#include "actors/agreement/checkpoint/recovery.hpp"
 #include "actors/store/promise_log.hpp"
 #include "node/services.hpp"
 #include "node/tree/node_tree.hpp"
@@ -25,12 +24,17 @@ constexpr auto request_limit = node_life::answer_limit;
 
 struct opened_log {
   store::opened_promises promises;
-  std::shared_ptr<brb::agreement_memory> memory;
+  std::shared_ptr<brb::replica_memory> memory;
 };
 
 /// The laboratory reads the memory of agreement. With another data type, the service opens its own.
 bool reads_agreement(const life_options& of) {
   return !of.data_type && !of.settings.contains("agreement.type");
+}
+
+std::string outcome_of(const brb::executed& answer) {
+  const auto& error = answer.errors.front();
+  return error == brb::replica_restarted || error == brb::no_answer_in_time ? no_answer : error;
 }
 
 expected<opened_log, explained> open_log(const life_options& of) {
@@ -41,11 +45,12 @@ expected<opened_log, explained> open_log(const life_options& of) {
   if (!opened)
     return unexpected(opened.error());
   if (!reads_agreement(of))
-    return opened_log{*std::move(opened), std::make_shared<brb::agreement_memory>()};
-  auto memory = brb::remembered(*opened, *disk, data_types().front(), lab_network_id);
+    return opened_log{*std::move(opened), std::make_shared<brb::replica_memory>(lab_network_id)};
+  std::vector<std::string> remarks;
+  auto memory = brb::recover(*opened, *disk, data_types().front(), lab_network_id, remarks);
   if (!memory)
     return unexpected(memory.error());
-  for (const auto& line : brb::lost_deliveries(opened->records))
+  for (const auto& line : remarks)
     of.context.line(log_level::warn, line);
   return opened_log{*std::move(opened), *std::move(memory)};
 }
@@ -63,6 +68,17 @@ public:
       all_.delivered.emplace(done->where, done->what);
     }
   }
+  void cover(const brb::delivered_vector& slots) {
+    const std::scoped_lock lock{guard_};
+    covered_ = slots;
+  }
+
+  /// The slots of its last checkpoint.
+  brb::delivered_vector covered() const {
+    const std::scoped_lock lock{guard_};
+    return covered_;
+  }
+
   node_memory read() const {
     const std::scoped_lock lock{guard_};
     return all_;
@@ -71,19 +87,20 @@ public:
 private:
   mutable std::mutex guard_;
   node_memory all_;
+  brb::delivered_vector covered_;
 };
 
 class production_life final : public node_life {
 public:
-  production_life(life_options options, std::shared_ptr<brb::agreement_memory> memory)
+  production_life(life_options options, std::shared_ptr<brb::replica_memory> memory)
     : options_(std::move(options)), memory_(std::move(memory)) {}
 
   /// Must be called first. Fails if one of its services cannot run.
   expected<void, explained> begin(const store::opened_promises& promises) {
     options_.tell->saw({options_.at->now(), options_.self, started{}});
-    tell_covered(memory_->base().delivered(), options_);
+    stored_->cover(memory_->checkpoint.delivered());
     // These slots are covered, even if the checkpoint cannot be read now.
-    tell_covered(memory_->lost().covered, options_);
+    tell_covered(memory_->lost ? memory_->lost->covered : memory_->checkpoint.delivered(), options_);
     tell_stored(promises.records);
     if (const auto tree = start(promises); !tree)
       return tree;
@@ -104,11 +121,10 @@ public:
   void execute(const command& what, answered done) override {
     const auto when =
       what.answered == answer_kind::delivered ? brb::answer_when::delivered : brb::answer_when::promised;
-    from_outside([to = at_.front, what, when, done = handed_over(std::move(done))](auto* self) {
-      request(self, to, request_limit, brb::execute{{{what.action, {std::to_string(what.value)}}}, when})
-        .then([done](const brb::executed& answer) { done(answer.errors.front()); },
-              [done](const caf::error&) { done(no_answer); });
-    });
+    post(replica_, brb::make_execute({{what.action, {std::to_string(what.value)}}}, when,
+                                     [done = handed_over(std::move(done))](const brb::executed& answer) {
+                                       done(outcome_of(answer));
+                                     }));
   }
   void join(node_index whom, answered done) override {
     change({membership::change_kind::join, options_.nodes->id(whom)}, false, std::move(done));
@@ -120,16 +136,16 @@ public:
 
   std::shared_ptr<node_status> ask() override {
     auto found = std::make_shared<node_status>();
-    from_outside([to = at_, at = options_.at, nodes = options_.nodes, found](auto* self) {
-      request(self, to.membership, request_limit, membership::get_view{})
+    from_outside([to = replica_, at = options_.at, nodes = options_.nodes, found](auto* self) {
+      request(self, to, request_limit, brb::get_view{})
         .then(
-          [=](const membership::view_message& told) {
+          [=](const brb::view_message& told) {
             at->hand_over([=, now = told.now] { fill(*found, *now, *nodes); });
           },
           [](const caf::error&) {});
-      request(self, to.data, request_limit, datatype::read_value{})
+      request(self, to, request_limit, brb::read_value{})
         .then(
-          [=](const datatype::value_read& told) {
+          [=](const brb::value_read& told) {
             at->hand_over([=, text = told.text.value_or("")] { found->value = text; });
           },
           [](const caf::error&) {});
@@ -140,7 +156,7 @@ public:
   /// On other threads the actors' memory cannot be read, so what they have stored is used instead.
   node_memory memory() const override {
     auto all = options_.at->world() ? remembered() : stored_->read();
-    options_.digests->add(memory_->base().delivered(), *options_.nodes, all.delivered);
+    options_.digests->add(stored_->covered(), *options_.nodes, all.delivered);
     return all;
   }
   node_backlog backlog() const override {
@@ -151,18 +167,13 @@ public:
       return now;
     }
     for (const auto& [source, kept] : memory_->sources)
-      if (const auto open = kept->open(); open > 0)
+      if (const auto open = kept.locks.size(); open > 0)
         if (const auto which = options_.nodes->find(source))
           now.open.emplace(*which, open);
     return now;
   }
   std::size_t kept() const override {
-    std::size_t count = 0;
-    if (options_.at->world())
-      for (const auto& [source, held] : memory_->sources)
-        for (const auto& record : held->promises())
-          count += std::holds_alternative<delivered_promise>(record);
-    return count;
+    return options_.at->world() && !memory_->lost ? memory_->since_checkpoint() : 0;
   }
   const node_handles* tree() const override { return &handles_; }
   std::uint64_t dials() const override { return counters_->dials; }
@@ -226,7 +237,10 @@ private:
     const auto adjust = [this](brb::agreement_options& how) {
       if (reads_agreement(options_))
         how.memory = memory_;
-      how.based = [of = options_](const brb::base_state& base) { tell_covered(base.delivered(), of); };
+      how.checkpointed = [of = options_, kept = stored_](const brb::delivered_vector& slots) {
+        kept->cover(slots);
+        tell_covered(slots, of);
+      };
       apply(options_.tuned, how);
     };
     auto all = services_with(agreement::agreement_service(adjust, options_.data_type));
@@ -235,7 +249,7 @@ private:
     if (!services)
       return unexpected(services.error());
     if (const auto* agreement = agreement::running_in(*services))
-      at_ = agreement->at;
+      replica_ = agreement->replica;
     handles_ = start_tree(std::move(links), std::move(parts), std::move(*services));
     return {};
   }
@@ -261,10 +275,20 @@ private:
 
   node_memory remembered() const {
     node_memory all;
-    for (const auto& [source, kept] : memory_->sources) {
-      for (const auto& record : kept->promises())
-        remember(record, all);
-      all.unrecorded += kept->recall().unrecorded.size();
+    all.unrecorded = memory_->unsynced.size();
+    for (const auto& [id, source] : memory_->sources) {
+      const auto which = options_.nodes->find(id);
+      if (!which)
+        continue;
+      for (const auto& [sequence, lock] : source.locks)
+        all.open.emplace(slot{*which, sequence}, brb::header_digest(lab_network_id, lock->header));
+      for (const auto& done : source.certificates) {
+        const slot where{*which, done->header.sequence};
+        auto& known = digests_[where];
+        if (known.of != done)
+          known = {done, brb::header_digest(lab_network_id, done->header)};
+        all.delivered.emplace_hint(all.delivered.end(), where, known.is);
+      }
     }
     return all;
   }
@@ -281,9 +305,9 @@ private:
   }
 
   void change(const membership::reconfig& what, bool forced, answered done) {
-    from_outside([to = at_.membership, what, forced, done = handed_over(std::move(done))](auto* self) {
-      request(self, to, request_limit, membership::change_members{what, forced})
-        .then([done](const outcome& answer) { done(answer.error); },
+    from_outside([to = replica_, what, forced, done = handed_over(std::move(done))](auto* self) {
+      request(self, to, request_limit, brb::change_members{what, forced})
+        .then([done](const brb::executed& answer) { done(outcome_of(answer)); },
               [done](const caf::error&) { done(no_answer); });
     });
   }
@@ -296,26 +320,6 @@ private:
           found.members[gen.value()].insert(*which);
   }
 
-  void remember(const promise& record, node_memory& all) const {
-    const auto* lock = std::get_if<lock_promise>(&record);
-    const auto* done = std::get_if<delivered_promise>(&record);
-    if (!lock && !done)
-      return;
-    const auto& header = lock ? lock->what.header : done->what->header;
-    const auto source = options_.nodes->find(header.source);
-    if (!source)
-      return;
-    const slot where{*source, header.sequence};
-    if (lock) {
-      all.open.emplace(where, brb::header_digest(lab_network_id, header));
-      return;
-    }
-    auto& known = digests_[where];
-    if (known.of != done->what)
-      known = {done->what, brb::header_digest(lab_network_id, header)};
-    all.delivered.emplace_hint(all.delivered.end(), where, known.is);
-  }
-
   /// Cached, as memory is read often and the content of a certificate never changes.
   struct named_certificate {
     brb::certificate_ptr of;
@@ -323,14 +327,14 @@ private:
   };
 
   life_options options_;
-  std::shared_ptr<brb::agreement_memory> memory_;
+  std::shared_ptr<brb::replica_memory> memory_;
   mutable std::map<slot, named_certificate> digests_;
   std::shared_ptr<peer::peer_counters> counters_ = std::make_shared<peer::peer_counters>();
   std::shared_ptr<stored_memory> stored_ = std::make_shared<stored_memory>();
   std::shared_ptr<caf::actor_addr> store_ = std::make_shared<caf::actor_addr>();
   std::shared_ptr<std::atomic<bool>> ended_ = std::make_shared<std::atomic<bool>>(false);
   node_handles handles_;
-  brb::agreement_handles at_;
+  brb::replica_handle replica_;
 };
 
 } // namespace

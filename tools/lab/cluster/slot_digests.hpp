@@ -3,7 +3,7 @@
 // a checkpoint covers, but checks still compare them. Shared by all nodes of a run. Thread-safe.
 #pragma once
 
-#include "actors/brb/trailing_state.hpp"
+#include "messages/codec/delivered_codec.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "tools/lab/cluster/directory.hpp"
 #include "tools/lab/run/observation.hpp"

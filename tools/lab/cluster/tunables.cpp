@@ -33,8 +33,7 @@ tunables drawn_tunables(random_stream rng, bool randomised) {
   draw(rng, all.vote_resend_first, milliseconds{200}, seconds{3});
   draw(rng, all.resend_max, seconds{5}, seconds{60});
   draw(rng, all.anti_entropy_every, seconds{2}, seconds{60});
-  draw(rng, all.batches.operations, 1, 8);
-  draw(rng, all.batches.delay, milliseconds{0}, milliseconds{20});
+  draw(rng, all.batch_operations, 1, 8);
   draw(rng, all.signatures_seen_max, 1, 1024);
   draw(rng, all.log_segment_size, 256, 16 * 1024);
   draw(rng, all.sync_max, milliseconds{0}, milliseconds{5});
@@ -53,7 +52,7 @@ void apply(const tunables& from, brb::agreement_options& to) {
   to.vote_resend_first = from.vote_resend_first;
   to.resend_max = from.resend_max;
   to.anti_entropy_every = from.anti_entropy_every;
-  to.batches = from.batches;
+  to.batch_operations = from.batch_operations;
   to.coding = from.coding;
   to.checkpoint_every = from.checkpoint_every;
   to.checkpoint_at_least_every = from.checkpoint_at_least_every;

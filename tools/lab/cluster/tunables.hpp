@@ -3,7 +3,7 @@
 // rare branches: tiny caches, segments with a single record, slow disks, messages split in two.
 #pragma once
 
-#include "actors/brb/agreement_options.hpp"
+#include "actors/agreement/agreement_options.hpp"
 #include "actors/crypto/crypto_interface.hpp"
 #include "messages/types/random_stream.hpp"
 #include "transport/sim/sim_options.hpp"
@@ -15,7 +15,7 @@ struct tunables {
   duration vote_resend_first = std::chrono::seconds{1};
   duration resend_max = std::chrono::seconds{30};
   duration anti_entropy_every = std::chrono::seconds{30};
-  brb::batch_limits batches = {};
+  std::uint32_t batch_operations = 256;
   brb::coding_rules coding = {};
   std::uint64_t checkpoint_every = 1024; ///< deliveries
   duration checkpoint_at_least_every = std::chrono::seconds{10};

@@ -36,7 +36,7 @@ std::vector<std::string> actors_named(const std::string& style, std::string_view
     const std::string name{line.substr(0, line.find(": "))};
     const auto last = name.substr(name.rfind('/') + 1);
     // A fault acts at the next message, and only these surely get one.
-    const bool is_reached = last == "store" || last == "peers" || last == "brb";
+    const bool is_reached = last == "store" || last == "peers" || last == "replica";
     if (style.empty() || style == "any" ? is_reached : last == style)
       all.push_back(name);
   }

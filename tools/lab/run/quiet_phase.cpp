@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/run/quiet_phase.hpp"
 
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/venue/local_venue.hpp"
 
-#include "actors/brb/brb_interface.hpp"
 #include "actors/runtime/shell/clock.hpp"
 #include "actors/runtime/shell/system_config.hpp"
 #include "transport/tcp/tcp_network.hpp"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/venue/sim_venue.hpp"
 
-#include "actors/brb/brb_interface.hpp"
 #include "actors/runtime/shell/system_config.hpp"
 #include "messages/types/assert.hpp"
 #include "transport/sim/sim_network.hpp"

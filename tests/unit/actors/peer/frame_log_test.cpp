@@ -2,7 +2,7 @@
 #include "actors/peer/frame_log.hpp"
 
 #include "messages/codec/frame_writer.hpp"
-#include "tests/support/agreement_cluster.hpp"
+#include "tests/support/machine_driver.hpp"
 
 #include <catch2/catch.hpp>
 

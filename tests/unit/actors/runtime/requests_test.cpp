@@ -2,7 +2,7 @@
 // Open requests and their answers. The peers are actors of the test cluster.
 #include "actors/runtime/requests.hpp"
 
-#include "tests/support/agreement_cluster.hpp"
+#include "tests/support/machine_driver.hpp"
 
 #include <catch2/catch.hpp>
 

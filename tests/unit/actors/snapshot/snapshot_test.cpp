@@ -2,7 +2,7 @@
 // Bank accounts on a simulated network take snapshots while money moves. The verifier must accept each one,
 // and must notice every way of doing it wrong.
 #include "actors/snapshot/coordinator.hpp"
-#include "tests/support/agreement_cluster.hpp"
+#include "tests/support/machine_driver.hpp"
 #include "tools/testbed/bank.hpp"
 
 #include <catch2/catch.hpp>

@@ -3,9 +3,8 @@
 // beyond a limit are refused.
 #include "messages/codec/promise_codec.hpp"
 
-#include "actors/brb/damaged_promises.hpp"
 #include "messages/codec/promise_seal.hpp"
-#include "tests/support/agreement_cluster.hpp"
+#include "tests/support/machine_driver.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -242,8 +241,7 @@ std::vector<promise> one_of_each() {
 
 } // namespace
 
-TEST_CASE("promise codec: records survive encoding and unknown ones make the log unreadable",
-          "[unit][messages]") {
+TEST_CASE("promise codec: records survive encoding and unknown ones are refused", "[unit][messages]") {
   const auto all = one_of_each();
   for (const auto& one : all) {
     const auto record = encode(one);
@@ -258,10 +256,6 @@ TEST_CASE("promise codec: records survive encoding and unknown ones make the log
   }
   REQUIRE(decode_promise(bytes{1, 99, 0, 0, 0, 0, 0, 0}, net).error() == agreement_codec_errc::bad_record);
   REQUIRE(decode_promise({}, net).error() == agreement_codec_errc::bad_record);
-  const auto read = brb::replay(std::vector<bytes>{encode(all[5])}, net);
-  REQUIRE((read.readable && read.equivocations.size() == 1));
-  const std::vector<bytes> damaged{encode(all[0]), bytes{7}};
-  REQUIRE_FALSE(brb::replay(damaged, net).readable);
 }
 
 TEST_CASE("promise codec: damage is found, and a damaged delivery is still recognised", "[unit][messages]") {
@@ -294,51 +288,6 @@ TEST_CASE("promise codec: a record without checksums can still be read", "[unit]
   REQUIRE(encode(*decode_promise(plain, net)) == sealed);
   plain[5] = 1; // a record with a checksum cannot be one of these
   REQUIRE(decode_promise(plain, net).error() == agreement_codec_errc::bad_record);
-}
-
-TEST_CASE("promise replay: a lost delivery with a window of deliveries after it is an error",
-          "[unit][messages]") {
-  const bytes payload{1, 2};
-  std::vector<bytes> records;
-  for (std::uint64_t sequence = 1; sequence <= 1 + brb::window_size; ++sequence) {
-    auto what = header(payload);
-    what.sequence = sequence;
-    records.push_back(encode(promise{delivered_promise{std::make_shared<brb::certificate>(
-      brb::certificate{generation{1}, what, {}, {1}, {signature{}}, payload})}}));
-  }
-  records.front().back() ^= 1;
-  REQUIRE_FALSE(brb::replay(records, net).readable);
-  REQUIRE_THAT(brb::unreadable_promise(records, net), Catch::Contains("too many were delivered behind it"));
-  records.pop_back();
-  REQUIRE(brb::replay(records, net).readable);
-}
-
-TEST_CASE("promise replay: a lost delivery is skipped and later locks stay valid", "[unit][messages]") {
-  const bytes payload{1, 2};
-  std::vector<bytes> records;
-  for (std::uint64_t sequence = 1; sequence <= 3; ++sequence) {
-    brb::send_message lock{generation{1}, header(payload), stub_sign(a, payload), payload};
-    lock.header.sequence = sequence;
-    records.push_back(encode(promise{lock_promise{lock}}));
-    records.push_back(encode(promise{delivered_promise{std::make_shared<brb::certificate>(
-      brb::certificate{generation{1}, lock.header, lock.seal, {1}, {lock.seal}, payload})}}));
-  }
-  const auto whole = records;
-  records[3].back() ^= 1;
-  REQUIRE(brb::lost_deliveries(whole).empty());
-  REQUIRE(brb::lost_deliveries(records).size() == 1);
-  const brb::agreement_memory memory{brb::replay(records, net)};
-  REQUIRE(memory.readable);
-  const auto promises = memory.sources.begin()->second->promises();
-  REQUIRE(promises.size() == 3);
-  REQUIRE(std::get<delivered_promise>(promises[0]).what->header.sequence == 1);
-  REQUIRE(std::get<lock_promise>(promises[1]).what.header.sequence == 2);
-  REQUIRE(std::get<lock_promise>(promises[2]).what.header.sequence == 3);
-  records = whole;
-  records[2].back() ^= 1; // the lock, which only this node knows
-  REQUIRE_FALSE(brb::replay(records, net).readable);
-  REQUIRE_THAT(brb::unreadable_promise(records, net),
-               Catch::Contains("promise 2 of the promise log is damaged"));
 }
 
 TEST_CASE("promise codec: a covered vector is read completely or refused", "[unit][messages]") {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "messages/codec/promise_codec.hpp"
-#include "tests/support/agreement_cluster.hpp"
+#include "tests/support/machine_driver.hpp"
 
 #include <catch2/catch.hpp>
 

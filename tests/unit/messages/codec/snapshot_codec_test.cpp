@@ -2,7 +2,7 @@
 #include "messages/codec/snapshot_codec.hpp"
 
 #include "messages/types/flat.hpp"
-#include "tests/support/agreement_cluster.hpp"
+#include "tests/support/machine_driver.hpp"
 #include "wire/snapshot_generated.h"
 
 #include <catch2/catch.hpp>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/tree/address_table.hpp"
 
-#include "tests/support/agreement_cluster.hpp"
+#include "tests/support/machine_driver.hpp"
 
 #include <catch2/catch.hpp>
 

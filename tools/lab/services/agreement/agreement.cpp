@@ -34,7 +34,7 @@ void add_agreement(service_tables& to) {
       {"bounded-history", "no node keeps more than 128 delivered slots with what proves them",
        new_check<history_check>, false},
     });
-  to.actors.insert(to.actors.end(), {"membership", "datatype", "brb"});
+  to.actors.push_back("replica");
   add_liars(to);
   add_frames(to);
   add_marks(to);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "actors/brb/brb_interface.hpp"
+#include "actors/agreement/replica_interface.hpp"
 #include "messages/codec/brb_codec.hpp"
 #include "tools/lab/cluster/directory.hpp"
 #include "tools/lab/cluster/node_life.hpp"

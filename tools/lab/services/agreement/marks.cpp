@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The reasons for which nodes refuse packets. They are read from the tables of error
 // names, so the list is complete.
-#include "actors/brb/brb_errc.hpp"
-#include "actors/membership/membership_errc.hpp"
+#include "actors/agreement/broadcast/brb_errc.hpp"
+#include "actors/agreement/group/membership_errc.hpp"
 #include "messages/codec/signing.hpp"
 #include "tools/lab/services/agreement/agreement.hpp"
 #include "tools/lab/services/agreement/algorithm/bracha_machine.hpp"

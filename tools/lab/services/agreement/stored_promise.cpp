@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/agreement/stored_promise.hpp"
 
-#include "actors/datatype/orswot.hpp"
+#include "actors/agreement/types/orswot.hpp"
 
 namespace troupe::lab {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tests/unit/tools/lab/scenario/random_scenario.hpp"
 
-#include "actors/brb/agreement_options.hpp"
+#include "actors/agreement/agreement_options.hpp"
 #include "messages/types/random_stream.hpp"
 #include "tools/lab/scenario/scenario_names.hpp"
 #include "tools/lab/services/agreement/workload/membership.hpp"

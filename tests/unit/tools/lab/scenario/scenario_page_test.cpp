@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Checks that the reference page is complete: its examples are read, and every word of the
 // format is searched in it.
-#include "actors/brb/agreement_options.hpp"
+#include "actors/agreement/agreement_options.hpp"
 #include "tests/unit/tools/lab/scenario/scenario_lines.hpp"
 #include "tools/lab/check/check_words.hpp"
 #include "tools/lab/scenario/known_keys.hpp"

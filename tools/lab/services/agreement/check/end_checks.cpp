@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/agreement/check/end_checks.hpp"
 
-#include "actors/brb/operations.hpp"
+#include "actors/agreement/broadcast/operations.hpp"
 #include "tools/lab/services/agreement/workload/operations.hpp"
 
 #include <algorithm>
@@ -16,7 +16,7 @@ struct expectation {
 };
 
 constexpr std::size_t open_max = brb::window_size;
-constexpr std::size_t pending_max = brb::pipeline_max + brb::certified_tail_max;
+constexpr std::size_t pending_max = brb::pipeline_max + 64; // with those that wait for members that lag
 
 } // namespace
 

@@ -16,7 +16,7 @@ void echoing_member::handle(const peer_id& from, const received& what) {
     given(from, *fragment);
   else if (const auto* echo = std::get_if<brb::echo_message>(&packet))
     echoed(from, *echo);
-  else if (const auto* proof = std::get_if<brb::certificate_out>(&packet))
+  else if (const auto* proof = std::get_if<brb::certificate_packet>(&packet))
     proven(from, proof->what);
   else if (const auto* page = std::get_if<brb::anti_entropy_page>(&packet))
     paged(from, *page);

@@ -63,7 +63,7 @@ private:
   void hand_out(const brb::certificate_ptr& proof, std::size_t side) {
     for (const auto& member : with().voters)
       if (member != with().self && side_of(member) == side)
-        tell(member, brb::certificate_out{proof, true});
+        tell(member, brb::certificate_packet{proof, true});
   }
 
   void cross_over(const two_contents& slot) {

@@ -5,7 +5,7 @@
 #include "tools/lab/services/agreement/role/echoing_member.hpp"
 #include "tools/lab/services/agreement/role/makers.hpp"
 
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 #include "messages/codec/orswot_codec.hpp"
 
 namespace troupe::lab {
@@ -26,10 +26,10 @@ public:
     const bool dear = shows_++ % shows_between_dear_ones == 0;
     for (const auto& victim : with().voters)
       if (victim != with().self)
-        tell_voters(
-          brb::certificate_out{made_elsewhere(victim, make_group_id(foreign_network, with().voters)), true});
+        tell_voters(brb::certificate_packet{
+          made_elsewhere(victim, make_group_id(foreign_network, with().voters)), true});
     if (dear)
-      tell_voters(brb::certificate_out{made_elsewhere(drawn_victim(), group()), true});
+      tell_voters(brb::certificate_packet{made_elsewhere(drawn_victim(), group()), true});
   }
 
 private:

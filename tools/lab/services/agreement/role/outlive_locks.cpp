@@ -3,7 +3,7 @@
 // the first voters for one content and keeps the certificate. When all outside nodes have joined, each in its
 // own generation, it asks those without a lock for the other content. They are a quorum of the larger group,
 // unless somebody tells them about the lock. Then it sends both certificates.
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 #include "tools/lab/services/agreement/role/echoing_member.hpp"
 #include "tools/lab/services/agreement/role/makers.hpp"
 #include "tools/lab/services/agreement/role/own_content.hpp"
@@ -81,7 +81,7 @@ private:
 
   void hand_out(const side& which) {
     for (const auto& member : which.asked)
-      tell(member, brb::certificate_out{which.content->certificate(), true});
+      tell(member, brb::certificate_packet{which.content->certificate(), true});
   }
 
   side first_;

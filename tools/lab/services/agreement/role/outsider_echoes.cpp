@@ -47,9 +47,9 @@ private:
     auto next = header;
     ++next.sequence;
     tell(header.source, echo_of(what.gen, next));
-    tell(from, brb::certificate_out{signed_by_an_outsider(what, next), true});
+    tell(from, brb::certificate_packet{signed_by_an_outsider(what, next), true});
     if (rng().chance(costly_share))
-      tell(from, brb::certificate_out{signed_for_another(what, next), true});
+      tell(from, brb::certificate_packet{signed_for_another(what, next), true});
     note(header);
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/agreement/role/own_content.hpp"
 
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 #include "messages/codec/orswot_codec.hpp"
 #include "tools/lab/services/agreement/algorithm/two_faces.hpp"
 

@@ -31,10 +31,10 @@ struct in_another_group {
     what.header.group = name;
     return what;
   }
-  brb::packet operator()(const brb::certificate_out& what) const {
+  brb::packet operator()(const brb::certificate_packet& what) const {
     auto changed = *what.what;
     changed.header.group = name;
-    return brb::certificate_out{std::make_shared<const brb::certificate>(std::move(changed)), true};
+    return brb::certificate_packet{std::make_shared<const brb::certificate>(std::move(changed)), true};
   }
   brb::packet operator()(brb::checkpoint_vote what) const {
     what.what.group = name;
@@ -64,10 +64,10 @@ struct in_another_generation {
     what.gen = what.gen.next();
     return what;
   }
-  brb::packet operator()(const brb::certificate_out& what) const {
+  brb::packet operator()(const brb::certificate_packet& what) const {
     auto changed = *what.what;
     changed.gen = changed.gen.next();
-    return brb::certificate_out{std::make_shared<const brb::certificate>(std::move(changed)), true};
+    return brb::certificate_packet{std::make_shared<const brb::certificate>(std::move(changed)), true};
   }
   template <class Message>
   brb::packet operator()(Message what) const {
@@ -91,10 +91,10 @@ struct in_another_slot {
     ++what.header.sequence;
     return what;
   }
-  brb::packet operator()(const brb::certificate_out& what) const {
+  brb::packet operator()(const brb::certificate_packet& what) const {
     auto changed = *what.what;
     ++changed.header.sequence;
-    return brb::certificate_out{std::make_shared<const brb::certificate>(std::move(changed)), true};
+    return brb::certificate_packet{std::make_shared<const brb::certificate>(std::move(changed)), true};
   }
   template <class Message>
   brb::packet operator()(Message what) const {
@@ -143,8 +143,8 @@ private:
     if (!proof)
       return;
     open_.erase(found);
-    keep(brb::packet{brb::certificate_out{proof, true}});
-    tell_voters(brb::certificate_out{proof, true});
+    keep(brb::packet{brb::certificate_packet{proof, true}});
+    tell_voters(brb::certificate_packet{proof, true});
   }
 
   void keep(const received& what) {

@@ -4,7 +4,9 @@
 // file. role/role_actor.cpp runs it.
 #pragma once
 
-#include "actors/brb/packets.hpp"
+#include "actors/agreement/broadcast/batch_pacer.hpp"
+#include "actors/agreement/packet.hpp"
+#include "actors/runtime/machine.hpp"
 #include "messages/codec/membership_codec.hpp"
 #include "messages/types/random_stream.hpp"
 #include "tools/lab/services/agreement/algorithm/broadcast.hpp"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A faulty node on troupe's own lanes: the production peers and a role. It has no disk, and
 // its memory is not compared.
-#include "actors/datatype/orswot.hpp"
-#include "actors/peer/lane_sink_interface.hpp"
+#include "actors/agreement/types/orswot.hpp"
 #include "tools/lab/cluster/peers_life.hpp"
 #include "tools/lab/services/agreement/agreement.hpp"
 #include "tools/lab/services/agreement/role/role_actor.hpp"
@@ -61,20 +60,10 @@ private:
 
   peer::peers_options lanes() const {
     auto how = peers_options();
-    peer::lane_spec broadcast;
-    broadcast.protocol = brb::protocol_id;
-    broadcast.frame_max = 2 * brb::page_bytes_max;
-    broadcast.sink =
-      peer::deliver_to<flat<wire::BrbSend>, flat<wire::BrbFragment>, flat<wire::BrbEcho>,
-                       flat<wire::BrbCertificate>, flat<wire::BrbDelivered>, flat<wire::AntiEntropyRequest>,
-                       flat<wire::AntiEntropyPage>, flat<wire::BrbCheckpointVote>, flat<wire::BrbCheckpoint>,
-                       flat<wire::CheckpointStateRequest>, flat<wire::CheckpointStatePage>,
-                       flat<wire::BrbEvidence>, flat<wire::BrbLockQuery>, flat<wire::BrbLocks>>(front_);
-    mount(how, std::move(broadcast));
-    peer::lane_spec voting;
-    voting.protocol = membership::protocol_id;
-    voting.sink = peer::deliver_to<flat<wire::MembershipVote>>(front_);
-    mount(how, std::move(voting));
+    const auto usual = std::make_shared<const brb::agreement_options>(
+      brb::agreement_options{.self = {}, .network = lab_network_id});
+    for (auto& lane : brb::replica_lanes(usual, front_))
+      mount(how, std::move(lane));
     how.memory->subscribers = {peer::subscriber{front_}};
     return how;
   }

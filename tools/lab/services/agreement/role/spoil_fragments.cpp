@@ -2,7 +2,7 @@
 // Forwards changed fragments of large payloads. Most have their own root, so that nobody can tell who made
 // them. A few have an invalid proof, which costs points. Some fragments stay correct, so that members
 // disagree about this node.
-#include "actors/brb/coded_payload.hpp"
+#include "actors/agreement/broadcast/coded_payload.hpp"
 #include "tools/lab/services/agreement/role/echoing_member.hpp"
 #include "tools/lab/services/agreement/role/makers.hpp"
 

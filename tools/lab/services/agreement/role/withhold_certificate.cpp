@@ -31,7 +31,7 @@ private:
       return;
     open_.erase(found);
     if (const auto to = favoured())
-      tell(*to, brb::certificate_out{proof, true});
+      tell(*to, brb::certificate_packet{proof, true});
   }
 
   std::optional<peer_id> favoured() {

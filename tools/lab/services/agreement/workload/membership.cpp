@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/agreement/workload/membership.hpp"
 
-#include "actors/brb/agreement_options.hpp"
+#include "actors/agreement/agreement_options.hpp"
 #include "tools/lab/scenario/scenario_fields.hpp"
 #include "tools/lab/shrink/smaller.hpp"
 #include "tools/lab/workload/workload.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The list of marks must contain all enumerators, and log lines must be converted to the right marks.
-#include "actors/brb/brb_errc.hpp"
-#include "actors/membership/membership_errc.hpp"
+#include "actors/agreement/broadcast/brb_errc.hpp"
+#include "actors/agreement/group/membership_errc.hpp"
 #include "messages/codec/signing.hpp"
 #include "tools/lab/services/agreement/algorithm/bracha_machine.hpp"
 #include "tools/lab/services/agreement/algorithm/original_machine.hpp"
@@ -48,9 +48,9 @@ bool has(algorithm of, std::string_view mark) {
 } // namespace
 
 TEST_CASE("marks: every enumerator has a unique name", "[unit][lab]") {
-  CHECK(names<brb::brb_errc>().size() == enumerators("actors/brb/brb_errc.hpp", "brb_errc"));
+  CHECK(names<brb::brb_errc>().size() == enumerators("actors/agreement/broadcast/brb_errc.hpp", "brb_errc"));
   CHECK(names<membership::membership_errc>().size() ==
-        enumerators("actors/membership/membership_errc.hpp", "membership_errc"));
+        enumerators("actors/agreement/group/membership_errc.hpp", "membership_errc"));
   CHECK(names<agreement_codec_errc>().size() ==
         enumerators("messages/codec/signing.hpp", "agreement_codec_errc"));
   CHECK(names<original::errc>().size() ==

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Defects of the original's votes (docs/lab/defects.md, B11 and B12). The laboratory's port of brb 1.0.10 has
 // no votes, so the two faulty rules are implemented here. They get the same votes as our voting group.
+#include "tests/support/agreement_cluster.hpp"
 #include "tests/support/crafted_votes.hpp"
 
 #include <catch2/catch.hpp>
@@ -65,7 +66,7 @@ TEST_CASE("brb_membership 1.0.10: B11 one voter twice makes a super majority the
   REQUIRE_FALSE(original_sees_super_majority(*honest));
   agreement_cluster cluster(5, members);
   cluster[0].receive(actor_number(1), ballot);
-  REQUIRE(cluster[0].notes.back() == "[CLI] dropping packet: SuperMajorityBallotIsNotSuperMajority");
+  REQUIRE(cluster[0].refused() == reasons(membership_errc::super_majority_ballot_is_not_super_majority));
   REQUIRE(cluster[0].view().in_progress.empty());
 }
 

@@ -49,7 +49,7 @@ TEST_CASE("roles: certificates of other groups and sources are ignored", "[unit]
   at.tell(4, at.certificate(4, 1, "a", {1, 2, 3}));
   auto foreign = *at.certificate(1, 1, "a", {1, 2, 3}).what;
   foreign.header.group[0] ^= 1;
-  at.tell(1, brb::certificate_out{std::make_shared<const brb::certificate>(foreign), true});
+  at.tell(1, brb::certificate_packet{std::make_shared<const brb::certificate>(foreign), true});
   CHECK(at.said().empty());
 }
 
@@ -143,7 +143,7 @@ TEST_CASE("outsider-echoes: echoes what it receives and signs only as itself", "
       CHECK(its_own(at, echo));
     }
     CHECK(only<brb::echo_message>(said).size() == 2);
-    const auto proofs = only<brb::certificate_out>(said);
+    const auto proofs = only<brb::certificate_packet>(said);
     REQUIRE_FALSE(proofs.empty());
     CHECK(proofs.front().first == role_table::id(2));
     CHECK(proofs.front().second.what->header.sequence == i + 1);

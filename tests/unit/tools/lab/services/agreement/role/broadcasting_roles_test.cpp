@@ -2,7 +2,7 @@
 // Roles with faulty operations of their own: who gets which content, who signed it, and how many there are.
 #include "tests/unit/tools/lab/services/agreement/role/role_table.hpp"
 
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 #include "messages/codec/orswot_codec.hpp"
 #include "tools/lab/cluster/node_life.hpp"
 
@@ -60,13 +60,13 @@ TEST_CASE("equivocate: a certificate goes first to its own half and then to all"
   at.it->execute(an_add(3));
   const auto asked = at.said();
   answer(at, asked);
-  const auto first = only<brb::certificate_out>(at.said());
+  const auto first = only<brb::certificate_packet>(at.said());
   REQUIRE(first.size() == 2); // two of three got the same content; with its own echo that is a quorum
   for (const auto& [to, proof] : first) {
     CHECK(proof.what->seals.size() == brb::quorum(4));
     CHECK(to != role_table::id(3));
   }
-  const auto rest = only<brb::certificate_out>(at.said_after(100));
+  const auto rest = only<brb::certificate_packet>(at.said_after(100));
   REQUIRE(rest.size() == 1);
   CHECK(rest.front().first == role_table::id(3));
   CHECK(rest.front().second.what == first.front().second.what);
@@ -82,9 +82,9 @@ TEST_CASE("equivocate: echoes by outsiders and invalid ones give no certificate"
   at.tell(5, at.echo(5, header));
   at.tell(1, at.echo(2, header)); // signed by another member
   at.tell(2, at.echo(2, header));
-  CHECK(only<brb::certificate_out>(at.said()).empty());
+  CHECK(only<brb::certificate_packet>(at.said()).empty());
   at.tell(1, at.echo(1, header));
-  CHECK(only<brb::certificate_out>(at.said()).size() == 2);
+  CHECK(only<brb::certificate_packet>(at.said()).size() == 2);
 }
 
 TEST_CASE("equivocate: the number of open slots is limited by the window", "[unit][lab][role]") {
@@ -123,7 +123,7 @@ TEST_CASE("withhold-certificate: asks all members and sends the certificate to o
       CHECK(signed_by(at, role_table::id(0), *what));
     }
     answer(at, asked);
-    const auto given = only<brb::certificate_out>(at.said());
+    const auto given = only<brb::certificate_packet>(at.said());
     REQUIRE(given.size() == 1);
     CHECK(given.front().first != role_table::id(0));
     CHECK(given.front().second.what->seals.size() == 3);

@@ -3,7 +3,8 @@
 // must be the forger's own.
 #include "tests/unit/tools/lab/services/agreement/role/role_table.hpp"
 
-#include "actors/membership/voting_group.hpp"
+#include "actors/agreement/group/voting.hpp"
+#include "tests/support/machine_driver.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -23,40 +24,34 @@ std::vector<std::pair<peer_id, signed_vote_ptr>> votes(role_table& at, std::size
   return only<signed_vote_ptr>(at.said_after(ticks));
 }
 
-/// An honest member that trusts the voters. All tickets are answered at once.
+/// An honest member that trusts the voters. It checks signatures with the keys of the laboratory.
 struct honest {
-  voting_group group;
-  std::vector<membership_errc> refused;
-  std::size_t cast = 0;
-
-  explicit honest(const role_table& at) : group(options(at)) {
-    group.start({});
+  explicit honest(const role_table& at) {
+    node.options.self = role_table::id(1);
+    node.options.network = at.network;
+    node.holds_jobs = true;
     for (const auto& voter : at.options.voters)
-      static_cast<void>(group.handle(force_change{{change_kind::join, voter}}, {}));
-    serve(at);
+      REQUIRE_FALSE(group.force({change_kind::join, voter}));
   }
-  static voting_group_options options(const role_table& at) {
-    voting_group_options how;
-    how.self = role_table::id(1);
-    how.network = at.network;
-    return how;
-  }
-  void serve(const role_table& at) {
-    while (const auto effect = group.poll()) {
-      if (const auto* ask = std::get_if<verify>(&*effect))
-        group.handle(verified{ask->id, at.options.keys.verify(ask->signer, ask->message, ask->signed_by)},
-                     {});
-      else if (const auto* record = std::get_if<persist>(&*effect))
-        group.handle(persisted{record->id, true}, {});
-      else if (const auto* complaint = std::get_if<report>(&*effect))
-        refused.push_back(static_cast<membership_errc>(complaint->code));
-      else if (const auto* order = std::get_if<sign>(&*effect)) {
-        ++cast;
-        const auto seal = stub_seal(role_table::id(1), order->message);
-        group.handle(signed_off{order->id, {seal.begin(), seal.end()}}, {});
-      }
+  void take(const role_table& at, const signed_vote_ptr& vote) {
+    group.on_vote(role_table::id(0), vote);
+    for (node.settle(); !node.jobs.empty(); node.settle()) {
+      const auto job = std::move(node.jobs.front());
+      node.jobs.pop_front();
+      crypto_result result{job.id, {}, {}};
+      for (const auto& check : job.checks)
+        result.valid.push_back(at.options.keys.verify(check.signer, check.message, check.seal));
+      for (const auto& message : job.to_sign)
+        result.signatures.push_back(stub_seal(role_table::id(1), message));
+      cast += job.to_sign.size();
+      node.out.on_result(result);
     }
   }
+
+  test::machine_driver node{1, test::view_of(0)};
+  consents joiners{node.shared()};
+  voting group{node.shared(), joiners};
+  std::size_t cast = 0;
 };
 
 } // namespace
@@ -77,17 +72,18 @@ TEST_CASE("forge-votes: an honest member accepts none of its votes unless it con
       ++undecodable;
       continue;
     }
-    member.group.handle(vote_received{role_table::id(0), *read}, {});
-    member.serve(at);
+    member.take(at, *read);
   }
   CHECK(sent == 1000); // one in four ticks
   CHECK(undecodable > 0);
   CHECK(member.cast == 0);
-  CHECK(member.group.snapshot().gen == generation{0});
+  CHECK(member.node.view.gen == generation{0});
   // It has proven that it contradicts itself. Nothing else of its votes remains.
-  CHECK(member.group.snapshot().faulty == std::set{role_table::id(0)});
-  CHECK(member.group.snapshot().in_progress.size() == 2);
-  const std::set<membership_errc> why{member.refused.begin(), member.refused.end()};
+  CHECK(member.node.view.faulty == std::set{role_table::id(0)});
+  CHECK(member.node.view.in_progress.size() == 2);
+  std::set<membership_errc> why;
+  for (const auto& reason : member.node.refused())
+    why.insert(std::get<membership_errc>(reason));
   CHECK(why == std::set{membership_errc::signature, membership_errc::vote_not_for_next_generation,
                         membership_errc::super_majority_ballot_is_not_super_majority,
                         membership_errc::voter_changed_mind});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How faulty nodes handle fragments of large payloads. Most treat them as requests;
 // one forwards changed ones.
-#include "actors/brb/coded_payload.hpp"
+#include "actors/agreement/broadcast/coded_payload.hpp"
 #include "messages/coding/merkle.hpp"
 #include "tests/unit/tools/lab/services/agreement/role/role_table.hpp"
 

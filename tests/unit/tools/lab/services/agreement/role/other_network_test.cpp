@@ -3,7 +3,7 @@
 // usually name the other group.
 #include "tests/unit/tools/lab/services/agreement/role/role_table.hpp"
 
-#include "actors/brb/certificate_check.hpp"
+#include "actors/agreement/broadcast/certificate_check.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -15,7 +15,7 @@ using namespace troupe::lab;
 TEST_CASE("other-network: its certificates are valid only in the other network", "[unit][lab][role]") {
   role_table at{"other-network", 4, 4};
   std::size_t shown = 0;
-  for (const auto& [to, what] : only<brb::certificate_out>(at.said_after(100))) {
+  for (const auto& [to, what] : only<brb::certificate_packet>(at.said_after(100))) {
     ++shown;
     const auto& proof = *what.what;
     CHECK(to != role_table::id(0));
@@ -42,7 +42,7 @@ TEST_CASE("other-network: few certificates name our group, and they are for the 
   at.said();
   std::size_t ours = 0;
   std::size_t theirs = 0;
-  for (const auto& [to, what] : only<brb::certificate_out>(at.said_after(400))) {
+  for (const auto& [to, what] : only<brb::certificate_packet>(at.said_after(400))) {
     const auto& header = what.what->header;
     ++(header.group == at.group ? ours : theirs);
     CHECK(header.sequence == (header.source == role_table::id(1) ? 2 : 1));

@@ -2,7 +2,7 @@
 // The role that tries to get around locks: node 0 of four voters, while three nodes join one after another.
 #include "tests/unit/tools/lab/services/agreement/role/role_table.hpp"
 
-#include "actors/brb/quorum.hpp"
+#include "actors/agreement/group/quorum.hpp"
 #include "messages/codec/orswot_codec.hpp"
 
 #include <catch2/catch.hpp>
@@ -115,7 +115,7 @@ TEST_CASE("outlive-locks: members with and without the lock get different certif
   group.echo_all(group.asked(group.asks_under(3)));
   std::map<digest, std::set<peer_id>> told;
   std::map<digest, std::size_t> seals;
-  for (const auto& [to, proof] : only<brb::certificate_out>(group.at.said())) {
+  for (const auto& [to, proof] : only<brb::certificate_packet>(group.at.said())) {
     told[proof.what->header.payload_digest].insert(to);
     seals[proof.what->header.payload_digest] = proof.what->seals.size();
     const auto members = proof.what->gen == generation{0} ? voters_at_start : nodes;
@@ -167,7 +167,7 @@ TEST_CASE("outlive-locks: without joiners there is no second quorum", "[unit][la
   const auto second = group.asked(group.at.said_after(a_second));
   CHECK(keys(second) == those({3}));
   group.echo_all(second);
-  CHECK(only<brb::certificate_out>(group.at.said_after(a_second)).empty());
+  CHECK(only<brb::certificate_packet>(group.at.said_after(a_second)).empty());
 }
 
 } // namespace outlive_locks_test

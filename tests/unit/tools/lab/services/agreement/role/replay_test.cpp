@@ -77,7 +77,7 @@ TEST_CASE("replay: sends certificates unchanged and changed", "[unit][lab][role]
   at.tell(1, original);
   at.said();
   std::size_t same = 0, group = 0, gen = 0, slot = 0;
-  for (const auto& [to, what] : only<brb::certificate_out>(at.said_after(500))) {
+  for (const auto& [to, what] : only<brb::certificate_packet>(at.said_after(500))) {
     CHECK(what.what->seals == original.what->seals);
     const auto& header = what.what->header;
     if (header.group != at.group)
@@ -132,7 +132,7 @@ TEST_CASE("replay: its own operations are honest and limited by the window", "[u
   const auto first = at.header(0, 1, add);
   at.tell(1, at.echo(1, first));
   at.tell(2, at.echo(2, first));
-  const auto proofs = only<brb::certificate_out>(at.said());
+  const auto proofs = only<brb::certificate_packet>(at.said());
   REQUIRE(proofs.size() == 3);
   CHECK(proofs.front().second.what->seals.size() == 3);
 }

@@ -62,8 +62,8 @@ public:
     return {{}, of, stub_seal(id(by), brb::echo_digest(network, {}, of))};
   }
   /// With echoes by `signers`, ascending.
-  brb::certificate_out certificate(std::size_t source, std::uint64_t sequence, std::string_view payload,
-                                   const std::vector<std::size_t>& signers) const {
+  brb::certificate_packet certificate(std::size_t source, std::uint64_t sequence, std::string_view payload,
+                                      const std::vector<std::size_t>& signers) const {
     const auto asked = request(source, sequence, payload);
     brb::certificate made{{}, asked->header, asked->seal, {0}, {}, asked->payload};
     for (const auto by : signers) {
@@ -81,12 +81,8 @@ public:
 
 template <class What>
 const What* as(const role::send& sent) {
-  if constexpr (std::is_same_v<What, membership::signed_vote_ptr>)
-    return std::get_if<What>(&sent.what);
-  else {
-    const auto* packet = std::get_if<brb::packet>(&sent.what);
-    return packet ? std::get_if<What>(packet) : nullptr;
-  }
+  const auto* packet = std::get_if<brb::packet>(&sent.what);
+  return packet ? std::get_if<What>(packet) : nullptr;
 }
 
 template <class What>

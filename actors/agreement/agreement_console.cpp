@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The console commands of agreement. Reference: docs/protocols/repl.md.
+#include "actors/agreement/agreement_interface.hpp"
+#include "actors/agreement/group/quorum_warning.hpp"
+#include "messages/codec/peer_id_text.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace troupe::agreement {
+namespace {
+
+using words = std::vector<std::string>;
+using argument = console_command::argument;
+using outcome = group::outcome;
+
+// Without a quorum, the operation happens later.
+constexpr duration operation_patience = std::chrono::seconds{1};
+constexpr std::chrono::seconds list_limit{5};
+
+/// The console has already checked the word.
+peer_id peer_of(const std::string& word) {
+  return *parse_peer_id(word);
+}
+
+group::answer<outcome> told(console_answer done, std::string doing) {
+  return [done = std::move(done), doing = std::move(doing)](const outcome& how) {
+    done(how ? expected<std::string, explained>{std::string{}}
+             : unexpected(explained{doing + ": " + how.error().text}));
+  };
+}
+
+/// A command or question of one data type.
+struct type_command {
+  std::string_view name;
+  std::string_view type;
+  std::string_view usage;
+  std::string_view meaning;
+  bool asks;
+  std::vector<argument> arguments;
+  std::size_t least;
+};
+
+const std::vector<type_command>& type_commands() {
+  static const std::vector<type_command> all{
+    {"add", "orswot", "help: add <v>", "add the number <v> to the set", false, {argument::number}, 1},
+    {"remove",
+     "orswot",
+     "help: remove <v>",
+     "remove the number <v> from the set",
+     false,
+     {argument::number},
+     1},
+    {"read", "orswot", "", "print the set", true, {}, 0},
+    {"set", "register", "help: set <value>", "set the value", false, {argument::text}, 1},
+    {"get", "register", "help: get expects no arguments", "print the value", true, {}, 0},
+    {"open",
+     "at2",
+     "help: open <balance>",
+     "open this node's account with a balance",
+     false,
+     {argument::number},
+     1},
+    {"transfer",
+     "at2",
+     "help: transfer id:8f4e <amount>",
+     "transfer from this node's account to that of <id>",
+     false,
+     {argument::peer, argument::number},
+     2},
+    {"balance",
+     "at2",
+     "help: balance | balance id:8f4e | balance me",
+     "print all balances, or that of <id>",
+     true,
+     {argument::peer},
+     0},
+    {"move",
+     "tree",
+     "help: move <child> <parent> [<meta>]",
+     "put <child> below <parent>, with a word beside it",
+     false,
+     {argument::text, argument::text, argument::text},
+     2},
+    {"show", "tree", "help: show expects no arguments", "print the tree", true, {}, 0},
+  };
+  return all;
+}
+
+console_command of_type(const type_command& known, const group& of) {
+  console_command made;
+  made.name = known.name;
+  made.usage = known.usage;
+  made.help = known.type == default_data_type ? std::string{known.meaning}
+                                              : fmt::format("{} (--type {})", known.meaning, known.type);
+  made.arguments = known.arguments;
+  made.arguments_min = known.least;
+  made.ignores_more = known.usage.empty();
+  made.timeout = operation_patience;
+  made.run = [of, &known](const words& given, const console_answer& done) {
+    if (known.type != of.type())
+      return done(
+        unexpected(explained{fmt::format("[REPL] {} is a command of --type {}, and this node runs --type {}",
+                                         known.name, known.type, of.type())}));
+    command what{std::string{known.name}, given};
+    if (!known.asks)
+      return of.execute(std::move(what), told(done, "[CLI] Error executing datatype op"),
+                        brb::answer_when::delivered);
+    of.ask(std::move(what), [done](const expected<std::string, explained>& answer) {
+      done(answer.map_error([](const explained& why) { return explained{"[CLI] " + why.text}; }));
+    });
+  };
+  return made;
+}
+
+/// Calls `then` with the peers that this node can reach: itself, and those in session with it.
+void with_reachable(const service_links& links, const std::string& lane,
+                    std::function<void(std::set<peer_id>)> then) {
+  request_from<peer::peer_list>(
+    links.caller, links.peers, list_limit, peer::list_peers{},
+    [self = links.self, lane, then](const peer::peer_list& known) {
+      // A node of another data type has sessions, too, but no vote. Before identify it is not known.
+      const auto votes = [&](const peer::peer_entry& one) {
+        return !one.identity || std::ranges::count(one.identity->protocols, lane) > 0;
+      };
+      std::set<peer_id> all{self};
+      for (const auto& one : known)
+        if (one.in_session && votes(one))
+          all.insert(one.peer);
+      then(std::move(all));
+    },
+    [self = links.self, then](const std::string&) { then({self}); });
+}
+
+using change = void (group::*)(const peer_id&, group::answer<outcome>) const;
+
+struct member_command {
+  std::string_view name;
+  std::string_view router; ///< its name in trace lines
+  std::string_view usage;
+  std::string_view meaning;
+  bool comes;
+  change what;
+  std::function<std::string(const peer_id&)> doing;
+};
+
+console_command of_members(const member_command& known, const service_links& links, const group& of,
+                           const std::string& lane) {
+  console_command made;
+  made.name = known.name;
+  made.usage = known.usage;
+  made.help = std::string{known.meaning};
+  made.arguments = {argument::peer};
+  made.arguments_min = 1;
+  made.run = [=](const words& given, const console_answer& done) {
+    const auto who = peer_of(given.front());
+    links.context.line(log_level::trace,
+                       fmt::format("[P2P] router cmd {}(\"{}\")", known.router, short_name(who)));
+    (of.*known.what)(who, told(done, known.doing(who)));
+  };
+  made.confirm = [=, comes = known.comes](const words& given, const auto& answer) {
+    with_reachable(links, lane, [=, who = peer_of(given.front())](const std::set<peer_id>& reachable) {
+      of.view([=](const membership::view_ptr& now) {
+        answer(now ? quorum_warning(now->voters(), reachable, who, comes) : std::nullopt);
+      });
+    });
+  };
+  return made;
+}
+
+std::vector<member_command> member_commands() {
+  const auto always = [](std::string text) { return [text](const peer_id&) { return text; }; };
+  const auto naming = [](std::string text) {
+    return [text](const peer_id& who) { return text + short_name(who); };
+  };
+  return {{"trust", "Trust", "help: trust id:8sdkgalsd | trust me",
+           "count <id> as a voter, on this node only", true, &group::trust, always("[CLI] Failed to trust")},
+          {"untrust", "Untrust", "help: untrust id:8f4e", "stop counting <id> as a voter, on this node only",
+           false, &group::untrust, always("[CLI] Failed to untrust")},
+          {"join", "RequestJoin", "help: join expects one argument: id:8f4e | me",
+           "propose that <id> joins the voting group", true, &group::join,
+           naming("[CLI] Failed to request join for ")},
+          {"leave", "RequestLeave", "help: leave expects one argument: id:8f4e | me",
+           "propose that <id> leaves the voting group", false, &group::leave,
+           naming("[CLI] Failed to request leave for ")}};
+}
+
+/// Parses `{1, 3}`.
+std::optional<std::set<std::uint64_t>> set_in(std::string_view text) {
+  if (!text.starts_with('{') || !text.ends_with('}'))
+    return std::nullopt;
+  text = text.substr(1, text.size() - 2);
+  std::set<std::uint64_t> elements;
+  while (true) {
+    text.remove_prefix(std::min(text.find_first_not_of(" ,\t"), text.size()));
+    if (text.empty())
+      return elements;
+    std::uint64_t number = 0;
+    const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
+    if (failed != std::errc{})
+      return std::nullopt;
+    elements.insert(number);
+    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+    if (!text.empty() && text.find_first_of(" ,\t") != 0)
+      return std::nullopt;
+  }
+}
+
+} // namespace
+
+std::vector<console_command> console_commands(const service_links& links, const group& of,
+                                              const std::string& lane) {
+  std::vector<console_command> all;
+  for (const auto& known : type_commands())
+    all.push_back(of_type(known, of));
+  for (const auto& known : member_commands())
+    all.push_back(of_members(known, links, of, lane));
+  const auto trace = [context = links.context](const std::string& line) {
+    context.line(log_level::trace, "[P2P] router cmd " + line);
+  };
+  all.push_back({"anti_entropy",
+                 "help: anti_entropy expects one argument: id:8f4e | me",
+                 "fetch what <id> has and this node lacks",
+                 {argument::peer},
+                 1,
+                 false,
+                 [=](const words& given, const console_answer& done) {
+                   const auto who = peer_of(given.front());
+                   trace(fmt::format("AntiEntropy(\"{}\")", short_name(who)));
+                   of.catch_up(who, told(done, "[CLI] Failed initiating anti-entropy"));
+                 }});
+  all.push_back({"retry",
+                 "",
+                 "send again what has not been acknowledged",
+                 {},
+                 0,
+                 true,
+                 [=](const words&, const console_answer& done) {
+                   trace("Retry");
+                   of.retry(told(done, "[CLI] Failed to retry"));
+                 }});
+  all.push_back(
+    {"dbg", "", "print the state of agreement", {}, 0, true, [=](const words&, const console_answer& done) {
+       of.dump([done](const std::string& text) { done(text); });
+     }});
+  return all;
+}
+
+std::vector<console_condition> console_conditions(const group& of) {
+  return {{"voting", "voting <n>",
+           [of](const std::string& wanted, const auto& answer) {
+             std::uint64_t count = 0;
+             const auto* const end = wanted.data() + wanted.size();
+             if (const auto [stop, failed] = std::from_chars(wanted.data(), end, count);
+                 failed != std::errc{} || stop != end)
+               return answer(unexpected(explained{"no number"}));
+             of.view([answer, count](const membership::view_ptr& now) {
+               answer((now ? now->voters().size() : 0) == count);
+             });
+           }},
+          {"read", "read {1, 3}", [of](const std::string& wanted, const auto& answer) {
+             const auto elements = set_in(wanted);
+             if (!elements)
+               return answer(unexpected(explained{"no set"}));
+             of.read([answer, elements](const auto& now) { answer(now && *now == *elements); });
+           }}};
+}
+
+} // namespace troupe::agreement

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/agreement_interface.hpp"
+
+namespace troupe::agreement {
+namespace {
+
+constexpr const char* is_off = "this node runs without agreement: start it with another --type than none";
+
+group::outcome outcome_of(const std::string& error) {
+  return error.empty() ? group::outcome{} : unexpected(explained{error});
+}
+
+/// Calls `then` with the answer, or `failed` with the error.
+template <class Answer, class Question, class Then, class Failed>
+void ask_replica(const caller_handle& caller, const brb::replica_handle& to, Question question, Then then,
+                 Failed failed) {
+  if (!to)
+    return failed(std::string{is_off});
+  request_from<Answer>(caller, to, brb::answer_timeout, std::move(question), std::move(then),
+                       std::move(failed));
+}
+
+template <class Question>
+void request_outcome(const caller_handle& caller, const brb::replica_handle& to, Question question,
+                     group::answer<group::outcome> done) {
+  ask_replica<brb::executed>(
+    caller, to, std::move(question),
+    [done](const brb::executed& answered) { done(outcome_of(answered.errors.front())); },
+    [done](const std::string& why) { done(outcome_of(why)); });
+}
+
+} // namespace
+
+group::group(const service_host& on) : caller_(on.links().caller) {
+  if (const auto* handles = on.handles_of("agreement"))
+    *this = group{on.links(), std::any_cast<const running&>(*handles)};
+}
+
+void group::change(const peer_id& who, membership::change_kind kind, bool forced,
+                   answer<outcome> done) const {
+  request_outcome(caller_, replica_, brb::change_members{{kind, who}, forced}, std::move(done));
+}
+
+void group::trust(const peer_id& actor, answer<outcome> done) const {
+  change(actor, membership::change_kind::join, true, std::move(done));
+}
+
+void group::untrust(const peer_id& actor, answer<outcome> done) const {
+  change(actor, membership::change_kind::leave, true, std::move(done));
+}
+
+void group::join(const peer_id& actor, answer<outcome> done) const {
+  change(actor, membership::change_kind::join, false, std::move(done));
+}
+
+void group::leave(const peer_id& actor, answer<outcome> done) const {
+  change(actor, membership::change_kind::leave, false, std::move(done));
+}
+
+void group::view(answer<membership::view_ptr> done) const {
+  ask_replica<brb::view_message>(
+    caller_, replica_, brb::get_view{}, [done](const brb::view_message& told) { done(told.now); },
+    [done](const std::string&) { done(nullptr); });
+}
+
+void group::execute_all(std::vector<command> what, answer<std::vector<std::string>> done,
+                        brb::answer_when when) const {
+  if (!replica_)
+    return done(std::vector<std::string>(what.size(), is_off));
+  // The caller actor runs `done`, so that it cannot hold up or crash the replica.
+  post(replica_, brb::make_execute(std::move(what), when,
+                                   [caller = caller_, done = std::move(done)](brb::executed result) mutable {
+                                     post(caller, call{[done = std::move(done), result = std::move(result)](
+                                                         auto*) { done(result.errors); }});
+                                   }));
+}
+
+void group::execute(command what, answer<outcome> done, brb::answer_when when) const {
+  execute_all(
+    {std::move(what)}, [done](const std::vector<std::string>& errors) { done(outcome_of(errors.front())); },
+    when);
+}
+
+void group::add(std::uint64_t element, answer<outcome> done, brb::answer_when when) const {
+  execute({"add", {std::to_string(element)}}, std::move(done), when);
+}
+
+void group::remove(std::uint64_t element, answer<outcome> done, brb::answer_when when) const {
+  execute({"remove", {std::to_string(element)}}, std::move(done), when);
+}
+
+void group::read(answer<expected<std::set<std::uint64_t>, explained>> done) const {
+  ask_replica<brb::value_read>(
+    caller_, replica_, brb::read_value{},
+    [done](const brb::value_read& value) {
+      if (!value.text)
+        return done(unexpected(explained{value.text.error()}));
+      done(value.values);
+    },
+    [done](const std::string& why) { done(unexpected(explained{why})); });
+}
+
+void group::ask(command question, answer<expected<std::string, explained>> done) const {
+  ask_replica<brb::value_read>(
+    caller_, replica_, brb::read_value{std::move(question)},
+    [done](const brb::value_read& value) {
+      done(value.text.map_error([](const std::string& error) { return explained{error}; }));
+    },
+    [done](const std::string& why) { done(unexpected(explained{why})); });
+}
+
+void group::catch_up(const peer_id& from, answer<outcome> done) const {
+  request_outcome(caller_, replica_, brb::catch_up_from{from}, std::move(done));
+}
+
+void group::retry(answer<outcome> done) const {
+  request_outcome(caller_, replica_, brb::retry_all{}, std::move(done));
+}
+
+void group::dump(answer<std::string> done) const {
+  ask_replica<brb::dump_text>(
+    caller_, replica_, brb::get_dump{}, [done](const brb::dump_text& dump) { done(dump.text); },
+    [done](const std::string& why) { done(why); });
+}
+
+} // namespace troupe::agreement

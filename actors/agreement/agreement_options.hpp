@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The options of agreement. They never change while a node runs.
+#pragma once
+
+#include "actors/agreement/broadcast/coded_payload.hpp"
+#include "actors/agreement/types/data_types.hpp"
+#include "messages/types/time.hpp"
+
+#include <functional>
+
+namespace troupe::brb {
+
+class replica_memory;
+
+struct agreement_options {
+  peer_id self;
+  std::string network;                         ///< the name that signatures cover
+  known_data_type type = data_types().front(); ///< the replicated data type; embedders may bring their own
+  bool manual_anti_entropy = false;            ///< true: only on command
+  duration anti_entropy_every = std::chrono::seconds{30}; ///< with each connected peer, unless manual
+  std::size_t members_soft_max = 7;                       ///< no join is voted for beyond this
+  bool consents = true;                  ///< to joining a group, see docs/protocols/membership.md
+  std::uint32_t batch_operations = 256;  ///< most operations in one broadcast; up to batch_operations_max
+  coding_rules coding = {};              ///< for payloads that this node sends
+  std::uint64_t checkpoint_every = 1024; ///< deliveries; 0 = no checkpoints
+  duration checkpoint_at_least_every = std::chrono::seconds{10}; ///< if anything was delivered
+  duration operation_resend_first = std::chrono::milliseconds{500};
+  duration vote_resend_first = std::chrono::seconds{1};
+  duration resend_max = std::chrono::seconds{30};
+
+  /// Called when the voters or the value have changed. Must not block. May be null.
+  std::function<void()> changed = nullptr;
+  /// Called when a checkpoint is stored, with the slots that it covers. May be null.
+  std::function<void(const delivered_vector&)> checkpointed = nullptr;
+  /// What the replica starts from. Null: the service reads it from the node's store.
+  std::shared_ptr<replica_memory> memory = nullptr;
+};
+
+} // namespace troupe::brb

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Defines agreement as a service: its settings, how it reads its stored state, and its parts of a node.
+#include "actors/agreement/agreement_interface.hpp"
+#include "actors/agreement/checkpoint/recovery.hpp"
+#include "messages/codec/promise_codec.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace troupe::agreement {
+namespace {
+
+constexpr std::string_view none = "none";
+
+/// A data type that the embedding program brings.
+using own_type = std::optional<known_data_type>;
+
+std::vector<std::string_view> type_names(const own_type& own) {
+  std::vector<std::string_view> names;
+  for (const auto& known : data_types())
+    names.push_back(known.name);
+  if (own)
+    names.push_back(own->name);
+  names.push_back(none);
+  return names;
+}
+
+std::vector<setting> table(const own_type& own) {
+  using number = std::uint64_t;
+  return {
+    setting{"type", "data type of the group, the same on all members; none: no agreement",
+            std::string{own ? own->name : default_data_type}}
+      .one_of(type_names(own))
+      .with_flag("TYPE")
+      .formerly("node.type"),
+    setting{"anti_entropy", "fetch missing votes and operations: auto (regularly) or manual (on command)",
+            std::string{"auto"}}
+      .one_of({"auto", "manual"})
+      .with_flag("MODE")
+      .formerly("node.anti_entropy"),
+    setting{"members_max", "vote for a join only up to this many members; the same on all members", number{7}}
+      .range(1, 32)
+      .formerly("node.members_max"),
+    setting{"join_consent",
+            "agree to join the group of a peer that asks, unless this node trusts another group", true}
+      .formerly("node.join_consent"),
+    setting{"batch_operations", "limit of operations in one broadcast; 1: no batches", number{256}}
+      .range(1, 1'024)
+      .formerly("brb.batch_operations"),
+    setting{"coded_send_min",
+            "send payloads of at least this many bytes in fragments, one per member; 0: never",
+            number{65'536}}
+      .range(0, brb::payload_max)
+      .formerly("brb.coded_send_min"),
+    setting{"coded_send_members", "send fragments only in groups with at least this many voters", number{7}}
+      .range(brb::coded_members_min, brb::signers_max)
+      .formerly("brb.coded_send_members"),
+    setting{"checkpoint_every",
+            "deliveries between two checkpoints; 0: no checkpoints, the whole history is kept", number{1'024}}
+      .range(0, 1'000'000)
+      .formerly("brb.checkpoint_every"),
+    setting{"checkpoint_interval_s", "seconds after which a checkpoint is made even with fewer deliveries",
+            number{10}}
+      .range(1, 86'400)
+      .formerly("brb.checkpoint_interval_s"),
+  };
+}
+
+/// The network name that signatures cover. The nodes of a group must also have the same data type, so the
+/// name includes the type unless it is the default.
+std::string signed_name(const std::string& network, std::string_view type) {
+  return type == default_data_type ? network : fmt::format("{}/{}", network, type);
+}
+
+brb::agreement_options options_of(const service_links& links, const section_values& with,
+                                  const own_type& own) {
+  brb::agreement_options options;
+  options.self = links.self;
+  const auto& type = with.text("type");
+  options.type = own && own->name == type ? *own : **find_data_type(type);
+  options.network = signed_name(links.network, options.type.name);
+  options.manual_anti_entropy = with.text("anti_entropy") == "manual";
+  options.members_soft_max = with.number("members_max");
+  options.consents = with.flag("join_consent");
+  options.batch_operations = static_cast<std::uint32_t>(with.number("batch_operations"));
+  options.coding = {with.number("coded_send_min"), with.number("coded_send_members")};
+  options.checkpoint_every = with.number("checkpoint_every");
+  options.checkpoint_at_least_every = std::chrono::seconds{with.number("checkpoint_interval_s")};
+  options.changed = links.changed;
+  return options;
+}
+
+/// Directories of earlier versions do not record their network and type. They take both from the settings,
+/// unless something in them was signed for another network or type.
+expected<void, explained> check_old_directory(const store::data_directory& data,
+                                              const std::vector<bytes>& promises, const std::string& network,
+                                              const known_data_type& type) {
+  const auto refused = [&](const std::string& why) {
+    return unexpected(explained{
+      fmt::format("the data directory {} cannot be used: its promises are {}, or choose another directory)",
+                  data.path().string(), why)});
+  };
+  if (!data.recorded(store::purpose::type).value()) {
+    std::vector<std::string> names;
+    for (const auto& known : data_types())
+      names.push_back(signed_name(network, known.name));
+    const auto found = brb::signed_network(promises, names);
+    for (std::size_t i = 0; i < names.size(); ++i)
+      if (found == names[i] && data_types()[i].name != type.name)
+        return refused(
+          fmt::format("those of --type {}, not {} (start with that type", data_types()[i].name, type.name));
+  }
+  if (!data.recorded(store::purpose::network).value()) {
+    const auto agreed = signed_name(network, type.name);
+    // Skips earlier promises: they may be unsigned, and signed_network() tries only a few.
+    const auto first =
+      std::ranges::find_if(promises, [](const auto& record) { return slot_of(record).has_value(); });
+    if (first != promises.end() && !brb::signed_network({first, promises.end()}, {&agreed, 1}))
+      return refused(fmt::format("not those of --network {} (start with the one it was made for", network));
+  }
+  return {};
+}
+
+/// A node that cannot read its promises does not start, as it could contradict them.
+expected<std::shared_ptr<brb::replica_memory>, explained>
+load_memory(const brb::agreement_options& options, const std::string& network, stored_state& stored) {
+  if (stored.directory)
+    if (const auto fits =
+          check_old_directory(*stored.directory, stored.promises.records, network, options.type);
+        !fits)
+      return unexpected(fits.error());
+  auto memory = brb::recover(stored.promises, *stored.records, options.type, options.network, stored.remarks);
+  if (!memory)
+    return memory;
+  if (stored.directory && !stored.directory->recorded(store::purpose::type).value())
+    if (const auto recorded = stored.directory->record(store::purpose::type, options.type.name); !recorded)
+      return unexpected(recorded.error());
+  return memory;
+}
+
+std::vector<metric> metrics_of(const brb::replica_counters& now) {
+  return {counter("overloaded_total", "votes, packets and commands refused because a queue was full",
+                  now.overloaded),
+          gauge("fragment_bytes", "fragments of large payloads that are not whole yet", now.fragment_bytes),
+          gauge("unsynced_promises", "promises and deliveries that are not on disk yet", now.unsynced),
+          gauge("waiting_commands", "commands that wait for a batch", now.waiting_commands),
+          counter("diverged_total", "checkpoints whose state differed from this node's", now.diverged),
+          counter("operations_delivered_total", "operations delivered here, of all sources", now.delivered)};
+}
+
+/// The group and how many operations this node has delivered.
+save_function save_with(const group& of, std::shared_ptr<const brb::replica_memory> memory) {
+  return [of, memory = std::move(memory)](const auto&, const saved_answer& done) {
+    of.view([done, type = of.type(),
+             delivered = memory->counters.delivered.load()](const membership::view_ptr& now) {
+      if (!now)
+        return done(unexpected(explained{"the voting group does not answer"}));
+      std::vector<std::string> voters;
+      for (const auto& one : now->voters())
+        voters.push_back(fmt::format("\"{}\"", short_name(one)));
+      snapshot::saved made;
+      made.state = fmt::format(R"({{"type":"{}","generation":{},"voters":[{}],"operations_delivered":{}}})",
+                               type, now->gen.value(), fmt::join(voters, ","), delivered);
+      done(std::move(made));
+    });
+  };
+}
+
+service_parts parts_of(const service_links& links, const brb::options_ptr& options) {
+  const running made{spawn_proxy<brb::replica_handle>(*links.system, links.context.named("replica-address")),
+                     std::string{options->type.name}, options->memory};
+  const group of{links, made};
+  const brb::replica_links with{links.peers, links.desk.crypto, links.store, made.replica};
+  service_parts parts;
+  parts.lanes = brb::replica_lanes(options, made.replica);
+  parts.children.push_back(make_child({"replica"}, made.replica, [options, with](auto& on, const auto& as) {
+    return brb::spawn_replica(on, as, options, with);
+  }));
+  parts.metrics = [memory = options->memory] { return metrics_of(memory->counters); };
+  parts.status = [made] {
+    return std::vector<std::pair<std::string, std::string>>{
+      {"type", made.type}, {"operations_delivered", std::to_string(made.memory->counters.delivered)}};
+  };
+  parts.commands = console_commands(links, of, brb::lane_name(brb::protocol_id, made.type));
+  parts.conditions = console_conditions(of);
+  parts.save = save_with(of, options->memory);
+  parts.handles = made;
+  return parts;
+}
+
+} // namespace
+
+const running* running_in(const std::vector<running_service>& all) {
+  const auto found = std::ranges::find(all, "agreement", &running_service::name);
+  return found == all.end() ? nullptr : std::any_cast<running>(&found->parts.handles);
+}
+
+service agreement_service(std::function<void(brb::agreement_options&)> adjust, const own_type& own) {
+  service made;
+  made.name = "agreement";
+  made.settings = table(own);
+  made.fits = [](const store::data_directory& data, const section_values& with) -> expected<void, explained> {
+    return with.text("type") == none ? expected<void, explained>{}
+                                     : data.expect(store::purpose::type, with.text("type"));
+  };
+  made.make = [adjust = std::move(adjust),
+               own](const service_links& links, const section_values& with,
+                    stored_state& stored) -> expected<std::optional<service_parts>, explained> {
+    if (with.text("type") == none)
+      return std::nullopt;
+    auto options = options_of(links, with, own);
+    if (adjust)
+      adjust(options);
+    if (!options.memory) {
+      auto memory = load_memory(options, links.network, stored);
+      if (!memory)
+        return unexpected(memory.error());
+      options.memory = std::move(*memory);
+    }
+    return parts_of(links, std::make_shared<const brb::agreement_options>(std::move(options)));
+  };
+  return made;
+}
+
+} // namespace troupe::agreement

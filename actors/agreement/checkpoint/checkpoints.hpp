@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Agrees on checkpoints, so that older records can be forgotten. Members take turns to propose the vector
+// that they have reached. Each member that reaches it and finds the same state signs it, and a quorum of
+// signatures makes the checkpoint. Pure; owned by the replica. See docs/protocols/brb.md, Checkpoints.
+#pragma once
+
+#include "actors/agreement/checkpoint/trailing_state.hpp"
+#include "actors/agreement/replica_part.hpp"
+
+namespace troupe::brb {
+
+constexpr duration proposal_timeout = std::chrono::seconds{5};       ///< then a new one is made
+constexpr duration checkpoint_votes_apart = std::chrono::seconds{1}; ///< for one proposer; each costs a state
+constexpr duration save_again_after = std::chrono::seconds{10};      ///< a full disk stays full for a while
+constexpr std::size_t checkpoint_checks_max = 8; ///< proofs whose signatures are being verified
+
+class checkpoints : replica_part {
+public:
+  explicit checkpoints(const replica_part& shared);
+
+  /// Something was delivered, or the members have changed.
+  void on_progress();
+  /// A checkpoint was stored, by this machine or by `state_transfer`.
+  void on_checkpointed();
+  void on_vote(const peer_id& from, const checkpoint_vote& what);
+  void on_checkpoint(const peer_id& from, const checkpoint_ptr& what);
+
+private:
+  struct proposal {
+    checkpoint_statement what;
+    std::map<peer_id, signature> seals = {};
+    std::set<peer_id> heard = {}; ///< members whose signatures have come
+  };
+  struct proposer {
+    std::optional<checkpoint_statement> waiting; ///< its latest proposal that we have not answered
+    time_point next_vote{};
+  };
+
+  bool is_newer(const delivered_vector& vector) const;
+  std::optional<time_point> own_turn() const;
+  std::optional<checkpoint_statement> statement_at(const delivered_vector& vector, generation gen);
+  void propose();
+  void vote_for(const peer_id& member, const checkpoint_statement& what);
+  void count_signature(const peer_id& member, const checkpoint_statement& what, const signature& seal);
+  void install_if_reached();
+  void log_divergence(const peer_id& member);
+  void send_to_members(const packet& what);
+
+  trailing_state trailing_;
+  std::optional<time_point> first_delivery_; ///< since the last checkpoint
+  std::optional<proposal> ours_;
+  time_point quiet_until_{}; ///< we propose nothing before: a proposal is open, or one has failed
+  std::map<peer_id, proposer> proposers_; ///< members only
+  std::size_t verifying_ = 0;
+  checkpoint_ptr proven_; ///< not stored yet, as we have not delivered all of it
+  bool saving_ = false;
+  bool has_yielded_ = false; ///< to another proposer, since the last checkpoint
+  timer wake_;
+};
+
+} // namespace troupe::brb

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/group/member_history.hpp"
+
+#include <utility>
+
+namespace troupe::membership {
+
+namespace {
+
+void apply_all(const std::set<reconfig>& changes, std::set<peer_id>& members) {
+  for (const auto& change : changes)
+    if (change.kind == change_kind::join)
+      members.insert(change.who);
+    else
+      members.erase(change.who);
+}
+
+} // namespace
+
+bool member_history::may_force(const reconfig& change) const {
+  std::size_t count = 0;
+  for (const auto& [gen, changes] : forced_)
+    count += changes.size() - (gen == view.gen && changes.contains(change));
+  return count < forced_max;
+}
+
+void member_history::force(generation gen, const reconfig& change) {
+  forced_[gen].erase({change.kind == change_kind::join ? change_kind::leave : change_kind::join, change.who});
+  forced_[gen].insert(change);
+  update_members_from(gen);
+  if (const auto& founders = view.members.begin()->second; !frozen_)
+    view.group = founders.empty() ? std::nullopt : std::optional{make_group_id(network_, founders)};
+}
+
+void member_history::decide(const signed_vote_ptr& vote) {
+  if (vote->gen <= view.gen)
+    return;
+  freeze(vote->group);
+  view.gen = vote->gen;
+  view.history[vote->gen] = vote;
+  view.members.try_emplace(vote->gen);
+  update_members_from(vote->gen);
+}
+
+void member_history::freeze(const group_id& group) {
+  if (!std::exchange(frozen_, true))
+    view.group = group;
+}
+
+// `first` is usually the current generation. Old logs may have a forced change after a later decision.
+void member_history::update_members_from(generation first) {
+  for (auto at = view.members.lower_bound(first); at != view.members.end(); ++at) {
+    auto& [gen, members] = *at;
+    members = at == view.members.begin() ? std::set<peer_id>{} : std::prev(at)->second;
+    if (const auto vote = view.history.find(gen); vote != view.history.end())
+      apply_all(vote->second->changes, members);
+    if (const auto forced = forced_.find(gen); forced != forced_.end())
+      apply_all(forced->second, members); // after the vote, so that `untrust` can undo it
+  }
+}
+
+} // namespace troupe::membership

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The group id and the members of each generation. They follow from decided votes and from the user's
+// `trust` and `untrust`. Pure; part of the replica's memory. See docs/protocols/membership.md.
+#pragma once
+
+#include "actors/agreement/group/view.hpp"
+
+namespace troupe::membership {
+
+constexpr std::size_t forced_max = 256; ///< forced changes over the life of the group
+
+class member_history {
+public:
+  explicit member_history(std::string network) : network_(std::move(network)) {}
+
+  /// Whether there is room for this change in the current generation.
+  bool may_force(const reconfig& change) const;
+  /// Changes a generation without a vote. In generation 0 it also changes the group id, until freeze().
+  void force(generation gen, const reconfig& change);
+  /// Begins the generation that this vote has decided. Ignores votes of known generations.
+  void decide(const signed_vote_ptr& vote);
+  /// Fixes the group id for good, as a vote or an operation has used it. Only the first call counts.
+  void freeze(const group_id& group);
+
+  membership::view view;
+
+private:
+  void update_members_from(generation first);
+
+  std::string network_;
+  bool frozen_ = false;
+  std::map<generation, std::set<reconfig>> forced_;
+};
+
+} // namespace troupe::membership

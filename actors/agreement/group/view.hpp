@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What a node knows about its voting group.
+#pragma once
+
+#include "messages/codec/membership_codec.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+namespace troupe::membership {
+
+struct view {
+  std::optional<group_id> group;                                          ///< none until somebody is trusted
+  generation gen;                                                         ///< the current one
+  std::map<generation, std::set<peer_id>> members = {{generation{}, {}}}; ///< of each generation up to it
+  std::map<generation, signed_vote_ptr> history;                          ///< the votes that decided them
+  /// The latest vote of each voter for the next generation, then both votes of each faulty voter.
+  std::vector<signed_vote_ptr> in_progress;
+  std::set<peer_id> faulty; ///< voters that are proven to contradict themselves in that vote
+
+  /// The members of the current generation.
+  const std::set<peer_id>& voters() const { return members.at(gen); }
+  /// Null for an unknown generation.
+  const std::set<peer_id>* members_of(generation g) const {
+    const auto found = members.find(g);
+    return found == members.end() ? nullptr : &found->second;
+  }
+  bool is_member(const peer_id& who) const { return voters().contains(who); }
+  bool is_member(const peer_id& who, generation g) const {
+    const auto* all = members_of(g);
+    return all && all->contains(who);
+  }
+  /// Whether it is a member of any generation.
+  bool was_member(const peer_id& who) const {
+    return std::any_of(members.rbegin(), members.rend(), [&](auto& one) { return one.second.contains(who); });
+  }
+  bool is_voted_on(const reconfig& change) const {
+    return std::ranges::any_of(in_progress, [&](const auto& vote) { return vote->changes.contains(change); });
+  }
+};
+
+using view_ptr = std::shared_ptr<const view>;
+
+} // namespace troupe::membership

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/group/vote_rules.hpp"
+
+#include "actors/agreement/group/ballot.hpp"
+#include "actors/agreement/group/consents.hpp"
+
+namespace troupe::membership {
+
+namespace {
+
+bool accuses_rightly(const signed_vote& vote) {
+  return std::ranges::all_of(vote.faults,
+                             [](const fault& one) { return contradict(*one.first, *one.second); });
+}
+
+std::optional<membership_errc> check_one(const signed_vote& vote, const view& now, std::size_t members_max) {
+  if (vote.ballot == ballot_kind::propose) {
+    if (const auto wrong = check_change(vote.change, now, members_max))
+      return wrong;
+    if (vote.change.kind == change_kind::join && !(vote.consent && is_valid_in(*vote.consent, vote.gen)))
+      return membership_errc::join_without_consent;
+  }
+  if (!accuses_rightly(vote))
+    return membership_errc::invalid_fault;
+  // A valid summary of super majorities is a decision, and does not get here.
+  if (vote.ballot == ballot_kind::super_majority &&
+      (is_summary(vote) || !shows_super_majority(vote, now.voters())))
+    return membership_errc::super_majority_ballot_is_not_super_majority;
+  if (!now.is_member(vote.voter))
+    return membership_errc::non_member;
+  return std::nullopt;
+}
+
+bool proves_decision(const signed_vote& vote, const view& now) {
+  const auto fits = [&](const signed_vote& one) {
+    return one.gen == now.gen.next() && one.group == now.group && accuses_rightly(one);
+  };
+  const auto holds = [&](const signed_vote_ptr& below) {
+    return fits(*below) &&
+           (below->ballot != ballot_kind::super_majority || shows_super_majority(*below, now.voters()));
+  };
+  return fits(vote) && !vote.changes.empty() && shows_decision(vote, now.voters()) &&
+         std::ranges::all_of(vote.all_nested, holds);
+}
+
+} // namespace
+
+std::optional<membership_errc> check_change(const reconfig& change, const view& now,
+                                            std::size_t members_max) {
+  const bool joins = change.kind == change_kind::join;
+  if (joins && now.is_member(change.who))
+    return membership_errc::join_request_for_existing_member;
+  if (joins && now.voters().size() >= members_max)
+    return membership_errc::members_at_capacity;
+  if (!joins && !now.is_member(change.who))
+    return membership_errc::leave_request_for_non_member;
+  return std::nullopt;
+}
+
+std::optional<membership_errc> check_vote(const signed_vote& vote, const view& now, std::size_t members_max) {
+  if (now.voters().empty())
+    return membership_errc::no_members;
+  if (vote.group != now.group)
+    return membership_errc::foreign_group;
+  if (vote.gen != now.gen.next())
+    return membership_errc::vote_not_for_next_generation;
+  for (const auto& below : vote.all_nested) {
+    if (below->gen != vote.gen)
+      return membership_errc::merged_votes_must_be_from_same_gen;
+    if (below->group != now.group)
+      return membership_errc::foreign_group;
+    if (const auto wrong = check_one(*below, now, members_max))
+      return wrong;
+  }
+  return check_one(vote, now, members_max);
+}
+
+signed_vote_ptr decision_in(const signed_vote_ptr& vote, const view& now) {
+  if (proves_decision(*vote, now))
+    return vote;
+  const auto below =
+    std::ranges::find_if(vote->all_nested, [&](auto& one) { return proves_decision(*one, now); });
+  return below == vote->all_nested.end() ? nullptr : *below;
+}
+
+bool agrees_with_history(const signed_vote& vote, const view& now) {
+  const auto decided = now.history.find(vote.gen);
+  return decided != now.history.end() && decided->second->changes == vote.changes;
+}
+
+} // namespace troupe::membership

@@ -1,0 +1,361 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/group/voting.hpp"
+
+#include "actors/agreement/group/quorum.hpp"
+#include "actors/agreement/group/vote_rules.hpp"
+
+namespace troupe::membership {
+
+namespace {
+
+// The key includes the signature, as a copy of a valid vote may have a false one.
+digest key_of_check(const signature_check& check) {
+  return sha256({check.message, check.seal});
+}
+
+/// The signatures in a bundle that are not known to be valid, each once.
+std::vector<signature_check> unverified_in(const signed_vote& vote, std::string_view network,
+                                           const crypto::seen_cache& known) {
+  std::vector<signature_check> checks;
+  std::set<digest> added;
+  const auto add = [&](const signature_check& check) {
+    if (const auto key = key_of_check(check); !known.contains(key) && added.insert(key).second)
+      checks.push_back(check);
+  };
+  const auto add_vote = [&](const signed_vote& one) {
+    add({one.voter, one.id, one.seal});
+    if (const auto& given = one.consent)
+      add({one.change.who, consent_digest(network, one.group, one.change.who, given->first, given->last),
+           given->seal});
+  };
+  for (const auto& below : vote.all_nested)
+    add_vote(*below);
+  add_vote(vote);
+  return checks;
+}
+
+} // namespace
+
+voting::voting(const replica_part& shared, consents& joiners)
+  : replica_part(shared), consents_(joiners), resend_after_(options_.vote_resend_first),
+    resend_timer_(out_, [this] { on_resend_timer(); }) {
+  if (const auto& own = memory_.own_vote; own && own->gen == view_.gen.next()) {
+    count_in(own);
+    resend_timer_.start(resend_after_);
+  }
+  publish_votes();
+}
+
+// ---- commands
+
+std::optional<membership_errc> voting::force(const reconfig& change) {
+  if (!change.who.ed25519_key())
+    return membership_errc::not_an_actor;
+  if (journal_.is_full() || !memory_.members.may_force(change))
+    return membership_errc::overloaded;
+  out_.log(info, "[BRB] {} is forcing {} to {}", short_name(self_), short_name(change.who),
+           change.kind == change_kind::join ? "join" : "leave");
+  journal_.write(forced_promise{view_.gen, change});
+  out_.push(brb::members_changed{});
+  return std::nullopt;
+}
+
+std::optional<membership_errc> voting::check_proposal(const reconfig& change) const {
+  if (!change.who.ed25519_key())
+    return membership_errc::not_an_actor;
+  if (signing_)
+    return membership_errc::vote_in_progress;
+  if (journal_.is_full())
+    return membership_errc::overloaded;
+  if (view_.voters().empty())
+    return membership_errc::no_members;
+  if (const auto wrong = check_change(change, view_, options_.members_soft_max))
+    return wrong;
+  if (!view_.is_member(self_))
+    return membership_errc::non_member;
+  const auto own = box_.vote_of(self_);
+  if (!may_vote() || (own && (own->ballot != ballot_kind::propose || own->change != change)))
+    return membership_errc::existing_vote_incompatible_with_new_vote;
+  return std::nullopt;
+}
+
+void voting::propose(const reconfig& change, const completion& done) {
+  if (const auto wrong = check_proposal(change))
+    return done(wrong);
+  const auto consent = change.kind == change_kind::join ? consents_.held(change.who) : std::nullopt;
+  if (change.kind == change_kind::join && !consent)
+    return consents_.ask(change.who, [=, this](auto wrong) { wrong ? done(wrong) : propose(change, done); });
+  sign_vote(make_proposal(options_.network, *view_.group, view_.gen.next(), self_, change, consent), false);
+  done(std::nullopt);
+}
+
+// ---- votes of others
+
+void voting::on_vote(const peer_id& from, const signed_vote_ptr& vote) {
+  tell_decision(from, *vote);
+  if (agrees_with_history(*vote, view_))
+    return;
+  if (view_.group && vote->group != view_.group)
+    return out_.refuse(from, membership_errc::foreign_group);
+  if (verifying_ + inbox_.size() >= waiting_votes_max)
+    return out_.refuse(from, membership_errc::overloaded);
+  ++verifying_;
+  const auto checks = unverified_in(*vote, options_.network, verified_);
+  out_.verify(checks, [=, this](bool valid) {
+    --verifying_;
+    if (!valid)
+      return out_.refuse(from, membership_errc::signature);
+    for (const auto& check : checks)
+      verified_.insert(key_of_check(check));
+    inbox_.push_back({from, vote});
+    process_inbox();
+  });
+}
+
+void voting::process_inbox() {
+  while (!signing_ && !inbox_.empty()) {
+    const auto next = std::move(inbox_.front());
+    inbox_.pop_front();
+    process(next);
+  }
+}
+
+void voting::process(const received& input) {
+  const auto& [from, vote] = input;
+  if (agrees_with_history(*vote, view_) || (vote->gen > view_.gen.next() && hold_for_later(input)))
+    return;
+  log_handling(from);
+  if (journal_.is_full())
+    return out_.refuse(from, membership_errc::overloaded); // it is resent, or comes by anti-entropy
+  // A decision counts whatever single votes we hold, so that a faulty voter cannot block us.
+  if (const auto decision = decision_in(vote, view_)) {
+    out_.log(info, "[MBR] Detected super majority over super majorities");
+    out_.log(info, "[MBR] Adding vote to history");
+    return decide(decision);
+  }
+  if (const auto wrong = check_vote(*vote, view_, options_.members_soft_max))
+    return out_.refuse(from, *wrong);
+  memory_.members.freeze(vote->group);
+  const auto known = box_.vote_of(vote->voter);
+  if (count_in(vote))
+    resend(); // the others need the proof of the fault, too
+  if (const auto kept = box_.vote_of(from); kept && kept->id == vote->id && !is_binding(*kept))
+    renewed_.insert(from);
+  if (vote->voter == from && box_.faults().contains(from))
+    out_.refuse(from, known && contradict(*known, *vote)
+                        ? membership_errc::existing_vote_incompatible_with_new_vote
+                        : membership_errc::voter_changed_mind);
+  respond_to(*vote);
+}
+
+// A joiner gets the decision that let it in before the decisions that led to it.
+bool voting::hold_for_later(const received& input) {
+  if (later_.size() == waiting_votes_max) {
+    const auto farthest = std::ranges::max_element(later_, {}, [](const auto& one) { return one.vote->gen; });
+    if (farthest->vote->gen <= input.vote->gen)
+      return false;
+    later_.erase(farthest);
+  }
+  if (later_.empty())
+    out_.push(brb::behind{});
+  later_.push_back(input);
+  return true;
+}
+
+/// Counts a vote and those that it nests. Returns whether that has proven a voter faulty.
+bool voting::count_in(const signed_vote_ptr& vote) {
+  const auto convicted = box_.add(vote);
+  for (const auto& who : convicted)
+    out_.log(warn, "[MBR] {} contradicts itself: its votes for generation {} do not count", short_name(who),
+             vote->gen.value());
+  publish_votes();
+  return !convicted.empty();
+}
+
+void voting::publish_votes() {
+  auto& shown = memory_.members.view;
+  shown.in_progress.clear();
+  shown.faulty.clear();
+  for (const auto& [voter, vote] : box_.votes())
+    shown.in_progress.push_back(vote);
+  for (const auto& [voter, proof] : box_.faults()) {
+    shown.faulty.insert(voter);
+    shown.in_progress.insert(shown.in_progress.end(), {proof.first, proof.second});
+  }
+}
+
+// ---- our votes
+
+bool voting::may_vote() const {
+  return view_.is_member(self_) && !box_.faults().contains(self_);
+}
+
+void voting::respond_to(const signed_vote& latest) {
+  if (!may_vote())
+    return;
+  const auto& votes = box_.votes();
+  if (is_split(votes, voters()))
+    return on_split();
+  if (is_decided(votes, voters())) {
+    out_.log(info, "[MBR] Detected super majority over super majorities");
+    return cast(ballot_kind::super_majority, super_majorities_for(count(votes).winner, votes), true);
+  }
+  if (is_super_majority(votes, voters()))
+    return on_super_majority();
+  if (votes.contains(self_) || !votes.contains(latest.voter))
+    return;
+  // We have not voted yet, so we adopt this vote.
+  if (latest.ballot != ballot_kind::propose)
+    return cast(latest.ballot, latest.nested);
+  sign_vote(make_proposal(options_.network, *view_.group, latest.gen, self_, latest.change, latest.consent),
+            false);
+}
+
+void voting::on_split() {
+  out_.log(debug, "[MBR] Detected split vote");
+  const auto proposals = proposals_of(box_.votes());
+  std::set<reconfig> changes;
+  for (const auto& one : proposals)
+    changes.insert(one->change);
+  // If our vote binds us, somebody may have seen its changes decided.
+  const auto own = box_.vote_of(self_);
+  if (!own ||
+      (own->changes != changes && (!is_binding(*own) || is_dead(own->changes, box_.votes(), voters()))))
+    cast(ballot_kind::merge, proposals);
+}
+
+void voting::on_super_majority() {
+  out_.log(info, "[MBR] Detected super majority");
+  const auto winner = count(box_.votes()).winner;
+  if (const auto own = box_.vote_of(self_)) {
+    const auto& ours = own->changes;
+    if (!std::ranges::includes(winner, ours) ||
+        (is_binding(*own) && (ours == winner || !is_dead(ours, box_.votes(), voters()))))
+      return;
+  }
+  out_.log(info, "[MBR] broadcasting super majority");
+  cast(ballot_kind::super_majority, grounds_for(winner, box_.votes()));
+}
+
+void voting::cast(ballot_kind ballot, const std::vector<signed_vote_ptr>& nested, bool decides) {
+  const auto make = [&](std::vector<fault> faults) {
+    return make_ballot(options_.network, *view_.group, view_.gen.next(), self_, ballot, nested,
+                       std::move(faults));
+  };
+  auto vote = make(box_.provable_faults());
+  if (!vote)
+    vote = make({}); // no room for the faults; most quorums do not need them
+  if (!vote)
+    return out_.log(error, "[MBR] cannot cast: {}", name(vote.error()));
+  sign_vote(*std::move(vote), decides);
+}
+
+void voting::sign_vote(signed_vote vote, bool decides) {
+  signing_ = true;
+  memory_.members.freeze(vote.group);
+  const auto own = std::make_shared<signed_vote>(std::move(vote));
+  out_.sign(own->id, [=, this](const signature& seal) {
+    signing_ = false;
+    own->seal = seal;
+    verified_.insert(key_of_check({self_, own->id, seal}));
+    if (decides) {
+      auto told = view_.voters();
+      decide(own);
+      if (!options_.manual_anti_entropy)
+        told.insert(view_.voters().begin(), view_.voters().end());
+      told.erase(self_);
+      for (const auto& member : told)
+        journal_.send_when_synced(member, signed_vote_ptr{own});
+    } else {
+      on_own_vote(own);
+    }
+    process_inbox();
+  });
+}
+
+void voting::on_own_vote(const signed_vote_ptr& vote) {
+  journal_.write(own_vote_promise{vote});
+  if (const auto last = box_.vote_of(self_);
+      !last || last->changes != vote->changes || last->ballot != vote->ballot)
+    resend_timer_.start(resend_after_ = options_.vote_resend_first);
+  count_in(vote);
+  for (const auto& member : view_.voters())
+    if (member != self_)
+      journal_.send_when_synced(member, vote);
+  log_handling(self_);
+  respond_to(*vote);
+}
+
+void voting::decide(const signed_vote_ptr& vote) {
+  journal_.write(decided_promise{vote});
+  box_ = {};
+  publish_votes();
+  votes_at_resend_.clear();
+  renewed_.clear();
+  resend_timer_.stop();
+  for (const auto& change : vote->changes)
+    consents_.forget(change.who);
+  if (told_decision_.size() > forced_max)
+    told_decision_.clear();
+  const auto due =
+    std::ranges::stable_partition(later_, [&](auto& one) { return one.vote->gen > view_.gen.next(); });
+  inbox_.insert(inbox_.begin(), due.begin(), due.end());
+  later_.erase(due.begin(), due.end());
+  out_.push(brb::members_changed{});
+}
+
+// ---- resending
+
+/// Tells a member that still votes on a generation, once, how it was decided.
+void voting::tell_decision(const peer_id& who, const signed_vote& late) {
+  const auto decided = view_.history.find(late.gen);
+  if (decided == view_.history.end() || is_summary(late) ||
+      !view_.is_member(who, generation{late.gen.value() - 1}))
+    return;
+  if (auto& told = told_decision_[who]; told < late.gen) {
+    told = late.gen;
+    journal_.send_when_synced(who, decided->second);
+  }
+}
+
+void voting::on_connected(const peer_id& peer) {
+  told_decision_.erase(peer);
+  resend_to(peer);
+}
+
+void voting::resend_to(const peer_id& member) {
+  if (member == self_ || !view_.is_member(member))
+    return;
+  if (const auto own = box_.vote_of(self_))
+    journal_.send_when_synced(member, own);
+  for (const auto& [voter, proof] : box_.faults())
+    if (voter != member)
+      for (const auto& vote : {proof.first, proof.second})
+        journal_.send_when_synced(member, vote);
+}
+
+void voting::resend() {
+  for (const auto& member : view_.voters())
+    resend_to(member);
+}
+
+void voting::on_resend_timer() {
+  const auto own = box_.vote_of(self_);
+  if (!own)
+    return;
+  resend();
+  out_.push(brb::behind{});
+  if (!signing_)
+    respond_to(*own); // after a restart or `untrust`, the votes that we have may be enough
+  // Silent members may be faulty, so nobody may wait for them for ever. We merge if no vote has changed for
+  // a long time, and a quorum of voters that are not bound is still waiting.
+  const bool unchanged = same_positions(std::exchange(votes_at_resend_, box_.votes()), box_.votes());
+  const auto waiting = std::exchange(renewed_, {}).size() + 1; // with us
+  if (resend_after_ >= std::min(stall_after, options_.resend_max) && unchanged && !signing_ && may_vote() &&
+      brb::is_quorum(waiting + voters().faulty, voters().members) &&
+      !is_super_majority(box_.votes(), voters()))
+    on_split();
+  resend_timer_.start(resend_after_ = std::min(2 * resend_after_, options_.resend_max));
+}
+
+} // namespace troupe::membership

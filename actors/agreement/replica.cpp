@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/replica.hpp"
+
+#include "actors/agreement/frame_texts.hpp"
+#include "messages/codec/hex.hpp"
+#include "messages/types/overloaded.hpp"
+
+namespace troupe::brb {
+
+replica::replica(const replica_part& shared) : replica_part(shared) {
+  out_.push(members_changed{});
+}
+
+// ---- packets
+
+void replica::on_packet(const peer_id& from, const packet& what) {
+  // Without its checkpoint, a node takes only votes and what brings it a new one.
+  if (memory_.lost && !is_voting(what) && !std::holds_alternative<anti_entropy_page>(what) &&
+      !std::holds_alternative<state_page>(what))
+    return;
+  std::visit(overloaded{
+               [&](const send_ptr& one) { on_request(from, one); },
+               [&](const fragment_ptr& one) { on_fragment(from, one); },
+               [&](const echo_message& one) { operations_.on_echo(from, one); },
+               [&](const certificate_packet& one) {
+                 if (one.what->header.sequence <= memory_.of(one.what->header.source).delivered())
+                   totality_.tell_again(from);
+                 deliveries_.on_certificate(from, one.what);
+               },
+               [&](const delivered_message& one) { on_vector(from, one); },
+               [&](const anti_entropy_request& one) {
+                 page_server_.on_request(from, one);
+                 totality_.tell_again(from); // it may have restarted
+               },
+               [&](const anti_entropy_page& one) { on_page(from, one); },
+               [&](const checkpoint_vote& one) { checkpoints_.on_vote(from, one); },
+               [&](const checkpoint_ptr& one) { checkpoints_.on_checkpoint(from, one); },
+               [&](const state_request& one) { state_transfer_.on_request(from, one); },
+               [&](const state_page& one) { state_transfer_.on_part(from, one); },
+               [&](const equivocation& one) { accusations_.on_evidence(from, one); },
+               [&](const lock_query& one) { lock_export_.on_query(from, one); },
+               [&](const lock_answer_ptr& one) { lock_import_.on_answer(from, one); },
+               [&](const membership::signed_vote_ptr& one) { voting_.on_vote(from, one); },
+               [&](const membership::consent_request& one) { consents_.on_request(from, one); },
+               [&](const membership::consent_answer& one) { consents_.on_answer(from, one); },
+             },
+             what);
+}
+
+void replica::on_request(const peer_id& from, const send_ptr& what) {
+  locks_.on_request(from, what);
+  const auto& header = what->header;
+  if (fragments_.collects(header) && locks_.request_for(header.source, header.sequence))
+    fragments_.close(header);
+  deliveries_.on_payload(header.source);
+}
+
+void replica::on_fragment(const peer_id& from, const fragment_ptr& what) {
+  const auto& header = what->header;
+  if (from == header.source)
+    locks_.on_request(from,
+                      std::make_shared<const send_message>(send_message{header.gen, header, what->seal, {}}));
+  if (locks_.request_for(header.source, header.sequence))
+    fragments_.close(header);
+  if (const auto whole = fragments_.on_fragment(from, what))
+    locks_.on_request(header.source, whole);
+  deliveries_.on_payload(header.source);
+}
+
+void replica::on_vector(const peer_id& from, const delivered_message& what) {
+  if (!check_group(from, what.group))
+    return;
+  if (const auto wrong = operations_.check(what.delivered))
+    return out_.refuse(from, *wrong);
+  totality_.on_vector(from, what.delivered);
+}
+
+void replica::on_page(const peer_id& from, const anti_entropy_page& page) {
+  if (!anti_entropy_.on_page(from, page))
+    return;
+  for (const auto& vote : page.votes)
+    voting_.on_vote(from, vote);
+  // The rest may be of generations that these votes decide, so it waits until they are verified.
+  out_.verify({}, [=, this](bool) {
+    if (page.checkpoint)
+      state_transfer_.on_offer(from, page.checkpoint);
+    if (!memory_.lost)
+      deliveries_.on_page(from, page.certificates);
+  });
+}
+
+void replica::on_connected(const peer_id& peer) {
+  voting_.on_connected(peer);
+  accusations_.on_connected(peer);
+  operations_.resend_requests({peer});
+  totality_.on_connected(peer);
+  anti_entropy_.on_connected(peer);
+}
+
+void replica::on_disconnected(const peer_id& peer) {
+  totality_.on_disconnected(peer);
+  anti_entropy_.on_disconnected(peer);
+  page_server_.on_disconnected(peer);
+}
+
+// ---- events
+
+void replica::on_event(const effect& event) {
+  std::visit(overloaded{
+               [&](const certified& one) { deliveries_.on_certified(one.what); },
+               [&](const delivered& one) {
+                 on_progress(one.what->header.source);
+                 anti_entropy_.on_progress();
+                 totality_.on_progress();
+                 checkpoints_.on_progress();
+               },
+               [&](const members_changed&) { on_group_changed(); },
+               [&](const checkpointed& one) {
+                 checkpoints_.on_checkpointed();
+                 if (one.fetched) {
+                   on_group_changed();
+                   anti_entropy_.on_behind({});
+                 }
+               },
+               [&](const locks_imported& one) { on_progress(one.source); },
+               [&](const behind& one) { anti_entropy_.on_behind(one); },
+               [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
+               // If this fails because we have voted for something else, `accusations` tries again.
+               [&](const expel& one) {
+                 voting_.propose({membership::change_kind::leave, one.who}, [](auto) {});
+               },
+               [&](const log_failed&) { operations_.on_log_failed(); },
+               [](const auto&) {}, // an order for the actor
+             },
+             event);
+}
+
+void replica::on_progress(const peer_id& source) {
+  if (memory_.lost)
+    return;
+  source == self_ ? operations_.on_progress() : locks_.on_progress(source);
+  fragments_.on_progress(source);
+  lock_export_.on_progress(source);
+}
+
+/// The members or the checkpoint have changed, which may concern every source.
+void replica::on_group_changed() {
+  ledger_.refresh();
+  operations_.on_members_changed();
+  accusations_.on_members_changed();
+  anti_entropy_.on_members_changed();
+  if (memory_.lost)
+    return;
+  lock_import_.on_members_changed();
+  for (const auto& source : memory_.all_sources()) {
+    on_progress(source);
+    deliveries_.on_progress(source);
+  }
+  totality_.on_progress();
+  checkpoints_.on_progress();
+}
+
+void replica::flush() {
+  do {
+    operations_.flush();
+    journal_.flush();
+  } while (out_.flush());
+}
+
+// ---- commands
+
+void replica::execute(request_id id, std::vector<command> commands, answer_when when) {
+  operations_.submit(id, std::move(commands), when);
+}
+
+void replica::change_members(request_id id, const membership::reconfig& change, bool forced) {
+  const bool joins = change.kind == membership::change_kind::join;
+  out_.log(info, "[P2P] {} actor: {}",
+           forced ? (joins ? "Trusting" : "Untrusting")
+                  : (joins ? "Starting join for" : "Starting leave for"),
+           short_name(change.who));
+  const auto done = [this, id](std::optional<membership::membership_errc> wrong) {
+    out_.push(answer{id, {std::string{wrong ? name(*wrong) : ""}}});
+  };
+  forced ? done(voting_.force(change)) : voting_.propose(change, done);
+}
+
+std::optional<brb_errc> replica::catch_up(const peer_id& peer) {
+  out_.log(info, "[P2P] Starting anti-entropy with actor: {}", short_name(peer));
+  return anti_entropy_.ask(peer) ? std::nullopt : std::optional{brb_errc::overloaded};
+}
+
+void replica::retry() {
+  operations_.resend_requests({});
+  voting_.resend();
+  totality_.retry();
+}
+
+std::string replica::dump() const {
+  auto text = fmt::format("actor: {}\ngroup: {}\ngeneration: {}\n", short_name(self_),
+                          view_.group ? to_hex(*view_.group) : "none", view_.gen.value());
+  for (const auto& [gen, members] : view_.members)
+    text += fmt::format("members of {}: {}\n", gen.value(), names_of(members));
+  for (const auto& [gen, vote] : view_.history)
+    text += fmt::format("history {}: {}\n", gen.value(), membership::text(*vote));
+  for (const auto& vote : view_.in_progress)
+    text += fmt::format("vote in progress: {}\n", membership::text(*vote));
+  for (const auto& [source, sequence] : memory_.delivered())
+    text += fmt::format("delivered: {}.{}\n", short_name(source), sequence);
+  return text + fmt::format("own sequence: {}, undelivered: {}, waiting: {}, unsynced: {}, promises: {}",
+                            operations_.last_sequence(), operations_.undelivered(), operations_.waiting(),
+                            memory_.unsynced.size(), memory_.lost ? "waiting for a checkpoint" : "readable");
+}
+
+} // namespace troupe::brb

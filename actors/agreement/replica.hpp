@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// This node's part in its voting group. The replica consists of small machines and makes no decisions itself:
+// it passes packets, commands and events to the machines that they concern. Pure; owned by the replica actor.
+// docs/walkthrough.md follows one operation through it.
+#pragma once
+
+#include "actors/agreement/broadcast/deliveries.hpp"
+#include "actors/agreement/broadcast/operations.hpp"
+#include "actors/agreement/checkpoint/checkpoints.hpp"
+#include "actors/agreement/checkpoint/state_transfer.hpp"
+#include "actors/agreement/group/accusations.hpp"
+#include "actors/agreement/group/voting.hpp"
+#include "actors/agreement/sync/lock_export.hpp"
+#include "actors/agreement/sync/page_server.hpp"
+#include "actors/agreement/sync/totality.hpp"
+
+namespace troupe::brb {
+
+class replica : replica_part {
+public:
+  /// Continues from the memory.
+  explicit replica(const replica_part& shared);
+
+  // ---- from peers
+  void on_packet(const peer_id& from, const packet& what);
+  void on_connected(const peer_id& peer);
+  void on_disconnected(const peer_id& peer);
+
+  // ---- from the user. If there is an id, an `answer` with it follows.
+  void execute(request_id id, std::vector<command> commands, answer_when when);
+  /// `forced`: trust or untrust. Otherwise join or leave.
+  void change_members(request_id id, const membership::reconfig& change, bool forced);
+  /// Starts anti-entropy with a peer. Fails if too many are asked already.
+  std::optional<brb_errc> catch_up(const peer_id& peer);
+  /// Sends again what has not been acknowledged.
+  void retry();
+  /// The state as readable text.
+  std::string dump() const;
+
+  // ---- from the actor
+  /// Call it with each effect of the outbox, in order.
+  void on_event(const effect& event);
+  /// Starts the batches, writes and crypto jobs that the last inputs have led to.
+  void flush();
+
+private:
+  void on_request(const peer_id& from, const send_ptr& what);
+  void on_fragment(const peer_id& from, const fragment_ptr& what);
+  void on_vector(const peer_id& from, const delivered_message& what);
+  void on_page(const peer_id& from, const anti_entropy_page& page);
+  void on_progress(const peer_id& source);
+  void on_group_changed();
+
+  ledger ledger_{options_, memory_};
+  membership::consents consents_{*this};
+  membership::voting voting_{*this, consents_};
+  accusations accusations_{*this};
+  lock_import lock_import_{*this};
+  lock_export lock_export_{*this, lock_import_};
+  operations operations_{*this, ledger_};
+  fragments fragments_{*this};
+  locks locks_{*this, ledger_, lock_import_};
+  deliveries deliveries_{*this, ledger_, locks_, fragments_};
+  anti_entropy anti_entropy_{*this};
+  page_server page_server_{*this};
+  totality totality_{*this};
+  checkpoints checkpoints_{*this};
+  state_transfer state_transfer_{*this};
+};
+
+} // namespace troupe::brb

@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The replica actor: it turns messages into inputs of the replica, and its orders into messages. Instances
+// are linked to it, so if one of them crashes, all start again from the memory.
+#include "actors/agreement/broadcast/instance_actor.hpp"
+#include "actors/agreement/checkpoint/checkpoint_records.hpp"
+#include "actors/agreement/frame_texts.hpp"
+#include "actors/agreement/outbox_shell_actor.hpp"
+#include "actors/agreement/replica.hpp"
+#include "actors/agreement/types/orswot.hpp"
+
+namespace troupe::brb {
+
+namespace {
+
+/// Sent to itself. It queues behind the waiting messages, so that they share one job, one sync and one batch.
+struct flush_now {};
+
+using replica_inside = replica_handle::extend<takes<crypto_result>, takes<persisted>, takes<certified>,
+                                              takes<flush_now>, takes<timer_fired>>;
+struct replica_state;
+using replica_self = self_ptr<replica_inside, replica_state>;
+
+class replica_shell : outbox_shell<replica_self> {
+public:
+  replica_shell(replica_self self, node_context context, options_ptr options, replica_links links)
+    : outbox_shell(self, std::move(context), std::move(options), std::move(links)) {}
+
+  void start();
+  replica_inside::behavior_type behaviour();
+
+private:
+  struct open_request {
+    std::shared_ptr<sure_answer<executed>> done;
+    std::size_t commands;
+    time_point deadline;
+  };
+
+  void feed(const outbox::task& input, const peer_id& from = {});
+  request_id open(std::shared_ptr<sure_answer<executed>> done, std::size_t commands);
+  void expire_requests();
+  void flush();
+  void serve(effect& next);
+  value_read read(const command& question) const;
+
+  using outbox_shell::carry_out;
+  void carry_out(persist& order);
+  void carry_out(save_checkpoint& order);
+  void carry_out(answer& order);
+  void carry_out(start_instance& order);
+  void carry_out(tell_instance& order);
+  void carry_out(stop_instance& order);
+
+  replica_memory& memory_ = *options_->memory;
+  journal journal_{memory_, out_};
+  std::optional<replica> replica_;
+  std::map<std::uint64_t, instance_handle> instances_; ///< by sequence number; pipeline_max
+  std::map<request_id, open_request> requests_;        ///< commands_max, and the joins that wait
+  request_id last_request_;
+  timer deadline_{out_, [this] { expire_requests(); }}; ///< of the oldest request
+  bool flush_requested_ = false;
+  bool changed_ = false; ///< the value or the voters, since the last flush
+};
+
+struct replica_state {
+  /// A supervisor that is killed does not wait for its children, so the last replica may still be running.
+  std::unique_ptr<std::atomic<bool>, decltype([](auto* in_use) { *in_use = false; })> claim;
+  std::optional<replica_shell> shell;
+  static inline const char* name = "replica";
+};
+
+void replica_shell::start() {
+  self_->set_exit_handler([this](caf::exit_msg& told) {
+    if (!failed(told.reason))
+      return;
+    // The last deliveries may still wait for their write.
+    if (const auto& rest = memory_.unsynced; told.reason == caf::exit_reason::user_shutdown && !rest.empty())
+      send(self_, links_.store, persist_order{{{}, {rest.begin(), rest.end()}}, persist_taker{}});
+    self_->quit(told.reason);
+  });
+  send(self_, links_.peers, peer::subscribe{links_.address}); // it tells us who is connected already
+  feed([&] { replica_.emplace(replica_part{*options_, memory_, journal_, out_}); });
+}
+
+void replica_shell::feed(const outbox::task& input, const peer_id& from) {
+  run(from, input, [this](effect& next) { serve(next); });
+  if (self_->mailbox().empty())
+    return flush();
+  const trace_scope none{{}};
+  if (!std::exchange(flush_requested_, true))
+    send(self_, handle<takes<flush_now>>{self_}, flush_now{});
+}
+
+void replica_shell::flush() {
+  for (bool more = true; more;) {
+    more = false;
+    run(
+      {}, [&] { replica_->flush(); },
+      [&](effect& next) {
+        serve(next);
+        more = true;
+      });
+  }
+  send_all_frames();
+  if (std::exchange(changed_, false) && options_->changed)
+    options_->changed();
+  const trace_scope none{{}};
+  if (const auto at = out_.next_wake())
+    send_after(self_, handle<takes<timer_fired>>{self_}, *at - out_.now(), timer_fired{*at});
+}
+
+request_id replica_shell::open(std::shared_ptr<sure_answer<executed>> done, std::size_t commands) {
+  last_request_ = last_request_.next();
+  requests_.emplace(last_request_, open_request{std::move(done), commands, out_.now() + answer_timeout});
+  if (!deadline_.running())
+    deadline_.start(answer_timeout);
+  return last_request_;
+}
+
+void replica_shell::expire_requests() {
+  for (; !requests_.empty(); requests_.erase(requests_.begin())) {
+    const auto& oldest = requests_.begin()->second;
+    if (oldest.deadline > out_.now())
+      return deadline_.start(oldest.deadline - out_.now());
+    oldest.done->end({std::vector<std::string>(oldest.commands, no_answer_in_time)});
+  }
+}
+
+void replica_shell::serve(effect& next) {
+  replica_->on_event(next);
+  std::visit(
+    [this]<class Effect>(Effect& one) {
+      if constexpr (requires { this->carry_out(one); })
+        carry_out(one);
+      if constexpr (std::same_as<Effect, members_changed>)
+        send(self_, links_.peers, peer::protect{"voting", memory_.members.view.voters()});
+      if constexpr (std::same_as<Effect, checkpointed>)
+        if (options_->checkpointed)
+          options_->checkpointed(memory_.checkpoint.delivered());
+      changed_ = changed_ || std::same_as<Effect, delivered> || std::same_as<Effect, members_changed> ||
+                 std::same_as<Effect, checkpointed>;
+    },
+    next);
+}
+
+void replica_shell::carry_out(persist& order) {
+  send(self_, links_.store, persist_order{std::move(order), persist_taker{self_}});
+}
+
+void replica_shell::carry_out(save_checkpoint& order) {
+  const auto& covered = order.what.delivered();
+  send(self_, links_.store,
+       store::supersede_order{order.id, persist_taker{self_}, records_of(order.what), still_binding(covered),
+                              encode(promise{covered_promise{covered}})});
+}
+
+void replica_shell::carry_out(answer& order) {
+  if (const auto asked = requests_.extract(order.to))
+    asked.mapped().done->end({std::move(order.errors)});
+}
+
+void replica_shell::carry_out(start_instance& order) {
+  const auto sequence = order.request->header.sequence;
+  const auto started = spawn_instance(self_->system(), context_.named("instance"), options_, links_,
+                                      handle<takes<certified>>{self_}, std::move(order));
+  self_->link_to(started);
+  instances_.emplace(sequence, started);
+}
+
+void replica_shell::carry_out(tell_instance& order) {
+  const auto to = instances_.at(order.sequence);
+  send(self_, to, std::move(order));
+}
+
+void replica_shell::carry_out(stop_instance& order) {
+  if (const auto ended = instances_.extract(order.sequence))
+    self_->unlink_from(ended.mapped());
+}
+
+value_read replica_shell::read(const command& question) const {
+  if (memory_.lost)
+    return {unexpected(std::string{name(brb_errc::checkpoint_damaged)}), {}};
+  const auto* set = dynamic_cast<const orswot::replica*>(memory_.value.get());
+  return {memory_.value->answer(question), set ? set->values() : std::set<std::uint64_t>{}};
+}
+
+replica_inside::behavior_type replica_shell::behaviour() {
+  return {
+    [this](const frames_received& batch) {
+      const auto& from = batch.how.from;
+      feed(
+        [&] {
+          for (const auto& one : batch.frames)
+            if (const auto what = to_packet(one, options_->network))
+              replica_->on_packet(from, *what);
+            else
+              out_.refuse(from, what.error());
+        },
+        from);
+    },
+    [this](execute& wanted) {
+      feed([&] {
+        const auto id = open(std::move(wanted.done), wanted.what.size());
+        replica_->execute(id, std::move(wanted.what), wanted.when);
+      });
+    },
+    [this](const crypto_result& result) { feed([&] { out_.on_result(result); }); },
+    [this](const persisted& result) { feed([&] { out_.on_result(result); }); },
+    [this](const certified& done) { feed([&] { out_.push(done); }); },
+    [this](flush_now) {
+      flush_requested_ = false;
+      flush();
+    },
+    [this](const timer_fired& fired) { feed([&] { out_.wake(fired.at); }); },
+    [this](const peer::joined& event) { feed([&] { replica_->on_connected(event.peer); }); },
+    [this](const peer::left& event) { feed([&] { replica_->on_disconnected(event.peer); }); },
+    [this](const change_members& wanted) {
+      auto promised = self_->make_response_promise<executed>();
+      const auto deliver = [promised](executed result) mutable { promised.deliver(std::move(result)); };
+      const auto done = std::make_shared<sure_answer<executed>>(deliver, executed{{replica_restarted}});
+      feed([&] { replica_->change_members(open(done, 1), wanted.what, wanted.forced); });
+      return promised;
+    },
+    [this](const catch_up_from& wanted) {
+      std::optional<brb_errc> wrong;
+      feed([&] { wrong = replica_->catch_up(wanted.peer); });
+      return executed{{std::string{wrong ? name(*wrong) : ""}}};
+    },
+    [this](retry_all) {
+      feed([&] { replica_->retry(); });
+      return executed{{""}};
+    },
+    [this](const read_value& asked) { return read(asked.question); },
+    [this](get_view) { return view_message{std::make_shared<const membership::view>(memory_.members.view)}; },
+    [this](get_dump) { return dump_text{replica_->dump()}; }};
+}
+
+replica_inside::behavior_type replica_actor(replica_self self, node_context context, options_ptr options,
+                                            replica_links links) {
+  if (options->memory->in_use.exchange(true))
+    throw std::runtime_error{"the last replica has not ended yet"};
+  self->state.claim.reset(&options->memory->in_use);
+  auto& shell = self->state.shell.emplace(self, std::move(context), options, std::move(links));
+  shell.start();
+  return shell.behaviour();
+}
+
+} // namespace
+
+std::uint32_t cost_of(const refusal::reason& why) {
+  using enum brb_errc;
+  const auto is = [&](auto... codes) { return (... || (why == refusal::reason{codes})); };
+  if (std::holds_alternative<agreement_codec_errc>(why) ||
+      is(brb_errc::signature, proof_contains_invalid_signatures, malformed, bad_fragment, bad_encoding,
+         membership::membership_errc::signature))
+    return 20;
+  if (is(packet_source_is_not_dot, source_already_has_pending_msg))
+    return 10;
+  return is(not_invited) ? 1 : 0; // a joiner may ask too early, but not a hundred times
+}
+
+replica_handle spawn_replica(caf::actor_system& system, node_context context, options_ptr options,
+                             replica_links links) {
+  return spawn(system, std::move(context), replica_actor, std::move(options), std::move(links));
+}
+
+std::vector<peer::lane_spec> replica_lanes(const options_ptr& options,
+                                           const handle<takes<frames_received>>& to) {
+  peer::lane_spec voting;
+  voting.protocol = lane_name(voting_protocol_id, options->type.name);
+  voting.describe = [options](const frame_run& run, const frame_run::item& at) {
+    return frame_texts(run, at, *options);
+  };
+  // A trace follows a message, so traced frames are passed on alone.
+  voting.sink = [to](const peer::received& how, const frame_run& run) {
+    frames_received batch{how, {}};
+    for (auto item = run.items.begin(); item != run.items.end(); ++item) {
+      auto verified = read_frame(run, *item);
+      if (verified)
+        batch.frames.push_back(*std::move(verified));
+      if (const auto next = item + 1; !verified || item->traced || next == run.items.end() || next->traced) {
+        const trace_scope scope{run.trace(*item)};
+        post(to, std::exchange(batch, {how, {}}));
+      }
+      if (!verified)
+        return false;
+    }
+    return true;
+  };
+  auto broadcast = voting;
+  broadcast.protocol = lane_name(protocol_id, options->type.name);
+  broadcast.frame_max = 2 * page_bytes_max; // the longest frame is a page of anti-entropy
+  return {std::move(broadcast), std::move(voting)};
+}
+
+} // namespace troupe::brb

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The base of the machines that a replica consists of. It holds what they share. Each machine owns the rest
+// of its state, so a test can run it alone.
+#pragma once
+
+#include "actors/agreement/agreement_options.hpp"
+#include "actors/agreement/journal.hpp"
+
+namespace troupe::brb {
+
+class replica_part {
+public:
+  replica_part(const agreement_options& options, replica_memory& memory, journal& log, outbox& out)
+    : options_(options), self_(options.self), memory_(memory), view_(memory.members.view), journal_(log),
+      out_(out) {}
+
+protected:
+  using enum note::level;
+
+  /// Refuses a packet unless it is of our group. Returns whether it is.
+  bool check_group(const peer_id& from, const group_id& group) const {
+    if (view_.group != group)
+      out_.refuse(from, view_.group ? brb_errc::foreign_group : brb_errc::no_group);
+    return view_.group == group;
+  }
+
+  void log_handling(const peer_id& from) const {
+    if (out_.verbose)
+      out_.log(info, "[BRB] handling packet from {}->{}", short_name(from), short_name(self_));
+  }
+
+  const agreement_options& options_;
+  const peer_id& self_;
+  replica_memory& memory_;
+  const membership::view& view_;
+  journal& journal_;
+  outbox& out_;
+};
+
+} // namespace troupe::brb

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/sync/lock_export.hpp"
+
+namespace troupe::brb {
+
+void lock_export::on_query(const peer_id& from, const lock_query& what) {
+  if (!check_group(from, what.group))
+    return;
+  if (what.gen > view_.gen)
+    return out_.push(behind{from});
+  if (!view_.is_member(from))
+    return out_.refuse(from, brb_errc::not_invited);
+  if (!memory_.is_source(what.source))
+    return out_.refuse(from, brb_errc::source_is_not_voting_member);
+  if (auto& one = askers_[what.source][from]; out_.now() >= one.next_query) {
+    one = {what.gen, out_.now() + lock_answers_apart};
+    on_progress(what.source);
+  }
+}
+
+void lock_export::on_progress(const peer_id& source) {
+  const auto asking = askers_.find(source);
+  if (asking == askers_.end())
+    return;
+  const auto& known = memory_.sources[source];
+  for (auto& [member, one] : asking->second) {
+    // We cannot answer before we have the locks and deliveries of the members before us.
+    if (!one.waits_for || !imports_.knew_enough_before(source, *one.waits_for) ||
+        (known.imported && known.delivered() < known.imported->delivered))
+      continue;
+    const auto gen = *std::exchange(one.waits_for, std::nullopt);
+    if (gen > known.answered)
+      journal_.write(answered_promise{{*view_.group, source, gen}});
+    journal_.send_when_synced(member, std::make_shared<const lock_answer>(own_locks(source, gen)));
+  }
+  std::erase_if(asking->second, [this](const auto& one) {
+    return !view_.is_member(one.first) || (!one.second.waits_for && out_.now() >= one.second.next_query);
+  });
+}
+
+lock_answer lock_export::own_locks(const peer_id& source, generation asked) const {
+  const auto& known = memory_.of(source);
+  lock_answer result{
+    *view_.group, source, asked, known.delivered(), {}, known.certificate_of(known.delivered()), {}};
+  if (result.delivered > 0 && !result.proof)
+    result.base = memory_.checkpoint.proof;
+  for (const auto& [sequence, lock] : known.locks)
+    add_lock(result.locks, {lock->header, lock->seal});
+  if (known.imported)
+    for (const auto& lock : known.imported->locks)
+      if (lock.header.sequence > result.delivered)
+        add_lock(result.locks, lock);
+  return result;
+}
+
+} // namespace troupe::brb

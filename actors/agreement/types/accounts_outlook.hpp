@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What an owner may still spend. Undelivered transfers count as spent, so the owner cannot spend money twice
+// in any order of arrival. Must not outlive its replica.
+#pragma once
+
+#include "actors/agreement/types/accounts.hpp"
+
+#include <deque>
+
+namespace troupe::accounts {
+
+class owner_outlook final : public data_type::outlook {
+public:
+  owner_outlook(const replica& of, const peer_id& owner) : of_(of), owner_(owner) {}
+
+  expected<bytes, std::string> prepare(const command& what) const override;
+  std::optional<std::string> admit(byte_view operation) override;
+
+private:
+  struct spent {
+    std::uint64_t counter;
+    std::uint64_t amount; ///< 0 for a transfer to the owner's own account
+  };
+
+  std::optional<accounts_errc> judge(const operation& op, std::size_t most_accounts) const;
+  expected<operation, accounts_errc> read(const command& what) const;
+  void forget_applied();
+  std::uint64_t last_transfer() const;
+  wide funds() const;
+  bool open() const { return opening_.has_value() || of_.at(owner_).open; }
+
+  const replica& of_;
+  peer_id owner_;
+  /// The balance of an opening that is undelivered or was applied since.
+  std::optional<std::uint64_t> opening_;
+  std::deque<spent> underway_; ///< counters ascending; those applied since are at the front
+  wide underway_sum_ = 0;
+};
+
+} // namespace troupe::accounts
