@@ -28,8 +28,12 @@ peer_id peer_of(const std::string& word) {
 
 group::answer<outcome> told(console_answer done, std::string doing) {
   return [done = std::move(done), doing = std::move(doing)](const outcome& how) {
-    done(how ? expected<std::string, explained>{std::string{}}
-             : unexpected(explained{doing + ": " + how.error().text}));
+    if (how)
+      return done(std::string{});
+    auto why = how.error().text;
+    if (why == name(membership::membership_errc::join_without_consent))
+      why += " (it must be connected, run the same --type, and trust only the founders of this group)";
+    done(unexpected(explained{doing + ": " + why}));
   };
 }
 

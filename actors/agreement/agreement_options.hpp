@@ -19,7 +19,7 @@ struct agreement_options {
   bool manual_anti_entropy = false;            ///< true: only on command
   duration anti_entropy_every = std::chrono::seconds{30}; ///< with each connected peer, unless manual
   std::size_t members_soft_max = 7;                       ///< no join is voted for beyond this
-  bool consents = true;                  ///< to joining a group, see docs/protocols/membership.md
+  bool consents = true;                  ///< whether this node agrees to join a group when asked
   std::uint32_t batch_operations = 256;  ///< most operations in one broadcast; up to batch_operations_max
   coding_rules coding = {};              ///< for payloads that this node sends
   std::uint64_t checkpoint_every = 1024; ///< deliveries; 0 = no checkpoints

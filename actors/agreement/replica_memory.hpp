@@ -82,7 +82,7 @@ public:
   bool value_is_current = false;    ///< false: it must be rebuilt from the checkpoint
 
   std::deque<bytes> unsynced; ///< records that the log has not confirmed, oldest first
-  delivered_vector saving;    ///< of the last checkpoint sent to the store, which must never go back
+  delivered_vector saving;    ///< of the last checkpoint sent to the store; no older one may follow it
 
   replica_counters counters;
   std::atomic<bool> in_use{false}; ///< by a replica actor

@@ -21,7 +21,7 @@ class log_sink {
 public:
   virtual ~log_sink() = default;
   virtual bool wants(log_level level) const = 0;
-  /// `actor` is the logical path, e.g. "n1/brb/i:877dca". `line` has no newline.
+  /// `actor` is the logical path, e.g. "n1/agreement/replica". `line` has no newline.
   virtual void write(log_level level, std::string_view actor, time_point at, std::string_view line) = 0;
 };
 

@@ -116,6 +116,16 @@ TEST_CASE("types: nodes of different types stay connected and each agrees on its
   set.await("peers 2");
 }
 
+TEST_CASE("types: a join of a node of another type fails and says what to check", "[system][types]") {
+  node_process set;
+  node_process bank({"--type", "at2", "--peer", set.address()});
+  set.await("peers 2");
+  set.type("trust me");
+  const auto join = "join " + bank.actor();
+  set.type(join); // may only warn of the quorum
+  CHECK(set.reply(join, "JoinWithoutConsent").find("same --type") != std::string::npos);
+}
+
 TEST_CASE("types: trust warns of a node that can never vote", "[system][types]") {
   node_process other({"--type", "none"});
   node_process set({"--api", "127.0.0.1:18957"});

@@ -14,8 +14,8 @@ namespace troupe::brb {
 constexpr std::size_t pipeline_max = 8; ///< slots that a source has under way at once
 /// A latency counts as the shortest for one to two of these periods, as the network may become slower.
 constexpr duration shortest_latency_period = std::chrono::seconds{10};
-/// A partition or a pause says nothing about the CPU, so a sample counts as at most this many of the
-/// shortest.
+/// A partition or a pause says nothing about the CPU, so samples are capped at this multiple of the
+/// shortest latency.
 constexpr duration::rep latency_ratio_max = 4;
 
 class batch_pacer {

@@ -32,12 +32,12 @@ private:
     peer_id from;
     certificate_ptr what;
   };
-  /// The certificates of one source that are not delivered yet. The first three have window_size slots.
+  /// The certificates of one source that are not delivered yet. Only slots in the window are keys.
   struct window {
     std::set<std::uint64_t> verifying;
     std::map<std::uint64_t, certificate_ptr> verified;
     std::map<std::uint64_t, received> without_payload;
-    std::deque<received> parked;  ///< parked_max
+    std::deque<received> parked;  ///< of unknown generations; at most parked_max
     std::deque<received> backlog; ///< the rest of one page
   };
 

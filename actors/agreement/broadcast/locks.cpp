@@ -95,7 +95,7 @@ void locks::open_slot(const send_ptr& what) {
 void locks::sign_echo(slot& open, generation gen) {
   const bool is_new = !open.echoes.contains(gen);
   open.echoes[gen].owed = true;
-  // Like the source's instance, we keep the header's generation.
+  // Drops the oldest echo, but not that of the header's generation: the source still counts those.
   if (const auto oldest = open.echoes.begin(); open.echoes.size() > generations_asked_max)
     open.echoes.erase(oldest->first == open.request->header.gen ? std::next(oldest) : oldest);
   if (!is_new || !open.echoes.contains(gen))

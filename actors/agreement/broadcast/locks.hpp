@@ -13,7 +13,7 @@ class locks : replica_part {
 public:
   locks(const replica_part& shared, ledger& values, const lock_import& imports);
 
-  /// A request without a payload stands for a fragment. It is answered only if its slot is known.
+  /// A fragment from the source comes as a request without payload. It is answered only if its slot is known.
   void on_request(const peer_id& from, const send_ptr& what);
   /// Goes on after the source's slots were delivered, its locks were imported, or the members have changed.
   void on_progress(const peer_id& source);
@@ -33,7 +33,7 @@ private:
   struct slot {
     send_ptr request;
     stage at;
-    std::map<generation, echo> echoes = {}; ///< generations_asked_max
+    std::map<generation, echo> echoes = {}; ///< at most generations_asked_max
   };
   using slot_key = std::pair<peer_id, std::uint64_t>; ///< source and sequence number
 

@@ -29,7 +29,7 @@ public:
   void flush();
 
   void on_echo(const peer_id& from, const echo_message& what);
-  /// The error of a vector that says something impossible about our slots.
+  /// Refuses a peer's vector that lacks our id, or claims more of our slots than we have issued.
   std::optional<brb_errc> check(const delivered_vector& vector) const;
   /// Our own slots may have been delivered.
   void on_progress();

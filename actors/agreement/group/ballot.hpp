@@ -18,7 +18,7 @@ using votes_by_voter = std::map<peer_id, signed_vote_ptr>;
 /// same voter now supports more changes, or the same ones with a higher ballot. The last case keeps bundles
 /// shallow, as a merge nests proposals only.
 bool supersedes(const signed_vote& newer, const signed_vote& older);
-/// Whether it is a super-majority ballot. Its voter may give up these changes only if they are dead.
+/// Whether it is a super-majority ballot. It binds its voter until the set cannot win: see is_dead.
 bool is_binding(const signed_vote& vote);
 
 /// A super-majority ballot over super-majority ballots. It sums up a decision and promises nothing.
@@ -45,10 +45,9 @@ tally count(const votes_by_voter& votes);
 bool same_positions(const votes_by_voter& a, const votes_by_voter& b);
 /// Whether no set can reach a super majority any more.
 bool is_split(const votes_by_voter& votes, const electorate& of);
-/// Whether no node can have seen a quorum of super-majority ballots for `set`, even if as many voters as a
-/// quorum leaves out told others something else. True if at least 2(n - quorum) + 1 voters, with the faulty
-/// ones, support something outside of the set, or if a quorum was seen to support another set that is not
-/// inside it.
+/// Whether `set` cannot have won at any node, even if n - quorum voters lie. That is so if at least
+/// 2(n - quorum) + 1 voters, with the faulty ones, support a change outside of it, or if a quorum was seen to
+/// support a set that is not a subset of it.
 bool is_dead(const std::set<reconfig>& set, const votes_by_voter& votes, const electorate& of);
 bool is_super_majority(const votes_by_voter& votes, const electorate& of);
 /// Whether a super majority of members has cast super-majority ballots for the most voted set.

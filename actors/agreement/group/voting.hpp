@@ -10,7 +10,7 @@
 
 namespace troupe::membership {
 
-constexpr std::size_t waiting_votes_max = 64;    ///< in the inbox, and again of later generations
+constexpr std::size_t waiting_votes_max = 64;    ///< for each queue: unchecked, and too early
 constexpr std::size_t verified_cache_max = 4096; ///< signatures; ballots repeat the votes that they nest
 constexpr duration stall_after = std::chrono::seconds{16}; ///< much longer than messages take
 

@@ -11,7 +11,7 @@ namespace troupe::brb {
 
 constexpr duration import_again_first = std::chrono::milliseconds{500}; ///< doubles with each round
 constexpr duration import_again_max = std::chrono::seconds{8};
-constexpr std::uint32_t import_rounds_per_change = 4; ///< then another change of the members is tried
+constexpr std::uint32_t import_rounds_per_change = 4; ///< then we ask the members of another generation
 
 /// Adds a lock to a list that ascends by slot. It keeps two locks of a slot, as these are evidence.
 void add_lock(std::vector<sealed_header>& to, const sealed_header& lock);

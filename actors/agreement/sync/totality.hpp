@@ -27,7 +27,7 @@ public:
   void on_vector(const peer_id& from, const delivered_vector& vector);
   /// The peer seems not to know our vector.
   void tell_again(const peer_id& peer);
-  /// Helps all members that lag without further delay.
+  /// Sends missing certificates now to all members that lag.
   void retry();
   void on_connected(const peer_id& peer);
   void on_disconnected(const peer_id& peer) { peers_.erase(peer); }

@@ -40,6 +40,8 @@ exit_cause cause_of(const caf::error& reason) {
     return {true, "killed", std::nullopt};
   if (reason == caf::sec::request_timeout)
     return {true, "no answer in time", std::nullopt};
+  if (reason == caf::sec::request_receiver_down)
+    return {true, "the actor ended before it answered; try again", std::nullopt};
   if (is(reason, runtime_errc::crashed) && reason.context().match_elements<std::string, std::string>())
     return {true, reason.context().get_as<std::string>(0),
             peer_id::from_multihash(as_bytes(reason.context().get_as<std::string>(1)))};

@@ -134,6 +134,10 @@ TEST_CASE("spawn: a user can make an actor crash, but only once", "[actor][runti
   on.stop(next, by);
 }
 
+TEST_CASE("spawn: a request that an ended actor leaves open gets a plain error", "[actor][runtime]") {
+  CHECK(cause_of(caf::sec::request_receiver_down).text == "the actor ended before it answered; try again");
+}
+
 TEST_CASE("spawn: an unexpected message is logged and dropped", "[actor][runtime]") {
   stage on;
   stdout_capture output;
