@@ -13,12 +13,13 @@ void batch_pacer::add_sample(duration latency, time_point now) {
   }
   shortest_ = std::min(shortest_, latency);
   base_ = std::min(shortest_, shortest_before_);
-  queueing_ += (std::min(latency, latency_ratio_max * base_) - base_ - queueing_) / 8;
+  const auto most = (latency_ratio_max - 1) * base_; // it falls with the first good sample after an outage
+  queueing_ = std::min(queueing_ + (std::min(latency - base_, most) - queueing_) / 8, most);
 }
 
 duration batch_pacer::interval(std::size_t sources) const {
-  // The second term spreads the pipeline over a round trip, so that a long one leaves no gaps.
-  return std::max(queueing_ * static_cast<duration::rep>(sources), base_ / duration::rep{pipeline_max / 2});
+  const auto spread = base_ / duration::rep{pipeline_max / 2}; // so that a long round trip leaves no gaps
+  return std::min(std::max(queueing_ * static_cast<duration::rep>(sources), spread), interval_max);
 }
 
 } // namespace troupe::brb

@@ -17,6 +17,7 @@ constexpr duration shortest_latency_period = std::chrono::seconds{10};
 /// A partition or a pause says nothing about the CPU, so samples are capped at this multiple of the
 /// shortest latency.
 constexpr duration::rep latency_ratio_max = 4;
+constexpr duration interval_max = std::chrono::milliseconds{250}; ///< as all samples may be of outages
 
 class batch_pacer {
 public:

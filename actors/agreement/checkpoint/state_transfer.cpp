@@ -7,7 +7,8 @@ namespace troupe::brb {
 
 state_transfer::state_transfer(const replica_part& shared)
   : replica_part(shared), timeout_(out_, [this] { request_part(); }),
-    warning_(out_, [this] { warn_if_lost(); }), serve_(out_, [this] {
+    warning_(out_, [this] { warn_if_lost(); }), release_(out_, [this] { served_.clear(); }),
+    serve_(out_, [this] {
       for (const auto& [member, wanted] : std::exchange(requests_, {}))
         send_part(member, wanted);
     }) {
@@ -29,19 +30,24 @@ void state_transfer::warn_if_lost() {
 }
 
 void state_transfer::on_request(const peer_id& from, const state_request& what) {
-  if (!view_.is_member(from))
-    return out_.refuse(from, brb_errc::source_is_not_voting_member);
+  if (!view_.is_invited(from))
+    return out_.refuse(from, brb_errc::not_invited);
   requests_[from] = what;
   if (!serve_.running())
     serve_.start(parts_apart);
 }
 
 void state_transfer::send_part(const peer_id& member, const state_request& what) {
-  const auto& [proof, state] = memory_.checkpoint;
-  if (!proof || what.checkpoint != checkpoint_digest(options_.network, proof->what) ||
-      what.offset >= state->size())
+  const auto is_wanted = [&](const stable_checkpoint& one) {
+    return one.proof && what.checkpoint == checkpoint_digest(options_.network, one.proof->what);
+  };
+  const auto served = is_wanted(memory_.checkpoint) ? memory_.checkpoint : served_[member];
+  if (view_.is_member(member))
+    served_[member] = served;
+  release_.start(part_tries_max * part_timeout);
+  if (!is_wanted(served) || what.offset >= served.state->size())
     return; // an older checkpoint; the peer's next page offers the present one
-  const auto rest = byte_view{*state}.subspan(what.offset);
+  const auto rest = byte_view{*served.state}.subspan(what.offset);
   out_.send(member, state_page{what.checkpoint, what.offset,
                                to_bytes(rest.first(std::min(rest.size(), state_part_max)))});
 }
@@ -74,8 +80,10 @@ void state_transfer::request_part() {
     return give_up("this node has caught up meanwhile");
   if (download_->state.size() == download_->proof->what.state_size)
     return finish();
-  if (download_->tries++ == part_tries_max)
+  if (download_->tries++ == part_tries_max) {
+    out_.push(behind{}); // asks all peers for new offers
     return give_up("the member that offered it does not answer");
+  }
   out_.send(download_->from, state_request{download_->id, download_->state.size()});
   timeout_.start(part_timeout);
 }

@@ -41,10 +41,10 @@ private:
 
   bool busy_ = false; ///< from an offer until its state is stored or given up
   std::optional<download> download_;
-  std::map<peer_id, state_request> requests_; ///< the last one of each member
-  timer timeout_;
-  timer warning_;
-  timer serve_;
+  std::map<peer_id, state_request> requests_; ///< the last one of each peer
+  /// The checkpoint that each member fetches. A slow download would never end if a newer one replaced it.
+  std::map<peer_id, stable_checkpoint> served_;
+  timer timeout_, warning_, release_, serve_;
 };
 
 } // namespace troupe::brb

@@ -38,6 +38,10 @@ struct view {
   bool is_voted_on(const reconfig& change) const {
     return std::ranges::any_of(in_progress, [&](const auto& vote) { return vote->changes.contains(change); });
   }
+  /// Whether it may fetch the group's votes and data.
+  bool is_invited(const peer_id& who) const {
+    return was_member(who) || is_voted_on({change_kind::join, who});
+  }
 };
 
 using view_ptr = std::shared_ptr<const view>;

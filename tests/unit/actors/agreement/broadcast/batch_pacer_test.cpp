@@ -55,3 +55,12 @@ TEST_CASE("batch pacer: a network that stays slower is not taken for queues", "[
   source.broadcast(3 * brb::shortest_latency_period / 40ms, 40ms);
   CHECK(source.pacer.interval(4) == 10ms);
 }
+
+TEST_CASE("batch pacer: it recovers at once if its first samples were outages", "[unit][brb]") {
+  paced_source source;
+  source.broadcast(1, 3s);
+  source.broadcast(1, 12s);
+  CHECK(source.pacer.interval(4) == brb::interval_max);
+  source.broadcast(1, 2ms);
+  CHECK(source.pacer.interval(4) < 4 * brb::latency_ratio_max * 2ms);
+}

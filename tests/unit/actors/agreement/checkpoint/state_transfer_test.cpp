@@ -39,6 +39,11 @@ struct member : machine_driver {
     machine.on_part(from, {id_of(of), offset, to_bytes(part)});
     settle();
   }
+  std::size_t parts_for(std::size_t who, const state_request& what) {
+    machine.on_request(actor_number(who), what);
+    pass(parts_apart);
+    return sent<state_page>().size();
+  }
   std::size_t requests() { return sent<state_request>().size(); }
   bool has(const stable_checkpoint& what) const { return memory->checkpoint.proof == what.proof; }
 
@@ -132,7 +137,7 @@ TEST_CASE("state transfer: parts that are unrequested, repeated or out of order 
   CHECK(lacking.has(wanted));
 }
 
-TEST_CASE("state transfer: a silent server is asked three times for each part", "[unit][brb]") {
+TEST_CASE("state transfer: a silent server is asked three times for each part, then others", "[unit][brb]") {
   const auto wanted = after(3);
   member lacking;
   CHECK(lacking.offered(wanted));
@@ -141,24 +146,45 @@ TEST_CASE("state transfer: a silent server is asked three times for each part", 
   lacking.gets(wanted, 0, byte_view{*wanted.state}.first(4));
   lacking.pass(part_tries_max * part_timeout);
   CHECK(lacking.requests() == part_tries_max);
+  CHECK(lacking.take<behind>().size() == 1);
   CHECK(lacking.offered(wanted));
 }
 
-TEST_CASE("state transfer: only members get parts, and only of the current checkpoint", "[unit][brb]") {
+TEST_CASE("state transfer: a download goes on when a newer checkpoint comes, unless it pauses",
+          "[unit][brb]") {
+  const auto older = after(3);
+  member serving{0};
+  serving.memory->rebase(older);
+  CHECK(serving.parts_for(1, {id_of(older), 0}) == 1);
+  serving.memory->rebase(after(4));
+  CHECK(serving.parts_for(2, {id_of(after(4)), 0}) == 1);
+  CHECK(serving.parts_for(3, {id_of(older), 0}) == 0);
+  serving.pass(part_timeout);
+  CHECK(serving.parts_for(1, {id_of(older), 4}) == 1);
+  serving.pass(part_tries_max * part_timeout);
+  CHECK(serving.parts_for(1, {id_of(older), 8}) == 0);
+}
+
+TEST_CASE("state transfer: a former member gets parts, but only of the current checkpoint", "[unit][brb]") {
+  const auto older = after(3);
+  member serving{0};
+  serving.memory->rebase(older);
+  serving.view = next_generation(serving.view, {0, 2, 3});
+  CHECK(serving.parts_for(1, {id_of(older), 0}) == 1);
+  serving.memory->rebase(after(4));
+  CHECK(serving.parts_for(1, {id_of(older), 4}) == 0);
+}
+
+TEST_CASE("state transfer: strangers get no parts, and nobody gets those that do not exist", "[unit][brb]") {
   const auto ours = after(3);
   member serving{0};
-  const auto parts_for = [&](std::size_t who, const state_request& what) {
-    serving.machine.on_request(actor_number(who), what);
-    serving.pass(parts_apart);
-    return serving.sent<state_page>().size();
-  };
-  CHECK(parts_for(1, {id_of(ours), 0}) == 0);
+  CHECK(serving.parts_for(1, {id_of(ours), 0}) == 0);
   serving.memory->rebase(ours);
-  CHECK(parts_for(9, {id_of(ours), 0}) == 0);
-  CHECK(parts_for(1, {id_of(after(2)), 0}) == 0);
-  CHECK(parts_for(1, {id_of(ours), ours.state->size()}) == 0);
-  CHECK(parts_for(1, {id_of(ours), ours.state->size() - 1}) == 1);
-  CHECK(serving.refused() == reasons(brb_errc::source_is_not_voting_member));
+  CHECK(serving.parts_for(9, {id_of(ours), 0}) == 0);
+  CHECK(serving.parts_for(1, {id_of(after(2)), 0}) == 0);
+  CHECK(serving.parts_for(1, {id_of(ours), ours.state->size()}) == 0);
+  CHECK(serving.parts_for(1, {id_of(ours), ours.state->size() - 1}) == 1);
+  CHECK(serving.refused() == reasons(brb_errc::not_invited));
 }
 
 TEST_CASE("state transfer: a checkpoint without new operations is ignored", "[unit][brb]") {
