@@ -27,6 +27,7 @@ struct agreement_options {
   duration operation_resend_first = std::chrono::milliseconds{500};
   duration vote_resend_first = std::chrono::seconds{1};
   duration resend_max = std::chrono::seconds{30};
+  bool quiet = false; ///< true: the lines about each packet are made only if the log wants debug lines
 
   /// Called when the voters or the value have changed. Must not block. May be null.
   std::function<void()> changed = nullptr;

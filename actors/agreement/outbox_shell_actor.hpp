@@ -27,7 +27,7 @@ protected:
   /// Runs `input`, then passes all effects to `serve`. A crash is charged to `peer`, if it is not empty.
   void run(const peer_id& peer, const outbox::task& input, auto&& serve) {
     out_.set_time(context_.clock->now());
-    out_.verbose = context_.log && context_.log->wants(log_level::info);
+    out_.verbose = context_.log && context_.log->wants(options_->quiet ? log_level::debug : log_level::info);
     out_.run_for({peer, current_trace().context}, [&] {
       input();
       while (auto next = out_.poll()) {

@@ -41,14 +41,14 @@ void lab_log::judge(log_level level, std::string_view actor, std::string_view li
     with_.tell->saw({with_.at->now(), with_.node,
                      std::make_shared<const blame_event>(std::string{line.substr(0, found)},
                                                          std::string{line.substr(found + blame.size())})});
-  const auto where = std::string{actor} + ": " + std::string{line};
+  const auto where = [&] { return std::string{actor} + ": " + std::string{line}; };
   const bool crashed = level == log_level::error && line.starts_with("crashed");
   if (crashed && line.find(injected_text) == std::string_view::npos)
-    with_.tell->saw({with_.at->now(), with_.node, misfortune{"a crash nobody caused: " + where}});
+    with_.tell->saw({with_.at->now(), with_.node, misfortune{"a crash nobody caused: " + where()}});
   if (line.starts_with("escalates"))
-    with_.tell->saw({with_.at->now(), with_.node, misfortune{"no restarts left: " + where}});
+    with_.tell->saw({with_.at->now(), with_.node, misfortune{"no restarts left: " + where()}});
   if (line.starts_with("kills "))
-    with_.tell->saw({with_.at->now(), with_.node, misfortune{"did not stop: " + where}});
+    with_.tell->saw({with_.at->now(), with_.node, misfortune{"did not stop: " + where()}});
 }
 
 void lab_log::write(log_level level, std::string_view actor, time_point at, std::string_view line) {

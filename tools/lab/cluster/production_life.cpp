@@ -235,6 +235,7 @@ private:
     stored.records = options_.storage;
     stored.values = [of = options_.storage](const std::string& name) { return of->files(name); };
     const auto adjust = [this](brb::agreement_options& how) {
+      how.quiet = true; // the lab reads refusals at level info, but needs no lines about other packets
       if (reads_agreement(options_))
         how.memory = memory_;
       how.checkpointed = [of = options_, kept = stored_](const brb::delivered_vector& slots) {
