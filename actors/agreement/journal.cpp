@@ -9,7 +9,7 @@ journal::journal(replica_memory& memory, outbox& out)
 void journal::write(const promise& what) {
   memory_.unsynced.push_back(encode(what));
   memory_.remember(what);
-  // A delivery binds nobody. If its record is lost, the certificate comes again.
+  // A delivery need not be synced at once: if its record is lost, we fetch the certificate again.
   if (!std::holds_alternative<delivered_promise>(what))
     urgent_ = synced_ + memory_.unsynced.size();
 }

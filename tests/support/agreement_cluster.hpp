@@ -91,7 +91,7 @@ public:
   void run();
   /// Time passes, and no packet moves.
   void pass(duration span);
-  /// So much time passes that each running timer expires at least once.
+  /// Advances the clock until each running timer has expired at least once.
   void expire_all() { pass(brb::agreement_options{}.resend_max); }
   /// All nodes ask all others, and wait for pages that are held back.
   void anti_entropy_round();

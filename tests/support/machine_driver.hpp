@@ -91,7 +91,7 @@ public:
   brb::outbox out;
   brb::journal journal{*memory, out};
 
-  /// What the replica would do: pass on events, and flush machines that have a flush(). May be null.
+  /// Optional hooks in place of the replica: they pass events to the machine, and call its flush().
   std::function<void(const brb::effect&)> on_effect;
   std::function<void()> on_flush;
 

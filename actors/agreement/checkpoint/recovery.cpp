@@ -113,7 +113,7 @@ recover(const store::opened_promises& log, store::record_store& records, const k
     memory->saving = decoded->covered;
     memory->lost = {stored.error().text, decoded->covered};
     memory->forget(decoded->covered);
-    // The log may no longer show when the group id was fixed.
+    // Compaction may have removed the lock that fixed the group id, so we take it from the checkpoint.
     if (const auto proof = read_proof(records); proof && *proof)
       memory->members.freeze((*proof)->what.group);
   }

@@ -26,8 +26,8 @@ lock_import::lock_import(const replica_part& shared)
 
 // ---- what has to be imported
 
-/// The generations up to `last` in which we joined or a member left, since our last join. A generation counts
-/// only if the source was a member before it.
+/// The generations up to `last` that need an import: that of our last join, and later ones in which a member
+/// left. Only those count in which the source was a member before.
 std::vector<generation> lock_import::changes_until(const peer_id& source, generation last) const {
   std::vector<generation> found;
   const std::set<peer_id>* before = nullptr;
@@ -95,7 +95,7 @@ void lock_import::ask_again() {
   const bool try_another = ++rounds_ % import_rounds_per_change == 0;
   std::vector<peer_id> sources;
   for (auto& [source, open] : open_) {
-    // After several changes, too few members may be left to answer for the first one.
+    // Too many members of one generation may be gone, so we also try those of another.
     if (const auto all = open.changes; try_another && all.size() > 1)
       open = {all, open.asked == all.front() ? all.back() : all.front()};
     sources.push_back(source);

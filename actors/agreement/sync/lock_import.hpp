@@ -30,7 +30,7 @@ public:
   bool allows(const operation_header& header) const;
   /// Another header for the same slot that an earlier member has locked, or null.
   const sealed_header* conflict_with(const operation_header& header) const;
-  /// The last generation for which we have imported the source's locks, or have to.
+  /// The latest generation that needs an import of the source's locks, whether it is done or not.
   generation last_change(const peer_id& source) const;
   /// Whether we were a member just before this generation, and knew all locks that we had to know then.
   bool knew_enough_before(const peer_id& source, generation gen) const;

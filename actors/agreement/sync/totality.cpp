@@ -74,7 +74,7 @@ void totality::on_heartbeat() {
       continue;
     if (!state.lag || covers(*state.delivered, state.lag->slots))
       state.lag = target{ours.delivered, out_.now()};
-    // Checks again while we can help, or if we have delivered more since.
+    // Keep the timer running while we can help the peer, or if we have delivered more meanwhile.
     if (help(peer, state) || std::exchange(state.lag, std::nullopt)->slots != ours.delivered)
       schedule_heartbeat();
   }
@@ -117,7 +117,7 @@ bool totality::help(const peer_id& peer, peer_state& state) {
       if (!proof || count == help_certificates_max || now < state.next_try ||
           now < state.lag->since + help_after + step * static_cast<duration::rep>(rank(peer, proof->header)))
         break;
-      // A member that has echoed has the payload. If that try failed, it gets the payload all the same.
+      // The first try leaves out the payload if the peer has echoed it. Later tries include it.
       const auto* members = view_.members_of(proof->gen);
       out_.send(peer,
                 certificate_packet{proof, state.sent || !members || !is_signer(peer, *proof, *members)});

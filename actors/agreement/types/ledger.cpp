@@ -6,7 +6,7 @@
 namespace troupe::brb {
 namespace {
 
-/// Admits the operations of a slot in order. Returns the error of the first one that may not come next.
+/// Admits the operations of a slot in order. Returns the error of the first one that is refused.
 std::optional<std::string> admit_all(data_type::outlook& to, const send_message& slot) {
   const auto all = decode_batch(slot.payload, slot.header.operations);
   if (!all)
