@@ -1,21 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Length of files and of functions. A file that grows past its budget is split by owner of state."""
+"""Length of files and of functions. classes.py limits the length of a class."""
 import re
 
 from sources import Finding
 
-SOURCE_LINES_MAX = 400
-TEST_LINES_MAX = 600
+# Bounds scripts, tests and files of free functions. The longest class that is allowed fits, with its comments.
+FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 TRANSPARENT = re.compile(r"\b(namespace|class|struct|union|enum|extern|concept|requires)\b")
 
 
 def file_budget(sources):
     for source in sources:
-        limit = TEST_LINES_MAX if source.under("tests/") else SOURCE_LINES_MAX
         count = len(source.lines())
-        if source.is_source and count > limit:
-            yield Finding(source.path, limit + 1, "file-budget", f"{count} lines, at most {limit}")
+        if source.is_source and count > FILE_LINES_MAX:
+            yield Finding(source.path, FILE_LINES_MAX + 1, "file-budget", f"{count} lines, at most {FILE_LINES_MAX}")
 
 
 def functions(code):

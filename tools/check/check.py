@@ -6,22 +6,28 @@ import pathlib
 import sys
 
 import budgets
+import classes
+import history
 import layers
 import sources
 import style
 
-RULES = layers.RULES + style.RULES + budgets.RULES
+RULES = layers.RULES + style.RULES + budgets.RULES + classes.RULES
 
 
-def findings(root):
-    tree = sources.load(root)
+def findings(root, new_paths):
+    tree = sources.load(root, new_paths)
     return [finding for rule in RULES for finding in rule(tree)]
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--root", type=pathlib.Path, default=pathlib.Path(__file__).resolve().parents[2])
-    found = findings(parser.parse_args().root)
+    root = parser.parse_args().root
+    try:
+        found = findings(root, history.new_paths(root))
+    except history.NoHistoryError as error:
+        sys.exit(str(error))
     for finding in found:
         print(finding)
     print(f"{len(found)} findings by {len(RULES)} rules", file=sys.stderr)

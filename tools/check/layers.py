@@ -18,8 +18,11 @@ MAY_SEE = {
     "examples": set(),  # only the public headers, <troupe/...>
 }
 LAYERS = {"messages", "transport", "actors", "node", "tools", "tests"}
-CAF_SEAM = re.compile(r"^actors/.*(_actor\.[ch]pp|_interface\.hpp|_(service|console|facade)\.cpp)$|^actors/runtime/shell/")
+CAF_SEAM = re.compile(r"^actors/.*(_actor\.[ch]pp|_interface\.hpp|_(service|console|facade|routes)\.cpp)$|^actors/runtime/shell/")
 SHELL = re.compile(r"(_actor\.hpp|_interface\.hpp)$|^actors/runtime/shell/")
+# The body of a function that returns a behaviour, or a class that derives from an actor of CAF.
+ACTOR = re.compile(r"\bbehavior(?:_type)?\s+[\w:]+\s*\([^;]*?\)[\w\s]*\{|\b(?:class|struct)\b[^;{(]*[^:]:[^:;{(][^;{(]*"
+                   r"(?:\b(?:event_based|stateful|blocking)_actor\b|::base\b)")
 
 
 def top_level(sources):
@@ -51,6 +54,15 @@ def caf_include(sources):
         for line, target, system in source.includes():
             if target.startswith("caf/") or (not system and SHELL.search(target)):
                 yield Finding(source.path, line, "caf-include", f"'{target}' brings CAF into a file that must not know it")
+
+
+def actor_file(sources):
+    """Only a file with an actor is called *_actor.*; a header may leave the actor to its .cpp."""
+    code = {source.path: source.code for source in sources}
+    for source in sources:
+        if source.is_new and source.path.endswith(("_actor.cpp", "_actor.hpp")):
+            if not ACTOR.search(source.code + code.get(source.path[:-3] + "cpp", "")):
+                yield Finding(source.path, 1, "actor-file", "has no actor: call it *_service, *_facade, *_console or *_routes")
 
 
 def crypto_include(sources):
@@ -104,4 +116,5 @@ def erasure_include(sources):
                 yield Finding(source.path, line, "erasure-include", f"'{target}' belongs into messages/coding .cpp")
 
 
-RULES = [top_level, layer_include, caf_include, crypto_include, asio_include, foreign_actor, lmdb_include, erasure_include]
+RULES = [top_level, layer_include, caf_include, actor_file, crypto_include, asio_include, foreign_actor, lmdb_include,
+         erasure_include]

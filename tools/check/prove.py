@@ -1,18 +1,25 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Proves each rule: tests/support/fixtures/check/<rule>/<case> is a tiny tree that exactly that rule must report; a case below
-`clean` must pass every rule. A rule without a fixture fails as well."""
+`clean` must pass every rule. A rule without a fixture fails as well. The files of a case count as new, except those that
+its file `.old` lists."""
 import argparse
 import pathlib
 import sys
 
 import check
 import headers
+import sources
+
+
+def new_paths(case):
+    listing = case / ".old"
+    return set(sources.tracked(case)) - set(listing.read_text().split() if listing.exists() else ())
 
 
 def reported(case, compiler):
     _, alone = headers.findings(case, compiler, ["-std=c++20"], 1)
-    return {finding.rule for finding in check.findings(case) + alone}
+    return {finding.rule for finding in check.findings(case, new_paths(case)) + alone}
 
 
 def main():

@@ -5,7 +5,8 @@ import re
 import subprocess
 from dataclasses import dataclass, field
 
-FIXTURES = "tests/support/fixtures/"
+# Fixtures break the rules on purpose, and the copies of earlier releases must stay as they are.
+SKIPPED = ("tests/support/fixtures/", "tests/fuzz/corpus/", "tests/compat/releases/")
 CPP = (".cpp", ".hpp")
 SCRIPTS = (".py", ".sh", ".mjs", ".js", ".ts", ".go", ".cmake", ".fbs")
 
@@ -25,6 +26,7 @@ class Finding:
 class Source:
     path: str
     text: str
+    is_new: bool = False  # see history.py
     code: str = field(init=False)
 
     def __post_init__(self):
@@ -95,16 +97,16 @@ def tracked(root):
     return sorted(str(path.relative_to(root)) for path in root.rglob("*") if path.is_file())
 
 
-def load(root):
-    """Every file of the tree but the fixtures, which break the rules on purpose. Pictures and the like have no text."""
+def load(root, new_paths=()):
+    """Every file of the tree that is not SKIPPED. Pictures and the like have no text."""
     root = pathlib.Path(root)
     found = []
     for path in tracked(root):
-        if path.startswith(FIXTURES) or path.startswith("tests/fuzz/corpus/"):
+        if path.startswith(SKIPPED):
             continue
         try:
             text = (root / path).read_text(encoding="utf-8")
         except UnicodeDecodeError:
             text = ""
-        found.append(Source(path, text))
+        found.append(Source(path, text, path in new_paths))
     return found

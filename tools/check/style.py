@@ -6,6 +6,20 @@ import re
 from sources import Finding
 
 SLEEP = r"\b(?:sleep_for|sleep_until|usleep|nanosleep)\s*\(|(?<![\w.>])sleep\s*\("
+# Waits that nothing but the time can end.
+DISGUISED_SLEEP = "|".join((
+    r"\b(?:promise|packaged_task)\s*<[^;{}]*>\s*(?:\{\s*\}|\(\s*\))\s*\.\s*get_future\b",
+    r"\b(?:condition_variable(?:_any)?|\w+_semaphore(?:<\w*>)?)\s*[{(]\s*0?\s*[})]\s*\.",
+    r"(?<![\w.>])p?poll\s*\(\s*(?:nullptr|NULL|0|\{\s*\}|[^,;()]+,\s*0)\s*,",
+    r"(?<![\w.>])p?select\s*\((?:\s*0\s*,|[^,;()]+(?:,\s*(?:nullptr|NULL|0)\s*){3},)",
+    r"\b(?:clock_nanosleep|thrd_sleep)\b",
+    r"\bwait_(?:for|until)\s*\([^;]*?\[[&=]?\]\s*(?:\(\s*\)\s*)?\{\s*return\s+false\s*;\s*\}",
+    r"\bwhile\s*\([^;{}]*\bnow\s*\(\)[^;{}]*\)\s*(?:\{\s*\}|\{?\s*(?:std::this_thread::|(?:::)?sched_)yield\b)",
+))
+# A local variable to wait on. Members end in `_`, and may be signalled in another file.
+WAITABLE = r"\b(?:promise\s*<[^;{}]*>|condition_variable(?:_any)?|\w+_semaphore(?:<\w*>)?)\s+(\w*[^\W_])\s*[;{(]"
+WAITING = r"\s*\.\s*(?:get_future|wait_for|wait_until|try_acquire_for|try_acquire_until)\b"
+PAUSE = "tools/process/pause."
 RANDOM = r"\b(?:s?rand|drand48)\s*\(|\brandom_device\b"
 CLOCK = r"\b(?:system|steady|high_resolution)_clock::now\b"
 DISTRIBUTION = r"\bstd::(?:\w+_distribution|shuffle|sample)\b|\brandom_shuffle\b"
@@ -30,8 +44,12 @@ def banned_call(sources):
     for source in sources:
         if not source.is_cpp:
             continue
-        if not source.under("tests/system/", BLOCKED_ACTORS):
-            yield from report(source, SLEEP, "nothing sleeps outside tests/system")
+        if not source.under("tests/system/", BLOCKED_ACTORS, PAUSE):
+            yield from report(source, SLEEP, "wait for an event; only tests/system may sleep, and tools may call pause()")
+        if not source.under("tools/", "tests/system/"):
+            for line, target, _ in source.includes():
+                if target.startswith(PAUSE):
+                    yield Finding(source.path, line, "banned-call", "pause() is for tools: wait for an event")
         yield from report(source, RANDOM, "draw from random_stream")
         yield from report(source, PRINT, "throws when nothing can be written: print to std::cout or std::cerr")
         yield from report(source, DISTRIBUTION, "differs between libraries: draw from random_stream")
@@ -42,6 +60,22 @@ def banned_call(sources):
         wall = source.under("node/", "tools/", "tests/system/", "tests/interop/", *PRODUCTION_CLOCK)
         if not (wall or (source.under("transport/") and not source.under("transport/sim/"))):
             yield from report(source, CLOCK, "time is an argument, or comes from node_context")
+
+
+def never_signalled(source):
+    """Lines that declare a promise, condition variable or semaphore which is waited for and used in no other way."""
+    for line, match in source.find(WAITABLE):
+        name, rest = rf"\b{match.group(1)}\b", source.code[match.end():]
+        waits = len(re.findall(rf"(?<![.>]){name}{WAITING}", rest))
+        if waits and waits == len(re.findall(name, rest)):
+            yield line
+
+
+def disguised_sleep(sources):
+    for source in sources:
+        if source.is_cpp and source.is_new:
+            for line in sorted({line for line, _ in source.find(DISGUISED_SLEEP)}.union(never_signalled(source))):
+                yield Finding(source.path, line, "disguised-sleep", "only the time ends this wait: wait for an event, or in tools call pause()")
 
 
 def unordered_container(sources):
@@ -129,4 +163,5 @@ def doc_path(sources):
                     yield Finding(source.path, number, "doc-path", f"'{match.group(1)}' does not exist")
 
 
-RULES = [banned_call, unordered_container, spdx, pragma_once, unfinished, machine_path, outside_reference, doc_link, doc_path]
+RULES = [banned_call, disguised_sleep, unordered_container, spdx, pragma_once, unfinished, machine_path, outside_reference,
+         doc_link, doc_path]
