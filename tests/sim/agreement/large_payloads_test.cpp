@@ -200,7 +200,7 @@ TEST_CASE("large payloads: a source that dies after sending its fragments contin
   REQUIRE(cluster[0].quiet());
 }
 
-// Prints the table of docs/benchmarks.md: `sim_tests -s "large payloads: the source saves*"`.
+// Prints the table of docs/protocols/brb.md: `sim_tests -s "large payloads: the source saves*"`.
 TEST_CASE("large payloads: the source saves at least twice what anybody else sends in its place",
           "[sim][brb]") {
   for (const std::size_t n : {7u, 16u})
