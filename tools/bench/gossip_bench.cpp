@@ -6,13 +6,13 @@
 #include "tools/bench/samples.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/process/child_process.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
-#include <future>
 #include <iostream>
 #include <memory>
 #include <set>
@@ -68,7 +68,7 @@ public:
         ask(i, "dial " + addresses[to]);
     for (std::size_t i = 0; i < count; ++i)
       ask(i, "peers 1");
-    std::promise<void>{}.get_future().wait_for(before_measuring);
+    pause(before_measuring);
   }
 
   /// Publishes from the first one, and waits until all others have everything.

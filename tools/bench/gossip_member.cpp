@@ -5,13 +5,13 @@
 #include "node/node.hpp"
 #include "tools/bench/line_pipe.hpp"
 #include "tools/bench/samples.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 
 #include <algorithm>
 #include <condition_variable>
 #include <cstring>
-#include <future>
 #include <mutex>
 #include <sstream>
 
@@ -30,7 +30,7 @@ double now_ms() {
 }
 
 void wait_ms(double time) {
-  std::promise<void>{}.get_future().wait_for(milliseconds{time});
+  pause(std::chrono::duration_cast<std::chrono::nanoseconds>(milliseconds{time}));
 }
 
 class member {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/bench/node_process.hpp"
 
+#include "tools/process/pause.hpp"
+
 #include <fmt/format.h>
 
 #include <filesystem>
 #include <fstream>
-#include <future>
 
 namespace troupe::bench {
 namespace {
@@ -29,7 +30,7 @@ std::string own_path() {
 }
 
 void rest_for(std::chrono::milliseconds time) {
-  std::promise<void>{}.get_future().wait_for(time);
+  pause(time);
 }
 
 node_process::node_process(const std::vector<std::string>& peers, const std::vector<std::string>& flags)

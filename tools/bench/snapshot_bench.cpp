@@ -12,6 +12,7 @@
 #include "tools/testbed/bank_service.hpp"
 
 #include "actors/snapshot/snapshot_interface.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -148,7 +149,7 @@ double transfers_per_second(const direct_network& on, std::size_t at_once,
     }
     for (auto& each : running)
       taken.push_back(each.get());
-    std::promise<void>{}.get_future().wait_until(begun + round * between_rounds);
+    pause(begun + round * between_rounds - std::chrono::steady_clock::now());
   }
   const auto took = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
   return static_cast<double>(on.transfers() - before) / took;

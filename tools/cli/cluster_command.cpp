@@ -5,6 +5,7 @@
 #include "node/node.hpp"
 #include "tools/cli/cluster_api.hpp"
 #include "tools/cli/progress_line.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -53,7 +54,7 @@ bool can_drain(const json::object& now, const std::string& name) {
 }
 
 void wait_a_moment() {
-  std::promise<void>{}.get_future().wait_for(ask_again_every);
+  pause(ask_again_every);
 }
 
 /// How many nodes of the worker do not run elsewhere yet. Those that could not start before only have to

@@ -6,6 +6,7 @@
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/open_file.hpp"
 #include "tools/cli/progress_line.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -14,7 +15,6 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <future>
 #include <iostream>
 #include <limits>
 #include <utility>
@@ -127,7 +127,7 @@ int await_copies(const file_options& options, progress_line& shown) {
       return exit_partial;
     }
     shown.say(fmt::format("other nodes still need {} chunks", left));
-    std::promise<void>{}.get_future().wait_for(asked_every);
+    pause(asked_every);
   }
 }
 

@@ -2,6 +2,7 @@
 #include "tools/process/child_process.hpp"
 
 #include "node/runtime.hpp"
+#include "tools/process/pause.hpp"
 
 #include <csignal>
 #include <cstdlib>
@@ -143,7 +144,7 @@ std::optional<int> child_process::wait(seconds within) {
     if (::waitpid(pid_, &raw, WNOHANG) == pid_)
       status_ = WIFEXITED(raw) ? WEXITSTATUS(raw) : 128 + WTERMSIG(raw);
     else
-      ::poll(nullptr, 0, 5);
+      pause(std::chrono::milliseconds{5});
   }
   return status_;
 }

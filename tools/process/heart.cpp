@@ -3,6 +3,7 @@
 
 #include "actors/runtime/backoff.hpp"
 #include "messages/crypto/random.hpp"
+#include "tools/process/pause.hpp"
 
 #include <fmt/format.h>
 
@@ -53,7 +54,7 @@ program_end wait_for_end(pid_t pid, std::chrono::seconds limit) {
       ::waitpid(pid, &status, 0);
       return {{}, 1}; // it was ending anyway, so it is not started again
     }
-    ::poll(nullptr, 0, 5);
+    pause(std::chrono::milliseconds{5});
   }
   if (WIFSIGNALED(status))
     return {fmt::format("signal {} has ended it", WTERMSIG(status))};

@@ -3,6 +3,7 @@
 
 #include "actors/overlay/overlay_interface.hpp"
 #include "messages/codec/peer_id_text.hpp"
+#include "tools/process/pause.hpp"
 #include "tools/testbed/testbed.hpp"
 
 #include <boost/json.hpp>
@@ -144,7 +145,7 @@ bool overlay_testbed::settle(std::chrono::steady_clock::time_point until,
   while (!std::ranges::all_of(look(), fine)) {
     if (ended() || std::chrono::steady_clock::now() >= until)
       return false;
-    std::promise<void>{}.get_future().wait_for(between_looks); // no node knows when all others are healthy
+    pause(between_looks); // no node knows when all others are healthy
   }
   return true;
 }
