@@ -7,17 +7,23 @@ A comment in the line before a block says what is special about it:
   <!-- own terminal -->      Each line runs in a terminal of its own, until the end of the page. Lines of the `text` block that
                              begin with ">" are typed there, and again if no answer comes.
   <!-- repeat until it works -->   It reads something that takes a moment to arrive.
+  <!-- exits with 1 -->      Its last command must exit with 1, as a failed check of the laboratory does.
   <!-- not run: REASON -->   It is skipped. If it builds or installs something, name the test that covers it.
-Any other comment is an error.
+Any other comment is an error, and so is any other command that fails.
+
+Pages name their ports. So this program moves to a network namespace that has only loopback. Where the system allows none, it takes
+a lock, and several runs wait for each other.
 """
 import argparse
 import contextlib
 import doctest
+import fcntl
 import os
 import pathlib
 import re
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -25,14 +31,13 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BLOCK = re.compile(r"(?:^<!-- (?P<comment>[^\n]*) -->\n)?^```(?P<kind>\w+)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
-TERMINAL, REPEAT, NOT_RUN = "own terminal", "repeat until it works", "not run: "
+TERMINAL, REPEAT, FAILS, NOT_RUN = "own terminal", "repeat until it works", "exits with 1", "not run: "
 LISTENS = re.compile(r"--(?:api 127\.0\.0\.1:|listen \S+/tcp/)(\d+)")
 BLOCK_SECONDS = 240
 RETYPE_SECONDS = 4  # a message is dropped while its actor starts
 STOP_SECONDS = 10
 TERMINAL_SECONDS = 40  # until a program has printed a line; others may use the machine
-# A failed check of the laboratory is a result. All other commands have to succeed.
-PRELUDE = r"""trap 'code=$?; [[ $code = 1 && $BASH_COMMAND == troupe\ lab* ]] || { echo "exit code $code: $BASH_COMMAND"; exit 99; }' ERR
+PRELUDE = r"""trap 'echo "exit code $?: $BASH_COMMAND"; exit 99' ERR
 trap 'wait; exit' TERM
 """
 # What differs from run to run.
@@ -170,8 +175,12 @@ class Page:
                 if lost := converse(self.start(one), []):
                     return lost
             return converse(self.start(last), shown)
+        if comment == FAILS:
+            commands = commands.rstrip() + " || last_code=$?\n[[ $last_code = 1 ]]"
         shell = self.start(commands)
-        return missing(shown, shell.lines()) if shell.finish() else "(all commands succeed)"
+        if shell.finish():
+            return missing(shown, shell.lines())
+        return "(only the last command fails, with 1)" if comment == FAILS else "(all commands succeed)"
 
     def run(self):
         with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as self.folder:
@@ -191,7 +200,7 @@ class Page:
             line = self.text.count("\n", 0, block.start("body"))
             if comment.startswith(NOT_RUN):
                 continue
-            if comment not in (("", TERMINAL, REPEAT) if block["kind"] == "sh" else ("",)):
+            if comment not in (("", TERMINAL, REPEAT, FAILS) if block["kind"] == "sh" else ("",)):
                 return f"{self.path}:{line}: unknown comment: {comment}"
             if block["kind"] != "sh":
                 continue
@@ -214,11 +223,41 @@ class Page:
                 shell.process.wait()
 
 
+def raise_loopback():
+    """Does what `ip link set lo up` does; a bare system has no `ip`."""
+    siocsifflags, iff_up = 0x8914, 1
+    with socket.socket() as control:
+        fcntl.ioctl(control, siocsifflags, struct.pack("16sH22x", b"lo", iff_up))
+
+
+def enter_namespace():
+    """Starts this program again in a new network namespace. Returns only if the system allows none."""
+    for unshare in (["unshare", "--net"], ["unshare", "--net", "--map-root-user"]):
+        again = [*unshare, sys.executable, __file__, "--in-namespace"]
+        with contextlib.suppress(FileNotFoundError):
+            if subprocess.run([*again, "probe", *sys.argv[1:]], capture_output=True).returncode == 0:
+                os.execvp("unshare", [*again, "run", *sys.argv[1:]])
+
+
+def wait_for_other_runs():
+    """The lock lasts until this process ends. The programs that it starts do not inherit it."""
+    lock = os.open(pathlib.Path(tempfile.gettempdir(), f"troupe-docs-{os.getuid()}.lock"), os.O_RDONLY | os.O_CREAT, 0o600)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("programs", type=pathlib.Path, help="the folder of the built programs, such as build/dev/bin")
     parser.add_argument("pages", nargs="*", help="such as README.md; otherwise all")
+    parser.add_argument("--in-namespace", choices=("probe", "run"), help=argparse.SUPPRESS)
     given = parser.parse_args()
+    if given.in_namespace:
+        raise_loopback()
+    else:
+        enter_namespace()
+        wait_for_other_runs()
+    if given.in_namespace == "probe":
+        return 0
     if doctest.testmod().failed:
         return 1
     folders = [page for folder in ("docs", "examples") for page in sorted((ROOT / folder).rglob("*.md"))]
