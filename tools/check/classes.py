@@ -143,7 +143,8 @@ def class_split(sources: list[Source]) -> Iterator[Finding]:
     """Besides the file that declares a class, only one defines its members."""
     for declared in classes(sources):
         home = declared.declaration.source
-        first_members = {member.source.path: member for member in reversed(declared.members) if member.source is not home}
+        outside = [member for member in declared.members if member.source is not home]
+        first_members = {member.source.path: member for member in reversed(outside)}
         if len(first_members) < 2:
             continue
         for path, member in sorted(first_members.items()):

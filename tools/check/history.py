@@ -7,6 +7,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from sources import SKIPPED
+
 BASELINE = "01d6d71"
 
 
@@ -29,11 +31,14 @@ def new_paths(root: Path, baseline: str = BASELINE) -> set[str]:
     try:
         git(root, "rev-parse", "--quiet", "--verify", f"{baseline}^{{commit}}")
     except subprocess.CalledProcessError:
-        raise NoHistoryError(f"The git history of {root} is incomplete. {need}: run `git fetch --unshallow`.") from None
+        raise NoHistoryError(f"The history of {root} is incomplete. {need}: run `git fetch --unshallow`.") from None
     with tempfile.TemporaryDirectory() as folder:
-        # git finds moves only among the files of an index. A copy takes the untracked ones, so the user's stays as it is.
+        # git finds moves only among the files of an index. A copy of it takes the untracked ones.
         index = Path(folder) / "index"
         shutil.copy2(root / git(root, "rev-parse", "--git-path", "index").strip(), index)
         git(root, "add", "--intent-to-add", ".", index=index)
-        added = git(root, "diff", "-z", "--name-only", "--find-renames", "-l0", "--diff-filter=A", baseline, "--", index=index)
+        options = ["-z", "--name-only", "--find-renames", "-l0", "--diff-filter=A"]
+        # Left out here already, or git could take a frozen copy for the place that a file has moved to.
+        skipped = [f":(exclude){folder}" for folder in SKIPPED]
+        added = git(root, "diff", *options, baseline, "--", *skipped, index=index)
     return set(filter(None, added.split("\0")))
