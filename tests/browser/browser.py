@@ -8,7 +8,9 @@ import subprocess
 import tempfile
 import time
 
-STEP_SECONDS = 20  # a busy machine starts Chromium slowly
+STEP_SECONDS = 60  # a busy machine starts Chromium slowly
+FLAGS = ["--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--remote-debugging-pipe", "--no-first-run",
+         "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic", "--no-proxy-server"]
 
 
 def find_chromium():
@@ -16,7 +18,10 @@ def find_chromium():
 
 
 class Browser:
-    """One tab. Chromium ends with the `with` block."""
+    """One tab. Chromium ends with the `with` block. It can reach `host` and nothing else."""
+
+    def __init__(self, host):
+        self.host = host
 
     def __enter__(self):
         self.profile = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
@@ -28,16 +33,25 @@ class Browser:
             for number, pipe in zip((3, 4), ours):
                 os.dup2(pipe, number)
 
-        self.process = subprocess.Popen(
-            [find_chromium(), "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--remote-debugging-pipe",
-             f"--user-data-dir={self.profile.name}", "about:blank"],
-            preexec_fn=use_pipes, close_fds=False, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        flags = [*FLAGS, f"--user-data-dir={self.profile.name}", f"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE {self.host}"]
+        if os.geteuid() == 0:
+            flags.append("--no-sandbox")  # Chromium refuses to start as root with its sandbox
+        # Whatever the profile, Chromium writes to these folders of the user.
+        environment = dict(os.environ, XDG_CONFIG_HOME=self.profile.name, XDG_CACHE_HOME=self.profile.name)
+        self.log = os.path.join(self.profile.name, "stderr.log")
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen([find_chromium(), *flags, "about:blank"], env=environment, preexec_fn=use_pipes,
+                                            close_fds=False, stdout=subprocess.DEVNULL, stderr=log)
         os.close(commands)
         os.close(answers)
         self.buffer, self.number, self.session = b"", 0, None
-        target = self.call("Target.createTarget", url="about:blank")["targetId"]
-        self.session = self.call("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
-        self.call("Page.enable")
+        try:
+            target = self.call("Target.createTarget", url="about:blank")["targetId"]
+            self.session = self.call("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
+            self.call("Page.enable")
+        except BaseException:
+            self.__exit__()
+            raise
         return self
 
     def __exit__(self, *_):
@@ -67,7 +81,8 @@ class Browser:
                 return answer["result"]
 
     def ended(self):
-        raise RuntimeError("Chromium has ended")
+        with open(self.log, errors="replace") as log:
+            raise RuntimeError(f"Chromium has ended:\n{log.read()[-2000:]}")
 
     def open(self, url):
         self.call("Page.navigate", url="about:blank")  # otherwise a new hash keeps the page of the test before

@@ -4,9 +4,11 @@
 page_test.py                    tests it with a fake node
 page_test.py URL TRACE_ID       tests the page of a real one: 20 nodes in one process, and the trace of a PING
 
-Ends with 77 if there is no Chromium."""
+Where there is no Chromium it ends with 77, which means skipped. With CI=true that is a failure."""
+import os
 import sys
 import unittest
+import urllib.parse
 
 sys.dont_write_bytecode = True
 from browser import Browser, find_chromium  # noqa: E402
@@ -31,7 +33,7 @@ class PageTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.browser = Browser().__enter__()
+        cls.browser = Browser(urllib.parse.urlsplit(cls.url).hostname or "127.0.0.1").__enter__()
         cls.addClassCleanup(cls.browser.__exit__)
         cls.resize(1280)
 
@@ -89,6 +91,11 @@ class FakeOnly(PageTest):
         fake = FakeNode(**options)
         self.addCleanup(fake.close)
         return fake
+
+    def test_browser_reaches_only_the_host_of_the_node(self):
+        fake = self.node()
+        for host, error in (("127.0.0.1", None), ("localhost", "net::ERR_NAME_NOT_RESOLVED")):
+            self.assertEqual(error, self.browser.call("Page.navigate", url=f"http://{host}:{fake.port}/").get("errorText"))
 
     def test_killed_node_disappears(self):
         fake = self.node()
@@ -313,6 +320,8 @@ class FakeOnly(PageTest):
 
 if __name__ == "__main__":
     if not find_chromium():
+        if os.environ.get("CI") == "true":
+            sys.exit("failed: no Chromium, and with CI=true this test may not be skipped")
         print("skipped: no Chromium")
         sys.exit(77)
     real = sys.argv[1:] and sys.argv[1].startswith("http")
