@@ -11,6 +11,9 @@
 #include "messages/types/multiaddr.hpp"
 #include "messages/types/time.hpp"
 #include "node/config/node_config.hpp"
+#include "node/deprecated/functions.hpp"
+#include "node/deprecated/messages.hpp"
+#include "node/deprecated/node_methods.hpp"
 #include "node/peer_status.hpp"
 #include "node/runtime.hpp"
 #include "transport/protocol.hpp"
@@ -30,7 +33,8 @@ struct open_stream_request {
   std::string protocol;
 };
 
-class node final : public service_host {
+/// A service_host. Its base class adds only deprecated methods.
+class node final : public deprecated::node_methods {
 public:
   using outcome = expected<void, explained>;
   template <class T>
@@ -59,7 +63,8 @@ public:
   node(const node&) = delete;
   node& operator=(const node&) = delete;
 
-  /// Stops the tree in reverse order and closes all connections. Takes at most two seconds.
+  /// Gives messages that were sent or published a moment to leave, stops the tree in reverse order and closes
+  /// all connections. Takes at most two seconds.
   void stop();
 
   const peer_id& self() const;

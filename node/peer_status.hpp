@@ -16,6 +16,7 @@ struct peer_status {
   bool session = false; ///< true if the peer speaks troupe's session protocol and hellos were exchanged
   std::string agent;
   std::vector<std::string> marks; ///< what services report about it, such as "voting"
+  bool voting = false;            ///< deprecated: true if `marks` has "voting"
 };
 
 } // namespace troupe

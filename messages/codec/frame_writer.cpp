@@ -28,10 +28,12 @@ bool frame_writer::append(std::uint16_t type, byte_view payload) {
     std::memcpy(at + prefix, payload.data(), payload.size());
   std::memset(at + prefix + payload.size(), 0, needed - prefix - payload.size());
   chunk_->commit(needed);
+  ++frames_;
   return true;
 }
 
 chunk_ptr frame_writer::take() {
+  frames_ = 0;
   return std::exchange(chunk_, chunk_ptr{});
 }
 

@@ -30,11 +30,13 @@ public:
 
   /// Returns the chunk written so far, or null if it is empty. The next frame starts a new chunk.
   chunk_ptr take();
+  std::size_t frames() const { return frames_; } ///< in the chunk written so far
   std::size_t size() const { return chunk_ ? chunk_->size() : 0; }
 
 private:
   std::uint16_t flags_;
   std::size_t capacity_;
+  std::size_t frames_ = 0;
   chunk_ptr chunk_;
 };
 

@@ -163,6 +163,13 @@ std::string multiaddr::text() const {
   return out;
 }
 
+std::optional<std::string> multiaddr::value_of(std::uint32_t code) const {
+  for (const auto& part : components())
+    if (part.code == code)
+      return value_to_text(find_multiaddr_protocol(std::uint64_t{code})->value, part.value);
+  return std::nullopt;
+}
+
 std::optional<peer_id> multiaddr::peer() const {
   std::optional<peer_id> last;
   for (const auto& part : components())

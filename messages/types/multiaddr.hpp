@@ -41,6 +41,8 @@ public:
   bool empty() const { return binary_.empty(); }
   std::vector<component> components() const; ///< empty if not known()
 
+  /// The value of the first component with this code, as text.
+  std::optional<std::string> value_of(std::uint32_t code) const;
   std::optional<peer_id> peer() const;          ///< the peer of the last /p2p component
   multiaddr without_peer() const;               ///< cut off before the last /p2p
   multiaddr with_peer(const peer_id& id) const; ///< without_peer() and /p2p/id; unchanged if not known()

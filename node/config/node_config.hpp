@@ -13,23 +13,37 @@
 
 namespace troupe {
 
+/// A deprecated member stands for the setting of that name in [agreement], and counts if it differs from its
+/// default. Such members keep their places, as designated initialisers depend on the order.
 struct node_config {
   // [node]
   std::vector<std::string> listen{"/ip4/127.0.0.1/tcp/0"}; ///< multiaddrs; port 0 = any free port
   std::string data;                 ///< data directory; empty = new key, nothing stored
   std::string key = "identity.key"; ///< key file, relative to `data`, or absolute
   std::string network =
-    "troupe"; ///< network id, 1 to 64 bytes; nodes of different networks refuse each other
+    "troupe";                  ///< network id, 1 to 64 bytes; nodes of different networks refuse each other
+  std::string type = "orswot"; ///< deprecated
   std::vector<std::string> peers; ///< ip:port or multiaddr; connected at start
-  /// host:port of the HTTP API; "auto" = 127.0.0.1:4080, or a free port if that is taken; "off" = none
+  /// host:port of the HTTP API; "auto" = 127.0.0.1:4080, or a free port if that is taken; "off" or "" = none
   std::string api = "auto";
-  std::string api_token;     ///< bearer token; required when `api` is not a loopback address
-  std::string log = "info";  ///< trace, debug, info, warn, error, off
-  bool repl = true;          ///< read commands from standard input
-  std::string agent_version; ///< empty = troupe/<version>
-  bool signed_record = true; ///< send a signed peer record in identify
+  std::string api_token;             ///< bearer token; required when `api` is not a loopback address
+  std::string log = "info";          ///< trace, debug, info, warn, error, off
+  bool repl = true;                  ///< read commands from standard input
+  std::string anti_entropy = "auto"; ///< deprecated
+  std::uint64_t members_max = 7;     ///< deprecated
+  bool join_consent = true;          ///< deprecated
+  std::string agent_version;         ///< empty = troupe/<version>
+  bool signed_record = true;         ///< send a signed peer record in identify
   /// Data that peers have not acknowledged yet, for all sessions together.
   std::uint64_t max_retained_bytes = 256u << 20;
+
+  // Deprecated
+  std::uint64_t batch_operations = 256;
+  std::uint64_t checkpoint_every = 1024;
+  std::uint64_t checkpoint_interval_s = 10;
+  std::uint64_t coded_send_min = 65'536;
+  std::uint64_t coded_send_members = 7;
+  std::uint64_t batch_delay_ms = 5; ///< has no effect
 
   // [peers]
   bool introductions = true;          ///< tell peers about each other, and dial peers learnt this way

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/scenario/fault_fields.hpp"
 
+#include "node/deprecated/names.hpp"
 #include "tools/lab/scenario/duration_text.hpp"
 #include "tools/lab/scenario/network_fields.hpp"
 #include "tools/lab/scenario/scenario_names.hpp"
 
 #include <fmt/format.h>
+
+#include <algorithm>
 
 namespace troupe::lab {
 namespace {
@@ -13,6 +16,15 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr duration long_time = 24h;
+
+void describe_style(form& on, fault_spec& value, const fault_rule& rule) {
+  std::vector<std::string_view> styles{rule.styles.begin(), rule.styles.end()};
+  if (value.kind == fault_kind::kill_actor)
+    styles.insert(styles.end(), deprecated::replica_styles.begin(), deprecated::replica_styles.end());
+  on.name("style", value.style, styles, presence::optional);
+  if (std::ranges::count(deprecated::replica_styles, value.style) > 0)
+    value.style = "replica";
+}
 
 void describe_schedule(form& on, fault_spec& value, const fault_rule& rule, std::optional<duration> load) {
   on.moment("at", value.at, {0s, long_time});
@@ -51,7 +63,7 @@ void describe_fault(form& on, fault_spec& value, node_index nodes, std::optional
     return;
   const auto& rule = rule_of(value.kind);
   if (!rule.styles.empty())
-    on.name("style", value.style, rule.styles, presence::optional);
+    describe_style(on, value, rule);
   describe_schedule(on, value, rule, load);
   describe_nodes(on, value, rule, nodes);
   if (rule.lasts)
