@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# The two promises (docs/compatibility.md). Each folder in releases/ is what one release stored and offered.
+find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+set(python ${Python3_EXECUTABLE} -B)
+set(check ${python} ${CMAKE_CURRENT_SOURCE_DIR}/check.py)
+
+function(compat_test name)
+  add_test(NAME "compat: ${name}" COMMAND ${ARGN})
+  set_tests_properties("compat: ${name}" PROPERTIES LABELS compat TIMEOUT 600)
+endfunction()
+
+function(compat_program name source)
+  add_executable(${name} ${source})
+  target_link_libraries(${name} PRIVATE ${ARGN})
+  target_compile_options(${name} PRIVATE -O0 -Wno-deprecated-declarations)
+endfunction()
+
+# Sets `result` to whether one of the files below `examples` differs from today's example of that name.
+function(examples_differ result examples)
+  set(${result} FALSE PARENT_SCOPE)
+  foreach(file ${ARGN})
+    set(today ${PROJECT_SOURCE_DIR}/examples/${file})
+    file(SHA256 ${examples}/${file} frozen_hash)
+    set(today_hash "")
+    if(EXISTS ${today})
+      file(SHA256 ${today} today_hash)
+      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${today})
+    endif()
+    if(NOT frozen_hash STREQUAL today_hash)
+      set(${result} TRUE PARENT_SCOPE)
+    endif()
+  endforeach()
+endfunction()
+
+# An example that is the same as today's is built and tested there. The others are built here. They also run if they are
+# tests, or if an output.txt lies beside them.
+function(compat_examples commit examples)
+  file(GLOB sources RELATIVE ${examples} ${examples}/*/*.cpp)
+  foreach(source ${sources})
+    get_filename_component(folder ${source} DIRECTORY)
+    file(GLOB headers RELATIVE ${examples} ${examples}/*.hpp ${examples}/${folder}/*.hpp)
+    examples_differ(differs ${examples} ${source} ${headers})
+    if(NOT differs)
+      continue()
+    endif()
+    string(MAKE_C_IDENTIFIER compat_${commit}_${source} program)
+    if(source MATCHES "_test\\.cpp$")
+      compat_program(${program} ${examples}/${source} troupe::test)
+      compat_test("${source} of ${commit} passes" ${program})
+    else()
+      compat_program(${program} ${examples}/${source} troupe::node)
+      if(EXISTS ${examples}/${folder}/output.txt)
+        compat_test("${source} of ${commit} runs" ${check} example $<TARGET_FILE:${program}> ${examples}/${folder})
+      endif()
+    endif()
+    target_include_directories(${program} PRIVATE ${examples})
+  endforeach()
+endfunction()
+
+file(GLOB releases CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/releases/*)
+foreach(release ${releases})
+  get_filename_component(commit ${release} NAME)
+  foreach(part stored.json surface.txt settings.toml scenarios)
+    if(EXISTS ${release}/${part})
+      get_filename_component(what ${part} NAME_WE)
+      compat_test("${part} of ${commit} holds" ${check} ${what} $<TARGET_FILE:troupe> ${release})
+    endif()
+  endforeach()
+  compat_examples(${commit} ${release}/examples)
+endforeach()
+
+compat_program(deprecated_api_test deprecated_api_test.cpp troupe_node Catch2::Catch2WithMain)
+compat_test("the embedding API of 2271f87 works" deprecated_api_test)
+compat_test("deprecated names have the right values"
+  ${python} ${CMAKE_CURRENT_SOURCE_DIR}/deprecated_names_test.py $<TARGET_FILE:troupe>)
+compat_test("a removed flag is found" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/removed_flag_test.py $<TARGET_FILE:troupe>)
+
+compat_test("a node of 01d6d71 works in one group with today's" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_group_test.py
+  $<TARGET_FILE:troupe> 01d6d71 ${CMAKE_CURRENT_BINARY_DIR}/01d6d71)
+set_tests_properties("compat: a node of 01d6d71 works in one group with today's"
+  PROPERTIES LABELS "compat;full" TIMEOUT 5400 RUN_SERIAL ON)

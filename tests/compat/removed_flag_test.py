@@ -1,0 +1,31 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""removed_flag_test.py TROUPE: check.py fails for a program whose help lacks a flag, and names the flag."""
+
+import shlex
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from programs import expect
+
+HERE = Path(__file__).resolve().parent
+
+
+def main() -> None:
+    troupe = shlex.quote(str(Path(sys.argv[1]).resolve()))
+    with tempfile.TemporaryDirectory() as work:
+        wrapper = Path(work, "troupe")
+        wrapper.write_text(
+            f'#!/bin/sh\n[ "$*" = "node --help" ] || exec {troupe} "$@"\n{troupe} "$@" | grep -v "^  --no-repl"\n'
+        )
+        wrapper.chmod(0o700)
+        check = [sys.executable, "-B", HERE / "check.py", "surface", wrapper, HERE / "releases/01d6d71"]
+        done = subprocess.run(check, capture_output=True, text=True, check=False)
+    expect(done.stderr.splitlines()[-2:], ["AssertionError: gone since 01d6d71:", "flag node --no-repl"])
+    expect(done.returncode, 1)
+
+
+if __name__ == "__main__":
+    main()
