@@ -2,6 +2,7 @@
 // Files in the overlay, which nodes store for each other: chunks::files.
 //
 // Preview (docs/embedding.md): chunks::files.
+// These names stay, but may get better successors (docs/compatibility.md).
 #pragma once
 
 #include "actors/chunks/chunks_interface.hpp"

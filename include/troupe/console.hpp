@@ -2,6 +2,7 @@
 // The console of a node: `console` prints its log, and `repl::session` runs commands such as `actors`.
 //
 // Preview (docs/embedding.md): console, repl::session.
+// These names stay, but may get better successors (docs/compatibility.md).
 #pragma once
 
 #include "node/console/console.hpp"

@@ -3,7 +3,7 @@
 //
 // Stable (docs/embedding.md): node, runtime, configure, node_config, ask, expected, explained, peer_status,
 // peer_id, multiaddr, metric, duration, bytes, byte_view, as_bytes, as_text. The members of node for
-// services and data types are a preview.
+// services and data types are a preview: they stay, but may get better successors.
 #pragma once
 
 #include "actors/runtime/shell/system_config.hpp"

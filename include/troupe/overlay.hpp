@@ -2,6 +2,7 @@
 // Nodes that find each other by their ids: overlay::nodes.
 //
 // Preview (docs/embedding.md): overlay::nodes.
+// These names stay, but may get better successors (docs/compatibility.md).
 #pragma once
 
 #include "actors/overlay/overlay_interface.hpp"

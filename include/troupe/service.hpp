@@ -3,6 +3,7 @@
 //
 // Preview (docs/embedding.md): service, service_parts, service_links, service_host, setting,
 // console_command, handle, spawn, spawn_proxy, spawn_supervisor, make_child, post, send, single_frame.
+// These names stay, but may get better successors (docs/compatibility.md).
 #pragma once
 
 #include "actors/runtime/service_interface.hpp"

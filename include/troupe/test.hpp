@@ -3,6 +3,7 @@
 // disks, clocks and randomness are simulated, and a seed determines everything that happens.
 //
 // Preview (docs/embedding.md): simulation, node_options, fault, frame, frame_change, for_seeds.
+// These names stay, but may get better successors (docs/compatibility.md).
 //
 // Everything runs on the thread of the test, and only while a function of `simulation` lets time pass. So
 // never wait for a future: use ask() or eventually(). All times are virtual. Link the CMake target
