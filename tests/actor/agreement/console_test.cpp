@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <sstream>
 
+namespace console_actor_test {
+
 using namespace troupe;
 
 namespace {
@@ -80,3 +82,5 @@ TEST_CASE("agreement: a malformed set or number is an invalid condition", "[acto
     CHECK(malformed);
   }
 }
+
+} // namespace console_actor_test

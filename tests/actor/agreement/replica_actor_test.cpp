@@ -19,6 +19,8 @@
 #include <set>
 #include <utility>
 
+namespace replica_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 using namespace std::chrono_literals;
@@ -449,3 +451,5 @@ TEST_CASE("replica actor: its lane refuses a frame that is no valid FlatBuffer",
   CHECK_FALSE(
     lane.sink({at.b.key.id(), nullptr}, frames_in(single_frame(frame_type_v<wire::BrbSend>, garbage))));
 }
+
+} // namespace replica_actor_test

@@ -9,6 +9,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace blocks_files_actor_test {
+
 using namespace troupe;
 using namespace troupe::blocks;
 
@@ -63,3 +65,5 @@ TEST_CASE("files: a full disk gets room again though expired files cannot be del
   now.on.pass(std::chrono::minutes{2});
   CHECK(now.disk->list().value().size() < before);
 }
+
+} // namespace blocks_files_actor_test

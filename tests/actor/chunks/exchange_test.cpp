@@ -13,6 +13,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace exchange_actor_test {
+
 using namespace troupe;
 using namespace troupe::chunks;
 using namespace std::chrono_literals;
@@ -561,3 +563,5 @@ TEST_CASE("chunk exchange: users and peers get stored chunks in the same way", "
   CHECK(answer.id == 7);
   CHECK(to_bytes(answer.data.value()) == chunk);
 }
+
+} // namespace exchange_actor_test

@@ -15,6 +15,8 @@
 
 #include <boost/json.hpp>
 
+namespace chunks_files_actor_test {
+
 using namespace troupe;
 using namespace troupe::chunks;
 
@@ -418,3 +420,5 @@ TEST_CASE("chunk files: a node without the service says so", "[actor][chunks]") 
   CHECK(now.ask<sync_state>([&](auto done) { none.streams(done); }).error().status == 503);
   CHECK(now.read(none.read({})).error().text == "this node runs without chunks");
 }
+
+} // namespace chunks_files_actor_test

@@ -12,6 +12,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace light_node_actor_test {
+
 using namespace troupe;
 using namespace troupe::chunks;
 using test::peer_stage;
@@ -295,3 +297,5 @@ TEST_CASE("light node: a file is read chunk by chunk if no full node sends a str
   CHECK(light.read(root, 0, text.size()) == text);
   CHECK(light.counted().retrieved.load() > 367);
 }
+
+} // namespace light_node_actor_test

@@ -8,6 +8,8 @@
 
 #include <map>
 
+namespace crypto_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -204,3 +206,5 @@ TEST_CASE("crypto: a job has one result for all of its signatures", "[actor][cry
   CHECK(at.desk.counted()->checked == 3);
   CHECK(at.desk.counted()->made == 1);
 }
+
+} // namespace crypto_actor_test

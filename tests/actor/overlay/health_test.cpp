@@ -7,6 +7,8 @@
 
 #include <algorithm>
 
+namespace health_actor_test {
+
 using namespace troupe;
 using namespace troupe::overlay;
 
@@ -66,3 +68,5 @@ TEST_CASE("overlay: health only names what is missing", "[actor][overlay]") {
   CHECK(health_told(table) ==
         "not healthy yet: depth 1, 4 of 5 known nodes are connected, a bin has too few");
 }
+
+} // namespace health_actor_test

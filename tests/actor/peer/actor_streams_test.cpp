@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace actor_streams_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -174,3 +176,5 @@ TEST_CASE("actor streams: refused while 1024 ended streams wait for the actor", 
   open_and_reset();
   REQUIRE(ends.here.ends.size() == 1);
 }
+
+} // namespace actor_streams_actor_test

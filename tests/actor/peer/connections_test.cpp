@@ -6,6 +6,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace connections_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -93,3 +95,5 @@ TEST_CASE("connections: a peer that was closed for being idle is not redialled",
   CHECK(stage.at(0).memory->connected == std::set{stage.id(1)});
   CHECK(count_of(stage.at(0).connections, "connected 2 outbound") == 1);
 }
+
+} // namespace connections_actor_test

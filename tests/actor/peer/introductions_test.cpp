@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace introductions_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -122,3 +124,5 @@ TEST_CASE("introductions: a lying peer loses points and cannot cause too many di
   stage.run(1s);
   REQUIRE(stage.log->has("message_refused"));
 }
+
+} // namespace introductions_actor_test

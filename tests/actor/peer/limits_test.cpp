@@ -11,6 +11,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace limits_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -165,3 +167,5 @@ TEST_CASE("peers limits: 16 control frames wait for their stream", "[actor][peer
   caf::anon_send_exit(setup.news, caf::exit_reason::kill);
   stage.settle();
 }
+
+} // namespace limits_actor_test

@@ -7,6 +7,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace peers_lanes_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -394,3 +396,5 @@ TEST_CASE("peers: deliver_to verifies once and passes on messages and batches in
   REQUIRE(heard.size() == 3);
   caf::anon_send_exit(reader, caf::exit_reason::kill);
 }
+
+} // namespace peers_lanes_actor_test

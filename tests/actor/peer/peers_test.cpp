@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace peers_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -373,3 +375,5 @@ TEST_CASE("peers: a peer without the session protocol never joins and keeps its 
   REQUIRE(stage.at(0).connections == lines{"connected ? outbound"});
   foreign.stop();
 }
+
+} // namespace peers_actor_test

@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace protected_peers_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -102,3 +104,5 @@ TEST_CASE("protected peers: others are closed to make room for them", "[actor][p
   CHECK_FALSE(all[2].connected());
   CHECK(all[3].connected());
 }
+
+} // namespace protected_peers_actor_test

@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace remembered_peers_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -47,3 +49,5 @@ TEST_CASE("peers: a peer without a session is not remembered", "[actor][peer]") 
   CHECK(stage.at(0).remembered.empty());
   CHECK(stage.at(1).remembered.empty());
 }
+
+} // namespace remembered_peers_actor_test

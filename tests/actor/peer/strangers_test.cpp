@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace strangers_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -167,3 +169,5 @@ TEST_CASE("peers: a stream that is not open yet is told when the node stops", "[
     REQUIRE(closed == std::vector{transport::transport_errc::stopped});
   }
 }
+
+} // namespace strangers_actor_test

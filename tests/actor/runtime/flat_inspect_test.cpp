@@ -11,6 +11,8 @@
 #include <caf/binary_deserializer.hpp>
 #include <caf/binary_serializer.hpp>
 
+namespace flat_inspect_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -103,3 +105,5 @@ TEST_CASE("flat inspect: a length above the limit is refused before memory is al
     REQUIRE_FALSE(value);
   }
 }
+
+} // namespace flat_inspect_actor_test

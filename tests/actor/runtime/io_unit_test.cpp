@@ -9,6 +9,8 @@
 
 #include <thread>
 
+namespace io_unit_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -151,3 +153,5 @@ TEST_CASE("io unit: without a unit the actor is an ordinary one", "[actor][runti
   REQUIRE(seen == std::vector<int>{0});
   at.on.stop(two);
 }
+
+} // namespace io_unit_actor_test

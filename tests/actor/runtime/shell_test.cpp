@@ -8,6 +8,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace shell_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 using namespace std::chrono_literals;
@@ -169,3 +171,5 @@ TEST_CASE("shell: a machine with too many timers crashes only its own actor", "[
   at.tell_it(arm{timer_id{timer_table::timers_max}, 1s});
   REQUIRE(at.on.log().has("crashed"));
 }
+
+} // namespace shell_actor_test

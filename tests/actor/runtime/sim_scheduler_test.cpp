@@ -10,6 +10,8 @@
 
 #include <caf/actor_system_config.hpp>
 
+namespace sim_scheduler_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 using namespace std::chrono_literals;
@@ -149,3 +151,5 @@ TEST_CASE("sim scheduler: a burst lets an actor handle several messages in a row
     scheduler.settle();
   }
 }
+
+} // namespace sim_scheduler_actor_test

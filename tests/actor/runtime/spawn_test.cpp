@@ -11,6 +11,8 @@
 
 #include <caf/scoped_actor.hpp>
 
+namespace spawn_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 
@@ -165,3 +167,5 @@ TEST_CASE("spawn: a stray error or down message ends no actor", "[actor][runtime
   on.stop(one, by);
   REQUIRE(output.text().empty());
 }
+
+} // namespace spawn_actor_test

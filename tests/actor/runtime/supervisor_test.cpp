@@ -11,6 +11,8 @@
 #include <memory>
 #include <utility>
 
+namespace supervisor_actor_test {
+
 using namespace troupe;
 using namespace troupe::test;
 using namespace std::chrono_literals;
@@ -377,3 +379,5 @@ TEST_CASE("supervisor: an address that was told to end drops waiting and new mes
   in.tell("a", act::count);
   REQUIRE(in.dropped->load() == 2u);
 }
+
+} // namespace supervisor_actor_test

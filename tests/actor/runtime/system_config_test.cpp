@@ -5,6 +5,8 @@
 #include <caf/actor_system.hpp>
 #include <catch2/catch.hpp>
 
+namespace system_config_actor_test {
+
 using namespace troupe;
 
 TEST_CASE("system config: runtime errors print their category and name", "[actor][runtime]") {
@@ -14,3 +16,5 @@ TEST_CASE("system config: runtime errors print their category and name", "[actor
   REQUIRE(system.render(error_of(runtime_errc::restarting)) == "runtime: restarting");
   REQUIRE(system.render(error_of(flat_errc::not_verified)) == "flat: not_verified");
 }
+
+} // namespace system_config_actor_test

@@ -11,6 +11,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace store_actor_test {
+
 using namespace troupe;
 using namespace troupe::store;
 using test::faulty_storage;
@@ -304,3 +306,5 @@ TEST_CASE("store: records marked for an immediate sync are durable at once", "[a
   REQUIRE(at.records->read(bytes{1}).value() == bytes{2});
   REQUIRE(at.records->read(bytes{2}).value() == bytes{3});
 }
+
+} // namespace store_actor_test
