@@ -24,3 +24,4 @@ target_include_directories(troupe_messages PUBLIC
 target_link_libraries(troupe_messages PUBLIC troupe_wire tl::expected fmt::fmt
   PRIVATE OpenSSL::Crypto PkgConfig::troupe_sodium PkgConfig::troupe_isal)
 add_dependencies(troupe_messages troupe_wire_headers)
+troupe_precompile(plain troupe_messages)

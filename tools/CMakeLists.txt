@@ -21,6 +21,7 @@ target_link_libraries(troupe_tools PUBLIC troupe_test PRIVATE tomlplusplus::toml
 set_source_files_properties(process/source_tree.cpp PROPERTIES COMPILE_DEFINITIONS TROUPE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 set_source_files_properties(bench/rivals.cpp PROPERTIES COMPILE_DEFINITIONS
   TROUPE_GO_PEER="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/go_peer")
+troupe_precompile(actor troupe_test troupe_tools)
 
 add_library(troupe_main OBJECT cli/main.cpp)
 target_link_libraries(troupe_main PUBLIC troupe_tools PRIVATE CLI11::CLI11)

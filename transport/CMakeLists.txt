@@ -3,3 +3,4 @@
 troupe_sources(sources ${CMAKE_CURRENT_SOURCE_DIR})
 add_library(troupe_transport STATIC ${sources})
 target_link_libraries(troupe_transport PUBLIC troupe_messages PRIVATE Boost::headers OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
+troupe_precompile(plain troupe_transport)

@@ -24,7 +24,7 @@ constexpr protozero::pbf_tag_type version_field = 6;
 constexpr protozero::pbf_tag_type name_field = 8;
 constexpr protozero::pbf_tag_type type_field = 9;
 
-constexpr std::uint32_t sha256_code = 0x12;
+constexpr std::uint32_t sha256_multihash = 0x12;
 constexpr std::uint32_t version_one = 2; // the value of CIDv1 in Codex's enumeration
 
 } // namespace
@@ -36,7 +36,7 @@ bytes encode(const manifest& what) {
   fields.add_uint32(block_size_field, block_size);
   fields.add_uint64(size_field, what.size);
   fields.add_uint32(codec_field, static_cast<std::uint32_t>(content::block));
-  fields.add_uint32(hash_field, sha256_code);
+  fields.add_uint32(hash_field, sha256_multihash);
   fields.add_uint32(version_field, version_one);
   if (!what.name.empty())
     fields.add_string(name_field, what.name);
@@ -54,7 +54,7 @@ std::optional<manifest> decode_manifest(byte_view encoded) {
   if (!for_each_field(encoded, [&](pbf_reader& reader) {
         if (reader.tag() != header_field || reader.wire_type() != protozero::pbf_wire_type::length_delimited)
           return reader.skip();
-        header = view_of(reader);
+        header = troupe::view_of(reader);
       }))
     return std::nullopt;
   manifest made;
@@ -76,7 +76,7 @@ std::optional<manifest> decode_manifest(byte_view encoded) {
     }
     if (reader.wire_type() != protozero::pbf_wire_type::length_delimited)
       return reader.skip();
-    const auto value = view_of(reader);
+    const auto value = troupe::view_of(reader);
     if (tag == tree_field)
       tree = decode_content_id(value);
     else if (tag == name_field)
@@ -86,8 +86,8 @@ std::optional<manifest> decode_manifest(byte_view encoded) {
     else
       known = false;
   });
-  const std::array<std::uint64_t, 4> ours{block_size, static_cast<std::uint64_t>(content::block), sha256_code,
-                                          version_one};
+  const std::array<std::uint64_t, 4> ours{block_size, static_cast<std::uint64_t>(content::block),
+                                          sha256_multihash, version_one};
   if (!read || !known || numbers != ours || !tree || tree->kind != content::tree || made.size == 0 ||
       made.size > file_size_max || made.name.size() > name_size_max || made.type.size() > name_size_max ||
       !is_utf8(as_bytes(made.name)) || !is_utf8(as_bytes(made.type)))

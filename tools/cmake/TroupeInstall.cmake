@@ -7,11 +7,12 @@ set_target_properties(troupe_shared troupe_node PROPERTIES EXPORT_NAME node)
 
 # The headers include each other by their paths in this repository.
 set(internal ${CMAKE_INSTALL_INCLUDEDIR}/troupe/internal)
+set(include_paths ${CMAKE_INSTALL_INCLUDEDIR} ${internal} ${internal}/node/deprecated/include)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/troupe)
 install(TARGETS troupe_wire ${layers} EXPORT troupe-static
-  ARCHIVE COMPONENT development INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${internal})
+  ARCHIVE COMPONENT development INCLUDES DESTINATION ${include_paths})
 install(TARGETS troupe_shared EXPORT troupe-shared
-  LIBRARY COMPONENT library NAMELINK_COMPONENT development INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} ${internal})
+  LIBRARY COMPONENT library NAMELINK_COMPONENT development INCLUDES DESTINATION ${include_paths})
 install(TARGETS troupe_test ARCHIVE COMPONENT development) # troupe-config.cmake makes its target
 foreach(export troupe-static troupe-shared)
   install(EXPORT ${export} NAMESPACE troupe:: DESTINATION ${package} COMPONENT development)
