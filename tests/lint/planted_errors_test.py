@@ -142,6 +142,12 @@ class LintTest(unittest.TestCase):
         self.write("node/user.cpp", '#include "node/missing.hpp"\n')
         self.assertIn("missing.hpp", self.expect({"clang-tidy"}))
 
+    def test_tidy_accepts_foreign_names_that_are_only_declared(self) -> None:
+        self.write("node/codec.hpp", "struct WireTable;\n")
+        self.expect(set())
+        self.write("node/codec.hpp", "struct OwnTable {};\n")
+        self.expect({"clang-tidy"})
+
     def test_full_adds_the_analyzer(self) -> None:
         self.write("node/null.cpp", "int read_null() {\n  int* nothing = nullptr;\n  return *nothing;\n}\n")
         self.expect(set())

@@ -26,6 +26,8 @@ FULL_CHECKS = "clang-analyzer-*,-clang-analyzer-optin.*,misc-unused-alias-decls,
 BATCH_FILES_MAX = 40  # bounds the memory of a run, and leaves work for each core
 CACHE_SECONDS_MAX = 30 * 24 * 3600  # since the last use
 DIAGNOSTIC = re.compile(r"^(?:(\S.*?):\d+:\d+: )?(warning|error): .*(?:\n(?!(?:\S.*?: )?(?:warning|error): ).+)*", re.M)
+# A library or a schema has chosen the name of a class that is only declared.
+FOREIGN_NAME = re.compile(r"\[readability-identifier-naming\]\n *\d+ \| *(?:class|struct) \w+;")
 ENTRY_POINT = re.compile(r"\bint\s+(?:main|LLVMFuzzerTestOneInput)\s*\(")
 
 
@@ -101,6 +103,7 @@ def run_tidy(file: Path, options: list[str]) -> list[Diagnostic]:
     found = [
         Diagnostic(resolved(match[1]) if match[1] else None, match[0], match[2] == "error")
         for match in DIAGNOSTIC.finditer(run.stdout)
+        if not FOREIGN_NAME.search(match[0])
     ]
     if run.returncode != 0 and not any(diagnostic.is_error for diagnostic in found):
         found.append(Diagnostic(None, f"{TIDY} failed on {file}:\n{run.stderr}", True))
@@ -149,8 +152,9 @@ def check(root: Path, files: list[Path], build: Path, full: bool) -> tuple[list[
                     entries[file].touch()
         return findings
 
-    unchecked = sorted(linted - passed)
-    work = [[file] for file in unchecked] if full else batches(root, unchecked)
+    unchecked = linted - passed
+    alone = unchecked if full else unchecked - included.keys()  # a missing include would fail the whole batch
+    work = [[file] for file in alone] + batches(root, list(unchecked - alone))
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = pool.map(check_batch, sorted(work, key=len, reverse=True))
         return sorted({text for findings in results for text in findings}), len(passed)
