@@ -1,10 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # One binary per tier; the folder below each tier mirrors the sources.
+# tools/dev runs three tests for each core, as many of them mostly wait. A test that computes takes all three places.
+set(whole_core 3)
+# Tests with the label `full` only run with `tools/dev test --full`.
 if(TROUPE_TESTS)
   find_package(Catch2 CONFIG REQUIRED)
   if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
     configure_file(support/catch3.hpp.in ${CMAKE_CURRENT_BINARY_DIR}/catch3/catch2/catch.hpp COPYONLY)
     target_include_directories(Catch2::Catch2 INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/catch3)
+    set(even_none --allow-running-no-tests)
+  endif()
+  set(case_seconds 240)
+  if(TROUPE_SANITIZE)
+    set(case_seconds 900)
   endif()
   find_package(rapidcheck CONFIG REQUIRED)
   # Below, SKIP_IS_FAILURE keeps Catch2 3 from taking four failed assertions for a skipped test; Catch2 2 ignores it.
@@ -39,7 +47,14 @@ if(TROUPE_TESTS)
           target_compile_definitions(system_tests PRIVATE TROUPE_${name}="$<TARGET_FILE:${program}>")
         endforeach()
       endif()
-      catch_discover_tests(${tier}_tests SKIP_IS_FAILURE TEST_PREFIX "${tier}: " PROPERTIES LABELS ${tier} TIMEOUT 240)
+      set(places ${whole_core})
+      if(tier STREQUAL "system")
+        set(places 1)
+      endif()
+      catch_discover_tests(${tier}_tests SKIP_IS_FAILURE TEST_PREFIX "${tier}: "
+        PROPERTIES LABELS ${tier} TIMEOUT ${case_seconds} PROCESSORS ${places} SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
+      add_test(NAME "${tier}: the hidden cases" COMMAND ${tier}_tests "[.]" ${even_none})
+      set_tests_properties("${tier}: the hidden cases" PROPERTIES LABELS full TIMEOUT 3600 PROCESSORS ${whole_core})
     endif()
   endforeach()
   add_library(troupe_test_support INTERFACE)
@@ -51,14 +66,21 @@ if(TROUPE_TESTS)
   endif()
   target_link_libraries(troupe_test_support INTERFACE troupe_tools rapidcheck rapidcheck_catch Catch2::Catch2)
 
+  get_directory_property(examples DIRECTORY ${PROJECT_SOURCE_DIR}/examples BUILDSYSTEM_TARGETS)
+  list(REMOVE_ITEM examples examples_built)
+  troupe_precompile(unoptimised ${examples} high_score_test)
+
   add_test(NAME "system: tools/dev takes the packages that apt has" COMMAND system/tools/dev_packages_test
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties("system: tools/dev takes the packages that apt has" PROPERTIES LABELS system TIMEOUT 60)
 
-  if(NOT TROUPE_SANITIZE) # a program that links instrumented libraries has to be instrumented, too
+  if(TROUPE_SANITIZE)
+    add_subdirectory(sanitizer)
+  else() # a program that links instrumented libraries has to be instrumented, too
     add_test(NAME "install: projects outside of this one" COMMAND install/outside_projects ${CMAKE_BINARY_DIR}
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties("install: projects outside of this one" PROPERTIES LABELS install TIMEOUT 600)
+    set_tests_properties("install: projects outside of this one" PROPERTIES LABELS install TIMEOUT 900
+      PROCESSORS ${whole_core} COST 100)
   endif()
 
   # Interop: one fixture installs and builds the foreign peers, the tests drive them.
@@ -69,9 +91,10 @@ if(TROUPE_TESTS)
   target_compile_definitions(interop_tests PRIVATE TROUPE_GO_PEER="${go_peer}")
   troupe_precompile(unoptimised interop_tests)
   add_test(NAME "interop: prepare the peers" COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/interop/prepare ${go_peer})
-  set_tests_properties("interop: prepare the peers" PROPERTIES LABELS interop TIMEOUT 900 FIXTURES_SETUP interop_peers)
+  set_tests_properties("interop: prepare the peers" PROPERTIES LABELS interop TIMEOUT 900 FIXTURES_SETUP interop_peers
+    PROCESSORS ${whole_core} COST 300)
   catch_discover_tests(interop_tests SKIP_IS_FAILURE TEST_PREFIX ""
-    PROPERTIES LABELS interop TIMEOUT 240 FIXTURES_REQUIRED interop_peers)
+    PROPERTIES LABELS interop TIMEOUT 240 FIXTURES_REQUIRED interop_peers SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
 endif()
 if(TROUPE_TESTS)
   find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
@@ -83,7 +106,7 @@ if(TROUPE_TESTS)
     COMMAND ${python} ${check}/headers.py --build ${CMAKE_BINARY_DIR} --compiler ${CMAKE_CXX_COMPILER})
   set_tests_properties("check: style and layers" "check: every rule fails its fixture" "check: headers stand alone"
     PROPERTIES LABELS check TIMEOUT 240)
-  set_tests_properties("check: headers stand alone" PROPERTIES PROCESSORS 2 TIMEOUT 900)
+  set_tests_properties("check: headers stand alone" PROPERTIES TIMEOUT 1800 COST 200)
 endif()
 if(TROUPE_TESTS)
   file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
@@ -94,11 +117,10 @@ if(TROUPE_TESTS)
     if(blocks)
       add_test(NAME "docs: ${page}"
         COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/docs/run_commands.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${page})
-      # Pages name their ports, and other tests may take 4080.
-      set_tests_properties("docs: ${page}" PROPERTIES LABELS docs TIMEOUT 900 RUN_SERIAL ON)
+      set_tests_properties("docs: ${page}" PROPERTIES LABELS docs TIMEOUT 900 COST 20)
     endif()
   endforeach()
-  include(lab_sweep.cmake)
+  add_subdirectory(lab)
   add_subdirectory(mutation)
   add_subdirectory(determinism)
   add_subdirectory(browser)

@@ -2,6 +2,7 @@
 # One target per file NAME_fuzz.cpp. With TROUPE_FUZZ it is a libFuzzer binary; otherwise replay.cpp feeds it the files of
 # corpus/NAME, which is how CTest runs it.
 file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cpp)
+add_custom_target(fuzz_replays)
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
   string(REGEX REPLACE "_fuzz$" "" subject ${name})
@@ -10,6 +11,8 @@ foreach(source ${targets})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer,address,undefined)
   else()
     add_executable(${name} ${source} replay.cpp)
+    troupe_precompile(unoptimised ${name})
+    add_dependencies(fuzz_replays ${name})
     add_test(NAME "fuzz: ${subject} corpus" COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${subject})
     set_tests_properties("fuzz: ${subject} corpus" PROPERTIES LABELS fuzz TIMEOUT 60)
   endif()

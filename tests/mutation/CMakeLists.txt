@@ -19,7 +19,7 @@ function(troupe_mutation name)
   add_test(NAME "mutation: ${name} is caught"
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/caught.py $<TARGET_FILE:mutant_${name}>
       ${CMAKE_SOURCE_DIR}/tools/lab/scenarios/${of_SCENARIO}.toml ${of_CHECK} ${of_SEEDS})
-  set_tests_properties("mutation: ${name} is caught" PROPERTIES LABELS mutation TIMEOUT 240)
+  set_tests_properties("mutation: ${name} is caught" PROPERTIES LABELS mutation TIMEOUT 240 PROCESSORS ${whole_core})
 endfunction()
 
 troupe_mutation(wrong_quorum SOURCE actors/agreement/group/quorum.cpp

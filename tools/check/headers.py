@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import shlex
+import shutil
 import subprocess
 import sys
 
@@ -30,8 +31,9 @@ def flags_of(database):
 
 
 def compile_alone(compiler, root, path, flags):
-    command = [compiler, "-fsyntax-only", "-w", *flags, "-I", str(root), "-x", "c++", "-"]
-    done = subprocess.run(command, input=f'#include "{path}"\n', text=True, cwd=root, stderr=subprocess.PIPE)
+    cache = ["ccache"] if shutil.which("ccache") else []
+    command = [*cache, compiler, "-fsyntax-only", "-w", *flags, "-I", str(root), "-x", "c++", "-c", path]
+    done = subprocess.run(command, text=True, cwd=root, stderr=subprocess.PIPE, env=dict(os.environ, CCACHE_BASEDIR=str(root)))
     errors = [line for line in done.stderr.splitlines() if " error: " in line]
     return None if done.returncode == 0 else Finding(path, 1, "self-contained", errors[0] if errors else done.stderr[:200])
 
@@ -52,6 +54,7 @@ def main():
     parser.add_argument("--build", type=pathlib.Path, required=True, help="folder with compile_commands.json")
     parser.add_argument("--compiler", default="c++")
     arguments = parser.parse_args()
+    os.nice(10)  # tests with deadlines run beside this one
     flags = flags_of(arguments.build / "compile_commands.json")
     count, found = findings(arguments.root, arguments.compiler, flags, os.cpu_count() or 2)
     for finding in found:

@@ -56,6 +56,11 @@ if(TROUPE_SANITIZE)
   # No "null": CAF 0.17.6 binds a null reference when it spawns a function without arguments, which is harmless.
   add_compile_options(-fsanitize=${TROUPE_SANITIZE} -fno-sanitize=null -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${TROUPE_SANITIZE})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    add_compile_options(-Wno-tsan) # about fences in Asio, which the sanitizer ignores
+    # With two shared runtimes, the one for undefined behaviour does not write its reports to the files that tools/dev reads.
+    add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-static-libasan;-static-libubsan>")
+  endif()
 endif()
 if(TROUPE_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize=null -fno-sanitize-recover=all)

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# The shipped scenarios hold. Those that are expected to fail must do so.
+set(folder ${PROJECT_SOURCE_DIR}/tools/lab/scenarios)
+set(failures ${CMAKE_BINARY_DIR}/lab-failures)
+
+file(GLOB scenarios CONFIGURE_DEPENDS ${folder}/*.toml)
+add_test(NAME "lab: every scenario holds for the seeds of this commit"
+  COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/sweep.py $<TARGET_FILE:troupe> ${failures} ${scenarios})
+set_tests_properties("lab: every scenario holds for the seeds of this commit" PROPERTIES LABELS lab TIMEOUT 1200 COST 200)
+
+add_test(NAME "lab: every scenario holds for 50 seeds" COMMAND troupe lab sweep ${scenarios} --seeds 1..50 --out ${failures})
+file(GLOB long_scenarios CONFIGURE_DEPENDS ${folder}/long/*.toml)
+add_test(NAME "lab: every long scenario holds" COMMAND troupe lab sweep ${long_scenarios} --seeds 1..2 --out ${failures})
+set_tests_properties("lab: every scenario holds for 50 seeds" "lab: every long scenario holds"
+  PROPERTIES LABELS "lab;full" TIMEOUT 1800 RUN_SERIAL ON)
+
+# On worker processes, in real time.
+function(on_workers scenario)
+  get_filename_component(name ${scenario} NAME_WE)
+  add_test(NAME "lab: ${name} holds on worker processes" COMMAND troupe lab run ${scenario} --mode cluster --out ${failures})
+  set_tests_properties("lab: ${name} holds on worker processes" PROPERTIES PROCESSORS ${whole_core} ${ARGN})
+endfunction()
+file(GLOB process_scenarios CONFIGURE_DEPENDS ${folder}/cluster/*.toml)
+foreach(scenario ${process_scenarios})
+  on_workers(${scenario} LABELS lab TIMEOUT 120)
+endforeach()
+file(GLOB long_process_scenarios CONFIGURE_DEPENDS ${folder}/long/cluster/*.toml)
+set(long_runs)
+foreach(scenario ${long_process_scenarios})
+  on_workers(${scenario} LABELS full TIMEOUT 3600)
+  list(APPEND long_runs COMMAND troupe lab run ${scenario} --mode cluster --out ${CMAKE_BINARY_DIR}/cluster-sweep)
+endforeach()
+add_custom_target(cluster_sweep ${long_runs} USES_TERMINAL)
