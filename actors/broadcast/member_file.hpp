@@ -19,4 +19,10 @@ struct listed_members {
 /// The error is one line for the user.
 expected<listed_members, explained> read_member_file(const std::string& path);
 
+/// Whether the value of broadcast.members means the voting group, and not a file.
+bool names_voters(const std::string& source);
+
+/// Checks the value of broadcast.members, and the file if it names one.
+expected<void, explained> check_members(const std::string& source);
+
 } // namespace troupe::broadcast

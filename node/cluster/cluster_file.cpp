@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/store/posix_file.hpp"
+#include "actors/store/text_file.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/cluster/controller.hpp"
@@ -11,8 +12,6 @@
 
 #include <array>
 #include <cerrno>
-#include <fstream>
-#include <sstream>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -80,21 +79,21 @@ expected<void, explained> replace_file(const fs::path& path, const std::string& 
 }
 
 expected<cluster_file, explained> read_cluster_file(const fs::path& folder) {
-  std::ifstream file{folder / "cluster.json"};
-  if (!file)
+  const auto path = (folder / "cluster.json").string();
+  if (std::error_code failed; !fs::exists(path, failed) && !failed)
     return unexpected(explained{
       fmt::format("there is no cluster in {} (make one with: troupe cluster init)", folder.string())});
-  std::stringstream text;
-  text << file.rdbuf();
+  const auto text = store::read_text_file(path);
+  if (!text)
+    return unexpected(explained{fmt::format("{} {}", path, text.error().text)});
   try {
-    const auto whole = json::parse(text.str());
+    const auto whole = json::parse(*text);
     cluster_file made{std::string{whole.at("cluster").as_string()}, {}};
     for (const auto& each : whole.at("nodes").as_array())
       made.nodes.emplace_back(each.as_string());
     return made;
   } catch (const std::exception& why) {
-    return unexpected(
-      explained{fmt::format("{} is damaged: {}", (folder / "cluster.json").string(), why.what())});
+    return unexpected(explained{fmt::format("{} is damaged: {}", path, why.what())});
   }
 }
 

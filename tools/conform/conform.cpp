@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/conform/conform.hpp"
 
+#include "messages/codec/typed_text.hpp"
 #include "tools/conform/suites.hpp"
 
 #include <boost/json.hpp>
@@ -62,8 +63,11 @@ expected<json::value, explained> read_cases(std::istream& in) {
   const auto text = read_all(in);
   if (!text)
     return conform::bad_case(fmt::format("more than {} MiB (split the cases)", conform_input_max >> 20));
+  const auto plain = typed::plain_text(*text);
+  if (!plain)
+    return conform::bad_case(plain.error().text);
   json::error_code problem;
-  auto cases = json::parse(*text, problem);
+  auto cases = json::parse(*plain, problem);
   if (problem)
     return conform::bad_case(fmt::format("unreadable JSON: {} (give an array of cases)", problem.message()));
   if (!cases.is_array())

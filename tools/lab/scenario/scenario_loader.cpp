@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/scenario/scenario_loader.hpp"
 
+#include "actors/store/text_file.hpp"
 #include "tools/lab/scenario/scenario_fields.hpp"
 #include "tools/lab/scenario/toml/toml_reader.hpp"
 
 #include <fmt/format.h>
-
-#include <filesystem>
-#include <fstream>
 
 namespace troupe::lab {
 namespace {
@@ -85,18 +83,10 @@ expected<scenario, std::vector<explained>> parse_scenario(std::string_view text,
 }
 
 expected<scenario, std::vector<explained>> load_scenario(const std::string& path) {
-  std::error_code failed;
-  if (std::filesystem::is_directory(path, failed))
-    return bad_scenario(path, "is a directory: name a TOML file");
-  std::ifstream in{path, std::ios::binary};
-  if (!in)
-    return bad_scenario(path, "cannot be read: check that it exists and may be read");
-  std::string text(scenario_bytes_max + 1, '\0');
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(in.gcount()));
-  if (in.bad())
-    return bad_scenario(path, "cannot be read to its end");
-  return parse_scenario(text, path);
+  const auto text = store::read_text_file(path, scenario_bytes_max);
+  if (!text)
+    return bad_scenario(path, text.error().text);
+  return parse_scenario(*text, path);
 }
 
 } // namespace troupe::lab

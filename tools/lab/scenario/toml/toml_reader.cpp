@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/scenario/toml/toml_reader.hpp"
 
+#include "messages/codec/typed_text.hpp"
 #include "node/config/nearest_word.hpp"
 #include "tools/lab/check/check_words.hpp"
 #include "tools/lab/scenario/duration_text.hpp"
@@ -191,13 +192,13 @@ std::optional<node_index> toml_reader::read_node(std::string_view key, const tom
     refuse_type(key, value, "the name of a node in quotes, as in \"n1\"");
     return std::nullopt;
   }
-  const std::string_view name = given->get();
+  const auto name = typed::lower_case(typed::trimmed(given->get()));
   node_index number = 0;
   const auto* end = name.data() + name.size();
   const bool shaped = name.size() > 1 && name[0] == 'n' && name[1] != '0' &&
                       std::from_chars(name.data() + 1, end, number).ptr == end;
   if (!shaped || number == 0 || number > limit) {
-    refuse(key, value, fmt::format("{} is no node: they are n1 to n{}", shown(name), limit));
+    refuse(key, value, fmt::format("{} is no node: they are n1 to n{}", shown(given->get()), limit));
     return std::nullopt;
   }
   return number - 1;
@@ -241,7 +242,9 @@ bool toml_reader::choice(std::string_view key, std::size_t& which, std::span<con
   auto& here = levels_.back();
   const auto* found = find(key, need);
   const auto* given = found ? found->as_string() : nullptr;
-  const auto word = given ? std::find(words.begin(), words.end(), given->get()) : words.end();
+  const auto word = given
+                      ? std::find(words.begin(), words.end(), typed::lower_case(typed::trimmed(given->get())))
+                      : words.end();
   if (found && !given)
     refuse_type(key, *found, fmt::format("one of {}", fmt::join(words, ", ")));
   else if (given && word == words.end())
