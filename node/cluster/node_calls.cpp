@@ -5,6 +5,7 @@
 #include "actors/pubsub/pubsub_interface.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
 #include "messages/codec/traceparent.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "node/repl/actor_names.hpp"
 #include "node/repl/node_commands.hpp"
 #include "node/repl/repl_command.hpp"
@@ -40,16 +41,17 @@ std::string help(const std::vector<console_command>& commands) {
 /// Runs a command of the console, which may name peers as the console's user does.
 void execute(node& on, const words& line, const call_answer& done) {
   const auto all = commands_of(on);
-  if (line == words{"help"})
+  if (line.size() == 1 && typed::lower_case(line.front()) == "help")
     return done(call_succeeded(help(all)));
-  const auto what =
-    std::ranges::find(all, line.empty() ? std::string{} : line.front(), &console_command::name);
-  if (what == all.end())
+  const auto* what = line.empty() ? nullptr : repl::find_command(all, line.front());
+  if (!what)
     return done(call_failed(fmt::format("unknown command '{}': help lists them",
                                         repl::shown(line.empty() ? std::string{} : line.front()))));
   const auto arguments = repl::arguments_of(*what, line);
   if (!arguments)
     return done(call_failed(arguments.error().text));
+  if (const auto warning = repl::surplus_warning(*what, line))
+    on.links().context.line(log_level::warn, *warning);
   const auto run = [what = *what, done](const words& given) {
     what.run(given, [done](const expected<std::string, explained>& told) {
       done(told ? call_succeeded(*told) : call_failed(told.error().text, wire::ClusterFailure::command));
@@ -114,7 +116,7 @@ private:
 };
 
 void get(const node& on, const wire::ClusterGet& what, const call_answer& done) {
-  const auto cid = blocks::parse_content_id(what.cid()->str());
+  const auto cid = blocks::parse_content_id(typed::canonical_id(what.cid()->str()));
   if (!cid)
     return done(call_failed("that is no CID"));
   if (what.length() > call_bytes_max)

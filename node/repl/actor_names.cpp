@@ -2,6 +2,7 @@
 #include "node/repl/actor_names.hpp"
 
 #include "messages/codec/peer_id_text.hpp"
+#include "messages/codec/typed_text.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -18,7 +19,9 @@ std::string full_name(const peer_id& id) {
 expected<peer_id, explained> resolve(std::string_view given, const peer_id& self,
                                      const std::vector<peer_id>& known) {
   // The help texts write id:8f4e where `peers` prints i:8f4e.
-  const auto typed = given.starts_with("id:") ? "i:" + std::string{given.substr(3)} : std::string{given};
+  auto typed = typed::canonical_id(given);
+  if (typed.starts_with("id:"))
+    typed.erase(1, 1);
   if (typed == "me")
     return self;
   std::vector<peer_id> exact;

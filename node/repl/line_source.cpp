@@ -72,7 +72,9 @@ public:
 
   std::optional<std::string> next() override {
     for (;;) {
-      const auto end = pending_.find('\n');
+      if (after_return_ && pending_.starts_with('\n'))
+        take(0, 1); // the second half of CR LF
+      const auto end = pending_.find_first_of("\r\n");
       if (end != std::string::npos)
         return take(end, 1);
       if (ended_ && !pending_.empty())
@@ -94,6 +96,7 @@ public:
 private:
   std::string take(std::size_t size, std::size_t newline) {
     auto line = pending_.substr(0, size);
+    after_return_ = pending_[size] == '\r';
     pending_.erase(0, size + newline);
     return line;
   }
@@ -101,6 +104,7 @@ private:
   int input_;
   const stop_signal& stop_;
   std::string pending_;
+  bool after_return_ = false; // the last line ended with CR
   bool ended_ = false;
 };
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/repl/repl_command.hpp"
 
+#include "messages/codec/typed_text.hpp"
 #include "node/repl/line_source.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 
 namespace troupe::repl {
 namespace {
@@ -27,24 +27,35 @@ std::vector<std::string> split(std::string_view line) {
   }
 }
 
-std::optional<std::uint64_t> number_in(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.empty() || failed != std::errc{} || end != text.data() + text.size())
-    return std::nullopt;
-  return number;
-}
-
 } // namespace
 
 expected<std::vector<std::string>, explained> words_of(std::string_view line) {
   if (line.size() > line_source::line_size_max)
     return unexpected(explained{
       fmt::format("a line is longer than {} bytes: nothing of it was run", line_source::line_size_max)});
-  auto words = split(line);
+  if (typed::is_wide(line))
+    return unexpected(explained{"a line seems to be UTF-16 or UTF-32: nothing of it was run (send UTF-8)"});
+  auto words = split(typed::trimmed(line));
   if (!words.empty() && words.front().starts_with('#'))
     words.clear();
   return words;
+}
+
+const console_command* find_command(const std::vector<console_command>& commands, std::string_view name) {
+  auto found = std::ranges::find(commands, name, &console_command::name);
+  if (found == commands.end())
+    found = std::ranges::find(commands, typed::lower_case(name), &console_command::name);
+  return found == commands.end() ? nullptr : &*found;
+}
+
+std::optional<std::string> surplus_warning(const console_command& command,
+                                           const std::vector<std::string>& words) {
+  const auto first_surplus = command.arguments.size() + 1;
+  const bool takes_rest = std::ranges::count(command.arguments, console_command::argument::rest) > 0;
+  if (!command.ignores_more || takes_rest || words.size() <= first_surplus)
+    return std::nullopt;
+  return fmt::format("[REPL] too many arguments: {} runs without '{}'{}", command.name,
+                     shown(words[first_surplus]), words.size() > first_surplus + 1 ? " and the rest" : "");
 }
 
 expected<std::vector<std::string>, explained> arguments_of(const console_command& what,
@@ -60,12 +71,13 @@ expected<std::vector<std::string>, explained> arguments_of(const console_command
     return unexpected(explained{std::string{what.usage}});
   given.resize(std::min(given.size(), what.arguments.size()));
   for (std::size_t i = 0; i < given.size(); ++i)
-    if (what.arguments[i] == console_command::argument::number && !number_in(given[i]))
+    if (what.arguments[i] == console_command::argument::number && !typed::parse_number(given[i]))
       return unexpected(explained{fmt::format("[REPL] bad arg: '{}'", shown(given[i]))});
   return given;
 }
 
 std::optional<wait_order> wait_in(std::string_view line) {
+  line = typed::trimmed(line);
   const auto brace = line.find('{');
   auto words = split(line.substr(0, brace));
   std::string argument;
@@ -81,7 +93,7 @@ std::optional<wait_order> wait_in(std::string_view line) {
     return std::nullopt;
   wait_order made{words[1], words[2]};
   if (words.size() == 4) {
-    const auto seconds = number_in(words[3]);
+    const auto seconds = typed::parse_number(words[3]);
     if (!seconds || *seconds > wait_max_s)
       return std::nullopt;
     made.limit = std::chrono::seconds{*seconds};

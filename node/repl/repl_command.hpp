@@ -16,6 +16,13 @@ namespace troupe::repl {
 /// The words of a line. Empty for an empty line or a comment (#). The error is the line to print.
 expected<std::vector<std::string>, explained> words_of(std::string_view line);
 
+/// Finds the command with this name, or else with this name in lower case. Null if there is none.
+const console_command* find_command(const std::vector<console_command>& commands, std::string_view name);
+
+/// The line to print if the command runs although it has no use for some of the words.
+std::optional<std::string> surplus_warning(const console_command& command,
+                                           const std::vector<std::string>& words);
+
 /// The arguments of a command, after checking their number and that numbers are valid. Peers are returned as
 /// typed. The error is the line to print.
 expected<std::vector<std::string>, explained> arguments_of(const console_command& what,

@@ -120,6 +120,9 @@ int run_cluster_worker(const cluster_options& options) {
     const auto done = work(options);
     return done ? exit_ok : cluster_failed(done.error().text);
   }
+  // With the code for wrong settings, so that a service manager does not try again.
+  if (const auto controller = transport::parse_http_address(options.listen); !controller)
+    return usage_error("cluster", "--join " + controller.error().text);
   if (const auto usable = check_own_address(options.address); !usable)
     return cluster_failed(usable.error().text);
   const repl::stop_signal stop;

@@ -5,25 +5,9 @@
 
 #include <CLI/CLI.hpp>
 
-#include <algorithm>
 #include <memory>
 
 namespace troupe::cli {
-namespace {
-
-/// Otherwise CLI11 takes -1 for the largest number.
-std::string refuse_negative(const std::string& value) {
-  return value.find('-') == std::string::npos ? std::string{} : "cannot be negative";
-}
-
-/// Otherwise CLI11 takes 010 for 8.
-std::string without_zeros(const std::string& value) {
-  if (value.empty() || value.find_first_not_of("0123456789") != std::string::npos)
-    return value;
-  return value.substr(std::min(value.find_first_not_of('0'), value.size() - 1));
-}
-
-} // namespace
 
 void add_api_options(CLI::App& command, api_options& to) {
   command.add_option("--api", to.api, "address of the node's HTTP API")
@@ -69,14 +53,8 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
   const auto get = add("get", "get a file from a running node, which downloads it if necessary", run_get);
   const auto* const any_address = "zDv.., or 64 hexadecimal digits if it was put into the overlay";
   add_address(get, any_address);
-  get.first->add_option("--offset", get.second->offset, "skip so many bytes")
-    ->type_name("BYTES")
-    ->check(refuse_negative)
-    ->transform(without_zeros);
-  get.first->add_option("--length", get.second->length, "get at most so many bytes")
-    ->type_name("BYTES")
-    ->check(refuse_negative)
-    ->transform(without_zeros);
+  get.first->add_option("--offset", get.second->offset, "skip so many bytes")->type_name("BYTES");
+  get.first->add_option("--length", get.second->length, "get at most so many bytes")->type_name("BYTES");
   get.first
     ->add_option("-o,--output", get.second->file,
                  "write to this file, or into this folder; -: standard output. Default: the file's own name, "

@@ -8,6 +8,7 @@
 #include "tools/cli/commands.hpp"
 #include "tools/cli/completion.hpp"
 #include "tools/cli/file_flags.hpp"
+#include "tools/cli/flag_values.hpp"
 #include "tools/cli/lab_flags.hpp"
 #include "tools/cli/manual.hpp"
 #include "tools/conform/conform.hpp"
@@ -40,6 +41,11 @@ std::string refuse_empty(const std::string& value) {
   return value.empty() ? "needs a value (leave the flag out for the default)" : std::string{};
 }
 
+/// For --api, where it means off.
+std::string allow_empty(const std::string&) {
+  return {};
+}
+
 /// Adds the flag of one setting. Its value is stored in `to` under the setting's key.
 void add_setting(CLI::App& command, const std::shared_ptr<config_options>& to, const node_setting& each) {
   const auto take = [to, key = each.key](auto value) {
@@ -50,7 +56,10 @@ void add_setting(CLI::App& command, const std::shared_ptr<config_options>& to, c
     each.what.choices.empty() ? std::string{} : fmt::format("{{{}}}", fmt::join(each.what.choices, ","));
   if (std::holds_alternative<bool>(each.what.default_value))
     command.add_flag_function(
-      each.flag(), [take, on = std::get<bool>(each.what.default_value)](std::int64_t) { take(!on); },
+      each.flag(),
+      [take, on = std::get<bool>(each.what.default_value)](std::int64_t count) {
+        take(count > 0 ? !on : on);
+      }, // negative for --flag=false
       (std::get<bool>(each.what.default_value) ? "do not " : "") + help);
   else if (std::holds_alternative<std::vector<std::string>>(each.what.default_value))
     command.add_option_function<std::vector<std::string>>(each.flag(), take, help + "; may be repeated")
@@ -59,7 +68,7 @@ void add_setting(CLI::App& command, const std::shared_ptr<config_options>& to, c
   else
     command.add_option_function<std::string>(each.flag(), take, help)
       ->type_name(std::string{each.what.flag})
-      ->check(refuse_empty, choices);
+      ->check(each.key == "node.api" ? allow_empty : refuse_empty, choices);
 }
 
 void add_node_flags(CLI::App& command, const std::shared_ptr<config_options>& to) {
@@ -319,6 +328,7 @@ int run(int argc, char** argv) {
   add_bench(app, chosen);
   add_lab(app, chosen);
   add_help(app, chosen);
+  accept_typed_values(app);
   const std::string_view first = argc > 1 ? argv[1] : "";
   if (first == "help") {
     std::cout << app.help();

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "tools/cli/flag_values.hpp"
+
+#include "actors/store/text_file.hpp"
+#include "messages/codec/content_id.hpp"
+#include "messages/codec/typed_text.hpp"
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include <map>
+
+namespace troupe::cli {
+namespace {
+
+using flag_value = expected<std::string, explained>;
+using flag_reader = flag_value (*)(const std::string&);
+
+/// CLI11 would take 010 for 8, and -1 or a number that is too large for the largest one.
+flag_value read_number(const std::string& text) {
+  if (const auto number = typed::parse_number(text))
+    return std::to_string(*number);
+  const auto word = typed::trimmed(text);
+  if (typed::lower_case(word).starts_with("0x"))
+    return std::string{word}; // CLI11 reads it
+  if (word.starts_with('-'))
+    return unexpected(explained{"cannot be negative"});
+  return unexpected(explained{fmt::format("'{}' is not a whole number below 2^64", word)});
+}
+
+flag_value read_path(const std::string& text) {
+  auto path = store::expand_path(text);
+  return path && path->empty() ? text : path; // blanks alone must not become "no path"
+}
+
+flag_value read_file_address(const std::string& text) {
+  const auto address = typed::canonical_id(text);
+  const auto id = blocks::parse_content_id(address);
+  return id ? id->text() : address;
+}
+
+flag_value read_id(const std::string& text) {
+  return typed::canonical_id(text);
+}
+
+flag_value read_host_port(const std::string& text) {
+  return typed::canonical_host_port(text);
+}
+
+flag_value read_word(const std::string& text) {
+  return std::string{typed::trimmed(text)};
+}
+
+flag_value read_choice(const std::string& text) {
+  return typed::lower_case(typed::trimmed(text));
+}
+
+/// `type_name` is the placeholder, followed by what CLI11 tells about the checks: "MODE:{auto,manual}".
+flag_reader reader_for(const std::string& type_name) {
+  static const std::map<std::string, flag_reader> readers{
+    {"N", read_number},       {"A", read_number},
+    {"B", read_number},       {"BYTES", read_number},
+    {"UINT", read_number},    {"INT", read_number},
+    {"FILE", read_path},      {"FILE.toml", read_path},
+    {"OUT.toml", read_path},  {"DIR", read_path},
+    {"DATA_DIR", read_path},  {"RESULT_DIR|FILE.toml", read_path},
+    {"ID", read_id},          {"ADDRESS", read_file_address},
+    {"HOST", read_host_port}, {"TOKEN", read_word},
+    {"IP", read_word},        {"WORKER", read_word},
+    {"NODE", read_word},      {"A..B", read_word}};
+  const auto found = readers.find(type_name.substr(0, type_name.find(':')));
+  if (found != readers.end())
+    return found->second;
+  return type_name.find(":{") == std::string::npos ? nullptr : read_choice;
+}
+
+} // namespace
+
+void accept_typed_values(CLI::App& command) {
+  for (auto* option : command.get_options()) {
+    const auto read = reader_for(option->get_type_name());
+    if (!read)
+      continue;
+    const auto convert = [read](std::string& text) {
+      auto value = read(text);
+      if (!value)
+        return value.error().text;
+      text = *std::move(value);
+      return std::string{};
+    };
+    option->transform(CLI::Validator{convert, ""}); // runs before the option's own checks
+  }
+  for (auto* subcommand : command.get_subcommands([](CLI::App*) { return true; }))
+    accept_typed_values(*subcommand);
+}
+
+} // namespace troupe::cli
