@@ -4,6 +4,7 @@
 #include "actors/overlay/overlay_interface.hpp"
 #include "actors/runtime/served_file.hpp"
 #include "actors/store/segments/open_values.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>
@@ -174,7 +175,7 @@ http_handler with_address(Serve serve) {
   return [serve](const http_request& asked, const http_reply& reply) {
     constexpr std::string_view before = "/api/v1/blocks/";
     const auto rest = std::string_view{asked.path}.substr(before.size());
-    const auto id = parse_content_id(rest.substr(0, rest.find('/')));
+    const auto id = parse_content_id(typed::canonical_id(rest.substr(0, rest.find('/'))));
     if (!id || id->kind != content::manifest)
       return reply(http_error(400, "this is not the address of a file, which begins with zDv"));
     serve(*id, reply);
@@ -210,17 +211,15 @@ std::vector<api_route> file_routes(const files& of) {
     of.fetch(id, [](const auto&) {}); // the list of files shows how far it is
     reply({202, "application/json", "{}"});
   };
+  const auto post = [of](const http_request& asked, const http_reply& reply) {
+    put(of, asked, std::string{asked.parameter("name")}, reply);
+  };
+  const auto put_named = [of](const http_request& asked, const http_reply& reply) { // for `curl -T FILE URL/`
+    put(of, asked, asked.has_parameter("name") ? std::string{asked.parameter("name")} : asked.name, reply);
+  };
   return {{"", list},
-          {"",
-           [of](const http_request& asked, const http_reply& reply) {
-             put(of, asked, std::string{asked.parameter("name")}, reply);
-           },
-           "POST"},
-          {"/*", // as `curl -T FILE URL/` does it
-           [of](const http_request& asked, const http_reply& reply) {
-             put(of, asked, std::string{asked.last_segment()}, reply);
-           },
-           "PUT"},
+          {.path = "", .serve = post, .method = "POST", .parameters = {"name"}},
+          {.path = "/*", .serve = put_named, .method = "PUT", .parameters = {"name"}},
           {"/*", with_address(get)},
           {"/*", with_address(fetch), "POST"},
           {"/*", with_address(remove), "DELETE"},

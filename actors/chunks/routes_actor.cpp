@@ -4,6 +4,7 @@
 #include "actors/runtime/served_file.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/peer_id_text.hpp"
+#include "messages/codec/typed_text.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -78,10 +79,12 @@ void refuse_request(const http_reply& reply, const chunk_problem& why) {
 void put_file(const files& of, const http_request& asked, const http_reply& reply) {
   if (auto why = refused_upload(asked))
     return reply(*std::move(why));
+  const auto pin = asked.has_parameter("pin") ? typed::parse_switch(asked.parameter("pin")) : false;
+  if (!pin)
+    return reply(http_error(400, "write pin=true or pin=false"));
   const auto body = asked.body ? asked.body : whole_body("");
   body->allow(std::numeric_limits<std::uint64_t>::max());
-  const bool pins = asked.parameter("pin") == "true";
-  of.put(body, [of, pins, reply](const expected<digest, chunk_problem>& file) {
+  of.put(body, [of, pins = *pin, reply](const expected<digest, chunk_problem>& file) {
     if (!file)
       return refuse_request(reply, file.error());
     const auto told = fmt::format(R"({{"address":"{}"}})", to_hex(*file));
@@ -127,7 +130,7 @@ http_handler with_file(const files& of, void (*serve)(const files&, const digest
   return [of, serve](const http_request& asked, const http_reply& reply) {
     constexpr std::string_view before = "/api/v1/chunks/";
     const auto rest = std::string_view{asked.path}.substr(before.size());
-    const auto address = from_hex(rest.substr(0, rest.find('/')));
+    const auto address = from_hex(typed::canonical_id(rest.substr(0, rest.find('/'))));
     digest file{};
     if (!address || address->size() != file.size())
       return reply(http_error(400, "the address of a file has 64 hexadecimal digits"));
@@ -145,9 +148,11 @@ std::vector<api_route> chunk_routes(const files& of) {
     });
   };
   const auto put = [of](const http_request& asked, const http_reply& reply) { put_file(of, asked, reply); };
+  // A name is allowed, as for other files, but those in the overlay do not keep it.
+  const std::vector<std::string> parameters{"pin", "name"};
   return {{"", state},
-          {"", put, "POST"},
-          {"/*", put, "PUT"}, // as `curl -T FILE URL/` does it; the name does not matter
+          {.path = "", .serve = put, .method = "POST", .parameters = parameters},
+          {.path = "/*", .serve = put, .method = "PUT", .parameters = parameters}, // for `curl -T FILE URL/`
           {"/*", with_file(of, get_file)},
           {"/*", with_file(of, change_file<&files::remove>), "DELETE"},
           {"/*/pin", with_file(of, pin_file), "POST"},

@@ -3,6 +3,7 @@
 #include "actors/overlay/overlay_interface.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/peer_id_text.hpp"
+#include "messages/codec/typed_text.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -152,7 +153,7 @@ std::vector<api_route> overlay_routes(const nodes& of) {
     of.find(*parse_peer_id(asked.last_segment()), answer(reply));
   };
   const auto closest = [of, answer](const http_request& asked, const http_reply& reply) {
-    const auto data = from_hex(asked.last_segment());
+    const auto data = from_hex(typed::canonical_id(asked.last_segment()));
     address to{};
     if (!data || data->size() != to.size())
       return reply(http_error(400, "an address in the overlay has 64 hexadecimal digits"));

@@ -2,6 +2,7 @@
 // Answers HTTP requests with files that strangers may have made.
 #pragma once
 
+#include "messages/codec/typed_text.hpp"
 #include "messages/types/http.hpp"
 
 namespace troupe {
@@ -25,7 +26,7 @@ inline http_response served_file(const std::string& address, http_response::cont
 inline std::optional<http_response> refused_upload(const http_request& asked) {
   if (!asked.header("content-range").empty())
     return http_error(400, "a file can only be stored as a whole");
-  if (asked.header("content-type").starts_with("multipart/form-data"))
+  if (typed::lower_case(asked.header("content-type")).starts_with("multipart/form-data"))
     return http_error(415,
                       "a form cannot be stored: send the file itself (curl --data-binary @FILE, not -F)");
   return std::nullopt;

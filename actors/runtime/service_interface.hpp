@@ -73,7 +73,7 @@ struct console_command {
   std::string help;
   std::vector<argument> arguments = {};
   std::size_t arguments_min = 0; ///< minimum number of arguments; the maximum is the size of `arguments`
-  bool ignores_more = false;     ///< ignore additional arguments instead of refusing them
+  bool ignores_more = false;     ///< warn of additional arguments instead of refusing them
   std::function<void(const std::vector<std::string>& arguments, console_answer done)> run = nullptr;
   /// After this time the console continues without the answer.
   duration timeout = std::chrono::seconds{6};
@@ -99,6 +99,9 @@ struct api_route {
   std::string method = "GET"; ///< which includes HEAD
   /// The last segment names a peer. As in the console, it can be short; it is passed on as an id in base58.
   bool names_peer = false;
+  /// The query parameters that `serve` reads, in lower case. If there are any, a request is refused that has
+  /// two values for one, misspells one, or has one of another route.
+  std::vector<std::string> parameters = {};
 };
 
 /// Gets what a service has saved for a snapshot, or why it cannot. Called once, from any thread.
@@ -147,6 +150,9 @@ struct service {
   /// Checks whether the data directory fits these settings. Changes nothing. May be null.
   std::function<expected<void, explained>(const store::data_directory&, const section_values&)> fits =
     nullptr;
+  /// Finds the mistakes in the settings, and in files that they name, that `make` would refuse. It runs
+  /// before `make`, and for `troupe config check`. Changes nothing. May be null.
+  std::function<expected<void, explained>(const section_values&)> check = nullptr;
 };
 
 /// A node as the classes for embedders see it: `agreement::group group{*node};`.

@@ -54,6 +54,12 @@ setting setting::formerly(std::string_view key) const {
   return made;
 }
 
+setting setting::as_path() const {
+  auto made = *this;
+  made.is_path = true;
+  return made;
+}
+
 section_values::section_values(const std::vector<setting>& table,
                                std::map<std::string, setting_value, std::less<>> given)
   : values_(std::move(given)) {

@@ -25,6 +25,7 @@ struct setting {
   std::vector<std::string_view> choices = {}; ///< for strings only; empty = any text
   std::string_view flag = {};   ///< placeholder for the value in `--help`; empty = the setting has no flag
   std::string_view former = {}; ///< an old key that is still accepted, such as "node.type"
+  bool is_path = false;         ///< names a file or folder, so ~ at its start is the home folder
 
   /// Whether the value has the type of the default and is within the limits. The error completes "NAME ...".
   expected<void, explained> check(const setting_value& value) const;
@@ -34,6 +35,7 @@ struct setting {
   setting one_of(std::vector<std::string_view> words) const;
   setting with_flag(std::string_view placeholder) const;
   setting formerly(std::string_view key) const;
+  setting as_path() const;
 };
 
 /// The values of a service's settings, checked for type and limits. Asking for an unknown name or the wrong

@@ -5,15 +5,16 @@
 #include "actors/trace/dump_file.hpp"
 #include "actors/trace/trace_interface.hpp"
 #include "actors/trace/trace_json.hpp"
+#include "messages/codec/typed_text.hpp"
 
 #include <fmt/format.h>
 
 #include <atomic>
-#include <charconv>
 
 namespace troupe::trace {
 namespace {
 
+constexpr std::size_t listed_usually = 100;
 constexpr std::size_t listed_max = 1'000;
 constexpr std::size_t console_lines = 20;
 
@@ -79,20 +80,22 @@ running make_running(const service_links& links, const std::filesystem::path& fo
 
 // ---- routes
 
-std::size_t limit_of(const http_request& asked) {
-  std::size_t limit = 100;
+http_response list_of(const trace_recorder& from, const http_request& asked) {
   const auto text = asked.parameter("limit");
-  std::from_chars(text.data(), text.data() + text.size(), limit);
-  return std::min(limit, listed_max);
+  const auto limit = text.empty() ? listed_usually : typed::parse_number(text);
+  if (!limit)
+    return http_error(400, "limit must be a whole number, such as 20");
+  return json_response(list_json(from.spans(), from.anchor(), std::min<std::size_t>(*limit, listed_max),
+                                 asked.parameter("search")));
 }
 
 http_response export_of(const trace_recorder& from, const http_request& asked) {
-  const auto format = asked.parameter("format");
+  const auto format = typed::lower_case(typed::trimmed(asked.parameter("format")));
   if (!format.empty() && format != "otlp" && format != "perfetto")
     return http_error(400, "format must be otlp or perfetto");
   auto spans = from.spans();
   if (const auto id = asked.parameter("id"); !id.empty()) {
-    auto found = find_trace(std::move(spans), id);
+    auto found = find_trace(std::move(spans), typed::trimmed(id));
     if (!found)
       return http_error(404, found.error().text);
     spans = std::move(*found);
@@ -109,9 +112,6 @@ std::vector<api_route> routes_of(const service_links& links, const running& part
         reply(http_error(503, too_busy));
     };
   };
-  const auto list = [](const trace_recorder& from, const http_request& asked) {
-    return json_response(list_json(from.spans(), from.anchor(), limit_of(asked), asked.parameter("search")));
-  };
   const auto show = [](const trace_recorder& from, const http_request& asked) {
     const auto found = find_trace(from.spans(), asked.last_segment());
     return found ? json_response(trace_json(*found, from.anchor())) : http_error(404, found.error().text);
@@ -122,7 +122,10 @@ std::vector<api_route> routes_of(const service_links& links, const running& part
     });
   };
   // The first route that fits is used.
-  return {{"", aside(list)}, {"/export", aside(export_of)}, {"/dump", dump, "POST"}, {"/*", aside(show)}};
+  return {{.path = "", .serve = aside(list_of), .parameters = {"limit", "search"}},
+          {.path = "/export", .serve = aside(export_of), .parameters = {"format", "id"}},
+          {"/dump", dump, "POST"},
+          {"/*", aside(show)}};
 }
 
 // ---- console
@@ -172,7 +175,8 @@ service trace_service() {
      setting{"spans_max", "steps kept in memory, for each thread", std::uint64_t{usual.spans_max}}.range(
        1, 1'000'000),
      setting{"dump_folder", "folder for dumps; empty: the data directory, or else the current folder",
-             std::string{}},
+             std::string{}}
+       .as_path(),
      setting{"otlp", "collector of OpenTelemetry that gets all steps, such as http://127.0.0.1:4318",
              std::string{}}},
     [](const service_links& links, const section_values& with,

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace troupe {
 namespace {
 
@@ -51,6 +53,10 @@ void read_on(const std::shared_ptr<reading>& all) {
 }
 
 } // namespace
+
+bool http_request::has_parameter(std::string_view field) const {
+  return std::ranges::any_of(query, [field](const auto& given) { return given.first == field; });
+}
 
 http_response json_response(std::string json) {
   return {200, "application/json", std::move(json) + "\n"};

@@ -40,17 +40,22 @@ struct http_request {
   http_fields query = {};                    ///< decoded, in order
   http_fields headers = {};                  ///< names in lower case
   std::shared_ptr<http_body> body = nullptr; ///< null if there is none
+  /// The last segment of the path with all of %xx decoded, for names that may have any character. In `path`,
+  /// %2F may stand for a slash or for itself.
+  std::string name = {};
 
   /// The value of the first field of that name, or "".
-  std::string_view header(std::string_view name) const { return find(headers, name); }
-  std::string_view parameter(std::string_view name) const { return find(query, name); }
+  std::string_view header(std::string_view field) const { return find(headers, field); }
+  std::string_view parameter(std::string_view field) const { return find(query, field); }
+  /// Also true for one without a value.
+  bool has_parameter(std::string_view field) const;
   /// What stands for `*` if the route's path ends with it.
   std::string_view last_segment() const { return std::string_view{path}.substr(path.rfind('/') + 1); }
 
 private:
-  static std::string_view find(const http_fields& in, std::string_view name) {
+  static std::string_view find(const http_fields& in, std::string_view field) {
     for (const auto& [key, value] : in)
-      if (key == name)
+      if (key == field)
         return value;
     return {};
   }

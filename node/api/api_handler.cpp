@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/api/api_handler.hpp"
 
+#include "messages/codec/typed_text.hpp"
+#include "messages/codec/utf8.hpp"
+#include "node/config/nearest_word.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <set>
 
 namespace troupe {
 namespace {
-
-std::string lower(std::string_view text) {
-  std::string made{text};
-  for (char& each : made)
-    each = each >= 'A' && each <= 'Z' ? static_cast<char>(each + ('a' - 'A')) : each;
-  return made;
-}
 
 /// Compares in constant time, so that the time taken does not show how much of a wrong token was right.
 bool same_token(std::string_view given, std::string_view wanted) {
@@ -23,7 +24,7 @@ bool same_token(std::string_view given, std::string_view wanted) {
 
 std::string_view bearer_of(std::string_view authorization) {
   constexpr std::string_view scheme = "bearer ";
-  if (lower(authorization.substr(0, scheme.size())) != scheme)
+  if (typed::lower_case(authorization.substr(0, scheme.size())) != scheme)
     return {};
   return authorization.substr(
     std::min(authorization.find_first_not_of(' ', scheme.size()), authorization.size()));
@@ -33,8 +34,8 @@ std::string_view bearer_of(std::string_view authorization) {
 bool trusted(std::string_view host, const std::string& configured) {
   if (host.starts_with('['))
     return true; // IPv6
-  const auto name = lower(host.substr(0, host.rfind(':')));
-  return name == "localhost" || name == lower(configured) ||
+  const auto name = typed::lower_case(host.substr(0, host.rfind(':')));
+  return name == "localhost" || name == typed::lower_case(configured) ||
          name.find_first_not_of("0123456789.") == std::string::npos;
 }
 
@@ -47,7 +48,8 @@ std::optional<http_response> refusal(const http_request& asked, const api_access
                       "this name is not known here: use localhost, an IP address or the host of node.api");
   const auto origin = asked.header("origin"); // such as http://127.0.0.1:4080
   const auto scheme = origin.find("://");
-  if (!origin.empty() && (scheme == origin.npos || lower(origin.substr(scheme + 3)) != lower(host)))
+  if (!origin.empty() &&
+      (scheme == origin.npos || typed::lower_case(origin.substr(scheme + 3)) != typed::lower_case(host)))
     return http_error(403, "other web sites may not use this API");
   // A page can ask for data without an Origin, for example as an image. A link to the node's page is fine.
   if (guard == api_guard::token && asked.header("sec-fetch-site") == "cross-site")
@@ -73,12 +75,44 @@ bool matches(std::string_view pattern, std::string_view path) {
   return pattern.empty() && path.empty();
 }
 
+/// Such as "limt" for "limit", or "pinned" for "pin".
+bool resembles(std::string_view given, std::string_view known) {
+  constexpr std::size_t letters_per_edit = 3;
+  return given.starts_with(known) || given.ends_with(known) ||
+         (given.size() <= 2 * known.size() &&
+          edit_distance(given, known) <= (known.size() + 1) / letters_per_edit);
+}
+
+/// Returns the query with the route's own spelling of its parameters. Those that are like none of the API
+/// pass, as clients add some to get past caches.
+expected<http_fields, explained> checked_query(http_fields query, const api_route& route,
+                                               const std::set<std::string>& of_any_route) {
+  if (route.parameters.empty())
+    return query;
+  for (auto& field : query) {
+    const auto name = typed::lower_case(typed::trimmed(field.first));
+    if (std::ranges::count(route.parameters, name) > 0) {
+      field.first = name;
+      if (std::ranges::find(query, name, &http_fields::value_type::first)->second != field.second)
+        return unexpected(explained{fmt::format("the parameter {} has two values: give one", name)});
+    } else if (of_any_route.contains(name) || std::ranges::any_of(route.parameters, [&](const auto& known) {
+                 return resembles(name, known);
+               })) {
+      return unexpected(explained{fmt::format("this route has no parameter {}: it takes {}", printable(name),
+                                              fmt::join(route.parameters, " and "))});
+    }
+  }
+  return query;
+}
+
 class router {
 public:
   router(std::vector<guarded_route> routes, api_access access)
     : routes_(std::move(routes)), access_(std::move(access)) {
     // `*` sorts before everything else that a path may contain, so it comes last now.
     std::ranges::stable_sort(routes_, std::greater{}, [](const auto& one) { return one.route.path; });
+    for (const auto& guarded : routes_)
+      parameters_.insert(guarded.route.parameters.begin(), guarded.route.parameters.end());
   }
 
   void serve(const http_request& asked, const http_reply& reply) const {
@@ -94,13 +128,23 @@ public:
     std::string methods;
     for (auto one = first; one != routes_.end() && one->route.path == first->route.path; ++one) {
       if (one->route.method == asked.method)
-        return one->route.serve(asked, reply);
+        return serve_route(one->route, asked, path, reply);
       methods += one->route.method == "GET" ? "GET, HEAD, " : one->route.method + ", ";
     }
     answer_method(asked, methods + "OPTIONS", reply);
   }
 
 private:
+  void serve_route(const api_route& route, http_request request, std::string_view path,
+                   const http_reply& reply) const {
+    auto query = checked_query(std::move(request.query), route, parameters_);
+    if (!query)
+      return reply(http_error(400, query.error().text));
+    request.query = *std::move(query);
+    request.path = path;
+    route.serve(request, reply);
+  }
+
   static void answer_method(const http_request& asked, const std::string& allowed, const http_reply& reply) {
     auto answer = asked.method == "OPTIONS" ? http_response{200, "text/plain"} // HAProxy checks with it
                                             : http_error(405, "this route takes only " + allowed);
@@ -120,6 +164,7 @@ private:
   }
 
   std::vector<guarded_route> routes_;
+  std::set<std::string> parameters_; // of all routes
   const api_access access_;
 };
 

@@ -164,6 +164,7 @@ void http_connection::header_read() {
   asked_.method = head_ ? "GET" : view(request.method_string());
   asked_.path = std::move(target->path);
   asked_.query = std::move(target->query);
+  asked_.name = std::move(target->name);
   for (const auto& field : request) {
     std::string name{view(field.name_string())};
     std::ranges::transform(name, name.begin(), [](char each) {

@@ -18,7 +18,8 @@ std::optional<char> escaped(std::string_view text, std::size_t at) {
   return static_cast<char>(value);
 }
 
-std::optional<std::string> decoded_path(std::string_view text) {
+/// `slash` is what %2F becomes.
+std::optional<std::string> decoded_path(std::string_view text, std::string_view slash) {
   std::string path;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '%') {
@@ -29,7 +30,7 @@ std::optional<std::string> decoded_path(std::string_view text) {
     if (!letter || *letter == '\0')
       return std::nullopt;
     if (*letter == '/')
-      path += "%2F"; // keep an encoded slash: it does not separate segments
+      path += slash;
     else
       path += *letter;
     i += 2;
@@ -100,10 +101,12 @@ std::optional<request_target> parse_target(std::string_view target) {
     return std::nullopt;
   target = target.substr(0, target.find('#'));
   const auto end = std::min(target.find('?'), target.size());
-  auto path = decoded_path(target.substr(0, end));
+  const auto escaped_path = target.substr(0, end);
+  auto path = decoded_path(escaped_path, "%2F"); // an encoded slash does not separate segments
   if (!path)
     return std::nullopt;
   parts.path = path->empty() ? "/" : std::move(*path);
+  parts.name = decoded_path(escaped_path.substr(escaped_path.rfind('/') + 1), "/").value_or("");
   parts.query = parse_query(target.substr(std::min(end + 1, target.size())));
   return parts;
 }
