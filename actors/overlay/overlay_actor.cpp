@@ -254,12 +254,18 @@ std::vector<bytes> saved_peers(stored_state& state) {
   return made;
 }
 
+expected<void, explained> check_role(const section_values& with) {
+  if (with.flag("enabled") && with.flag("bootnode") && with.flag("light"))
+    return unexpected(explained{"a bootnode cannot be a light node: choose one of the two"});
+  return {};
+}
+
 expected<std::optional<service_parts>, explained> make(const service_links& links, const section_values& with,
                                                        stored_state& state) {
   if (!with.flag("enabled"))
     return std::nullopt;
-  if (with.flag("bootnode") && with.flag("light"))
-    return unexpected(explained{"a bootnode cannot be a light node: choose one of the two"});
+  if (const auto valid = check_role(with); !valid)
+    return unexpected(valid.error());
   auto options = options_of(with);
   const auto self = address_of(links.self);
   if (!self)
@@ -300,7 +306,7 @@ void charge(const service_links& with, const node_context& as, overlay_counters&
 }
 
 service overlay_service() {
-  return {"overlay", overlay_settings(), make};
+  return {.name = "overlay", .settings = overlay_settings(), .make = make, .check = check_role};
 }
 
 } // namespace troupe::overlay

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -133,6 +134,27 @@ expected<key_pair, explained> make(const fs::path& path, condition found,
   return key;
 }
 
+expected<void, explained> check_owner(const fs::path& path, const key_pair& owner,
+                                      const std::optional<key_pair>& wanted) {
+  if (!wanted || wanted->id() == owner.id())
+    return {};
+  return refused(
+    path, fmt::format(
+            "it belongs to {}, not to the given key of {} (leave the key out, or choose another directory)",
+            short_name(owner.id()), short_name(wanted->id())));
+}
+
+/// Returns 0 if this process may write into the folder, or else into the nearest one above it that exists.
+int write_error(const fs::path& folder) {
+  // With the dot, a file in place of a folder is an error, too.
+  if (::faccessat(AT_FDCWD, (folder / ".").c_str(), W_OK | X_OK, AT_EACCESS) == 0)
+    return 0;
+  const int code = errno;
+  std::error_code ignored;
+  const bool missing = code == ENOENT && !fs::is_symlink(folder, ignored);
+  return missing && folder.has_relative_path() ? write_error(folder.parent_path()) : code;
+}
+
 } // namespace
 
 data_directory::data_directory(fs::path path, unique_fd lock, key_pair identity)
@@ -158,12 +180,30 @@ expected<data_directory, explained> data_directory::open(const fs::path& path,
   auto key = *found == condition::made ? read_key_file(path / "identity.key") : make(path, *found, identity);
   if (!key)
     return unexpected(key.error());
-  if (identity && identity->id() != key->id())
-    return refused(
-      path, fmt::format(
-              "it belongs to {}, not to the given key of {} (leave the key out, or choose another directory)",
-              short_name(key->id()), short_name(identity->id())));
+  if (const auto owned = check_owner(path, *key, identity); !owned)
+    return unexpected(owned.error());
   return data_directory{path, *std::move(lock), *std::move(key)};
+}
+
+expected<std::optional<data_directory>, explained>
+data_directory::inspect(const fs::path& path, const std::optional<key_pair>& identity) {
+  std::error_code ignored;
+  const bool exists = fs::is_directory(path, ignored);
+  if (const int failed = write_error(path))
+    return failed_at(
+      path, exists ? "it cannot be written to" : "it cannot be made (give a path that may be written)",
+      failed);
+  const auto found = exists ? look_at(path) : condition::empty;
+  if (!found)
+    return unexpected(found.error());
+  if (*found != condition::made)
+    return std::nullopt;
+  auto key = read_key_file(path / "identity.key");
+  if (!key)
+    return unexpected(key.error());
+  if (const auto owned = check_owner(path, *key, identity); !owned)
+    return unexpected(owned.error());
+  return data_directory{path, {}, *std::move(key)};
 }
 
 expected<std::optional<std::string>, explained> read_purpose(const std::filesystem::path& directory,

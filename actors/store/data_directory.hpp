@@ -32,6 +32,11 @@ public:
   static expected<data_directory, explained> open(const std::filesystem::path& path,
                                                   const std::optional<key_pair>& identity = std::nullopt);
 
+  /// Refuses what `open` would refuse, but changes nothing and takes no lock, so another process may be using
+  /// the directory. Nothing if `open` would make it. The result is only for reading the identity and purpose.
+  static expected<std::optional<data_directory>, explained>
+  inspect(const std::filesystem::path& path, const std::optional<key_pair>& identity = std::nullopt);
+
   const key_pair& identity() const { return identity_; }
   const std::filesystem::path& path() const { return path_; }
 

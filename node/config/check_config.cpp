@@ -2,17 +2,34 @@
 #include "node/config/check_config.hpp"
 
 #include "messages/codec/peer_id_text.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "transport/address/endpoint.hpp"
-#include "transport/http/http_client.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+
+#include <arpa/inet.h>
+
 namespace troupe {
+namespace {
+
+bool collide(const listening_place& first, const listening_place& second) {
+  const auto covers = [](const std::string& wide, const std::string& host) {
+    return wide == host || wide == (host.find(':') == std::string::npos ? "0.0.0.0" : "::");
+  };
+  return first.port != 0 && first.port == second.port &&
+         (covers(first.host, second.host) || covers(second.host, first.host));
+}
+
+} // namespace
 
 expected<multiaddr, explained> parse_peer_address(std::string_view text) {
+  text = typed::trimmed(text);
   if (text.starts_with('/'))
-    return multiaddr::parse(text);
-  if (const auto who = parse_peer_id(text))
+    return multiaddr::parse(typed::canonical_multiaddr(text));
+  if (const auto who = parse_peer_id(typed::canonical_id(text)))
     return multiaddr::parse("/p2p/" + to_base58(*who));
   const auto parts = transport::parse_http_address(text);
   if (!parts)
@@ -26,11 +43,44 @@ expected<multiaddr, explained> parse_peer_address(std::string_view text) {
   return parsed;
 }
 
+expected<transport::http_address, explained> parse_collector_url(std::string_view text) {
+  constexpr std::string_view scheme = "http://";
+  constexpr std::string_view route = "/v1/traces"; // the manuals of collectors often name the whole URL
+  auto url = typed::trimmed(text);
+  while (url.ends_with('/'))
+    url.remove_suffix(1);
+  if (url.ends_with(route))
+    url.remove_suffix(route.size());
+  const auto address = transport::parse_http_address(typed::canonical_host_port(url));
+  if (!typed::lower_case(url).starts_with(scheme) || !address ||
+      address->host.find_first_of("/@ ") != std::string::npos)
+    return unexpected(
+      explained{fmt::format("trace.otlp '{}' is no address of a collector (write http://HOST:PORT)", text)});
+  return address;
+}
+
 std::vector<multiaddr> peer_addresses(const node_config& config) {
   std::vector<multiaddr> all;
   for (const auto& peer : config.peers)
     all.push_back(parse_peer_address(peer).value());
   return all;
+}
+
+std::vector<listening_place> listening_places(const node_config& config) {
+  std::vector<listening_place> places;
+  for (const auto& text : config.listen) {
+    const auto address = multiaddr::parse(text);
+    const auto endpoint = address ? transport::to_endpoint(*address) : std::nullopt;
+    if (!endpoint)
+      continue;
+    std::array<char, INET6_ADDRSTRLEN> host{};
+    ::inet_ntop(endpoint->v6 ? AF_INET6 : AF_INET, endpoint->host.data(), host.data(), host.size());
+    places.push_back(
+      {"node.listen", host.data() + (endpoint->zone.empty() ? "" : "%" + endpoint->zone), endpoint->port});
+  }
+  if (const auto api = transport::parse_http_address(config.api))
+    places.push_back({"node.api", api->host == "localhost" ? "127.0.0.1" : api->host, api->port});
+  return places;
 }
 
 std::vector<explained> check_config(const loaded_config& loaded) {
@@ -61,6 +111,15 @@ std::vector<explained> check_config(const loaded_config& loaded) {
     else if (!at->loopback() && config.api_token.empty())
       complain("node.api", "is not a loopback address: set node.api_token, or listen on 127.0.0.1");
   }
+  const auto places = listening_places(config);
+  for (const auto& place : places)
+    if (place.host.starts_with("::ffff:") && place.key == std::string_view{"node.listen"})
+      complain(place.key, place.host + " is an IPv4 address in the form of IPv6: write it with /ip4");
+  for (auto place = places.begin(); place != places.end(); ++place)
+    if (std::any_of(places.begin(), place, [&](const auto& earlier) { return collide(earlier, *place); }))
+      complain(place->key, fmt::format("wants port {}, which another address in node.listen has already: "
+                                       "choose another port",
+                                       place->port));
   return problems;
 }
 

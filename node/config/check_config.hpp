@@ -5,6 +5,7 @@
 
 #include "messages/types/multiaddr.hpp"
 #include "node/config/config_loader.hpp"
+#include "transport/http/http_client.hpp"
 
 #include <string_view>
 #include <vector>
@@ -16,6 +17,17 @@ std::vector<explained> check_config(const loaded_config& loaded);
 
 /// Accepts `ip:port`, `[ip6]:port` and multiaddrs, as the peer command and --peer do.
 expected<multiaddr, explained> parse_peer_address(std::string_view text);
+
+/// Reads the value of trace.otlp.
+expected<transport::http_address, explained> parse_collector_url(std::string_view text);
+
+struct listening_place {
+  const char* key;  ///< of the setting that names it
+  std::string host; ///< an IP address or a name
+  std::uint16_t port;
+};
+/// Where the node and its API are told to listen. Leaves out what is malformed.
+std::vector<listening_place> listening_places(const node_config& config);
 
 /// `node.peers` of settings that have been checked.
 std::vector<multiaddr> peer_addresses(const node_config& config);

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/config/config_loader.hpp"
 
+#include "actors/store/data_directory.hpp"
+#include "actors/store/text_file.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "node/config/check_config.hpp"
 #include "node/config/nearest_word.hpp"
+#include "node/deprecated/names.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <optional>
 
 extern char** environ; // NOLINT: POSIX declares it nowhere
@@ -35,9 +38,13 @@ public:
     if (!from.file.empty())
       read_file(from.file);
     for (const auto& [name, text] : from.variables)
-      take_variable(name, text);
+      take_variable(name, typed::trimmed(text).empty() ? "" : text);
     for (const auto& [key, value] : from.flags)
       take_flag(key, value);
+    if (result_.config.api.empty())
+      result_.config.api = "off";
+    trim_network();
+    warn_of_literal_paths();
     if (problems_.empty())
       for (auto& problem : check_config(result_))
         problems_.push_back(std::move(problem));
@@ -48,18 +55,15 @@ public:
 
 private:
   void read_file(const std::string& path) {
-    if (std::filesystem::is_directory(path))
-      return complain(path, "is a directory: name a TOML file");
+    const auto text = store::read_text_file(path);
+    if (!text)
+      return complain(path, text.error().text);
     toml::table root;
     try {
-      root = toml::parse_file(path);
+      root = toml::parse(*text);
     } catch (const toml::parse_error& error) {
-      const auto line = error.source().begin.line;
-      if (line == 0)
-        complain(path, "cannot be read: check that it exists and may be read");
-      else
-        complain(fmt::format("{}:{}", path, line), fmt::format("is not valid TOML: {}", error.description()));
-      return;
+      return complain(fmt::format("{}:{}", path, error.source().begin.line),
+                      fmt::format("is not valid TOML: {}", error.description()));
     }
     for (const auto& [section, content] : root) {
       const auto* table = content.as_table();
@@ -75,6 +79,11 @@ private:
   void take_file_value(const std::string& path, const std::string& key, const toml::node& value) {
     const auto where = fmt::format("{}:{}", path, value.source().begin.line);
     const auto* known = find_setting(key);
+    for (const auto& retired : deprecated::retired_settings())
+      if (retired.key == key) {
+        known = &retired;
+        result_.warnings.push_back(fmt::format("{}: {} has no effect: {}", where, key, retired.what.help));
+      }
     if (!known) {
       unknown_key(path, key, value.source().begin.line);
       return;
@@ -90,7 +99,7 @@ private:
         where,
         fmt::format("{} is neither text, a list of texts, true, false nor a whole number from 0 up", key));
     else
-      store(*known, where, known->set(result_.config, *converted));
+      keep(*known, where, known->set(result_.config, *converted));
   }
 
   static std::optional<setting_value> from_toml(const toml::node& value) {
@@ -120,16 +129,26 @@ private:
       if (!former && name != each.variable())
         continue;
       if (!text.empty() && !(former && result_.origins.at(each.key) == each.variable()))
-        store(each, name, each.set_text(result_.config, text));
+        keep(each, name, each.set_text(result_.config, text));
       if (former && !text.empty())
         result_.warnings.push_back(fmt::format("{} is called {} now", name, each.variable()));
+      return;
+    }
+    for (const auto& retired : deprecated::retired_settings()) {
+      if (name != retired.variable())
+        continue;
+      if (!text.empty()) {
+        keep(retired, name, retired.set_text(result_.config, text));
+        result_.warnings.push_back(fmt::format("{} has no effect: {}", name, retired.what.help));
+      }
       return;
     }
     doubt(name);
   }
 
   /// Warns about a variable that looks like a misspelt setting.
-  void doubt(std::string_view name) {
+  void doubt(std::string_view given) {
+    const auto name = variable_of(given.substr(std::min(prefix.size(), given.size()))); // in capitals
     if (names_a_service(name))
       return;
     bool has_section = false;
@@ -138,21 +157,42 @@ private:
       const auto key = known.find('_', prefix.size()); // TROUPE_NODE_DATA: _DATA
       if (edit_distance(name, known) <= 2 ||
           name.substr(prefix.size() - 1) == std::string_view{known}.substr(key))
-        return warn(name, fmt::format("did you mean {}?", known));
+        return warn(given, fmt::format("did you mean {}?", known));
       has_section = has_section || name.starts_with(std::string_view{known}.substr(0, key + 1));
     }
     if (has_section)
-      warn(name, "`troupe config show` lists all settings");
+      warn(given, "`troupe config show` lists all settings");
   }
 
   void take_flag(const std::string& key, const setting_value& value) {
     const auto* known = find_setting(key);
     const auto* text = std::get_if<std::string>(&value);
-    store(*known, known->flag(),
-          text ? known->set_text(result_.config, *text) : known->set(result_.config, value));
+    keep(*known, known->flag(),
+         text ? known->set_text(result_.config, *text) : known->set(result_.config, value));
   }
 
-  void store(const node_setting& which, const std::string& where, const expected<void, explained>& outcome) {
+  /// Blanks would make it another network, unseen. A directory that was made with them keeps its network.
+  void trim_network() {
+    auto& config = result_.config;
+    const std::string name{typed::trimmed(config.network)};
+    if (name == config.network)
+      return;
+    const auto recorded = store::read_purpose(config.data, store::purpose::network);
+    if (config.data.empty() || !recorded || *recorded != config.network)
+      config.network = name;
+  }
+
+  void warn_of_literal_paths() {
+    for (const auto& each : settings()) {
+      const auto path = each.what.is_path ? std::get<std::string>(each.get(result_.config)) : "";
+      if (path.starts_with('~') || path.starts_with('$'))
+        result_.warnings.push_back(fmt::format(
+          "{}: {} means ./{}, as that exists in the current folder: move it, or write ./ before it",
+          result_.origins.at(each.key), each.key, path));
+    }
+  }
+
+  void keep(const node_setting& which, const std::string& where, const expected<void, explained>& outcome) {
     if (outcome)
       result_.origins[std::string{which.key}] = where;
     else
@@ -189,8 +229,10 @@ std::vector<std::pair<std::string, std::string>> environment_variables() {
   for (char** entry = environ; entry && *entry; ++entry) {
     const std::string_view text{*entry};
     const auto equals = text.find('=');
-    if (text.starts_with(prefix) && equals != std::string_view::npos)
-      found.emplace_back(text.substr(0, equals), text.substr(equals + 1));
+    // A file of variables may begin with a byte order mark. Names in lower case get a warning.
+    const auto name = typed::trimmed(text.substr(0, equals));
+    if (typed::lower_case(name).starts_with(typed::lower_case(prefix)) && equals != std::string_view::npos)
+      found.emplace_back(name, text.substr(equals + 1));
   }
   return found;
 }

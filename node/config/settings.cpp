@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/config/settings.hpp"
 
+#include "actors/store/text_file.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "node/config/nearest_word.hpp"
 #include "node/services.hpp"
 
@@ -8,7 +10,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 
 namespace troupe {
 namespace {
@@ -26,9 +27,11 @@ std::vector<node_setting> node_settings() {
   return {
     {"node.listen", one("listen", "multiaddrs to listen on; port 0 picks a free port").with_flag("MULTIADDR"),
      &node_config::listen},
-    {"node.data", one("data", "data directory; empty: use a new key and store nothing").with_flag("DIR"),
+    {"node.data",
+     one("data", "data directory; empty: use a new key and store nothing").with_flag("DIR").as_path(),
      &node_config::data},
-    {"node.key", one("key", "key file, relative to the data directory, or absolute"), &node_config::key},
+    {"node.key", one("key", "key file, relative to the data directory, or absolute").as_path(),
+     &node_config::key},
     {"node.network", one("network", "network id; nodes of other networks are refused").with_flag("NAME"),
      &node_config::network},
     {"node.peers", one("peers", "ip:port or multiaddr of peers to connect to at start").with_flag("ADDR"),
@@ -131,21 +134,41 @@ expected<setting_value, explained> parse_as(const setting_value& like, std::stri
     std::vector<std::string> items;
     while (!text.empty()) {
       const auto comma = std::min(text.find(','), text.size());
-      items.emplace_back(text.substr(0, comma));
+      if (const auto item = typed::trimmed(text.substr(0, comma)); !item.empty())
+        items.emplace_back(item);
       text.remove_prefix(std::min(comma + 1, text.size()));
     }
     return setting_value{std::move(items)};
   }
   if (std::holds_alternative<bool>(like)) {
-    if (text == "true" || text == "false")
-      return setting_value{text == "true"};
+    if (const auto on = typed::parse_switch(text))
+      return setting_value{*on};
     return unexpected(explained{fmt::format("'{}' is not true or false", text)});
   }
-  std::uint64_t number = 0;
-  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (failed != std::errc{} || end != text.data() + text.size() || text.empty())
-    return unexpected(explained{fmt::format("'{}' is not a whole number", text)});
-  return setting_value{number};
+  if (const auto number = typed::parse_number(text))
+    return setting_value{*number};
+  return unexpected(explained{fmt::format("'{}' is not a whole number", text)});
+}
+
+/// Returns the value in the one form that the node and its services know.
+expected<setting_value, explained> canonical(const node_setting& of, setting_value value) {
+  if (auto* addresses = std::get_if<std::vector<std::string>>(&value))
+    for (auto& address : *addresses)
+      address = typed::canonical_multiaddr(address);
+  const auto* text = std::get_if<std::string>(&value);
+  if (!text || text->empty())
+    return value;
+  const auto word = typed::trimmed(*text);
+  if (word.empty())
+    return unexpected(explained{"has only blanks: give a value, or leave it out"});
+  if (of.what.is_path)
+    return store::expand_path(*text).map([](std::string path) { return setting_value{std::move(path)}; });
+  if (of.key == "node.network") // the loader trims it, unless the data directory has it so
+    return value;
+  if (of.key == "node.api")
+    return typed::canonical_host_port(word);
+  const auto lower = typed::lower_case(word);
+  return std::ranges::count(of.what.choices, lower) > 0 ? lower : std::string{word};
 }
 
 } // namespace
@@ -183,7 +206,11 @@ setting_value node_setting::get(const node_config& from) const {
     field);
 }
 
-expected<void, explained> node_setting::set(node_config& in, const setting_value& value) const {
+expected<void, explained> node_setting::set(node_config& in, const setting_value& given) const {
+  const auto usual = canonical(*this, given);
+  if (!usual)
+    return unexpected(usual.error());
+  const auto& value = *usual;
   if (const auto fits = what.check(value); !fits)
     return fits;
   std::visit(
@@ -213,7 +240,8 @@ const node_setting* find_setting(std::string_view key) {
   return found == table().end() ? nullptr : &*found;
 }
 
-std::string_view nearest_key(std::string_view wrong) {
+std::string_view nearest_key(std::string_view misspelt) {
+  const auto wrong = typed::lower_case(misspelt);
   std::string_view best;
   std::size_t best_distance = 4; // more than three edits do not count as misspelt
   for (const auto& candidate : table()) {

@@ -29,8 +29,9 @@ struct node_setting {
   /// The flag of a setting that is on by default switches it off: "node.repl" has --no-repl.
   std::string flag() const;
   setting_value get(const node_config& from) const;
-  /// Checks type and limits, then stores the value. The error says what was expected.
-  expected<void, explained> set(node_config& in, const setting_value& value) const;
+  /// Checks type and limits, then stores the value. The error says what was expected. Takes the forms of
+  /// typed_text.hpp, and expands paths.
+  expected<void, explained> set(node_config& in, const setting_value& given) const;
   /// Takes the text of a flag or variable. The items of a list are separated by commas.
   expected<void, explained> set_text(node_config& in, std::string_view text) const;
 };
@@ -42,7 +43,7 @@ std::span<const node_setting> settings();
 /// Finds a setting by its key, or by the key it had in earlier versions.
 const node_setting* find_setting(std::string_view key);
 /// The known key nearest to a misspelt one, for error messages. Empty if none is near.
-std::string_view nearest_key(std::string_view wrong);
+std::string_view nearest_key(std::string_view misspelt);
 
 /// The value as written in TOML: "127.0.0.1:8080", `["a", "b"]`, 5, true.
 std::string rendered(const setting_value& value);

@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
+#include "node/config/check_start.hpp"
+#include "node/deprecated/names.hpp"
+#include "node/services.hpp"
 #include "tools/cli/commands.hpp"
 
 #include <boost/json.hpp>
@@ -15,15 +18,24 @@ json::value as_json(const setting_value& value) {
   return std::visit([](const auto& held) { return json::value_from(held); }, value);
 }
 
-} // namespace
-
-expected<loaded_config, std::vector<explained>> load_settings(const config_options& options) {
+/// Does not look at the files that the settings name, so they can be shown when those are the problem.
+expected<loaded_config, std::vector<explained>> read_settings(const config_options& options) {
   auto sources = options.sources;
   sources.variables = environment_variables();
   auto loaded = load_config(sources);
   if (loaded)
     for (const auto& line : loaded->warnings)
       complain("warning: " + line);
+  return loaded;
+}
+
+} // namespace
+
+expected<loaded_config, std::vector<explained>> load_settings(const config_options& options) {
+  auto loaded = read_settings(options);
+  if (loaded)
+    if (auto problems = check_start(loaded->config, services()); !problems.empty())
+      return unexpected(std::move(problems));
   return loaded;
 }
 
@@ -34,7 +46,7 @@ int refuse(const std::vector<explained>& problems) {
 }
 
 int run_config_show(const config_options& options) {
-  const auto loaded = load_settings(options);
+  const auto loaded = read_settings(options);
   if (!loaded)
     return refuse(loaded.error());
   json::object all;
@@ -47,14 +59,23 @@ int run_config_show(const config_options& options) {
     else
       std::cout << fmt::format("{} = {}  # {}; {}\n", each.key, secret ? "\"***\"" : rendered(value), origin,
                                each.what.help);
+    if (options.json && !each.what.former.empty()) // scripts may still look for it
+      all[each.what.former] = {{"value", as_json(value)}, {"origin", origin}};
   }
+  const auto& retired = deprecated::retired_settings().front();
+  const auto origin = loaded->origins.find(retired.key);
+  all[retired.key] = {{"value", as_json(retired.get(loaded->config))},
+                      {"origin", origin == loaded->origins.end() ? "default" : origin->second}};
   if (options.json)
     std::cout << json::serialize(all) << '\n';
   return exit_ok;
 }
 
 int run_config_check(const config_options& options) {
-  const auto loaded = load_settings(options);
+  auto loaded = load_settings(options);
+  if (loaded)
+    if (auto problems = check_own_addresses(loaded->config); !problems.empty())
+      loaded = unexpected(std::move(problems));
   if (options.json) {
     json::array problems;
     if (!loaded)

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "node/config/check_start.hpp"
+
+#include "actors/store/key_file.hpp"
+#include "node/config/check_config.hpp"
+#include "node/tree/node_tree.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+
+#include <netdb.h>
+#include <sys/socket.h>
+
+namespace troupe {
+namespace {
+
+constexpr std::size_t agent_version_max = 256; // bytes; the identify service demands it
+
+expected<void, explained> check_key_and_data(const node_config& config,
+                                             const std::vector<service>& services) {
+  const auto key = read_configured_key(config);
+  if (!key)
+    return unexpected(key.error());
+  if (config.data.empty())
+    return {};
+  const auto data = store::data_directory::inspect(config.data, *key);
+  if (!data)
+    return unexpected(data.error());
+  return *data ? check_purpose(**data, config, services) : expected<void, explained>{};
+}
+
+expected<void, explained> check_collector(const node_config& config) {
+  const auto found = config.services.find("trace.otlp");
+  if (found == config.services.end() || std::get<std::string>(found->second).empty())
+    return {};
+  return parse_collector_url(std::get<std::string>(found->second)).map([](const auto&) {});
+}
+
+/// Binds a socket there for a moment, without listening. Only a port that needs privileges is tried itself.
+expected<void, explained> try_to_bind(const listening_place& place) {
+  const auto port = std::to_string(place.port < IPPORT_RESERVED ? place.port : 0);
+  addrinfo* found = nullptr;
+  if (const int error = ::getaddrinfo(place.host.c_str(), port.c_str(), nullptr, &found))
+    return unexpected(explained{::gai_strerror(error)});
+  const store::unique_fd probe{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const int error = probe && ::bind(probe.get(), found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
+  ::freeaddrinfo(found);
+  if (error == 0 || error == EADDRINUSE)
+    return {};
+  const auto* hint = error == EACCES ? "a port above 1023" : "an address of this machine";
+  return unexpected(explained{fmt::format("{} (choose {})", store::error_text(error), hint)});
+}
+
+} // namespace
+
+std::vector<explained> check_start(const node_config& config, const std::vector<service>& services) {
+  // The checks below rely on the types of the values.
+  if (const auto valid = check_services(services, config.services); !valid)
+    return {valid.error()};
+  std::vector<explained> problems;
+  const auto note = [&problems](const auto& outcome) {
+    if (!outcome)
+      problems.push_back(outcome.error());
+  };
+  for (const auto& address : config.listen)
+    note(multiaddr::parse(address));
+  for (const auto& address : config.peers)
+    note(parse_peer_address(address));
+  if (config.agent_version.size() > agent_version_max)
+    problems.push_back({fmt::format("node.agent_version must have at most {} bytes", agent_version_max)});
+  note(check_key_and_data(config, services));
+  for (const auto& service : services)
+    if (service.check)
+      note(service.check(section_of(service, config.services)));
+  note(check_collector(config));
+  return problems;
+}
+
+std::vector<explained> check_own_addresses(const node_config& config) {
+  std::vector<explained> problems;
+  for (const auto& place : listening_places(config))
+    if (const auto bound = try_to_bind(place); !bound)
+      problems.push_back(
+        {fmt::format("{}: cannot listen on {}: {}", place.key, place.host, bound.error().text)});
+  return problems;
+}
+
+expected<std::optional<key_pair>, explained> read_configured_key(const node_config& config) {
+  const std::filesystem::path file{config.key};
+  if (file == "identity.key" || file.empty())
+    return std::nullopt;
+  return store::read_key_file(config.data / file).map([](key_pair key) {
+    return std::optional{std::move(key)};
+  });
+}
+
+expected<void, explained> check_purpose(const store::data_directory& data, const node_config& config,
+                                        const std::vector<service>& services) {
+  if (auto fits = data.expect(store::purpose::network, config.network); !fits)
+    return fits;
+  for (const auto& service : services)
+    if (service.fits)
+      if (auto fits = service.fits(data, section_of(service, config.services)); !fits)
+        return fits;
+  return {};
+}
+
+} // namespace troupe
