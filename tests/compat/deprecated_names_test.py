@@ -83,9 +83,9 @@ class DeprecatedNames(unittest.TestCase):
         for style in ("membership", "datatype", "brb"):
             file = self.work / f"{style}.toml"
             file.write_text(KILLING_SCENARIO.format(style))
-            run(TROUPE, "lab", "run", file, "--seed", "1", "--out", self.work / style)
-            results = b"".join(each.read_bytes() for each in (self.work / style).rglob("*") if each.is_file())
-            self.assertTrue(b"replica ends" in results, style)
+            words = [TROUPE, "lab", "run", file, "--seed", "1", "--log", "--out", self.work]
+            done = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_S, check=True)
+            self.assertEqual(done.stderr.count("replica ended: injected crash"), 1, style)
 
 
 if __name__ == "__main__":
