@@ -25,6 +25,36 @@ constexpr std::chrono::seconds look_at_voters_every{1};
 constexpr std::chrono::seconds session_lookup_limit{5};
 constexpr std::chrono::seconds tree_status_limit{5};
 
+constexpr const char* no_session = "there is no session with that node: connect to it first";
+
+using shared_count = std::shared_ptr<std::atomic<std::size_t>>;
+
+/// Counts as one as long as it lives.
+class counted {
+public:
+  explicit counted(shared_count count) : count_(std::move(count)) { ++*count_; }
+  counted(const counted&) = delete;
+  counted& operator=(const counted&) = delete;
+  ~counted() { --*count_; }
+
+private:
+  shared_count count_;
+};
+
+submission::outcome outcome_of(peer::admission verdict) {
+  switch (verdict) {
+  case peer::admission::taken:
+    return {};
+  case peer::admission::full:
+  case peer::admission::over_budget:
+    return unexpected(explained{"too many messages are waiting for that node: send more slowly"});
+  case peer::admission::unwanted:
+    return unexpected(explained{"that node runs without broadcasts"});
+  default:
+    return unexpected(explained{no_session});
+  }
+}
+
 /// How messages leave the node. `who` is answered when they are on their way.
 class router {
 public:
@@ -37,22 +67,26 @@ public:
 /// For nodes outside of the agreed list.
 class gossip_router : public router {
 public:
-  gossip_router(const service_links& links, pubsub::topics topics)
-    : caller_(links.caller), peers_(links.peers), topics_(std::move(topics)) {}
+  gossip_router(const service_links& links, pubsub::topics topics, shared_count unacknowledged)
+    : caller_(links.caller), peers_(links.peers), topics_(std::move(topics)),
+      unacknowledged_(std::move(unacknowledged)) {}
   void broadcast(const bytes_ptr& envelope, const sender& who) const override {
     publish(envelope, [who](submission::outcome how) { who->end(std::move(how)); });
   }
   void send(const peer_id& to, const bytes_ptr& envelope, const sender& who) const override {
-    const auto refuse = [who](const std::string&) {
-      who->end(unexpected(explained{"there is no session with that node: connect to it first"}));
+    const auto refuse = [who](const std::string&) { who->end(unexpected(explained{no_session})); };
+    // The receipt outlives the answer. It gives `who` away, which takes room from other messages.
+    const auto receipt = [caller = caller_, waiting = who,
+                          pending =
+                            std::make_shared<counted>(unacknowledged_)](peer::admission verdict) mutable {
+      post(caller, call{[asker = std::move(waiting), verdict](auto*) { asker->end(outcome_of(verdict)); }});
     };
     request_from<peer::peer_list>(
       caller_, peers_, session_lookup_limit, peer::list_peers{to},
       [=, peers = peers_](const peer::peer_list& known) {
         if (known.empty() || !known.front().in_session)
           return refuse("");
-        post(peers, peer::send_frames{to, protocol, background_frame(*envelope)});
-        who->end({});
+        post(peers, peer::send_frames{to, protocol, background_frame(*envelope), receipt});
       },
       refuse);
   }
@@ -66,6 +100,7 @@ protected:
 private:
   peer::peers_handle peers_;
   pubsub::topics topics_;
+  shared_count unacknowledged_;
 };
 
 /// For members of the list. Gossip reaches everybody else, and members that the tree has missed.
@@ -76,8 +111,8 @@ public:
   void broadcast(const bytes_ptr& envelope, const sender& who) const override {
     post(tree_, raintree::tree::broadcast{envelope});
     publish(envelope, [*this, who](const submission::outcome& how) {
-      if (how)
-        return who->end({});
+      if (how || how.error().text == pubsub::nobody_reads) // the tree leads to the same peers
+        return who->end(how);
       // Gossip did not take it. That only matters if the tree has reached nobody.
       request_from<raintree::tree::status>(
         caller_, tree_, tree_status_limit, raintree::get_status{},
@@ -119,6 +154,7 @@ struct setup {
   std::shared_ptr<counters> counts;
   std::shared_ptr<handler_list<message_handler>> handlers;
   std::shared_ptr<raintree::member_list> members; ///< outlives the actor; only used by it
+  shared_count unacknowledged = std::make_shared<shared_count::element_type>(0);
 };
 
 /// Carries out the machine's effects.
@@ -192,7 +228,7 @@ void wiring::operator()(const broadcaster::deliver& came) const {
 }
 
 void wiring::use(const raintree::member_list& members) {
-  const gossip_router gossip{with.links, with.topics};
+  const gossip_router gossip{with.links, with.topics, with.unacknowledged};
   if (std::ranges::count(members.members, with.links.self) > 0)
     out = std::make_shared<member_router>(gossip, with.tree);
   else
@@ -293,7 +329,7 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   if (pubsub == links.services.end())
     return std::nullopt;
   const auto& source = settings.text("members");
-  const bool voters = source == "voting";
+  const bool voters = names_voters(source);
   auto listed = source.empty() || voters ? expected<listed_members, explained>{} : read_member_file(source);
   if (!listed)
     return unexpected(listed.error());
@@ -318,7 +354,7 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   for (const auto& at : listed->addresses)
     post(links.peers, peer::connect{{at}});
   const running parts_running{address, tree.at, std::make_shared<submission::desk>(load_max, links.context),
-                              with.handlers};
+                              with.handlers, with.unacknowledged};
   service_parts parts;
   parts.save = save_json([] { return "{}"; }); // messages on their way belong to nobody
   parts.lanes = {tree.lane,
@@ -359,12 +395,15 @@ service broadcast_service() {
        "members",
        "the agreed list of nodes that pass messages on over a tree: 'voting' for the voting group, or a "
        "file with a peer id or address on each line; empty: none",
-       std::string{}},
+       std::string{}}
+       .as_path(),
      setting{"tree", "shape of the tree; the same on all members", std::string{"interval"}}.one_of(
        {"interval", "pocket"}),
      setting{"candidates", "members that are tried for each part of the tree", std::uint64_t{3}}.range(1,
                                                                                                        100)},
-    make};
+    make,
+    nullptr,
+    [](const section_values& with) { return check_members(with.text("members")); }};
 }
 
 } // namespace troupe::broadcast

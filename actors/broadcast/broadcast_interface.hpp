@@ -46,6 +46,8 @@ struct running {
   raintree::tree_handle tree;
   std::shared_ptr<submission::desk> desk;
   std::shared_ptr<handler_list<message_handler>> handlers;
+  /// Above 0 while a receiver has not acknowledged a message to it alone.
+  std::shared_ptr<const std::atomic<std::size_t>> unacknowledged = nullptr;
 };
 
 /// Methods may be called from any thread.
@@ -60,8 +62,11 @@ public:
   /// send much, wait for it: when too much is waiting, it gets an error, and the message is dropped. May be
   /// null.
   void broadcast(byte_view content, submission::answer done = nullptr) const;
-  /// Sends a message to one node, which must be connected.
+  /// Sends a message to one node, which must be connected. `done` is called when the session has taken it,
+  /// and gets an error if too much waits for that node.
   void send(const peer_id& to, byte_view content, submission::answer done = nullptr) const;
+  /// True while a message waits for its answer, or one of send() for the acknowledgement of its receiver.
+  bool has_unsent() const;
   /// Calls `what` for each message of another node, as long as you keep the result. It runs on a thread of
   /// the runtime and must not block it. If the service is off, it is never called.
   [[nodiscard]] subscription on_message(message_handler what) const;

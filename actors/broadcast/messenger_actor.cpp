@@ -41,6 +41,10 @@ void messenger::send(const peer_id& to, byte_view content, submission::answer do
   submit(to, content, std::move(done));
 }
 
+bool messenger::has_unsent() const {
+  return parts_.at && (parts_.desk->load.waiting() > 0 || *parts_.unacknowledged > 0);
+}
+
 subscription messenger::on_message(message_handler what) const {
   if (!parts_.at)
     return {};

@@ -147,7 +147,7 @@ private:
   void take(send_frames& sent) {
     const auto lane = session_.find(sent.protocol);
     if (!lane)
-      return dropped(admission::not_mounted, sent.protocol);
+      return dropped(admission::not_mounted, sent);
     sent.frames = in_current_trace(std::move(sent.frames), remote_, sent.protocol);
     const auto before = session_.frames_taken();
     const auto& spec = *specs_[lane->value()];
@@ -157,15 +157,22 @@ private:
       log_.sent(spec, logged, session_.out(*lane).last_number());
     setup_.counters->frames_sent.fetch_add(session_.frames_taken() - before, std::memory_order_relaxed);
     if (verdict != admission::taken)
-      dropped(verdict, sent.protocol);
+      return dropped(verdict, sent);
+    if (!sent.receipt)
+      return;
+    sent.receipt(verdict);
+    if (spec.mode == delivery::reliable)
+      receipts_.insert_or_assign(*lane, std::move(sent.receipt));
   }
 
-  void dropped(admission why, const std::string& protocol) {
+  void dropped(admission why, const send_frames& sent) {
+    if (sent.receipt)
+      sent.receipt(why);
     fail_step("dropped: " + std::string{name_of(why)});
     setup_.counters->dropped(why);
     const bool wrong = why == admission::malformed || why == admission::not_mounted;
     context_.line(wrong ? log_level::error : log_level::debug,
-                  "dropped frames for " + protocol + ": " + std::string{name_of(why)});
+                  "dropped frames for " + sent.protocol + ": " + std::string{name_of(why)});
   }
 
   // ---- events of the links
@@ -217,6 +224,7 @@ private:
         session_.control_frame(item.type, came.run.payload(item), now());
       for (slot lane; lane.value() < specs_.size(); lane = lane.next())
         log_.acknowledged(*specs_[lane.value()], session_.out(lane).acked());
+      std::erase_if(receipts_, [this](const auto& kept) { return session_.out(kept.first).retained() == 0; });
       return;
     }
     const auto lane = session_.find(came.protocol);
@@ -371,8 +379,9 @@ private:
   frame_log log_;
   timer_table timers_;
   std::map<link_id, open_link> open_;
-  std::vector<std::shared_ptr<const lane_spec>> specs_; // by slot
-  std::vector<std::weak_ptr<transport::lane>> refused_; // by slot: the last stream with a bad message
+  std::vector<std::shared_ptr<const lane_spec>> specs_;     // by slot
+  std::vector<std::weak_ptr<transport::lane>> refused_;     // by slot: the last stream with a bad message
+  std::map<slot, decltype(send_frames::receipt)> receipts_; // the last one of each unacknowledged lane
   bool draining_ = false;
 };
 

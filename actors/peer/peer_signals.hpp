@@ -98,6 +98,10 @@ struct send_frames {
   peer_id to;
   std::string protocol; ///< "/troupe/brb/2"
   chunk_ptr frames;
+  /// Is told whether the frames were taken or dropped, inside an actor of the peers. If a reliable lane took
+  /// them, this function lives on until the peer has acknowledged all frames of the lane, or is forgotten,
+  /// or another receipt of the lane replaces it. May be null.
+  std::function<void(admission)> receipt = nullptr;
 };
 
 // ---- lanes

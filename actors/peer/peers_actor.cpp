@@ -68,8 +68,11 @@ void peers_shell::start() {
 
 void peers_shell::take(send_frames& sent) {
   const auto to = child_of(sent.to);
-  if (!to)
+  if (!to) {
+    if (sent.receipt)
+      sent.receipt(admission::never_met);
     return drop_unmet(sent.to);
+  }
   peers_.at(sent.to).sent = true;
   send(self_, to, std::move(sent));
 }

@@ -45,6 +45,8 @@ public:
   bool drained(std::size_t n);
   /// True if senders should wait: its queue is long, or all together are, but the peer reads.
   bool is_crowded() const { return is_long(waiting_) && reads(); }
+  /// True if its queue is long and the peer does not read. Further messages will soon be dropped.
+  bool is_stalled() const { return is_long(waiting_) && !reads(); }
 
 private:
   bool is_long(std::size_t waiting) const {

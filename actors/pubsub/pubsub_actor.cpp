@@ -43,9 +43,9 @@ expected<std::map<peer_id, multiaddr>, explained> direct_peers_of(const section_
   return made;
 }
 
-expected<topic::options, explained> options_of(const service_links& links, const section_values& with) {
+expected<topic::options, explained> options_of(const section_values& with, const peer_id& self = {}) {
   topic::options made;
-  made.self = links.self;
+  made.self = self;
   made.with_signatures = with.flag("signed");
   auto& how = made.with;
   how.d = with.number("d");
@@ -54,18 +54,15 @@ expected<topic::options, explained> options_of(const service_links& links, const
   how.d_out = std::min(how.d_out, std::min(how.d_low - 1, (how.d - 1) / 2));
   how.heartbeat = std::chrono::milliseconds{with.number("heartbeat_ms")};
   how.flood_publish = with.flag("flood_publish");
-  return how.check().map([&] { return made; }).map_error([](const explained& why) {
-    return explained{"pubsub: " + why.text};
+  return how.check().map([&] { return made; }).map_error([&](const explained& why) {
+    return explained{
+      fmt::format("pubsub: {} (d = {}, d_low = {}, d_high = {})", why.text, how.d, how.d_low, how.d_high)};
   });
 }
 
-/// The last segment of the path. The server leaves %2F as it is, as a topic may contain slashes.
-std::string topic_in(const http_request& asked) {
-  std::string name{asked.last_segment()};
-  for (const std::string_view slash : {"%2F", "%2f"})
-    for (auto at = name.find(slash); at != std::string::npos; at = name.find(slash, at))
-      name.replace(at, slash.size(), "/");
-  return name;
+expected<void, explained> check_settings(const section_values& with) {
+  return options_of(with).and_then([&](const auto&) { return direct_peers_of(with); }).map([](const auto&) {
+  });
 }
 
 std::vector<metric> metrics_of(const router_memory& from) {
@@ -97,7 +94,7 @@ service pubsub_service() {
     "pubsub", settings(),
     [](const service_links& links, const section_values& with,
        stored_state&) -> expected<std::optional<service_parts>, explained> {
-      const auto options = options_of(links, with);
+      const auto options = options_of(with, links.self);
       if (!options)
         return unexpected(options.error());
       const auto direct = direct_peers_of(with);
@@ -108,8 +105,9 @@ service pubsub_service() {
       const router_setup setup{links, address, *options, *direct, std::make_shared<router_memory>()};
       // js-libp2p also starts with the time, so that numbers grow over restarts.
       setup.kept->topic_counts->last_seqno = links.context.clock->wall_ms() * 1'000'000;
-      const running at{address, std::make_shared<submission::desk>(load_max, links.context),
-                       setup.kept->users};
+      const running at{
+        address, std::make_shared<submission::desk>(load_max, links.context), setup.kept->users,
+        [kept = setup.kept] { return kept->topic_counts->published > 0 && *kept->queued > 0; }};
       const topics facade{links, at};
       service_parts parts;
       parts.save = save_json([] { return "{}"; }); // subscriptions belong to the program, not to the node
@@ -120,11 +118,12 @@ service pubsub_service() {
       parts.conditions = console_conditions(facade);
       parts.routes.push_back(
         {"", [facade, self = links.self](const http_request&, const http_reply& reply) {
-           facade.list([=](const topic_reports& all) { reply(json_response(topics_json(self, all))); });
+           facade.list([=](const topic_reports& all) { reply(json_response(topics_json(self, all))); },
+                       [reply](const std::string& why) { reply(http_error(503, why)); });
          }});
       parts.routes.push_back({"/*",
                               [facade](const http_request& asked, const http_reply& reply) {
-                                read_whole(asked, [=, topic = topic_in(asked)](const auto& body) {
+                                read_whole(asked, [=, topic = asked.name](const auto& body) {
                                   if (!body)
                                     return reply(body.error());
                                   if (const auto valid = check_topic_name(topic); !valid)
@@ -137,7 +136,8 @@ service pubsub_service() {
                               "POST"});
       parts.handles = at;
       return parts;
-    }};
+    },
+    nullptr, check_settings};
 }
 
 } // namespace troupe::pubsub

@@ -14,6 +14,10 @@ service pubsub_service();
 
 using outcome = submission::outcome;
 
+constexpr std::size_t topics_max = 1'000; ///< in use at the same time, with an actor each
+/// The error of topics::publish when the queues of all subscribers are long and do not move.
+constexpr const char* nobody_reads = "no subscriber reads its messages at the moment: try again later";
+
 // ---- messages to the service
 
 struct publish_order {
@@ -33,6 +37,7 @@ struct running {
   pubsub_handle at;
   std::shared_ptr<submission::desk> desk;
   std::shared_ptr<users_by_topic> users;
+  std::function<bool()> may_have_queued = nullptr; ///< whether queues to peers may hold own messages
 };
 
 // ---- for embedders
@@ -54,7 +59,13 @@ public:
   /// Sends a message to all subscribers. `done` is called when it is on its way. To publish much, wait for
   /// it: when too much is waiting, it gets an error, and the message is dropped. May be null.
   void publish(std::string topic, byte_view data, submission::answer done = nullptr) const;
-  void list(std::function<void(topic_reports)> done) const; ///< sorted by name
+  /// Sorted by name. If the service does not answer, `failed` gets the reason; without it, the list is empty.
+  void list(std::function<void(topic_reports)> done,
+            std::function<void(const std::string&)> failed = nullptr) const;
+  /// True while a message waits for its answer, or may still be in the queue to a peer.
+  bool has_unsent() const;
+  /// False if too many other topics are in use. A subscription to this one would have to wait.
+  bool has_room_for(const std::string& topic) const;
 
 private:
   template <class Handler>

@@ -15,7 +15,6 @@
 namespace troupe::pubsub {
 namespace {
 
-constexpr std::size_t topics_max = 1'000; // in use at the same time, with an actor each
 constexpr std::uint32_t malformed_cost = 20;
 constexpr std::uint32_t crash_cost = 25;
 constexpr std::chrono::seconds status_limit{1};

@@ -55,6 +55,18 @@ struct topic_wiring {
       }
     return full > 0 && 2 * full >= subscribers;
   }
+  /// Why an own message would reach nobody, or null.
+  const char* obstacle() const {
+    const char* why = nobody_listens;
+    for (const auto& [id, one] : peers) {
+      if (!one.who.subscribed)
+        continue;
+      if (!one.to->is_stalled())
+        return nullptr;
+      why = nobody_reads;
+    }
+    return why;
+  }
 };
 
 struct topic_state {
@@ -134,6 +146,10 @@ void topic_state::publish_waiting() {
   while (!waiting.empty() && !core->own().is_crowded() && core->machine().bytes_to_sign() < signing_max) {
     auto next = std::move(waiting.front());
     waiting.pop_front();
+    if (const auto* const why = core->own().obstacle()) {
+      next.who->end(unexpected(explained{why}));
+      continue;
+    }
     auto& counters = *core->own().with.counters;
     topic_counters::add(counters.published);
     const auto seqno = ++counters.last_seqno;

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <mutex>
 
 namespace troupe::pubsub {
@@ -80,12 +81,24 @@ void topics::publish(std::string topic, byte_view data, submission::answer done)
     post(parts_.at, publish_order{std::move(topic), to_bytes(data), std::move(who)});
 }
 
-void topics::list(std::function<void(topic_reports)> done) const {
+void topics::list(std::function<void(topic_reports)> done,
+                  std::function<void(const std::string&)> failed) const {
   if (!parts_.at)
     return done({});
   request_from<topic_reports>(
     caller_, parts_.at, request_limit, get_topics{}, [done](const topic_reports& all) { done(all); },
-    [done](const std::string&) { done({}); });
+    [done, failed = std::move(failed)](const std::string& why) { failed ? failed(why) : done({}); });
+}
+
+bool topics::has_unsent() const {
+  return parts_.at && (parts_.desk->load.waiting() > 0 || parts_.may_have_queued());
+}
+
+bool topics::has_room_for(const std::string& topic) const {
+  if (!parts_.at)
+    return false;
+  const auto used = parts_.users->used();
+  return used.size() < topics_max || std::ranges::binary_search(used, topic);
 }
 
 // ---- console
@@ -120,6 +133,8 @@ std::vector<console_command> console_commands(const service_links& links, const 
     const auto& name = given[0];
     if (const auto valid = check_topic_name(name); !valid)
       return done(failure("subscribe: " + valid.error().text));
+    if (!of.has_room_for(name))
+      return done(failure(fmt::format("subscribe: {} topics are in use: unsubscribe from one", topics_max)));
     const auto print = [context](const message_ptr& what) {
       const auto author = what->author().empty() ? "" : short_name(what->author()) + ": ";
       context.line(log_level::info, fmt::format("[{}] {}{}", printable(what->topic()), author,
@@ -141,12 +156,14 @@ std::vector<console_command> console_commands(const service_links& links, const 
   };
   console_command list{"topics", "help: topics", "list the topics of this node and its peers"};
   list.run = [of](const auto&, const console_answer& done) {
-    of.list([done](const topic_reports& all) {
-      std::string text;
-      for (const auto& one : all)
-        text += (text.empty() ? "" : "\n") + line_of(one);
-      done(text.empty() ? "no topics yet" : text);
-    });
+    of.list(
+      [done](const topic_reports& all) {
+        std::string text;
+        for (const auto& one : all)
+          text += (text.empty() ? "" : "\n") + line_of(one);
+        done(text.empty() ? "no topics yet" : text);
+      },
+      [done](const std::string& why) { done(failure("topics: " + why)); });
   };
   return {publish, subscribe, unsubscribe, list};
 }
