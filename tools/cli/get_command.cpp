@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe get`: a file or a part of it, through a running node. Goes on with an interrupted download.
+#include "actors/store/posix_file.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/manifest.hpp"
 #include "messages/coding/block_tree.hpp"
@@ -8,6 +9,7 @@
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/open_file.hpp"
 #include "tools/cli/progress_line.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -18,7 +20,6 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <future>
 #include <iostream>
 #include <optional>
 
@@ -260,7 +261,7 @@ expected<void, explained> download(const file_options& options, const remote_fil
                     size_text(into.size), size_text(part.size), why)});
     if (into.size < part.size) {
       shown.say("waiting for the rest");
-      std::promise<void>{}.get_future().wait_for(std::chrono::seconds{attempt}); // the node may start again
+      pause(std::chrono::seconds{attempt}); // the node may start again
     }
   }
   return {};
@@ -301,11 +302,23 @@ expected<void, explained> finish(const remote_file& about, const wanted_part& pa
                                             made.name, made.partial.string())});
   if (made.mode)
     ::fchmod(made.to.get(), *made.mode); // only fails where files have no modes
-  shown.say("writing it to the disk");   // some file systems do so before they replace a file
+  // Otherwise a crash could leave an empty file in place of the old one. Network file systems also report a
+  // full disk only now.
+  shown.say("writing it to the disk");
+  if (::fsync(made.to.get()) != 0 && errno != EINVAL) { // EINVAL: the file system cannot do it
+    const auto error = cannot_write(made.partial);
+    fs::remove(made.partial, failed); // it may read well, although the disk has something else
+    return error;
+  }
   fs::rename(made.partial, made.name, failed);
   if (failed)
     return unexpected(explained{
       fmt::format("{} cannot be renamed to {}: {}", made.partial.string(), made.name, failed.message())});
+  // EACCES: one may write to a folder without the right to open it.
+  if (const int error = store::sync_folder(fs::absolute(made.name).parent_path());
+      error != 0 && error != EINVAL && error != EACCES)
+    return unexpected(
+      explained{fmt::format("{} cannot be written: {}", made.name, store::error_text(error))});
   return {};
 }
 
