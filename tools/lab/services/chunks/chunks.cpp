@@ -58,6 +58,8 @@ void add_chunks(service_tables& to) {
                      {"chunks-readable", "each correct node can read files from their chunks",
                       new_check<readable_check>, false},
                    });
+  to.actors.insert(to.actors.end(), {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch",
+                                     "upstream", "downstream", "syncer", "downloads"});
   to.frames.insert(to.frames.end(), {{frame_type_v<wire::ChunkRequest>, "chunks.request"},
                                      {frame_type_v<wire::ChunkCancel>, "chunks.cancel"},
                                      {frame_type_v<wire::ChunkAnswer>, "chunks.answer"},
