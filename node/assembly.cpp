@@ -4,13 +4,14 @@
 #include "actors/agreement/agreement_interface.hpp"
 #include "actors/peer/peer_records.hpp"
 #include "actors/runtime/shell/clock.hpp"
-#include "actors/store/key_file.hpp"
 #include "actors/store/memory_record_store.hpp"
 #include "actors/store/memory_storage.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/api/event_feed.hpp"
 #include "node/config/check_config.hpp"
+#include "node/config/check_start.hpp"
 #include "node/services.hpp"
+#include "node/unsent_messages.hpp"
 #include "node/version.hpp"
 
 #include <caf/actor_system.hpp>
@@ -25,6 +26,7 @@ namespace {
 constexpr std::chrono::seconds start_limit{60};
 // Longer than the tree's own deadlines, and within the promised two seconds.
 constexpr std::chrono::milliseconds stop_limit{1500};
+constexpr std::chrono::milliseconds unsent_limit{400}; // most of what is left of the two seconds
 
 transport::tcp_options network_options(const key_pair& key, const node_config& config) {
   transport::tcp_options options{key};
@@ -41,22 +43,16 @@ transport::tcp_options network_options(const key_pair& key, const node_config& c
   return options;
 }
 
-/// The configured key: from the data directory or a file, otherwise a new one.
-expected<std::optional<key_pair>, explained> configured_key(const node_config& config) {
-  const std::filesystem::path file{config.key};
-  const bool in_directory = file == "identity.key" || file.empty();
-  if (in_directory)
-    return std::optional<key_pair>{};
-  return store::read_key_file(
-           file.is_absolute() || config.data.empty() ? file : std::filesystem::path{config.data} / file)
-    .map([](key_pair key) { return std::optional{std::move(key)}; });
-}
-
 } // namespace
 
 expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node::options with) {
   const auto& config = with.config;
-  auto key = configured_key(config);
+  auto all = with.data_type ? services_with(agreement::agreement_service(nullptr, with.data_type))
+                            : troupe::services();
+  all.insert(all.end(), with.services.begin(), with.services.end());
+  if (const auto problems = check_start(config, all); !problems.empty())
+    return unexpected(problems.front());
+  auto key = read_configured_key(config);
   if (!key)
     return unexpected(key.error());
   std::optional<store::data_directory> data;
@@ -73,11 +69,6 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   context.actors = on.names();
   std::unique_ptr<assembly> made{new assembly{std::move(context), std::move(identity)}};
   made->data_ = std::move(data);
-  auto all = with.data_type ? services_with(agreement::agreement_service(nullptr, with.data_type))
-                            : troupe::services();
-  all.insert(all.end(), with.services.begin(), with.services.end());
-  if (const auto valid = check_services(all, config.services); !valid)
-    return unexpected(valid.error());
   if (auto opened = made->open_store(config, all); !opened)
     return unexpected(opened.error());
   if (auto opened = made->open_network(config); !opened)
@@ -110,14 +101,9 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
 
 expected<void, explained> assembly::open_store(const node_config& config,
                                                const std::vector<service>& services) {
-  if (data_) {
-    if (const auto fits = data_->expect(store::purpose::network, config.network); !fits)
+  if (data_) // again, as only now the directory is locked
+    if (const auto fits = check_purpose(*data_, config, services); !fits)
       return fits;
-    for (const auto& each : services)
-      if (each.fits)
-        if (const auto fits = each.fits(*data_, section_of(each, config.services)); !fits)
-          return fits;
-  }
   auto opened = data_ ? data_->open_promises()
                       : store::promise_log::create(std::make_shared<store::memory_storage>(), key_.id());
   if (!opened)
@@ -252,6 +238,8 @@ void assembly::stop() {
   *ready_ = false;
   if (!std::exchange(started_, false))
     return;
+  if (!wait_until_sent(tree_host{handles_}, unsent_limit))
+    context_.line(log_level::warn, "the node stops with messages that may not have arrived");
   stop_tree(handles_, stop_limit);
   network_->stop();
   unit_->retire();
