@@ -59,6 +59,9 @@ expected<std::string, explained> expand_path(std::string_view path) {
   if (std::error_code error; std::filesystem::exists(path, error))
     return std::string{path};
   path = typed::trimmed(path);
+  if (typed::is_quoted(path))
+    return unexpected(
+      explained{fmt::format("{} has quotes, which are not removed here (leave them out)", path)});
   const auto first = path.substr(0, path.find('/'));
   const bool tilde = first.starts_with('~');
   if (!tilde && !first.starts_with('$'))

@@ -17,8 +17,9 @@ expected<std::string, explained> read_text_file(const std::string& path,
                                                 std::size_t bytes_max = text_file_max);
 
 /// Returns the path that a person means, if no shell has seen it: without blanks around it, and with the home
-/// folder for ~, ~USER, $HOME or ${HOME} at its start. Another variable there is an error. If something
-/// exists under exactly the given name, that is meant, so a node never loses sight of its data.
+/// folder for ~, ~USER, $HOME or ${HOME} at its start. Another variable there is an error, and so are
+/// quotes around it. If something exists under exactly the given name, that is meant, so a node never loses
+/// sight of its data.
 expected<std::string, explained> expand_path(std::string_view path);
 
 } // namespace troupe::store

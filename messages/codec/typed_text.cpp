@@ -38,6 +38,11 @@ std::string lower_case(std::string_view text) {
   return lower;
 }
 
+bool is_quoted(std::string_view text) {
+  text = trimmed(text);
+  return text.size() > 1 && text.front() == text.back() && (text.front() == '"' || text.front() == '\'');
+}
+
 bool is_wide(std::string_view text) {
   return text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") ||
          text.substr(0, 2).find('\0') != std::string_view::npos;

@@ -19,6 +19,9 @@ std::string_view trimmed(std::string_view text);
 /// Changes only the letters of ASCII, whatever the locale is.
 std::string lower_case(std::string_view text);
 
+/// Whether it has quotes around it, which a shell would have removed. `docker --env-file` leaves them.
+bool is_quoted(std::string_view text);
+
 /// Whether the text begins like UTF-16 or UTF-32, with a byte order mark or without.
 bool is_wide(std::string_view text);
 

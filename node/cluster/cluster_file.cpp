@@ -92,6 +92,8 @@ expected<cluster_file, explained> read_cluster_file(const fs::path& folder) {
     for (const auto& each : whole.at("nodes").as_array())
       made.nodes.emplace_back(each.as_string());
     return made;
+  } catch (const boost::system::system_error& why) { // its what() names the sources of the library
+    return unexpected(explained{fmt::format("{} is damaged: {}", path, why.code().message())});
   } catch (const std::exception& why) {
     return unexpected(explained{fmt::format("{} is damaged: {}", path, why.what())});
   }

@@ -130,6 +130,8 @@ private:
         continue;
       if (!text.empty() && !(former && result_.origins.at(each.key) == each.variable()))
         keep(each, name, each.set_text(result_.config, text));
+      if (typed::is_quoted(text) && problems_.empty())
+        result_.warnings.push_back(name + " has quotes, which count as a part of its value");
       if (former && !text.empty())
         result_.warnings.push_back(fmt::format("{} is called {} now", name, each.variable()));
       return;
