@@ -192,13 +192,13 @@ std::optional<node_index> toml_reader::read_node(std::string_view key, const tom
     refuse_type(key, value, "the name of a node in quotes, as in \"n1\"");
     return std::nullopt;
   }
-  const auto name = typed::lower_case(typed::trimmed(given->get()));
+  const std::string_view name = given->get();
   node_index number = 0;
   const auto* end = name.data() + name.size();
   const bool shaped = name.size() > 1 && name[0] == 'n' && name[1] != '0' &&
                       std::from_chars(name.data() + 1, end, number).ptr == end;
   if (!shaped || number == 0 || number > limit) {
-    refuse(key, value, fmt::format("{} is no node: they are n1 to n{}", shown(given->get()), limit));
+    refuse(key, value, fmt::format("{} is no node: they are n1 to n{}", shown(name), limit));
     return std::nullopt;
   }
   return number - 1;
