@@ -43,7 +43,9 @@ std::optional<http_response> refusal(const http_request& asked, const api_access
   if (guard == api_guard::none)
     return std::nullopt;
   const auto host = asked.header("host");
-  if (!trusted(host, access.host))
+  const bool has_token =
+    !access.token.empty() && same_token(bearer_of(asked.header("authorization")), access.token);
+  if (!has_token && !trusted(host, access.host)) // a foreign web site does not have the token
     return http_error(421,
                       "this name is not known here: use localhost, an IP address or the host of node.api");
   const auto origin = asked.header("origin"); // such as http://127.0.0.1:4080
@@ -54,8 +56,7 @@ std::optional<http_response> refusal(const http_request& asked, const api_access
   // A page can ask for data without an Origin, for example as an image. A link to the node's page is fine.
   if (guard == api_guard::token && asked.header("sec-fetch-site") == "cross-site")
     return http_error(403, "other web sites may not use this API");
-  if (guard == api_guard::host || access.token.empty() ||
-      same_token(bearer_of(asked.header("authorization")), access.token))
+  if (guard == api_guard::host || access.token.empty() || has_token)
     return std::nullopt;
   auto refused = http_error(401, "wrong or missing bearer token: send the one in node.api_token");
   refused.headers = {{"WWW-Authenticate", "Bearer"}};

@@ -45,6 +45,35 @@ TEST_CASE("api handler: the most exact route serves a request", "[unit][api]") {
     CHECK(ask({"GET", unknown}).status == 404);
 }
 
+TEST_CASE("api handler: no parameter is lost by its spelling", "[unit][api]") {
+  const auto serve = [](const http_request& asked, const http_reply& reply) {
+    reply({200, "text/plain", std::string{asked.last_segment()} + std::string{asked.parameter("limit")}});
+  };
+  const auto handler = api_handler({{{.path = "/list", .serve = serve, .parameters = {"limit"}}},
+                                    {{.path = "/put", .serve = serve, .parameters = {"pin"}}},
+                                    {{.path = "/own", .serve = serve}}},
+                                   {});
+  const auto answer = [&](const char* path, http_fields query) {
+    http_response got;
+    handler({"GET", path, std::move(query)}, [&](http_response response) { got = std::move(response); });
+    return got;
+  };
+  CHECK(answer("/list/", {{"Limit", "5"}, {"limit", "5"}, {"_", "1700000000"}, {"t", "1"}}).body == "list5");
+  CHECK(answer("/list", {{"Limit", "5"}, {"limit", "6"}}).status == 400);
+  for (const auto* name : {"limt", "limits", "max_limit", "pin"})
+    CHECK_THAT(answer("/list", {{name, "5"}}).body, Catch::Contains("it takes limit"));
+  CHECK(answer("/own", {{"limt", "5"}, {"pin", "x"}}).status == 200); // it has not declared any
+}
+
+TEST_CASE("api handler: only with the token, the node may have any name", "[unit][api]") {
+  const std::pair<std::string, std::string> host{"host", "node.example:4080"};
+  const api_access access{"0.0.0.0", "secret"};
+  CHECK(status("/metrics", {host, {"authorization", "Bearer secret"}}, access) == 200);
+  CHECK(status("/metrics", {host, {"authorization", "Bearer wrong"}}, access) == 421);
+  CHECK(status("/metrics", {host}, access) == 421);
+  CHECK(status("/metrics", {host, {"authorization", "Bearer "}}) == 421);
+}
+
 TEST_CASE("api handler: other methods are told which ones there are", "[unit][api]") {
   const auto refusal = ask({"POST", "/metrics"});
   CHECK(refusal.status == 405);
