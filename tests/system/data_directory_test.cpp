@@ -41,11 +41,12 @@ std::map<std::string, std::string> all_of(const std::string& folder) {
   return found;
 }
 
-void refused_untouched(const std::string& data, const std::string& type, const std::string& why) {
+void refused_untouched(const std::string& data, const std::string& type, const std::string& why,
+                       int code = 1) {
   const auto before = all_of(data);
   const auto outcome = node_run({"--data", data, "--type", type});
   INFO(outcome.output);
-  REQUIRE(outcome.code == 1);
+  REQUIRE(outcome.code == code);
   REQUIRE(std::count(outcome.output.begin(), outcome.output.end(), '\n') == 1);
   REQUIRE(outcome.output.find(why) != std::string::npos);
   REQUIRE(all_of(data) == before);
@@ -72,8 +73,8 @@ TEST_CASE("data directory: one of another type is refused after its first start"
   const auto data = directory.path() + "/n";
   REQUIRE(node_run({"--data", data, "--type", "at2"}).code == 0);
   REQUIRE(contents_of(data + "/type") == "troupe type at2\n");
-  refused_untouched(data, "orswot", "it holds data of the type at2, not orswot (start with --type at2");
-  refused_untouched(data, "tree", "it holds data of the type at2, not tree");
+  refused_untouched(data, "orswot", "it holds data of the type at2, not orswot (start with --type at2", 2);
+  refused_untouched(data, "tree", "it holds data of the type at2, not tree", 2);
   REQUIRE(node_run({"--data", data, "--type", "at2"}).code == 0);
 }
 

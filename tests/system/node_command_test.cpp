@@ -250,7 +250,7 @@ TEST_CASE("node: a key that others can read is refused and not changed", "[syste
   fs::permissions(data + "/identity.key", fs::perms::group_read, fs::perm_options::add);
   const auto outcome = troupe_run({"node", "--data", data});
   INFO(outcome.output);
-  REQUIRE(outcome.code == 1);
+  REQUIRE(outcome.code == 2);
   REQUIRE(outcome.output.find("identity.key") != std::string::npos);
   REQUIRE(lines_in(outcome.output) == 1);
 }
@@ -263,7 +263,7 @@ TEST_CASE("node: a corrupt key or a foreign directory is refused and nothing is 
   std::ofstream(data + "/identity.key", std::ios::trunc) << "garbage";
   auto outcome = troupe_run({"node", "--data", data});
   INFO(outcome.output);
-  REQUIRE(outcome.code == 1);
+  REQUIRE(outcome.code == 2);
   std::string content;
   std::getline(std::ifstream(data + "/identity.key"), content);
   REQUIRE(content == "garbage");
@@ -273,7 +273,7 @@ TEST_CASE("node: a corrupt key or a foreign directory is refused and nothing is 
   std::ofstream(foreign + "/thesis.txt") << "mine";
   outcome = troupe_run({"node", "--data", foreign});
   INFO(outcome.output);
-  REQUIRE(outcome.code == 1);
+  REQUIRE(outcome.code == 2);
   REQUIRE(std::distance(fs::directory_iterator(foreign), fs::directory_iterator{}) == 1);
 }
 

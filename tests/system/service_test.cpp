@@ -203,9 +203,38 @@ TEST_CASE("service: a hangup ends a node that reads commands", "[system][service
 }
 
 TEST_CASE("service: its settings are valid", "[system][service]") {
-  const auto checked =
-    run({TROUPE_BINARY, "config", "check", "--config", in_source_tree("tools/systemd/troupe.toml")});
+  const test::scratch_folder data; // only the service may write to its own
+  const auto checked = run({TROUPE_BINARY, "config", "check", "--config",
+                            in_source_tree("tools/systemd/troupe.toml"), "--data", data.path()});
   CHECK(checked.output == "the settings are valid\n");
+}
+
+TEST_CASE("service: the unit's reload fails for invalid settings", "[system][service]") {
+  const test::scratch_folder folder;
+  const auto file = (folder.path() / "troupe.toml").string();
+  const auto valid = "[node]\ndata = '" + (folder.path() / "data").string() + "'\n";
+  std::ofstream{file} << valid;
+  node_process node{{"--no-repl", "--config", file}};
+  REQUIRE(node.process().read_until("[API]"));
+  const auto reload = [&] { // as systemd does it: up to the first command that fails
+    const std::string key = "ExecReload=", installed = "/etc/troupe/troupe.toml";
+    std::string script = "set -e; troupe() { '" TROUPE_BINARY "' \"$@\"; }\n";
+    std::ifstream unit{in_source_tree("tools/systemd/troupe.service")};
+    for (std::string line; std::getline(unit, line);)
+      if (line.starts_with(key))
+        script += line.substr(key.size()) + '\n';
+    script.replace(script.find(installed), installed.size(), file);
+    process_options options;
+    options.environment["MAINPID"] = std::to_string(node.process().pid());
+    return run({"sh", "-c", script}, "", options).code;
+  };
+  for (const auto* mistake : {"lgo = 'info'\n", "network = 'other'\n", "[pubsub]\nd_low = 60\n"}) {
+    std::ofstream{file} << valid << mistake;
+    CHECK(reload() == 2);
+  }
+  std::ofstream{file} << valid;
+  CHECK(reload() == 0);
+  CHECK(node.process().read_until("[CONFIG] the settings have been read again"));
 }
 
 TEST_CASE("service: systemd accepts the units, and finds them safe", "[system][service]") {
@@ -218,6 +247,9 @@ TEST_CASE("service: systemd accepts the units, and finds them safe", "[system][s
     const std::string start = "\nExecStart=troupe ";
     REQUIRE(text.find(start) != std::string::npos);
     text.replace(text.find(start), start.size(), "\nExecStart=" TROUPE_BINARY " "); // it may not be installed
+    const std::string reload = "\nExecReload=troupe ";
+    if (const auto at = text.find(reload); at != std::string::npos)
+      text.replace(at, reload.size(), "\nExecReload=" TROUPE_BINARY " ");
     const auto file = (folder.path() / name).string();
     std::ofstream{file} << text;
     for (const auto& asked : std::vector<std::vector<std::string>>{

@@ -10,6 +10,7 @@ namespace echoes_test {
 using namespace troupe;
 using namespace troupe::echo;
 using namespace std::chrono_literals;
+using echo::ask; // in a unity build, troupe::ask may be known too
 
 namespace {
 

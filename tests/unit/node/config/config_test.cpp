@@ -90,6 +90,8 @@ TEST_CASE("config: a variable that looks misspelt gives a warning and is ignored
           "TROUPE_DATA is no setting and is ignored: did you mean TROUPE_NODE_DATA?");
   REQUIRE(warned("TROUPE_NODE_COLOUR") ==
           "TROUPE_NODE_COLOUR is no setting and is ignored: `troupe config show` lists all settings");
+  REQUIRE(warned("troupe_node_data") ==
+          "troupe_node_data is no setting and is ignored: did you mean TROUPE_NODE_DATA?");
   REQUIRE(warned("TROUPE_VERSION") == "");
   REQUIRE(warned("TROUPE_") == "");
 }
@@ -135,6 +137,8 @@ TEST_CASE("config: addresses are checked and their origin is reported", "[unit][
   REQUIRE(first_problem(from).starts_with("--listen: node.listen "));
   from.flags = {{"node.listen", std::vector<std::string>{"/ip4/127.0.0.1/udp/1"}}};
   REQUIRE(first_problem(from).find("a /tcp port, such as") != std::string::npos);
+  from.flags = {{"node.listen", std::vector<std::string>{"/ip6/::ffff:127.0.0.1/tcp/1"}}};
+  REQUIRE(first_problem(from).ends_with("write it with /ip4"));
   from.flags = {{"node.peers", std::vector<std::string>{"nonsense"}}};
   REQUIRE(first_problem(from).starts_with("--peer: node.peers "));
   from.flags = {{"node.api", std::string{"localhost"}}};
@@ -198,8 +202,59 @@ TEST_CASE("config: variables can hold lists with commas, and booleans as words",
   REQUIRE(loaded->config.peers == std::vector<std::string>{"1.2.3.4:5", "6.7.8.9:10"});
   REQUIRE_FALSE(loaded->config.repl);
   REQUIRE(loaded->config.max_connections == 12);
-  REQUIRE(first_problem({"", {{"TROUPE_NODE_REPL", "no"}}, {}}) ==
-          "TROUPE_NODE_REPL: node.repl 'no' is not true or false");
+  REQUIRE(first_problem({"", {{"TROUPE_NODE_REPL", "maybe"}}, {}}) ==
+          "TROUPE_NODE_REPL: node.repl 'maybe' is not true or false");
+}
+
+TEST_CASE("config: values may have blanks around them, and capitals", "[unit][config]") {
+  config_sources from;
+  from.variables = {{"TROUPE_NODE_PEERS", "1.2.3.4:5, /IP4/6.7.8.9/TCP/10,\r"},
+                    {"TROUPE_NODE_REPL", "No\r"},
+                    {"TROUPE_NODE_LOG", " DEBUG"},
+                    {"TROUPE_NODE_API", "http://127.0.0.1:80/"},
+                    {"TROUPE_NODE_API_TOKEN", "Secret\n"},
+                    {"TROUPE_NODE_NETWORK", "Ours\r"},
+                    {"TROUPE_NODE_DATA", "\r"},
+                    {"TROUPE_TRANSPORT_MAX_CONNECTIONS", "12 "}};
+  const auto config = load_config(from).value().config;
+  CHECK(config.peers == std::vector<std::string>{"1.2.3.4:5", "/ip4/6.7.8.9/tcp/10"});
+  CHECK_FALSE(config.repl);
+  CHECK(config.log == "debug");
+  CHECK(config.api == "127.0.0.1:80");
+  CHECK(config.api_token == "Secret");
+  CHECK(config.network == "Ours");
+  CHECK(config.data.empty());
+  CHECK(config.max_connections == 12);
+  const config_file blank{"[node]\napi_token = ' '\n"};
+  CHECK_THAT(first_problem({blank.path, {}, {}}), Catch::Contains("has only blanks"));
+}
+
+TEST_CASE("config: quotes in a variable give a warning", "[unit][config]") {
+  CHECK(load_config({"", {{"TROUPE_NODE_NETWORK", "'ours'"}}, {}}).value().warnings ==
+        std::vector<std::string>{"TROUPE_NODE_NETWORK has quotes, which count as a part of its value"});
+}
+
+TEST_CASE("config: a data directory keeps a network with blanks", "[unit][config]") {
+  const temporary_directory data;
+  std::ofstream{data.path() + "/network"} << "troupe network ours \n";
+  const config_sources from{"", {{"TROUPE_NODE_DATA", data.path()}, {"TROUPE_NODE_NETWORK", "ours "}}, {}};
+  CHECK(load_config(from).value().config.network == "ours ");
+}
+
+TEST_CASE("config: every path may begin with the home folder", "[unit][config]") {
+  for (const auto* key : {"node.data", "node.key", "broadcast.members", "trace.dump_folder"}) {
+    INFO(key);
+    const auto config = load_config({"", {{variable_of(key), "~/x"}}, {}}).value().config;
+    CHECK(std::get<std::string>(find_setting(key)->get(config)).starts_with('/'));
+  }
+}
+
+TEST_CASE("config: a port cannot be used twice", "[unit][config]") {
+  config_sources from;
+  from.variables = {{"TROUPE_NODE_LISTEN", "/ip4/0.0.0.0/tcp/4001,/ip6/::/tcp/4001"}};
+  CHECK(load_config(from));
+  from.flags = {{"node.api", std::string{"localhost:4001"}}};
+  CHECK(first_problem(from).starts_with("--api: node.api wants port 4001"));
 }
 
 } // namespace config_test

@@ -38,6 +38,7 @@ TEST_CASE("actor names: an id can be written as in the help texts", "[unit][repl
   const auto b = with_key({0x34, 0x97, 0xd6});
   REQUIRE(*repl::resolve("id:877dca", a, {a, b}) == a);
   REQUIRE(*repl::resolve("id:3", a, {a, b}) == b);
+  REQUIRE(*repl::resolve("ID:3497D6", a, {a, b}) == b);
   REQUIRE_FALSE(repl::resolve("id:ff", a, {a, b}));
 }
 

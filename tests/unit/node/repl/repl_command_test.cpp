@@ -36,6 +36,27 @@ TEST_CASE("repl: a line is split into words, and empty lines and comments have n
           "a line is longer than 65536 bytes: nothing of it was run");
 }
 
+TEST_CASE("repl: a line may have a byte order mark, but must be UTF-8", "[unit][repl]") {
+  CHECK(repl::words_of("\ufeffpeers") == lines{"peers"});
+  CHECK(repl::words_of("\ufeff# a remark") == lines{});
+  CHECK_THAT(repl::words_of({"#\0 \0", 4}).error().text, Catch::Contains("UTF-16"));
+}
+
+TEST_CASE("repl: a command is found in capitals, unless another has that name", "[unit][repl]") {
+  const std::vector<console_command> commands{say(), {"Say", "", ""}};
+  CHECK(repl::find_command(commands, "SAY") == &commands.front());
+  CHECK(repl::find_command(commands, "Say") == &commands.back());
+  CHECK_FALSE(repl::find_command(commands, "sa"));
+}
+
+TEST_CASE("repl: words that a command leaves out are named", "[unit][repl]") {
+  auto command = say();
+  command.ignores_more = true;
+  CHECK_FALSE(repl::surplus_warning(command, {"say", "a", "1"}));
+  CHECK(repl::surplus_warning(command, {"say", "a", "1", "b"}).value() ==
+        "[REPL] too many arguments: say runs without 'b'");
+}
+
 TEST_CASE("repl: invalid arguments print the usage", "[unit][repl]") {
   REQUIRE(repl::arguments_of(say(), {"say", "a"}) == lines{"a"});
   REQUIRE(repl::arguments_of(say(), {"say", "a", "5"}) == lines{"a", "5"});

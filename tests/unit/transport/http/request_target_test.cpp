@@ -19,6 +19,12 @@ TEST_CASE("request target: the path is found in every form", "[unit][http]") {
   CHECK(parse_target("http://a:80/x").value().authority == "a:80");
 }
 
+TEST_CASE("request target: the name at its end is decoded exactly once", "[unit][http]") {
+  CHECK(parse_target("/x/a%2fb%20c?d=/e").value().name == "a/b c");
+  CHECK(parse_target("/x/a%252Fb").value().name == "a%2Fb");
+  CHECK(parse_target("http://a").value().name.empty());
+}
+
 TEST_CASE("request target: malformed ones are refused", "[unit][http]") {
   for (const auto* malformed : {"", "livez", "http://", "http:///x", "/%", "/%4", "/%zz", "/%00"}) {
     INFO(malformed);

@@ -200,10 +200,10 @@ TEST_CASE("scenario loader: unreadable files are refused", "[unit][lab]") {
   const auto missing = (folder.path() / "none.toml").string();
   const auto refused = load_scenario(missing);
   REQUIRE_FALSE(refused.has_value());
-  CHECK(refused.error()[0].text == missing + ": cannot be read: check that it exists and may be read");
+  CHECK(refused.error()[0].text == missing + ": cannot be read: No such file or directory");
   const auto directory = load_scenario(folder.path().string());
   REQUIRE_FALSE(directory.has_value());
-  CHECK(directory.error()[0].text == folder.path().string() + ": is a directory: name a TOML file");
+  CHECK(directory.error()[0].text == folder.path().string() + ": is a directory: name a file");
 }
 
 } // namespace scenario_loader_test
