@@ -26,12 +26,13 @@ namespace {
 
 constexpr std::size_t fetched_at_once = 1u << 20; // of an answer's body
 constexpr std::size_t received_at_once = 64u << 10;
+constexpr std::chrono::milliseconds cancel_looked_for_every{100};
 
 /// One request over a connection of its own.
 class fetching {
 public:
-  fetching(const http_address& at, std::chrono::milliseconds within)
-    : at_(at), within_(within), left_(within) {}
+  fetching(const http_address& at, std::chrono::milliseconds within, std::function<bool()> cancelled)
+    : at_(at), within_(within), left_(within), cancelled_(std::move(cancelled)) {}
 
   expected<http_response, explained> run(const http_request& asked, const http_sink& take) {
     is_long_ = asked.body || take;
@@ -60,7 +61,12 @@ private:
     const auto begun = std::chrono::steady_clock::now();
     start([&result](error_code ended) { result = ended; });
     io_.restart();
-    io_.run_for(left_);
+    const auto deadline = begun + left_;
+    do
+      io_.run_until(cancelled_
+                      ? std::min(deadline, std::chrono::steady_clock::now() + cancel_looked_for_every)
+                      : deadline);
+    while (!result && cancelled_ && !cancelled_() && std::chrono::steady_clock::now() < deadline);
     if (!result) {
       error_code ignored;
       socket_.close(ignored);
@@ -180,6 +186,7 @@ private:
   const http_address& at_;
   const std::chrono::milliseconds within_;
   std::chrono::steady_clock::duration left_;
+  const std::function<bool()> cancelled_;
   bool is_long_ = false; ///< the time limit is for each step
   asio::io_context io_{1};
   tcp::socket socket_{io_};
@@ -219,8 +226,9 @@ expected<http_address, explained> parse_http_address(std::string_view text) {
 }
 
 expected<http_response, explained> http_fetch(const http_address& at, const http_request& request,
-                                              std::chrono::milliseconds within, const http_sink& take) {
-  return fetching{at, within}.run(request, take);
+                                              std::chrono::milliseconds within, const http_sink& take,
+                                              const std::function<bool()>& cancelled) {
+  return fetching{at, within, cancelled}.run(request, take);
 }
 
 } // namespace troupe::transport

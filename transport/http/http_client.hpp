@@ -32,8 +32,10 @@ using http_sink = std::function<expected<void, explained>(const http_response& h
 /// status. Names of headers in the answer are in lower case. The error is one line for the user. `within`
 /// limits all of it but looking up a name and waiting for the request's body. If the request has a body, or
 /// `take` gets that of the answer, it only limits each step. `take` is for answers with status 200 or 206.
+/// `cancelled` is asked ten times a second; true ends the request as if its time were over.
 expected<http_response, explained> http_fetch(const http_address& at, const http_request& request,
                                               std::chrono::milliseconds within,
-                                              const http_sink& take = nullptr);
+                                              const http_sink& take = nullptr,
+                                              const std::function<bool()>& cancelled = nullptr);
 
 } // namespace troupe::transport
