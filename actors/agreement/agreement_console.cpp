@@ -139,6 +139,20 @@ void with_reachable(const service_links& links, const std::string& lane,
     [self = links.self, then](const std::string&) { then({self}); });
 }
 
+/// The request to a peer that is away waits for its next session, so nothing is fetched yet.
+void catch_up(const service_links& links, const group& of, const std::string& lane, const peer_id& from,
+              const group::answer<outcome>& done) {
+  of.catch_up(from, [=](const outcome& how) {
+    if (!how)
+      return done(how);
+    with_reachable(links, lane, [=](const std::set<peer_id>& reachable) {
+      if (reachable.contains(from))
+        return done({});
+      done(unexpected(explained{short_name(from) + " is not connected, or runs another --type"}));
+    });
+  });
+}
+
 using change = void (group::*)(const peer_id&, group::answer<outcome>) const;
 
 struct member_command {
@@ -234,7 +248,7 @@ std::vector<console_command> console_commands(const service_links& links, const 
                  [=](const words& given, const console_answer& done) {
                    const auto who = peer_of(given.front());
                    trace(fmt::format("AntiEntropy(\"{}\")", short_name(who)));
-                   of.catch_up(who, told(done, "[CLI] Failed initiating anti-entropy"));
+                   catch_up(links, of, lane, who, told(done, "[CLI] Failed initiating anti-entropy"));
                  }});
   all.push_back({"retry",
                  "",
@@ -248,7 +262,11 @@ std::vector<console_command> console_commands(const service_links& links, const 
                  }});
   all.push_back(
     {"dbg", "", "print the state of agreement", {}, 0, true, [=](const words&, const console_answer& done) {
-       of.dump([done](const std::string& text) { done(text); });
+       of.view([=](const membership::view_ptr& answered) { // dump() would give an error as its text
+         if (!answered)
+           return done(unexpected(explained{"dbg: agreement does not answer"}));
+         of.dump([done](const std::string& text) { done(text); });
+       });
      }});
   return all;
 }

@@ -21,7 +21,8 @@ constexpr std::chrono::seconds repeats_collapse_within{5};
 constexpr std::chrono::seconds last_lines_limit{1}; // shorter than the two seconds in which a node must stop
 constexpr std::chrono::milliseconds stop_looked_for_every{100};
 
-void write_out(std::string_view text) {
+/// Returns false if the text is lost although somebody may want it.
+bool write_out(std::string_view text) {
   while (!text.empty()) {
     const auto written = ::write(STDOUT_FILENO, text.data(), text.size());
     if (written >= 0) {
@@ -30,9 +31,10 @@ void write_out(std::string_view text) {
       pollfd room{STDOUT_FILENO, POLLOUT, 0};
       ::poll(&room, 1, -1);
     } else if (errno != EINTR) {
-      return;
+      return errno == EPIPE;
     }
   }
+  return true;
 }
 
 } // namespace
@@ -43,6 +45,7 @@ struct console::queue {
   std::deque<std::string> lines;
   bool writing = false; ///< a line was taken from `lines` and is being written
   bool ended = false;
+  bool failed = false;
   std::size_t dropped = 0;
   std::string last; ///< the last log line
   time_point last_at{};
@@ -78,8 +81,9 @@ struct console::queue {
       lines.pop_front();
       writing = true;
       hold.unlock();
-      write_out(line);
+      const bool written = write_out(line);
       hold.lock();
+      failed = failed || !written;
       writing = false;
       changed.notify_all();
     }
@@ -141,6 +145,11 @@ bool console::flush() {
 std::size_t console::dropped() const {
   const std::lock_guard hold{queue_->guard};
   return queue_->dropped;
+}
+
+bool console::has_failed() const {
+  const std::lock_guard hold{queue_->guard};
+  return queue_->failed;
 }
 
 log_level parse_log_level(std::string_view word) {

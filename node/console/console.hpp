@@ -35,6 +35,8 @@ public:
   /// the process is about to end.
   bool flush();
   std::size_t dropped() const;
+  /// True if a write has failed, as on a full disk. A reader that is gone does not count.
+  bool has_failed() const;
   /// Takes effect at once. Callable on any thread.
   void set_level(log_level least) { least_ = least; }
 

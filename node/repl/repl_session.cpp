@@ -2,6 +2,7 @@
 #include "node/repl/repl_session.hpp"
 
 #include "actors/runtime/trace/active_trace.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "node/repl/actor_names.hpp"
 #include "node/repl/node_commands.hpp"
 
@@ -15,6 +16,8 @@ namespace troupe::repl {
 namespace {
 
 constexpr duration stop_looked_for_every = std::chrono::milliseconds{100};
+constexpr duration last_answers_limit = std::chrono::seconds{1};
+constexpr std::size_t late_max = 64; // further late commands count as failed at once
 
 std::vector<peer_status> peers_of(node& of) {
   return ask<std::vector<peer_status>>([&](auto done) { of.peers(done); });
@@ -64,15 +67,14 @@ session::after session::run(std::string_view line) {
     return after::go_on;
   const auto before = std::exchange(line_, std::string{line});
   if (line_ != before)
-    warned_.clear();
-  const auto& name = words->front();
-  const auto known = std::ranges::find(commands_, name, &console_command::name);
-  if (known != commands_.end())
+    drop_unconfirmed();
+  const auto name = typed::lower_case(words->front());
+  if (const auto* known = find_command(commands_, words->front()))
     run(*known, *words);
   else if (name == "wait")
     wait_for(line);
   else if (name != "help" && name != "quit")
-    fail(fmt::format("unknown command '{}': type help for the list", shown(name)));
+    fail(fmt::format("unknown command '{}': type help for the list", shown(words->front())));
   else if (words->size() > 1)
     fail(fmt::format("help: {} expects no arguments", name));
   else if (name == "quit")
@@ -93,6 +95,8 @@ void session::run(const console_command& what, const std::vector<std::string>& w
     }
   if (!arguments)
     return fail(arguments.error().text);
+  if (const auto warning = surplus_warning(what, words))
+    out_.say(*warning);
   if (held_back(what, *arguments))
     return;
   auto answer = std::make_shared<std::promise<expected<std::string, explained>>>();
@@ -100,13 +104,41 @@ void session::run(const console_command& what, const std::vector<std::string>& w
   const trace_step traced{node_.links().context, std::string{what.name}};
   what.run(*arguments,
            [answer](expected<std::string, explained> told) { answer->set_value(std::move(told)); });
-  if (waiting.wait_for(what.timeout) != std::future_status::ready)
-    return out_.say(fmt::format("{}: no answer yet; it may still be carried out", what.name));
-  const auto told = waiting.get();
-  if (!told)
-    fail(told.error().text);
-  else if (!told->empty())
-    out_.say(*told);
+  if (waiting.wait_for(what.timeout) == std::future_status::ready)
+    return show(waiting.get());
+  out_.say(fmt::format("{}: no answer yet; it may still be carried out", what.name));
+  if (late_.size() < late_max)
+    late_.push_back(std::move(waiting));
+  else
+    ++failed_;
+}
+
+void session::show(const expected<std::string, explained>& answer) {
+  if (!answer)
+    return fail(answer.error().text);
+  if (answer->empty())
+    return;
+  answered_ = true;
+  out_.say(*answer);
+}
+
+void session::drop_unconfirmed() {
+  if (!std::exchange(warned_, {}).empty())
+    ++failed_;
+}
+
+void session::finish() {
+  const auto deadline = std::chrono::steady_clock::now() + (stopped_() ? duration{} : last_answers_limit);
+  for (auto& late : std::exchange(late_, {}))
+    try {
+      if (late.wait_until(deadline) == std::future_status::ready)
+        show(late.get());
+      else
+        ++failed_;
+    } catch (const std::future_error&) { // its service has dropped the command
+      ++failed_;
+    }
+  drop_unconfirmed();
 }
 
 bool session::held_back(const console_command& what, const std::vector<std::string>& arguments) {
@@ -122,8 +154,10 @@ bool session::held_back(const console_command& what, const std::vector<std::stri
 
 void session::wait_for(std::string_view line) {
   const auto order = wait_in(line);
-  const auto which =
+  auto which =
     order ? std::ranges::find(conditions_, order->condition, &console_condition::name) : conditions_.end();
+  if (order && which == conditions_.end())
+    which = std::ranges::find(conditions_, typed::lower_case(order->condition), &console_condition::name);
   bool malformed = which == conditions_.end();
   const auto holds = [&] {
     const auto now = ask<expected<bool, explained>>([&](auto done) { which->holds(order->argument, done); });

@@ -8,8 +8,10 @@
 #include "node/console/console.hpp"
 #include "node/repl/line_source.hpp"
 #include "node/repl/repl_session.hpp"
+#include "node/unsent_messages.hpp"
 #include "tools/cli/reload.hpp"
 #include "tools/cli/signal_watch.hpp"
+#include "tools/process/pause.hpp"
 #include "tools/process/service_manager.hpp"
 
 #include <fmt/format.h>
@@ -23,7 +25,20 @@
 namespace troupe::cli {
 namespace {
 
-/// Returns the exit code: 1 if any line failed.
+/// For the last messages of a script, unless a signal ends the node.
+constexpr std::chrono::seconds last_messages_limit{5};
+
+/// Returns false if messages that were reported as sent are still here.
+bool send_last_messages(const node& on, const repl::stop_signal& stop) {
+  constexpr std::chrono::milliseconds stop_looked_for_every{100};
+  const auto deadline = std::chrono::steady_clock::now() + last_messages_limit;
+  while (!wait_until_sent(on, stop_looked_for_every) && !stop.raised())
+    if (std::chrono::steady_clock::now() >= deadline)
+      return false;
+  return true;
+}
+
+/// Returns the exit code: 1 if any line failed, or its message or answer is lost.
 int read_commands(node& on, console& out, const repl::stop_signal& stop) {
   const bool terminal = ::isatty(STDIN_FILENO) == 1;
   // Otherwise the prompt would be written into a log or pager.
@@ -38,10 +53,22 @@ int read_commands(node& on, console& out, const repl::stop_signal& stop) {
     if (!line || session.run(*line) == repl::session::after::quit)
       break;
   }
-  return session.failed() > 0 && !terminal ? exit_failed : exit_ok;
+  session.finish();
+  if (terminal)
+    return exit_ok;
+  bool failed = session.failed() > 0;
+  if (!send_last_messages(on, stop)) {
+    out.say("the last messages may not have arrived: a peer is away or does not read");
+    failed = true;
+  }
+  if (session.has_answered() && out.flush() && out.has_failed()) { // a lost log is no error
+    complain("standard output could not be written in full (is the disk full?)");
+    failed = true;
+  }
+  return failed ? exit_failed : exit_ok;
 }
 
-/// Gives the last messages of a script some time to arrive, as the node ends right after them.
+/// Gives the frames of all other services some time to arrive, such as the proof of a script's last `add`.
 void wait_for_acknowledgements(node& on) {
   const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds{500};
   const auto unacknowledged = [&on] {
@@ -52,8 +79,9 @@ void wait_for_acknowledgements(node& on) {
              one.value > 0;
     });
   };
-  while (unacknowledged() && std::chrono::steady_clock::now() < until)
-    std::promise<void>{}.get_future().wait_for(std::chrono::milliseconds{5});
+  do // frames count only once the actor of their peer has them
+    pause(std::chrono::milliseconds{5});
+  while (unacknowledged() && std::chrono::steady_clock::now() < until);
 }
 
 void say_ready(const node& running) {
@@ -122,6 +150,7 @@ expected<int, explained> run(const config_options& options, const node_config& c
   }
   hangups.reset();
   tell_service_manager("STOPPING=1");
+  api.reset(); // it must not accept messages that the node no longer sends
   running.stop();
   if (gave_up.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
     return code;
