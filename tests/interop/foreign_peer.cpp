@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tests/interop/foreign_peer.hpp"
+#include "tests/support/skip.hpp"
 #include "tools/process/source_tree.hpp"
 
 #include <catch2/catch.hpp>
@@ -55,8 +56,9 @@ bool available(foreign kind) {
   if (lacking.empty())
     return true;
   const char* ci = std::getenv("CI");
-  std::cerr << "SKIPPED interop: " << lacking << '\n';
-  CHECK_FALSE((ci && std::string{ci} == "true"));
+  if (ci && std::string{ci} == "true")
+    FAIL(lacking);
+  troupe::test::report_skip(lacking);
   return false;
 }
 

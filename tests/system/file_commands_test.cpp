@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe put` and `troupe get` with a node that is slow, ends or starts again, and with unusual files.
 #include "actors/runtime/served_file.hpp"
+#include "tests/support/skip.hpp"
 #include "tests/system/api_node.hpp"
 #include "transport/http/http_server.hpp"
 
@@ -12,7 +13,11 @@
 #include <thread>
 
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <pty.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -199,10 +204,35 @@ TEST_CASE("get: leaves a file alone that another get has finished meanwhile", "[
     CHECK(text_of(scratch.path() + "/finished") == "finished");
     CHECK(text_of(copy) == "he");
   } else {
-    WARN("this file system has no leases, so nothing was tested");
+    report_skip("this file system has no leases");
   }
   ::close(other);
   std::signal(SIGIO, earlier);
+}
+
+TEST_CASE("get: keeps the old file if the disk does not take the new one", "[system][files]") {
+  const temporary_directory scratch;
+  const auto copy = scratch.path() + "/copy";
+  std::ofstream{copy} << "old";
+  const fake_node node;
+  // fsync fails in this thread and in the programs that it starts.
+  const auto get_on_bad_disk = [&]() -> std::optional<finished_process> {
+    sock_filter steps[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                           BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fsync, 0, 1),
+                           BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EIO),
+                           BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+    const sock_fprog filter{std::size(steps), steps};
+    if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+        ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) != 0)
+      return std::nullopt;
+    return run(node.get({"-o", copy}));
+  };
+  const auto done = std::async(std::launch::async, get_on_bad_disk).get();
+  if (!done)
+    return report_skip("this kernel cannot make fsync fail");
+  CHECK(done->code == 1);
+  CHECK(done->output.find("cannot be written: Input/output error") != std::string::npos);
+  CHECK(text_of(copy) == "old");
 }
 
 TEST_CASE("get: does not write through a link that somebody has made", "[system][files]") {

@@ -35,7 +35,9 @@ public:
   std::uint64_t duplicates() const {
     const auto all = api_node::fetch("GET", "/metrics");
     const std::string name = "\ntroupe_blocks_duplicate_bytes_total ";
-    return all.status == 200 ? std::stoull(all.body.substr(all.body.find(name) + name.size())) : 0;
+    REQUIRE(all.status == 200);
+    REQUIRE(all.body.find(name) != std::string::npos);
+    return std::stoull(all.body.substr(all.body.find(name) + name.size()));
   }
 };
 

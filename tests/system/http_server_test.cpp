@@ -11,6 +11,7 @@
 #include <ctime>
 #include <future>
 #include <thread>
+#include <utility>
 
 namespace http_server_test {
 
@@ -344,15 +345,17 @@ TEST_CASE("http server: a busy port is explained", "[system][http]") {
 TEST_CASE("http server: a reply after the server was destroyed is harmless", "[system][http]") {
   std::promise<std::function<void(http_response)>> asked;
   std::function<void(http_response)> late;
-  {
-    const auto server = http_server::listen(
-      "127.0.0.1", 0, [&](const http_request&, auto reply) { asked.set_value(std::move(reply)); });
-    client asking{(*server)->port()};
-    asking.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
-    late = asked.get_future().get();
-  }
-  late({200, "text/plain", "too late"});
-  SUCCEED("a late reply is dropped");
+  auto server = http_server::listen(
+    "127.0.0.1", 0, [&](const http_request&, auto reply) { asked.set_value(std::move(reply)); });
+  client asking{(*server)->port()};
+  asking.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+  late = asked.get_future().get();
+  server->reset();
+  auto body = whole_body("too late");
+  const std::weak_ptr<http_body> watched = body;
+  std::exchange(late, nullptr)({.stream = std::move(body)});
+  CHECK(watched.expired()); // nothing keeps the reply for a server that never runs again
+  CHECK(asking.receive().empty());
 }
 
 } // namespace http_server_test

@@ -40,6 +40,7 @@ TEST_CASE("hive: a chain of 64 nodes becomes a healthy network", "[sim][overlay]
     const auto found = all.find(by, all.address_of(to), true);
     REQUIRE(found.nodes.size() == 1);
     CHECK(found.nodes.front()->who == all.id_of(to));
+    CHECK(found.hops <= 6); // log2 of the nodes
   }
 }
 
@@ -60,7 +61,8 @@ TEST_CASE("hive: 2,000 nodes become a healthy network, and find each other", "[.
     REQUIRE(found.nodes.size() == 1);
     hops = std::max<std::size_t>(hops, found.hops);
   }
-  WARN("healthy after " << seconds << " s, at most " << hops << " hops");
+  CAPTURE(seconds);
+  CHECK(hops <= 11); // log2 of the nodes: each hop halves the distance at least
 }
 
 TEST_CASE("hive: the closest nodes to an address are found", "[sim][overlay]") {

@@ -2,6 +2,7 @@
 // Attacks that only TCP has: floods of half-open connections, invalid data, peers that never read or never
 // answer. Each must cost the attacker its connection and must not affect honest peers. Uses plain sockets
 // against a listening network, and a second, honest network.
+#include "tests/support/skip.hpp"
 #include "tests/system/support/tcp_nodes.hpp"
 #include "transport/address/endpoint.hpp"
 
@@ -141,13 +142,24 @@ TEST_CASE("tcp network: a link without lanes is closed after the idle time", "[s
   CHECK(started.wait_down(0, ends.dialler->id()) == transport_errc::closed_remotely);
 }
 
+/// Asks the kernel, so that a fault of troupe does not pass for a machine without IPv6.
+bool has_ipv6_loopback() {
+  sockaddr_in6 loopback{};
+  loopback.sin6_family = AF_INET6;
+  loopback.sin6_addr = in6addr_loopback;
+  const int probe = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const bool bound = ::bind(probe, reinterpret_cast<const sockaddr*>(&loopback), sizeof loopback) == 0;
+  ::close(probe);
+  return bound;
+}
+
 TEST_CASE("tcp network: listens on IPv6 and on both families at once", "[system][transport][tcp]") {
   tcp_nodes nodes{[](tcp_options& options) { options.dual_stack = true; }};
   started_nodes started{nodes};
   const auto six = nodes.tcp(0).listen(*multiaddr::parse("/ip6/::1/tcp/0"));
   if (!six) {
-    WARN("no IPv6 on this machine: " << six.error().detail);
-    return;
+    REQUIRE_FALSE(has_ipv6_loopback());
+    return test::report_skip("no IPv6 on this machine: " + six.error().detail);
   }
   started.dial(1, nodes.tcp(0).self(), {*six});
   const auto both = nodes.tcp(0).listen(*multiaddr::parse("/ip6/::/tcp/0"));

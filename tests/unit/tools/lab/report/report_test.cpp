@@ -141,6 +141,7 @@ TEST_CASE("report: the banner shows the result and how to repeat the run", "[uni
 TEST_CASE("report: failed checks come first, and tables say what they leave out", "[unit][lab]") {
   auto run = test::sample_run();
   auto page = page_of(run);
+  REQUIRE(page.find("✔ passed</td>") != std::string::npos);
   CHECK(page.find("✘ failed</td>") < page.find("✔ passed</td>"));
   run.faults.assign(table_rows_max + 1234, {"crash", "n1", 1s, 1s});
   run.marks.assign(table_rows_max + 1, "mark");
