@@ -134,10 +134,10 @@ TEST_CASE("chunks: pins, empty files and wrong addresses", "[system][chunks]") {
     CHECK(refused.output.starts_with("troupe: get: "));
     CHECK(refused.output.find('\n') == refused.output.size() - 1);
   }
-  CHECK(node.ask({"rm", "0x" + address}).output.find("64 hexadecimal digits") != std::string::npos);
+  CHECK(node.ask({"rm", address + "0"}).output.find("64 hexadecimal digits") != std::string::npos);
   CHECK(node.ask({"get", address, "--offset", "6"}).code == 1);
   CHECK(node.ask({"stat", address}).output.starts_with("troupe: stat: files in the overlay are spread"));
-  CHECK(node.ask({"rm", address}).code == 0);
+  CHECK(node.ask({"rm", "0x" + address}).code == 0);
   CHECK_FALSE(node.has_pinned(address));
   CHECK(node.ask({"rm", address}).output.starts_with("troupe: rm: this node does not keep the file"));
 }
