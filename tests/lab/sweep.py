@@ -44,7 +44,9 @@ def sweep(troupe, out, scenario, first):
         return 0, f"{scenario}: exit code {probe.returncode}\n{probe.stderr}"
     count = min(max(EVENTS_PER_SCENARIO // max(json.loads(probe.stdout)["events"], 1), SEEDS_MIN), SEEDS_MAX)
     played = play(f"{first}..{first + count - 1}")
-    return count, f"{scenario}: exit code {played.returncode}\n{played.stdout}{played.stderr}" if played.returncode else ""
+    if played.returncode != 0:
+        return count, f"{scenario}: exit code {played.returncode}\n{played.stdout}{played.stderr}"
+    return count, ""
 
 
 def main():

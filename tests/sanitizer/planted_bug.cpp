@@ -53,6 +53,7 @@ int main(int count, char** arguments) {
   config.set("scheduler.max-threads", 2);
   config.set("scheduler.policy", caf::atom("sharing"));
   caf::actor_system system{config}; // waits for the actors when it ends
+  const troupe::node_context context{nullptr, nullptr, troupe::random_stream{1}, "adder"};
   for (int started = 0; started < actors; ++started)
-    troupe::post(troupe::spawn(system, troupe::node_context{}, adder), order);
+    troupe::post(troupe::spawn(system, context, adder), order);
 }
