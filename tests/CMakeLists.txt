@@ -17,6 +17,10 @@ if(TROUPE_TESTS)
   find_package(rapidcheck CONFIG REQUIRED)
   # Below, SKIP_IS_FAILURE keeps Catch2 3 from taking four failed assertions for a skipped test; Catch2 2 ignores it.
   include(Catch)
+  if(CMAKE_UNITY_BUILD)
+    # No try block around each assertion: an exception fails and ends its case. The dev preset also shows its text.
+    add_compile_definitions(CATCH_CONFIG_FAST_COMPILE)
+  endif()
   file(GLOB_RECURSE support CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/support/*.cpp)
   list(FILTER support EXCLUDE REGEX "/fixtures/")
   foreach(tier unit actor sim system)

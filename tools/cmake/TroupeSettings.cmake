@@ -43,6 +43,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   foreach(doubtful array-bounds stringop-overflow stringop-overread restrict maybe-uninitialized)
     add_compile_options($<$<NOT:$<CONFIG:Debug>>:-Wno-${doubtful}>)
   endforeach()
+  # g++ spends a tenth of its time collecting garbage. With this it begins at 1.5 GB.
+  add_compile_options(--param=ggc-min-heapsize=1500000)
+  # Also without optimisation, std::move and std::forward do not become functions.
+  add_compile_options(-ffold-simple-inlines)
 endif()
 if(CMAKE_UNITY_BUILD)
   # In a unity build these warn about other files of the same unit. The dev preset compiles files alone, with them on.
