@@ -140,7 +140,7 @@ caf::mailbox_element_ptr make(caf::strong_actor_ptr sender, caf::message_id id,
   return caf::mailbox_element_ptr{allocate<element>(arguments, std::move(sender), id)};
 }
 
-void send_request(caf::local_actor& self, caf::abstract_actor* receiver, const caf::duration& timeout,
+void send_request(caf::local_actor& self, caf::actor_control_block* receiver, const caf::duration& timeout,
                   caf::message_id id, std::initializer_list<argument> arguments) {
   if (!receiver)
     return self.eq_impl(id.response_id(), self.ctrl(), self.context(),

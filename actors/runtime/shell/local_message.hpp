@@ -73,7 +73,7 @@ caf::mailbox_element_ptr make(caf::strong_actor_ptr sender, caf::message_id id,
                               std::initializer_list<argument> arguments);
 
 /// Sends a request as CAF's request() does. If `receiver` is null, the answer is an error.
-void send_request(caf::local_actor& self, caf::abstract_actor* receiver, const caf::duration& timeout,
+void send_request(caf::local_actor& self, caf::actor_control_block* receiver, const caf::duration& timeout,
                   caf::message_id id, std::initializer_list<argument> arguments);
 
 } // namespace troupe::local_message

@@ -95,7 +95,7 @@ template <class Self, class Handle, class Rep, class Period, class... Parts>
 auto request(Self* self, const Handle& to, std::chrono::duration<Rep, Period> timeout, Parts&&... parts) {
   if constexpr (local_message::goes_to<Handle, Parts...>) {
     const auto id = self->new_request_id(caf::message_priority::normal);
-    local_message::send_request(*self, caf::actor_cast<caf::abstract_actor*>(to), caf::duration{timeout}, id,
+    local_message::send_request(*self, caf::actor_cast<caf::actor_control_block*>(to), caf::duration{timeout}, id,
                                 {local_message::pass<Parts>(parts)...});
     return decltype(self->request(to, timeout, std::forward<Parts>(parts)...)){id.response_id(), self};
   } else
