@@ -79,26 +79,30 @@ bool matches(std::string_view pattern, std::string_view path) {
 /// Such as "limt" for "limit", or "pinned" for "pin".
 bool resembles(std::string_view given, std::string_view known) {
   constexpr std::size_t letters_per_edit = 3;
-  return given.starts_with(known) || given.ends_with(known) ||
+  constexpr std::size_t suffix_min = 4; // too many names end with "id"
+  return given.starts_with(known) || (known.size() >= suffix_min && given.ends_with(known)) ||
          (given.size() <= 2 * known.size() &&
           edit_distance(given, known) <= (known.size() + 1) / letters_per_edit);
 }
 
-/// Returns the query with the route's own spelling of its parameters. Those that are like none of the API
-/// pass, as clients add some to get past caches.
+/// Returns the query with the route's own spelling of its parameters. Another parameter is refused if it
+/// seems to stand for one of them, or if it is one of another route and this request changes something.
+/// The rest pass, as clients add some to get past caches.
 expected<http_fields, explained> checked_query(http_fields query, const api_route& route,
                                                const std::set<std::string>& of_any_route) {
   if (route.parameters.empty())
     return query;
+  std::set<std::string> absent{route.parameters.begin(), route.parameters.end()};
+  for (const auto& field : query)
+    absent.erase(typed::lower_case(typed::trimmed(field.first)));
   for (auto& field : query) {
     const auto name = typed::lower_case(typed::trimmed(field.first));
     if (std::ranges::count(route.parameters, name) > 0) {
       field.first = name;
       if (std::ranges::find(query, name, &http_fields::value_type::first)->second != field.second)
         return unexpected(explained{fmt::format("the parameter {} has two values: give one", name)});
-    } else if (of_any_route.contains(name) || std::ranges::any_of(route.parameters, [&](const auto& known) {
-                 return resembles(name, known);
-               })) {
+    } else if ((route.method != "GET" && of_any_route.contains(name)) ||
+               std::ranges::any_of(absent, [&](const auto& known) { return resembles(name, known); })) {
       return unexpected(explained{fmt::format("this route has no parameter {}: it takes {}", printable(name),
                                               fmt::join(route.parameters, " and "))});
     }

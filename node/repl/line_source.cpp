@@ -72,9 +72,7 @@ public:
 
   std::optional<std::string> next() override {
     for (;;) {
-      if (after_return_ && pending_.starts_with('\n'))
-        take(0, 1); // the second half of CR LF
-      const auto end = pending_.find_first_of("\r\n");
+      const auto end = pending_.find('\n');
       if (end != std::string::npos)
         return take(end, 1);
       if (ended_ && !pending_.empty())
@@ -96,7 +94,8 @@ public:
 private:
   std::string take(std::size_t size, std::size_t newline) {
     auto line = pending_.substr(0, size);
-    after_return_ = pending_[size] == '\r';
+    if (line.ends_with('\r')) // elsewhere it is part of a user's text, and must not begin a command
+      line.pop_back();
     pending_.erase(0, size + newline);
     return line;
   }
@@ -104,7 +103,6 @@ private:
   int input_;
   const stop_signal& stop_;
   std::string pending_;
-  bool after_return_ = false; // the last line ended with CR
   bool ended_ = false;
 };
 

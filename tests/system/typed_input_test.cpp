@@ -34,7 +34,7 @@ TEST_CASE("typed input: ~ is the home folder, unless the data is in a folder of 
 
 TEST_CASE("typed input: a script may be saved on Windows, and have capitals", "[system][typed]") {
   const auto ended = run({TROUPE_BINARY, "node", "--api", "OFF", "--type", "Orswot", "--no-repl=false"},
-                         "\ufeffTRUST Me\r\nWait Voting 1 60\r\n# a comment\rAdd 3\r\n"
+                         "\ufeffTRUST Me\r\nWait Voting 1 60\r\n# a comment\radd 2\r\nAdd 3\r\n"
                          "wait read {3} 60\r\nread 4\r\nQUIT\r\n");
   INFO(ended.output);
   CHECK(ended.code == 0);
@@ -68,6 +68,16 @@ TEST_CASE("typed input: a URL is decoded once, and its values are checked", "[sy
   for (const auto& [escaped, topic] : {std::pair{"a%252Fb", "[a%2Fb]"}, std::pair{"a%2Fb", "[a/b]"}}) {
     CHECK_THAT(ask(std::string{"POST /api/v1/pubsub/"} + escaped), Contains("200 OK"));
     CHECK_THAT(reader.process().read_until(": text", child_process::seconds{30}).value(), Contains(topic));
+  }
+}
+
+TEST_CASE("typed input: a flag names exactly the file that the shell has passed", "[system][typed]") {
+  const test::scratch_folder folder;
+  for (const std::string name : {"key", "key ", "~$key", "$KEY", "'key'"}) {
+    const auto ended = run({TROUPE_BINARY, "keygen", name}, "", {.directory = folder.path()});
+    INFO(ended.output);
+    CHECK(ended.code == 0);
+    CHECK(fs::exists(folder.path() / name));
   }
 }
 

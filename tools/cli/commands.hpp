@@ -29,7 +29,10 @@ struct config_options {
   bool json = false;
 };
 
-/// Includes variables of the environment. Prints warnings at once.
+/// Includes variables of the environment. Prints warnings at once. Does not look at the files that the
+/// settings name, so the settings can be shown and reloaded when those are the problem.
+expected<loaded_config, std::vector<explained>> read_settings(const config_options& options);
+/// The same, but refuses all that a start would refuse.
 expected<loaded_config, std::vector<explained>> load_settings(const config_options& options);
 /// Prints every problem and returns the exit code.
 int refuse(const std::vector<explained>& problems);

@@ -18,7 +18,8 @@ json::value as_json(const setting_value& value) {
   return std::visit([](const auto& held) { return json::value_from(held); }, value);
 }
 
-/// Does not look at the files that the settings name, so they can be shown when those are the problem.
+} // namespace
+
 expected<loaded_config, std::vector<explained>> read_settings(const config_options& options) {
   auto sources = options.sources;
   sources.variables = environment_variables();
@@ -28,8 +29,6 @@ expected<loaded_config, std::vector<explained>> read_settings(const config_optio
       complain("warning: " + line);
   return loaded;
 }
-
-} // namespace
 
 expected<loaded_config, std::vector<explained>> load_settings(const config_options& options) {
   auto loaded = read_settings(options);

@@ -28,9 +28,10 @@ flag_value read_number(const std::string& text) {
   return unexpected(explained{fmt::format("'{}' is not a whole number below 2^64", word)});
 }
 
+/// A shell leaves the ~ of --flag=~/path as it is. All else is meant as it stands, such as "~$report.docx".
 flag_value read_path(const std::string& text) {
-  auto path = store::expand_path(text);
-  return path && path->empty() ? text : path; // blanks alone must not become "no path"
+  const bool may_be_home = text.starts_with('~') || text.starts_with('$');
+  return may_be_home ? store::expand_path(text).value_or(text) : text;
 }
 
 flag_value read_file_address(const std::string& text) {

@@ -12,7 +12,7 @@ void reload_settings(const config_options& options, node_config& current, node& 
   const auto say = [&running](log_level level, const std::string& what) {
     running.links().context.line(level, "[CONFIG] " + what);
   };
-  const auto loaded = load_settings(options);
+  const auto loaded = read_settings(options);
   if (!loaded) {
     for (const auto& problem : loaded.error())
       say(log_level::error, "nothing is changed: " + problem.text);

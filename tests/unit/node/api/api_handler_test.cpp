@@ -49,10 +49,11 @@ TEST_CASE("api handler: no parameter is lost by its spelling", "[unit][api]") {
   const auto serve = [](const http_request& asked, const http_reply& reply) {
     reply({200, "text/plain", std::string{asked.last_segment()} + std::string{asked.parameter("limit")}});
   };
-  const auto handler = api_handler({{{.path = "/list", .serve = serve, .parameters = {"limit"}}},
-                                    {{.path = "/put", .serve = serve, .parameters = {"pin"}}},
-                                    {{.path = "/own", .serve = serve}}},
-                                   {});
+  const auto handler =
+    api_handler({{{.path = "/list", .serve = serve, .parameters = {"limit"}}},
+                 {{.path = "/put", .serve = serve, .method = "POST", .parameters = {"pin"}}},
+                 {{.path = "/own", .serve = serve}}},
+                {});
   const auto answer = [&](const char* path, http_fields query) {
     http_response got;
     handler({"GET", path, std::move(query)}, [&](http_response response) { got = std::move(response); });
@@ -60,8 +61,11 @@ TEST_CASE("api handler: no parameter is lost by its spelling", "[unit][api]") {
   };
   CHECK(answer("/list/", {{"Limit", "5"}, {"limit", "5"}, {"_", "1700000000"}, {"t", "1"}}).body == "list5");
   CHECK(answer("/list", {{"Limit", "5"}, {"limit", "6"}}).status == 400);
-  for (const auto* name : {"limt", "limits", "max_limit", "pin"})
+  for (const auto* name : {"limt", "limits", "max_limit"})
     CHECK_THAT(answer("/list", {{name, "5"}}).body, Catch::Contains("it takes limit"));
+  CHECK(answer("/list", {{"limit", "5"}, {"limited", "no"}, {"pin", "x"}}).body == "list5");
+  handler({"POST", "/put", {{"limit", "5"}}},
+          [](const http_response& response) { CHECK_THAT(response.body, Catch::Contains("it takes pin")); });
   CHECK(answer("/own", {{"limt", "5"}, {"pin", "x"}}).status == 200); // it has not declared any
 }
 
