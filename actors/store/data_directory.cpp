@@ -155,6 +155,15 @@ int write_error(const fs::path& folder) {
   return missing && folder.has_relative_path() ? write_error(folder.parent_path()) : code;
 }
 
+/// Finds the part of a data directory that this process may not change, as after a start by root.
+expected<void, explained> check_access(const fs::path& path) {
+  for (const auto* part : {"lock", "promises/", "records/", "records/data.mdb", "files/log/", "files/index/",
+                           "files/index/data.mdb", "chunks/log/", "chunks/index/", "chunks/index/data.mdb"})
+    if (::faccessat(AT_FDCWD, (path / part).c_str(), R_OK | W_OK, AT_EACCESS) != 0 && errno == EACCES)
+      return failed_at(path, fmt::format("its {} cannot be written to (check who owns it)", part), EACCES);
+  return {};
+}
+
 } // namespace
 
 data_directory::data_directory(fs::path path, unique_fd lock, key_pair identity)
@@ -198,6 +207,8 @@ data_directory::inspect(const fs::path& path, const std::optional<key_pair>& ide
     return unexpected(found.error());
   if (*found != condition::made)
     return std::nullopt;
+  if (const auto access = check_access(path); !access)
+    return unexpected(access.error());
   auto key = read_key_file(path / "identity.key");
   if (!key)
     return unexpected(key.error());

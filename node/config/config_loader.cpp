@@ -153,6 +153,8 @@ private:
     const auto name = variable_of(given.substr(std::min(prefix.size(), given.size()))); // in capitals
     if (names_a_service(name))
       return;
+    if (name == "TROUPE_CONFIG" || name == "TROUPE_CONFIG_FILE")
+      return warn(given, "name the file with --config");
     bool has_section = false;
     for (const auto& each : settings()) {
       const auto known = each.variable();

@@ -6,6 +6,7 @@
 #include "tests/system/node_processes.hpp"
 
 #include <catch2/catch.hpp>
+#include <unistd.h>
 
 namespace typed_input_test {
 
@@ -101,6 +102,29 @@ TEST_CASE("config: the check and the node refuse the same settings with the same
     CHECK(node.code == 2);
     CHECK(check.output == node.output);
     CHECK(run({TROUPE_BINARY, "config", "show"}, "", options).code == 0);
+  }
+}
+
+TEST_CASE("config: the check finds a part of the data that may not be written", "[system][config]") {
+  const test::scratch_folder folder;
+  const auto data = folder.path() / "data";
+  // Root may write everywhere, unless it gives that up.
+  const auto run_troupe = [&](std::vector<std::string> words) {
+    words.insert(words.begin(), TROUPE_BINARY);
+    if (::geteuid() == 0)
+      words.insert(words.begin(), {"/usr/bin/setpriv", "--bounding-set=-dac_override", "--inh-caps=-all"});
+    words.insert(words.end(), {"--api", "off", "--data", data.string()});
+    return run(words);
+  };
+  REQUIRE(run_troupe({"node"}).code == 0);
+  REQUIRE(run_troupe({"config", "check"}).code == 0);
+  for (const std::string part : {"lock", "promises", "records", "files/index", "chunks/index/data.mdb"}) {
+    fs::permissions(data / part, fs::perms::owner_write, fs::perm_options::remove);
+    for (const auto& ended : {run_troupe({"config", "check"}), run_troupe({"node"})}) {
+      CHECK(ended.code == 2);
+      CHECK_THAT(ended.output, Contains(part) && Contains("Permission denied"));
+    }
+    fs::permissions(data / part, fs::perms::owner_write, fs::perm_options::add);
   }
 }
 

@@ -92,6 +92,8 @@ TEST_CASE("config: a variable that looks misspelt gives a warning and is ignored
           "TROUPE_NODE_COLOUR is no setting and is ignored: `troupe config show` lists all settings");
   REQUIRE(warned("troupe_node_data") ==
           "troupe_node_data is no setting and is ignored: did you mean TROUPE_NODE_DATA?");
+  REQUIRE(warned("TROUPE_CONFIG") ==
+          "TROUPE_CONFIG is no setting and is ignored: name the file with --config");
   REQUIRE(warned("TROUPE_VERSION") == "");
   REQUIRE(warned("TROUPE_") == "");
 }
