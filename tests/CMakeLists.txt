@@ -72,7 +72,10 @@ if(TROUPE_TESTS)
 
   get_directory_property(examples DIRECTORY ${PROJECT_SOURCE_DIR}/examples BUILDSYSTEM_TARGETS)
   list(REMOVE_ITEM examples examples_built)
-  troupe_precompile(unoptimised ${examples} high_score_test)
+  list(APPEND examples high_score_test)
+  get_directory_property(macros COMPILE_DEFINITIONS) # which the precompiled headers of the tests have
+  set_property(TARGET ${examples} APPEND PROPERTY COMPILE_DEFINITIONS ${macros})
+  troupe_precompile(unoptimised ${examples})
 
   add_test(NAME "system: tools/dev takes the packages that apt has" COMMAND system/tools/dev_packages_test
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
