@@ -11,7 +11,7 @@ using namespace troupe;
 using namespace troupe::test;
 using transport::tls::handshake_state;
 
-tls_node& node() {
+tls_node& identity() {
   static tls_node made{1};
   return made;
 }
@@ -42,7 +42,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto mode = data[0] % 3;
   const std::size_t slice = data[1] == 0 ? SIZE_MAX : data[1];
   const byte_view input{data + 2, size - 2};
-  tls_pair pair{node(), node()};
+  tls_pair pair{identity(), identity()};
   if (mode == 0) {
     converse(pair.server, input, slice, handshake_state::wants_input);
     return 0;

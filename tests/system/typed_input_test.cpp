@@ -75,7 +75,8 @@ TEST_CASE("typed input: a URL is decoded once, and its values are checked", "[sy
 TEST_CASE("typed input: a flag names exactly the file that the shell has passed", "[system][typed]") {
   const test::scratch_folder folder;
   for (const std::string name : {"key", "key ", "~$key", "$KEY", "'key'"}) {
-    const auto ended = run({TROUPE_BINARY, "keygen", name}, "", {.directory = folder.path()});
+    const auto ended =
+      run({TROUPE_BINARY, "keygen", name}, "", {.environment = {}, .directory = folder.path()});
     INFO(ended.output);
     CHECK(ended.code == 0);
     CHECK(fs::exists(folder.path() / name));

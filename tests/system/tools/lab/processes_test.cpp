@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Scenarios on worker processes. tests/lab_sweep.cmake plays those with faults.
+// Scenarios on worker processes. tests/lab plays those with faults.
 #include "tests/system/tools/lab/lab_process.hpp"
 #include "tools/lab/processes/link_proxy.hpp"
 
