@@ -22,11 +22,6 @@ set_source_files_properties(process/source_tree.cpp PROPERTIES COMPILE_DEFINITIO
 set_source_files_properties(bench/rivals.cpp PROPERTIES COMPILE_DEFINITIONS
   TROUPE_GO_PEER="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/go_peer")
 troupe_precompile(actor troupe_test troupe_tools)
-if(PROJECT_IS_TOP_LEVEL)
-  # A command spends its time in the layers below, so -O2 would only make the build longer.
-  add_compile_options($<$<CONFIG:Release>:-O1>)
-  target_compile_options(troupe_tools PRIVATE $<$<CONFIG:Release>:-O1>)
-endif()
 
 add_library(troupe_main OBJECT cli/main.cpp)
 target_link_libraries(troupe_main PUBLIC troupe_tools PRIVATE CLI11::CLI11)
