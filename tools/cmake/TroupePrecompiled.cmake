@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Precompiled headers for the unity builds (docs/decisions/0024-build-time.md). A build without unity has none, so that it
+# Precompiled headers for the unity builds (docs/decisions/0022-build-time.md). A build without unity has none, so that it
 # finds missing includes.
 set(troupe_plain_headers
   <algorithm> <array> <atomic> <charconv> <chrono> <deque> <filesystem> <fstream> <functional> <map> <memory> <mutex>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Messages that never leave the process. For each list of types that is sent, CAF generates three classes
 // with some sixty functions, most of them to print and serialise. These messages need none of that, so one
-// class holds them all, and a type costs three small functions (docs/decisions/0024-build-time.md).
+// class holds them all, and a type costs three small functions (docs/decisions/0022-build-time.md).
 // Only send.hpp uses this.
 #pragma once
 
