@@ -52,7 +52,7 @@ if(TROUPE_TESTS)
         endforeach()
       endif()
       set(places ${whole_core})
-      if(tier STREQUAL "system")
+      if(tier STREQUAL "system" AND NOT TROUPE_SANITIZE) # with a sanitizer, they compute more than they wait
         set(places 1)
       endif()
       catch_discover_tests(${tier}_tests SKIP_IS_FAILURE TEST_PREFIX "${tier}: "
