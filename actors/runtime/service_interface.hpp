@@ -100,7 +100,7 @@ struct api_route {
   /// The last segment names a peer. As in the console, it can be short; it is passed on as an id in base58.
   bool names_peer = false;
   /// The query parameters that `serve` reads, in lower case. If there are any, a request is refused that has
-  /// two values for one, misspells one, or has one of another route.
+  /// two values for one or misspells one. Unless it is a GET, so is one with a parameter of another route.
   std::vector<std::string> parameters = {};
 };
 
