@@ -29,24 +29,18 @@ def first_seed():
     return int(commit[:7], 16) if commit else 1
 
 
-def sweep(troupe, out, scenario, first):
-    """Returns the number of schedules, and what is to be said if the scenario did not hold."""
+def first_seed_of(scenario, first):
+    """A scenario that shows a defect need not show it with every seed, so it keeps those that are known to."""
+    return 1 if tomllib.loads(pathlib.Path(scenario).read_text()).get("expect") == "fail" else first
 
-    def play(seeds, *flags):
-        command = [troupe, "lab", "sweep", scenario, "--seeds", seeds, "--jobs", "1", "--out", out, *flags]
-        return subprocess.run(command, capture_output=True, text=True, check=False)
 
-    # A scenario that shows a defect need not show it with every seed, so it keeps those that are known to.
-    if tomllib.loads(pathlib.Path(scenario).read_text()).get("expect") == "fail":
-        first = 1
-    probe = play(str(first), "--json")
-    if not probe.stdout:
-        return 0, f"{scenario}: exit code {probe.returncode}\n{probe.stderr}"
-    count = min(max(EVENTS_PER_SCENARIO // max(json.loads(probe.stdout)["events"], 1), SEEDS_MIN), SEEDS_MAX)
-    played = play(f"{first}..{first + count - 1}")
-    if played.returncode != 0:
-        return count, f"{scenario}: exit code {played.returncode}\n{played.stdout}{played.stderr}"
-    return count, ""
+def seed_counts(costs):
+    """The costs differ from commit to commit. If they leave too few schedules, each scenario may cost more."""
+    for budget in range(EVENTS_PER_SCENARIO, 10 * EVENTS_PER_SCENARIO, EVENTS_PER_SCENARIO // 10):
+        counts = [min(max(budget // max(cost, 1), SEEDS_MIN), SEEDS_MAX) for cost in costs]
+        if sum(counts) >= SCHEDULES_MIN:
+            break
+    return counts
 
 
 def main():
@@ -54,10 +48,26 @@ def main():
     first = first_seed()
     print(f"TROUPE_FIRST_SEED={first}", flush=True)
     os.nice(10)  # tests with deadlines run beside this one
+
+    def play(scenario, count, *flags):
+        start = first_seed_of(scenario, first)
+        seeds = f"{start}..{start + count - 1}"
+        command = [troupe, "lab", "sweep", scenario, "--seeds", seeds, "--jobs", "1", "--out", out, *flags]
+        return subprocess.run(command, capture_output=True, text=True, check=False)
+
+    def cost_of(scenario):
+        report = play(scenario, 1, "--json").stdout
+        return json.loads(report)["events"] if report else 0  # the sweep below says what is wrong
+
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(lambda scenario: sweep(troupe, out, scenario, first), scenarios))
-    failures = [failure for _, failure in results if failure]
-    schedules = sum(count for count, _ in results)
+        counts = seed_counts(list(pool.map(cost_of, scenarios)))
+        results = list(pool.map(play, scenarios, counts))
+    failures = [
+        f"{scenario}: exit code {result.returncode}\n{result.stdout}{result.stderr}"
+        for scenario, result in zip(scenarios, results, strict=True)
+        if result.returncode != 0
+    ]
+    schedules = sum(counts)
     print(*failures, f"{len(scenarios)} scenarios, {schedules} schedules, {len(failures)} failed", sep="\n")
     if schedules < SCHEDULES_MIN:
         print(f"fewer than {SCHEDULES_MIN} schedules")
