@@ -80,6 +80,11 @@ if(TROUPE_TESTS)
   add_test(NAME "system: tools/dev takes the packages that apt has" COMMAND system/tools/dev_packages_test
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties("system: tools/dev takes the packages that apt has" PROPERTIES LABELS system TIMEOUT 60)
+  if(CCACHE_PROGRAM AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    add_test(NAME "system: a new comment renews the precompiled headers"
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/tools/precompiled_cache_test ${CMAKE_CXX_COMPILER})
+    set_tests_properties("system: a new comment renews the precompiled headers" PROPERTIES LABELS system TIMEOUT 60)
+  endif()
 
   if(TROUPE_SANITIZE)
     add_subdirectory(sanitizer)

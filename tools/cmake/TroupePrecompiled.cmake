@@ -32,7 +32,6 @@ function(troupe_precompile kind)
     target_compile_definitions(${owner} PRIVATE ${macros})
     target_precompile_headers(${owner} PRIVATE ${${owner}})
     if(CCACHE_PROGRAM)
-      # ccache takes the result of the last build for an input, and then finds neither it nor the units that use it.
       set(stale ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${owner}.dir/cmake_pch.hxx.gch)
       set_target_properties(${owner} PROPERTIES CXX_COMPILER_LAUNCHER
         "sh;${troupe_SOURCE_DIR}/tools/cmake/without_stale_header;${stale};${CMAKE_CXX_COMPILER_LAUNCHER}")
