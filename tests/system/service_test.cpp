@@ -186,6 +186,21 @@ TEST_CASE("service: a reload changes the log and the peers, and names what needs
   REQUIRE(node.process().wait() == 0);
 }
 
+TEST_CASE("service: a reload does not depend on files that only a start reads", "[system][service]") {
+  const manager systemd;
+  const test::scratch_folder folder;
+  const auto data = folder.path() / "data";
+  const auto settings = folder.path() / "troupe.toml";
+  std::ofstream{settings} << "[node]\ndata = '" << data.string() << "'\n";
+  node_process node{{"--no-repl", "--config", settings.string()}, systemd.starts()};
+  CHECK_THAT(systemd.next(), StartsWith("READY=1\n"));
+
+  std::ofstream{data / "identity.key"} << "not a key";
+  REQUIRE(run({TROUPE_BINARY, "config", "check", "--config", settings.string()}).code == 2);
+  node.process().signal(SIGHUP);
+  CHECK(node.process().read_until("[CONFIG]") == "[CONFIG] the settings have been read again");
+}
+
 TEST_CASE("service: a node stops although its manager reads nothing", "[system][service]") {
   const manager systemd;
   node_process node{{"--no-repl"}, systemd.starts()};
