@@ -9,6 +9,14 @@
 #include <new>
 #include <vector>
 
+// A buffer in the pool counts as freed, so that the address sanitizer reports its use.
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/asan_interface.h>
+#else
+#define ASAN_POISON_MEMORY_REGION(block, size) (void)(size)
+#define ASAN_UNPOISON_MEMORY_REGION(block, size) (void)(size)
+#endif
+
 namespace troupe {
 namespace {
 
@@ -22,9 +30,9 @@ struct free_list {
 };
 
 // The only process-wide state in messages/. It holds only free memory, so the nodes of a process do
-// not influence each other.
+// not influence each other. It is never destroyed, as buffers can be released while the process exits.
 std::array<free_list, 2>& free_lists() {
-  static std::array<free_list, 2> lists;
+  static auto& lists = *new std::array<free_list, 2>;
   return lists;
 }
 
@@ -49,11 +57,13 @@ void* take_pooled(free_list& list) {
 chunk_ptr chunk::make(std::size_t capacity) {
   TROUPE_ASSERT(capacity <= 0xffffffffu - 64);
   const auto wanted = static_cast<std::uint32_t>(capacity);
+  const auto size = sizeof(chunk) + headroom + wanted;
   void* block = nullptr;
   if (auto* list = list_for(wanted))
     block = take_pooled(*list);
   if (!block)
-    block = ::operator new(sizeof(chunk) + headroom + wanted, std::align_val_t{16});
+    block = ::operator new(size, std::align_val_t{16});
+  ASAN_UNPOISON_MEMORY_REGION(block, size);
   return chunk_ptr{new (block) chunk{wanted}};
 }
 
@@ -73,10 +83,12 @@ void chunk::append(byte_view more) {
 void chunk::release() {
   auto* list = list_for(capacity_);
   void* block = this;
+  const auto size = sizeof(chunk) + headroom + capacity_;
   this->~chunk();
   if (list) {
     const std::lock_guard guard{list->mutex};
     if (list->blocks.size() < pooled_max) {
+      ASAN_POISON_MEMORY_REGION(block, size);
       list->blocks.push_back(block);
       return;
     }
