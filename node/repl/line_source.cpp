@@ -173,8 +173,9 @@ public:
     el_set(editor_, EL_HIST, history, history_);
     el_set(
       editor_, EL_GETCFN, +[](EditLine* editor, wchar_t* out) { return of(editor).get(out); });
-    el_set(
-      editor_, EL_ADDFN, "complete", "complete a command",
+    // el_set would leak its copies of the two texts.
+    el_wset(
+      editor_, EL_ADDFN, L"complete", L"complete a command",
       +[](EditLine* editor, int) -> unsigned char { return of(editor).complete(); });
     el_set(editor_, EL_BIND, "^I", "complete", nullptr);
   }
