@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/http/http_server.hpp"
 
+#include "tests/support/skip.hpp"
 #include "tests/system/http_client.hpp"
 
 #include <catch2/catch.hpp>
@@ -197,6 +198,9 @@ TEST_CASE("http server: a connection above the limit replaces the one idle for l
 
 TEST_CASE("http server: accepts again once there are descriptors, without spinning until then",
           "[system][http]") {
+#ifdef __SANITIZE_ADDRESS__
+  return troupe::test::report_skip("the sanitizer needs descriptors to check the type of an object");
+#endif
   const auto server = http_server::listen("127.0.0.1", 0, answer_path);
   rlimit before{};
   ::getrlimit(RLIMIT_NOFILE, &before);
