@@ -9,7 +9,7 @@
 #include <new>
 #include <vector>
 
-// A buffer in the pool counts as freed, so that the address sanitizer reports its use.
+// Buffers are poisoned while they are in the pool, so the address sanitizer finds a use after release.
 #ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/asan_interface.h>
 #else
@@ -30,7 +30,7 @@ struct free_list {
 };
 
 // The only process-wide state in messages/. It holds only free memory, so the nodes of a process do
-// not influence each other. It is never destroyed, as buffers can be released while the process exits.
+// not influence each other. It is never destroyed, because code that runs at exit may release buffers.
 std::array<free_list, 2>& free_lists() {
   static auto& lists = *new std::array<free_list, 2>;
   return lists;

@@ -28,7 +28,7 @@ flag_value read_number(const std::string& text) {
   return unexpected(explained{fmt::format("'{}' is not a whole number below 2^64", word)});
 }
 
-/// Expands the home folder, as a shell does not in --flag=~/path. Other names stay, such as "~$report.docx".
+/// A shell does not expand the ~ in --flag=~/path, so this does. A name like "~$report.docx" is left alone.
 flag_value read_path(const std::string& text) {
   const bool may_be_home = text.starts_with('~') || text.starts_with('$');
   return may_be_home ? store::expand_path(text).value_or(text) : text;

@@ -12,8 +12,8 @@ extern "C" std::size_t __sanitizer_get_current_allocated_bytes();
 
 namespace troupe::test {
 
-/// In bytes; 0 if the system does not report it. The address sanitizer keeps freed memory resident, so with
-/// it this is the memory that is allocated.
+/// In bytes; 0 if the system does not report it. With the address sanitizer it returns the allocated bytes
+/// instead, because the sanitizer keeps freed memory resident.
 inline std::size_t resident_bytes() {
 #ifdef __SANITIZE_ADDRESS__
   return __sanitizer_get_current_allocated_bytes();
