@@ -34,9 +34,10 @@ class collector {
 public:
   collector(byte_view until, std::size_t bytes_max) : until_(until), left_(bytes_max) {}
 
+  bool wants(byte_view key) const { return until_.empty() || before(key, until_); }
   /// Returns false once no more records are needed.
   bool take(byte_view key, byte_view sealed) {
-    if (!until_.empty() && !before(key, until_))
+    if (!wants(key))
       return false;
     const auto value = unseal_record(key, sealed);
     const auto size = key.size() + (value ? value->size() : 0);
@@ -111,7 +112,7 @@ expected<std::vector<record>, store_errc> buffered_records::scan(byte_view from,
   bool going = true;
   auto waiting = unsynced_.lower_bound(to_bytes(from));
   const auto take_waiting = [&] {
-    going = !waiting->second || into.take(waiting->first, *waiting->second);
+    going = waiting->second ? into.take(waiting->first, *waiting->second) : into.wants(waiting->first);
     ++waiting;
   };
   const auto walked = walk(from, [&](byte_view key, byte_view sealed) {

@@ -103,6 +103,9 @@ void folder_storage::start_writing() {
 expected<void, store_errc> folder_storage::truncate(const std::string& name, std::size_t size) {
   if (const int failed = keep_open(name))
     return outcome(failed);
+  if (size > this->size(name).value_or(size) &&
+      ::fallocate(open_file_.get(), 0, 0, static_cast<off_t>(size)) != 0 && errno != EOPNOTSUPP)
+    return outcome(errno);
   if (::ftruncate(open_file_.get(), static_cast<off_t>(size)) != 0 || ::fsync(open_file_.get()) != 0)
     return outcome(errno);
   return {};

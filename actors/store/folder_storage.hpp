@@ -25,6 +25,7 @@ public:
   expected<void, store_errc> create(const std::string& name, byte_view content) override;
   expected<void, store_errc> begin(const std::string& name) override;
   expected<void, store_errc> append(const std::string& name, byte_view data) override;
+  /// A file that grows gets its space on the disk at once, if the file system can do that.
   expected<void, store_errc> truncate(const std::string& name, std::size_t size) override;
   expected<void, store_errc> sync(const std::string& name) override;
   expected<void, store_errc> remove(const std::string& name) override;

@@ -17,7 +17,6 @@ LONG_CLASSES = {
     "troupe::chunks::chunk_store": 650,
     "troupe::peer::peers_shell": 950,
     "troupe::peer::session": 600,
-    "troupe::store::value_store": 600,
 }
 
 DIRECTIVE = re.compile(r"^[ \t]*#(?:.*\\\n)*.*", re.MULTILINE)

@@ -49,6 +49,7 @@ expected<value_store::opened, explained> open_values(const fs::path& folder, std
       return unexpected(opened.error());
     index = *std::move(opened);
     log = std::make_shared<folder_storage>(folder / "log");
+    how.free_space = free_space_of(folder);
   }
   auto opened = value_store::open(log, index, how);
   if (!opened)

@@ -14,6 +14,7 @@ constexpr std::uint8_t value_kind = 'v';
 constexpr std::uint8_t part_kind = 'p';
 constexpr std::uint8_t collection_kind = 'c';
 constexpr std::uint8_t end_kind = 'e';
+constexpr std::uint8_t lost_kind = 'l';
 
 constexpr std::size_t scanned_at_once = 1u << 20; // bytes
 constexpr std::size_t record_overhead = 64;
@@ -118,6 +119,10 @@ expected<std::optional<log_place>, store_errc> value_index::find_end() {
   });
 }
 
+expected<bool, store_errc> value_index::has_lost_parts() {
+  return find(key_of(lost_kind)).map([](const auto& found) { return found.has_value(); });
+}
+
 void value_index::set_value(const digest& key, const std::optional<value>& to) {
   missing_.erase(key);
   set(key_of(value_kind, key), to ? std::optional{packer{}
@@ -142,6 +147,11 @@ void value_index::set_collection(const digest& id, const std::optional<collectio
 
 void value_index::set_end(log_place to) {
   set(key_of(end_kind), packed(to));
+}
+
+void value_index::lose_part(const digest& collection, std::uint32_t number) {
+  set_part(collection, number, std::nullopt);
+  set(key_of(lost_kind), bytes{});
 }
 
 expected<void, store_errc> value_index::commit() {

@@ -33,12 +33,16 @@ public:
   expected<std::optional<collection>, store_errc> find_collection(const digest& id);
   /// The place up to which the log is covered.
   expected<std::optional<log_place>, store_errc> find_end();
+  /// Whether a part was forgotten without its values, which so have too many references.
+  expected<bool, store_errc> has_lost_parts();
 
   // These changes wait until commit(), which makes all of them or none.
   void set_value(const digest& key, const std::optional<value>& to);
   void set_part(const digest& collection, std::uint32_t number, const std::optional<log_place>& to);
   void set_collection(const digest& id, const std::optional<collection>& to);
   void set_end(log_place to);
+  /// Forgets a part whose values are not known.
+  void lose_part(const digest& collection, std::uint32_t number);
   expected<void, store_errc> commit();
 
   // What is committed, in ascending order:

@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view prefix = "values-";
 constexpr std::string_view ending = ".seg";
 constexpr std::string_view segment_magic = "TROUPEV1"; // at the start of each file
+static_assert(segment_magic.size() == value_log::empty_size);
 // Small pieces are copied together: that is faster than a call to the system for each of them.
 constexpr std::size_t joined_max = 64u << 10;
 
@@ -51,11 +52,14 @@ expected<std::uint64_t, store_errc> value_log::replay(log_place from, const visi
   if (!names)
     return unexpected(names.error());
   for (const auto& name : *names)
-    if (const auto number = number_of(name))
+    if (const auto number = number_of(name)) {
+      const auto size = on_->size(name);
+      if (!size)
+        return unexpected(size.error());
       segments_.insert(*number);
+      set_size(*number, *size);
+    }
   end_ = from; // if that segment is gone, its number is not used again
-  if (segments_.empty())
-    return begin_segment().map([] { return std::uint64_t{0}; });
   std::uint64_t lost = 0;
   for (const auto one : segments_) {
     if (one < from.segment)
@@ -64,17 +68,20 @@ expected<std::uint64_t, store_errc> value_log::replay(log_place from, const visi
     const auto read = scan(one == from.segment ? from : log_place{one, segment_magic.size()}, visit);
     if (!read)
       return unexpected(read.error());
-    const auto size = on_->size(name_of(one));
-    if (!size)
-      return unexpected(size.error());
-    lost += *size - std::min<std::uint64_t>(*size, read->offset);
+    lost += size_of(one) - std::min(size_of(one), read->offset);
     end_ = *read;
   }
   // What follows the last complete record is an interrupted write, or is damaged. It stays where it is.
-  const auto size = on_->size(name_of(end_.segment));
-  if (!size || *size != end_.offset)
-    return begin_segment().map([&] { return lost; });
+  if (!segments_.contains(end_.segment) || size_of(end_.segment) != end_.offset)
+    return end_segment().map([&] { return lost; });
   return lost;
+}
+
+/// On a full disk, the next segment begins only when it is needed.
+expected<void, store_errc> value_log::end_segment() {
+  is_torn_ = true;
+  const auto begun = begin_segment();
+  return begun || begun.error() != store_errc::no_space ? begun : expected<void, store_errc>{};
 }
 
 /// Returns the end of the last complete record.
@@ -128,6 +135,7 @@ expected<void, store_errc> value_log::begin_segment() {
   }
   is_torn_ = false;
   end_ = {next, segment_magic.size()};
+  set_size(next, end_.offset);
   return {};
 }
 
@@ -167,6 +175,7 @@ expected<value_log::found, store_errc> value_log::append(value_record what, std:
   }
   const auto at = end_;
   end_.offset = data_at.offset + size;
+  set_size(end_.segment, end_.offset);
   return found{std::move(what), at, data_at};
 }
 
@@ -207,9 +216,29 @@ expected<value_record, store_errc> value_log::read_record(log_place at) {
   return std::move(*what);
 }
 
+expected<std::optional<part_record>, store_errc> value_log::read_part(log_place at) {
+  auto what = read_record(at);
+  if (!what && what.error() != store_errc::record_damaged)
+    return unexpected(what.error());
+  auto* const part = what ? std::get_if<part_record>(&*what) : nullptr;
+  return part ? std::optional{std::move(*part)} : std::nullopt;
+}
+
+std::uint64_t value_log::size_of(std::uint32_t segment) const {
+  const auto found = sizes_.find(segment);
+  return found == sizes_.end() ? 0 : found->second;
+}
+
+void value_log::set_size(std::uint32_t segment, std::uint64_t size) {
+  size_ = size_ - size_of(segment) + size;
+  sizes_[segment] = size;
+}
+
 expected<void, store_errc> value_log::remove(std::uint32_t segment) {
   const auto done = on_->remove(name_of(segment));
   if (done) {
+    size_ -= size_of(segment);
+    sizes_.erase(segment);
     segments_.erase(segment);
     unsynced_.erase(segment);
     doubtful_.erase(segment);

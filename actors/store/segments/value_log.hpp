@@ -7,6 +7,7 @@
 
 #include <compare>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <span>
@@ -30,11 +31,13 @@ public:
   };
   using visitor = std::function<expected<void, store_errc>(const found&)>;
 
+  static constexpr std::uint64_t empty_size = 8; ///< bytes of a segment without records
+
   /// A new segment begins when the last one is longer than `segment_size`.
   value_log(std::shared_ptr<storage> on, std::size_t segment_size);
 
   /// Visits the records from `from` on. Call it before the others. Returns how many bytes could not be read,
-  /// because a write was interrupted or a head is damaged.
+  /// because a write was interrupted or a head is damaged. It needs no room on the disk.
   expected<std::uint64_t, store_errc> replay(log_place from, const visitor& visit);
   /// Returns whether all of it could be read.
   expected<bool, store_errc> visit_segment(std::uint32_t which, const visitor& visit);
@@ -46,7 +49,8 @@ public:
   /// After an error, the segment is doubtful().
   expected<void, store_errc> sync();
   expected<bytes, store_errc> read(log_place at, std::size_t size);
-  expected<value_record, store_errc> read_record(log_place at);
+  /// Nothing if the record is damaged, or is not that of a part.
+  expected<std::optional<part_record>, store_errc> read_part(log_place at);
   /// Deletes a segment, which must not be the last one.
   expected<void, store_errc> remove(std::uint32_t segment);
 
@@ -57,17 +61,26 @@ public:
   /// What is in this segment stays there, although some of it may be lost. Returns whether it was doubtful.
   bool accept(std::uint32_t segment) { return doubtful_.erase(segment) > 0; }
   log_place end() const { return end_; }
+  std::size_t segment_size() const { return segment_size_; }
+  std::uint64_t size() const { return size_; } ///< bytes of all segments
+  /// Bytes; 0 if there is no such segment.
+  std::uint64_t size_of(std::uint32_t segment) const;
 
 private:
   expected<log_place, store_errc> scan(log_place from, const visitor& visit);
+  expected<void, store_errc> end_segment();
+  expected<value_record, store_errc> read_record(log_place at);
+  void set_size(std::uint32_t segment, std::uint64_t size);
 
   std::shared_ptr<storage> on_;
   std::size_t segment_size_;
   std::set<std::uint32_t> segments_;
+  std::map<std::uint32_t, std::uint64_t> sizes_;
+  std::uint64_t size_ = 0;
   std::set<std::uint32_t> unsynced_;
   std::set<std::uint32_t> doubtful_;
   log_place end_;
-  bool is_torn_ = false; ///< part of a record is at the end, and could not be cut off
+  bool is_torn_ = false; ///< nothing can be appended at the end, so the next record begins a segment
 };
 
 } // namespace troupe::store

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/store/segments/value_store.hpp"
 
+#include "actors/store/segments/value_audit.hpp"
 #include "messages/coding/crc32c.hpp"
 
 #include <algorithm>
@@ -35,9 +36,16 @@ expected<std::vector<digest>, store_errc> values_beyond(value_log& log, value_in
 
 // ---- opening
 
+value_store::value_store(std::shared_ptr<storage> log, std::shared_ptr<record_store> index, options how)
+  : is_(std::move(how)), reserve_(log, is_.free_space, is_.segment_size),
+    log_(std::move(log), reserve_.segment_size()), index_(std::move(index)),
+    compactor_(log_, index_, usage_,
+               {.apply = [this](const value_log::found& copy) { return apply(copy); },
+                .forget = [this](const digest& key) { return forget(key); }}) {}
+
 expected<value_store::opened, store_errc>
 value_store::open(std::shared_ptr<storage> log, std::shared_ptr<record_store> index, options how) {
-  const std::shared_ptr<value_store> made{new value_store{std::move(log), std::move(index), how}};
+  const std::shared_ptr<value_store> made{new value_store{std::move(log), std::move(index), std::move(how)}};
   auto found = made->recover();
   if (found)
     found->store = made;
@@ -49,18 +57,19 @@ expected<value_store::opened, store_errc> value_store::recover() {
   const auto end = index_.find_end();
   found.rebuilt = !end || !*end;
   const auto counted =
-    index_.each_value([&](const digest&, const value_index::value& one) { count(one, true); });
+    index_.each_value([&](const digest&, const value_index::value& one) { usage_.add(one); });
   if (found.rebuilt || !counted) {
     found.rebuilt = true;
-    size_ = used_ = 0;
-    live_.clear();
+    usage_ = {};
     if (const auto cleared = index_.clear(); !cleared)
       return unexpected(cleared.error());
   }
   const auto replay = [&](log_place from) {
     return log_.replay(from, [&](const value_log::found& one) { return apply(one); });
   };
+  is_rebuilding_ = found.rebuilt;
   const auto lost = replay(found.rebuilt ? log_place{} : **end);
+  is_rebuilding_ = false;
   if (!lost)
     return unexpected(lost.error());
   found.lost = *lost;
@@ -72,9 +81,15 @@ expected<value_store::opened, store_errc> value_store::recover() {
       return unexpected(done.error());
   if (const auto done = drop_incomplete(found.damaged); !done)
     return unexpected(done.error());
-  index_.set_end(log_.end());
-  if (const auto done = index_.commit().and_then([&] { return sync(); }); !done)
+  usage_.estimate_deleted(log_);
+  if (found.rebuilt || **end != log_.end())
+    index_.set_end(log_.end());
+  if (const auto done = index_.commit(); !done)
     return unexpected(done.error());
+  // On a full disk, the changes of the index wait in memory.
+  if (const auto done = sync(); !done && done.error() != store_errc::no_space)
+    return unexpected(done.error());
+  reserve_.fit_ballast(log_.size());
   return found;
 }
 
@@ -90,7 +105,7 @@ value_store::result value_store::drop_incomplete(std::size_t& damaged) {
   if (!read)
     return read;
   for (const auto& [key, one] : unused) {
-    count(one, false);
+    usage_.remove(one);
     index_.set_value(key, std::nullopt);
   }
   if (is_.keeps_damaged) {
@@ -122,15 +137,6 @@ value_store::result value_store::drop_incomplete(std::size_t& damaged) {
 
 // ---- the effects of records
 
-void value_store::count(const value_index::value& one, bool added) {
-  if (one.at.segment == 0)
-    return;
-  auto& live = live_[one.at.segment];
-  live = added ? live + one.size : live - one.size;
-  used_ = added ? used_ + one.size : used_ - one.size;
-  size_ = added ? size_ + 1 : size_ - 1;
-}
-
 value_store::result value_store::apply(const value_log::found& what) {
   result done;
   if (const auto* part = std::get_if<part_record>(&what.what))
@@ -156,11 +162,11 @@ value_store::result value_store::apply(const part_record& what, const value_log:
       return unexpected(before.error());
     auto now = before->value_or(value_index::value{});
     if (entry.size > 0 && !in.damaged.contains(i)) {
-      count(now, false);
+      usage_.remove(now);
       now.at = data;
       now.size = entry.size;
       now.sum = entry.sum;
-      count(now, true);
+      usage_.add(now);
     }
     data.offset += entry.size;
     now.references += is_new ? 1 : 0;
@@ -181,11 +187,12 @@ value_store::result value_store::release(const digest& collection, std::uint32_t
     if (!*known)
       continue;
     auto now = **known;
-    if (now.references > 1) {
+    // Compaction may have moved the record of another part with this value to a later place in the log.
+    if (now.references > 1 || is_rebuilding_) {
       --now.references;
       index_.set_value(entry.key, now);
     } else {
-      count(now, false);
+      usage_.remove(now);
       index_.set_value(entry.key, std::nullopt);
     }
   }
@@ -211,11 +218,12 @@ value_store::result value_store::remove_all(const digest& collection) {
 
 // ---- changes
 
-value_store::result value_store::append(value_record what, std::span<const byte_view> data) {
+value_store::result value_store::append(const value_record& what, std::span<const byte_view> data) {
   if (index_.unsynced() > unsynced_index_max)
     if (const auto done = flush(); !done)
       return done;
-  const auto written = log_.append(std::move(what), data);
+  const auto write = [&] { return log_.append(what, data); };
+  const auto written = data.empty() ? reserve_.borrow_for(write) : write();
   if (!written)
     return unexpected(written.error());
   // The end comes last, so that a removal which is interrupted is applied again.
@@ -226,7 +234,7 @@ value_store::result value_store::append(value_record what, std::span<const byte_
 }
 
 value_store::result value_store::put(const digest& collection, std::uint32_t number, byte_view about,
-                                     std::span<const value> values) {
+                                     std::span<const value> values, writer by) {
   const auto known = part(collection, number);
   if (!known || *known)
     return known.map([](const auto&) {});
@@ -256,12 +264,32 @@ value_store::result value_store::put(const digest& collection, std::uint32_t num
     else
       data.push_back(one.data);
   }
-  if (used_ + size > is_.quota)
+  const auto above_quota = used() + size - std::min(used() + size, is_.quota);
+  if (size > 0 && above_quota > (by == writer::owner ? is_.quota : 0))
     return unexpected(store_errc::quota_exceeded);
-  const auto done = append(made, data);
+  const value_record record = std::move(made);
+  const auto write = [&] { return check_room(size, by).and_then([&] { return append(record, data); }); };
+  auto done = write();
   // Deleted values may still fill the disk.
-  const bool has_room = !done && done.error() == store_errc::no_space && compact().value_or(false);
-  return has_room ? append(std::move(made), data) : done;
+  for (auto left = log_.segments().size(); !done && done.error() == store_errc::no_space && left > 0;
+       --left) {
+    if (!compact(usage_.deleted() > 0).value_or(false))
+      break;
+    done = write();
+  }
+  if (done)
+    reserve_.fit_ballast(log_.size());
+  return done;
+}
+
+value_store::result value_store::check_room(std::uint64_t size, writer by) {
+  if (size == 0 || size + index_.unsynced() <= reserve_.room(by))
+    return {};
+  // It is close, so the index takes what it needs first.
+  if (size <= reserve_.room(by))
+    if (const auto done = flush(); !done || size <= reserve_.room(by))
+      return done;
+  return unexpected(store_errc::no_space);
 }
 
 value_store::result value_store::drop(const digest& collection, std::uint32_t number) {
@@ -282,7 +310,7 @@ value_store::result value_store::forget(const digest& key) {
   if (!known || !*known || (*known)->at.segment == 0)
     return known.map([](const auto&) {});
   ++forgotten_;
-  count(**known, false);
+  usage_.remove(**known);
   index_.set_value(key, value_index::value{.at = {}, .references = (*known)->references});
   return index_.commit();
 }
@@ -320,7 +348,61 @@ value_store::result value_store::remove_undeclared() {
   });
 }
 
+// ---- syncs and compaction
+
+value_store::result value_store::flush() {
+  return log_.sync().and_then([&] { return reserve_.borrow_for([&] { return index_.sync(); }); });
+}
+
+value_store::result value_store::sync(sync_scope what) {
+  while (!log_.doubtful().empty()) {
+    const auto next = *log_.doubtful().begin();
+    if (const auto done = free_segment(next); !done && log_.doubtful().contains(next))
+      return done;
+  }
+  const auto done = what == sync_scope::all ? flush() : log_.sync();
+  if (done && compactor_.take_loss())
+    return unexpected(store_errc::record_damaged);
+  return done;
+}
+
+/// Whether the log is longer than the quota allows. Then a quarter of some segment is always unused.
+bool value_store::is_crowded() const {
+  const auto allowed = std::max(is_.quota, used());
+  return log_.size() > allowed && log_.size() - allowed > allowed / 2 + 2 * log_.segment_size();
+}
+
+expected<bool, store_errc> value_store::compact(bool thoroughly) {
+  using enum segment_usage::choice;
+  const auto which = thoroughly ? any_deleted : is_crowded() ? quarter_unused : half_unused;
+  expected<bool, store_errc> freed = false;
+  // A full disk has no room for copies, but segments without values need almost none.
+  for (const auto one : usage_.worth_freeing(log_, which)) {
+    const auto done = free_segment(one);
+    freed = done.map([] { return true; });
+    if (done || !log_.doubtful().empty() || (done.error() == store_errc::no_space && usage_.used_in(one) > 0))
+      break; // after an error, the disk does not work, or the others need more room
+  }
+  reserve_.fit_ballast(log_.size());
+  return freed;
+}
+
+value_store::result value_store::free_segment(std::uint32_t which) {
+  if (!reserve_.can_lend(usage_.used_in(which))) // half a copy would only use up the reserve
+    return unexpected(store_errc::no_space);
+  return reserve_.borrow_for([&] { return compactor_.free_segment(which); });
+}
+
 // ---- reading
+
+expected<std::size_t, store_errc> value_store::count_to_free(std::span<const digest> collections,
+                                                             std::uint64_t size) {
+  return value_audit{log_, index_}.count_to_free(collections, size);
+}
+
+std::string value_store::broken_invariant() {
+  return value_audit{log_, index_}.broken_invariant(usage_);
+}
 
 bool value_store::has_all_of(const part_record& part) {
   return std::ranges::all_of(part.entries, [&](const auto& one) { return has(one.key).value_or(false); });
@@ -380,14 +462,10 @@ expected<std::optional<part_record>, store_errc> value_store::part(const digest&
     return unexpected(place.error());
   if (!*place)
     return std::nullopt;
-  auto what = log_.read_record(**place);
-  if (what)
-    if (auto* const found = std::get_if<part_record>(&*what))
-      return std::optional{std::move(*found)};
-  if (!what && what.error() != store_errc::record_damaged)
-    return unexpected(what.error());
+  if (auto found = log_.read_part(**place); !found || *found)
+    return found;
   // Nobody knows which values it had, so these stay until the index is made again.
-  index_.set_part(collection, number, std::nullopt);
+  index_.lose_part(collection, number);
   return index_.commit().map([] { return std::optional<part_record>{}; });
 }
 

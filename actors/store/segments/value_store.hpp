@@ -4,7 +4,8 @@
 // contain is stored once, and deleted with the last of them. Blocking. Single-threaded.
 #pragma once
 
-#include "actors/store/segments/value_index.hpp"
+#include "actors/store/segments/compactor.hpp"
+#include "actors/store/segments/disk_reserve.hpp"
 
 namespace troupe::store {
 
@@ -18,9 +19,11 @@ public:
     /// Bytes of stored values. On the disk, the segments may have half more than that, and two segments,
     /// until the space of deleted values is freed.
     std::uint64_t quota = std::uint64_t{20} << 30;
-    std::size_t segment_size = 64u << 20; ///< bytes
+    std::size_t segment_size = 64u << 20; ///< bytes; less on a small disk
     /// Whether a part that has lost a value stays, as its other values are of use without it.
     bool keeps_damaged = false;
+    /// What the disk has left, such as free_space_of(folder). Null: it has no limit.
+    std::function<disk_space()> free_space = nullptr;
   };
   struct value {
     digest key;
@@ -35,7 +38,7 @@ public:
     std::uint64_t lost = 0;  ///< bytes of interrupted writes or damaged records
     std::size_t damaged = 0; ///< dropped parts; with keeps_damaged, values lost since the last start
   };
-  /// Both must be used by this store alone.
+  /// Both must be used by this store alone. The disk may be full.
   static expected<opened, store_errc> open(std::shared_ptr<storage> log, std::shared_ptr<record_store> index,
                                            options how);
 
@@ -46,17 +49,19 @@ public:
   }
   /// Adds a part with up to 16,384 values and 64 MiB. Does nothing if the part exists. Its values must be
   /// those that the keys stand for. Not durable before sync.
+  /// If it adds data, it fails with quota_exceeded above the quota, or for the owner above twice the quota.
+  /// It fails with no_space if it needs more than room(by), after it has freed the space of deleted values.
   expected<void, store_errc> put(const digest& collection, std::uint32_t number, byte_view about,
-                                 std::span<const value> values);
+                                 std::span<const value> values, writer by = writer::peer);
   /// Forgets a part, and the data of its values that has changed, so that it can be put again.
   expected<void, store_errc> drop(const digest& collection, std::uint32_t number);
   /// Forgets the data of a value, because it has changed. The next put can bring it again. If that does not
   /// happen before the store is opened again, the parts that contain it count as damaged.
   expected<void, store_errc> forget(const digest& key);
-  /// Deletes a collection with all its parts. Does nothing if there is none.
+  /// Deletes a collection with all its parts. Does nothing if there is none. Also works on a full disk.
+  /// The disk gets the space back from compact().
   expected<void, store_errc> remove(const digest& collection);
-  /// Likewise. If that fails, for example on a full disk, expire() tries again, unless the collection is
-  /// declared before.
+  /// Likewise. If that fails, expire() tries again, unless the collection is declared before.
   void discard(const digest& collection);
   /// Removes the collections that have expired, and what discard() has left. Returns how many.
   expected<std::size_t, store_errc> expire(std::uint64_t now_ms);
@@ -64,8 +69,9 @@ public:
   expected<void, store_errc> remove_undeclared();
   /// Frees the space of deleted values in one segment, if half of it is unused. Returns whether it did. Fails
   /// if there are such segments, but none could be freed. Call it from time to time: put() only does it when
-  /// there are more segments than the quota allows.
-  expected<bool, store_errc> compact();
+  /// the log is longer than the quota allows, or the disk is full. `thoroughly`: also if little is unused, or
+  /// the segment is small. Either way, it returns false after a limited number of calls.
+  expected<bool, store_errc> compact(bool thoroughly = false);
   /// Makes everything durable. After an error, the next call first writes again what may have been lost. If
   /// some of that is damaged, it fails once more, with record_damaged. The rest is durable then.
   expected<void, store_errc> sync(sync_scope what = sync_scope::all);
@@ -92,16 +98,24 @@ public:
   }
   expected<std::vector<collection>, store_errc> collections() { return index_.collections(); }
 
-  std::uint64_t size() const { return size_; }           ///< number of values
-  std::uint64_t used() const { return used_; }           ///< bytes of values
+  /// How many of these collections, from the first on, have to be removed so that used() falls by at least
+  /// `size` bytes. Fails with quota_exceeded if all are not enough. Changes nothing.
+  expected<std::size_t, store_errc> count_to_free(std::span<const digest> collections, std::uint64_t size);
+  /// Empty if all is well, or else one line. Reads all parts and the whole index, and changes nothing.
+  std::string broken_invariant();
+
+  /// Bytes that the disk can still take for this writer, whatever the quota is. That includes the space of
+  /// deleted values. Records and the index need some of it.
+  std::uint64_t room(writer by) const { return reserve_.room(by, usage_.deleted()); }
+  std::uint64_t size() const { return usage_.values(); } ///< number of values
+  std::uint64_t used() const { return usage_.used(); }   ///< bytes of values
   std::uint64_t forgotten() const { return forgotten_; } ///< damaged values since open()
   std::uint64_t quota() const { return is_.quota; }
 
 private:
   using result = expected<void, store_errc>;
 
-  value_store(std::shared_ptr<storage> log, std::shared_ptr<record_store> index, options how)
-    : log_(std::move(log), how.segment_size), index_(std::move(index)), is_(how) {}
+  value_store(std::shared_ptr<storage> log, std::shared_ptr<record_store> index, options how);
 
   expected<opened, store_errc> recover();
   result drop_incomplete(std::size_t& damaged);
@@ -111,27 +125,21 @@ private:
   result remove_all(const digest& collection);
   /// Syncs the log before the index, as the index must not refer to lost data. Unlike sync(), it does not
   /// repair what an earlier failure may have lost.
-  result flush() {
-    return log_.sync().and_then([&] { return index_.sync(); });
-  }
+  result flush();
   bool is_crowded() const;
-  bool may_have_parts(std::uint32_t segment);
   result free_segment(std::uint32_t which);
-  result copy(const value_log::found& what, bool is_oldest, std::vector<value_log::found>& copies);
-  result adopt(std::vector<value_log::found>& copies);
-  result append(value_record what, std::span<const byte_view> data);
-  void count(const value_index::value& one, bool added);
+  result append(const value_record& what, std::span<const byte_view> data);
+  result check_room(std::uint64_t size, writer by);
 
+  options is_;
+  disk_reserve reserve_;
   value_log log_;
   value_index index_;
-  options is_;
-  std::uint64_t size_ = 0;
-  std::uint64_t used_ = 0;
+  segment_usage usage_;
+  compactor compactor_;
   std::uint64_t forgotten_ = 0;
-  std::map<std::uint32_t, std::uint64_t> live_;   // bytes of values by segment
-  std::map<std::uint32_t, std::uint64_t> copied_; // bytes of records that compaction has copied there
-  std::set<digest> discarded_;                    // collections that could not be removed yet
-  bool has_lost_ = false;                         // data, by a failed sync; the next sync tells it
+  std::set<digest> discarded_; // collections that could not be removed yet
+  bool is_rebuilding_ = false; // the index
 };
 
 } // namespace troupe::store
