@@ -5,6 +5,7 @@
 #include "messages/types/random_stream.hpp"
 #include "tests/support/faulty_storage.hpp"
 #include "tests/support/mortal_disk.hpp"
+#include "tests/unit/actors/store/segments/numbered_values.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -12,17 +13,9 @@ namespace value_store_test {
 
 using namespace troupe;
 using namespace troupe::store;
+using namespace troupe::test::numbered_values;
 
-constexpr value_store::options small{.quota = 1'000'000, .segment_size = 20'000};
-
-digest id(std::uint64_t number) {
-  return sha256(as_bytes(std::to_string(number)));
-}
-
-/// The content that a key stands for.
-std::string text_of(std::uint64_t number) {
-  return std::string(500 + number % 700, static_cast<char>('a' + number % 26)) + std::to_string(number);
-}
+const value_store::options small{.quota = 1'000'000, .segment_size = 20'000};
 
 struct machine {
   std::shared_ptr<memory_storage> disk = std::make_shared<memory_storage>();
@@ -35,47 +28,6 @@ struct machine {
     now = value_store::open(disk, records, small).value();
   }
 };
-
-expected<void, store_errc> put(value_store& to, std::uint64_t collection, std::uint32_t number,
-                               const std::vector<std::uint64_t>& values) {
-  std::vector<std::string> texts;
-  for (const auto one : values)
-    texts.push_back(text_of(one));
-  std::vector<value_store::value> all;
-  for (std::size_t i = 0; i < values.size(); ++i)
-    all.push_back({id(values[i]), as_bytes(texts[i])});
-  return to.put(id(collection), number, as_bytes("about " + std::to_string(number)), all);
-}
-
-/// Each part has all its values, with the right content.
-std::size_t check_all(value_store& of) {
-  std::size_t parts = 0;
-  std::uint64_t used = 0;
-  std::set<digest> seen;
-  for (std::uint64_t collection = 0; collection < 20; ++collection) {
-    const auto numbers = of.parts_of(id(collection)).value();
-    for (const auto number : numbers) {
-      ++parts;
-      const auto found = of.part(id(collection), number).value();
-      REQUIRE(found);
-      const auto& part = *found;
-      REQUIRE(as_text(part.about) == "about " + std::to_string(number));
-      for (const auto& entry : part.entries) {
-        const auto read = of.read(entry.key, 0, 10'000).value();
-        REQUIRE(read);
-        const auto& data = *read;
-        std::uint64_t value = 0;
-        while (id(value) != entry.key)
-          ++value;
-        REQUIRE(as_text(data) == text_of(value));
-        if (seen.insert(entry.key).second)
-          used += data.size();
-      }
-    }
-  }
-  REQUIRE(of.used() == used);
-  return parts;
-}
 
 TEST_CASE("value store: values are read back, as a whole or in part", "[unit][store]") {
   machine on;
@@ -341,6 +293,7 @@ TEST_CASE("value store: a part whose record is damaged can be put again, and del
     REQUIRE(on.store().remove(id(1)));
     on.open();
     CHECK(on.store().parts_of(id(1)).value().empty());
+    CHECK(on.store().broken_invariant() == "");
   }
 }
 
@@ -558,7 +511,7 @@ TEST_CASE("value store: after death at any moment all complete parts are whole",
       if (rng.below(8) == 0)
         static_cast<void>(dying->remove(id(1 + rng.below(3))));
       if (rng.below(8) == 0)
-        static_cast<void>(dying->compact());
+        static_cast<void>(dying->compact(i % 2 == 0));
       if (rng.below(5) == 0 && dying->sync())
         synced = stored;
     }
