@@ -33,7 +33,7 @@ inline expected<void, store::store_errc> put(value_store& to, std::uint64_t coll
 
 /// Each part has all its values, with the right content, and no invariant is broken.
 inline std::size_t check_all(value_store& of) {
-  REQUIRE(of.broken_invariant() == "");
+  REQUIRE_THAT(of.broken_invariant(), Catch::Equals(""));
   std::size_t parts = 0;
   std::uint64_t used = 0;
   std::set<digest> seen;

@@ -291,7 +291,7 @@ TEST_CASE("value store: thorough compaction ends with a damaged record, too", "[
   on.disk->flip("values-00000001.seg", 30, 0);
   for (int times = 0; on.store->compact(true).value_or(true); ++times)
     REQUIRE(times < 5);
-  CHECK(on.store->broken_invariant() == "");
+  CHECK_THAT(on.store->broken_invariant(), Catch::Equals(""));
 }
 
 TEST_CASE("value store: a new index finds values whose part was moved behind a removal", "[unit][store]") {
@@ -397,7 +397,7 @@ TEST_CASE("value store: whatever has happened to the disk, all can be removed", 
     if (rng.below(40) == 0) {
       on.index->lose_unsynced();
       on.open();
-      REQUIRE(on.store->broken_invariant() == "");
+      REQUIRE_THAT(on.store->broken_invariant(), Catch::Equals(""));
     }
   }
   check_all(*on.store);

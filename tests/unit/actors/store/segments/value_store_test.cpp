@@ -293,7 +293,7 @@ TEST_CASE("value store: a part whose record is damaged can be put again, and del
     REQUIRE(on.store().remove(id(1)));
     on.open();
     CHECK(on.store().parts_of(id(1)).value().empty());
-    CHECK(on.store().broken_invariant() == "");
+    CHECK_THAT(on.store().broken_invariant(), Catch::Equals(""));
   }
 }
 
