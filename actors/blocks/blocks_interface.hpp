@@ -2,35 +2,34 @@
 // Files by content address as a service (docs/protocols/blocks.md). Embedders use it through `blocks::files`.
 #pragma once
 
-#include "actors/blocks/file_report.hpp"
-#include "actors/blocks/network_actor.hpp"
+#include "actors/blocks/download.hpp"
+#include "actors/runtime/service_interface.hpp"
 
 namespace troupe::blocks {
 
 service blocks_service();
 
+struct running;
 /// The service's service_parts::handles.
-struct running {
-  network_handle network;
-  library_handle store;
-  std::shared_ptr<submission::desk> desk;
-  std::shared_ptr<std::atomic<std::uint64_t>> uploads; ///< number of the last one
-};
+using service_pointer = std::shared_ptr<const running>;
+
+using downloads = std::vector<download::report>;
 
 struct file_problem {
   unsigned status;  ///< of HTTP
   std::string text; ///< one line for the user
+  static file_problem of(blocks_errc why);
 };
 
-/// The files of a node. Methods may be called from any thread; answers come on threads of the runtime.
+/// The files of a node. Methods may be called from any thread. Answers come on threads of the runtime, so
+/// callbacks must not block; their exceptions are logged.
 class files {
 public:
   template <class T>
   using answer = std::function<void(expected<T, file_problem>)>;
 
   explicit files(const service_host& on);
-  files(const service_links& links, running parts)
-    : caller_(links.caller), news_(links.news), parts_(std::move(parts)) {}
+  explicit files(service_pointer service) : service_(std::move(service)) {}
 
   /// Stores a file, and answers with its address when it is durable. `whole_body` makes a body of a text.
   void put(std::shared_ptr<http_body> content, std::string name, std::string type,
@@ -51,17 +50,9 @@ public:
   void transfers(std::function<void(downloads)> done) const;
 
 private:
-  friend class file_reader;
-  void wait(wait_order what, submission::answer done) const;
-  template <class T>
-  void ask_store(answer<T> done, std::function<expected<T, blocks_errc>(library&)> what) const;
+  void download_for(const content_id& id, bool whole, const answer<manifest>& done) const;
 
-  caller_handle caller_;
-  std::function<void(std::string_view topic)> news_; ///< that of service_links
-  running parts_;
+  service_pointer service_; // null: the node runs without files
 };
-
-// Private to this folder:
-std::vector<api_route> file_routes(const files& of);
 
 } // namespace troupe::blocks

@@ -1,78 +1,70 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actor that serves one peer.
-#include "actors/blocks/network_actor.hpp"
+#include "actors/blocks/exchange_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
 
 namespace troupe::blocks {
 namespace {
 
-using context_inside = with_timers<context_handle>;
+using context_inside = with_timers<context_handle>::extend<takes<resume>>;
 using context_pointer = self_ptr<context_inside, struct context_state>;
 
 /// Carries out the machine's effects.
-struct context_wiring {
-  context_pointer self;
-  peer_id peer;
-  setup_pointer with;
-
-  void operator()(peer_context::send order) const;
-  void operator()(const peer_context::look_up& order) const;
-  void operator()(const peer_context::read_part& order) const;
-  void operator()(const peer_context::served& what) const {
-    with->counters->sent += what.bytes;
-    with->counters->control -= what.bytes;
-  }
-  void operator()(const peer_context::punish& order) const;
-};
-
 struct context_state {
-  std::optional<shell<peer_context, context_inside, context_wiring>> core;
+  context_pointer self = nullptr;
+  peer_id peer;
+  service_pointer service;
+  std::optional<shell<peer_context, context_inside, std::reference_wrapper<context_state>>> core;
   static inline const char* name = "blocks-peer";
+  context_state() = default;
+
+  void operator()(peer_context::send order) const {
+    service->control += order.what->size();
+    post(service->links.peers, peer::send_frames{peer, exchange_protocol, std::move(order.what)});
+  }
+  void operator()(const peer_context::served& part) const {
+    service->sent += part.bytes;
+    service->control -= part.bytes;
+  }
+  void operator()(const peer_context::punish& order) const {
+    post(service->links.peers, peer::misbehaved{peer, order.why, order.cost});
+  }
+  void operator()(const peer_context::look_up& order) {
+    store::ask<&library::holding>(
+      service->store, {order.file}, asker{self}, [this, order](const auto& found) {
+        if (!found) // the peer asks again
+          core->context().line(log_level::error,
+                               std::string{"a file cannot be looked up: "} + describe(found.error()));
+        core->feed(found ? peer_context::found{order.file, found->about, found->parts}
+                         : peer_context::found{order.file, {}, {}});
+      });
+  }
+  void operator()(const peer_context::read_part& order) {
+    store::ask<&library::read>(
+      service->store, {{content::manifest, order.file}, order.number}, asker{self}, [this, order](auto part) {
+        core->feed(peer_context::part_read{order.file, order.number, std::move(part)});
+      });
+  }
 };
-
-void context_wiring::operator()(peer_context::send order) const {
-  with->counters->control += order.what->size();
-  send(self, with->links.peers, peer::send_frames{peer, exchange_protocol, std::move(order.what)});
-}
-
-void context_wiring::operator()(const peer_context::look_up& order) const {
-  send(self, with->files, library_job{[me = context_handle{self}, file = order.file](library& in) {
-         peer_context::found made{file, {}, {}};
-         const content_id id{content::manifest, file};
-         if (const auto known = in.find(id)) {
-           made.about = known->about;
-           made.parts = in.parts_of(id).value_or(std::vector<std::uint32_t>{});
-         }
-         post(me, context_input{std::move(made)});
-       }});
-}
-
-void context_wiring::operator()(const peer_context::read_part& order) const {
-  send(self, with->files, library_job{[me = context_handle{self}, order](library& in) {
-         post(me, context_input{peer_context::part_read{
-                    order.file, order.number, in.read({content::manifest, order.file}, order.number)}});
-       }});
-}
-
-void context_wiring::operator()(const peer_context::punish& order) const {
-  send(self, with->links.peers, peer::misbehaved{peer, order.why, order.cost});
-}
 
 context_inside::behavior_type context_actor(context_pointer self, node_context context, const peer_id& peer,
-                                            const setup_pointer& with) {
-  auto& core =
-    self->state.core.emplace(self, context, ticket_desk{}, peer_context{}, context_wiring{self, peer, with});
+                                            const service_pointer& service) {
+  auto& state = self->state;
+  state.self = self;
+  state.peer = peer;
+  state.service = service;
+  auto& core = state.core.emplace(self, context, ticket_desk{}, peer_context{}, std::ref(state));
   return {[&core, peer](const context_input& came) {
-            std::visit([&](const auto& what) { core.feed_from(peer, what); }, came.what);
+            std::visit([&](const auto& input) { core.feed_from(peer, input); }, came.input);
           },
-          [&core](timer_fired fired) { core.wake(fired); }};
+          [&core](timer_fired fired) { core.wake(fired); }, resumes};
 }
 
 } // namespace
 
 context_handle spawn_context(caf::actor_system& system, const node_context& context, const peer_id& peer,
-                             const setup_pointer& setup) {
-  return spawn(system, context, context_actor, peer, setup);
+                             const service_pointer& service) {
+  return spawn(system, context, context_actor, peer, service);
 }
 
 } // namespace troupe::blocks

@@ -46,8 +46,7 @@ std::vector<std::uint32_t> numbers_in(const auto& requests) {
 
 void download::set_manifest(const manifest& about) {
   about_ = about;
-  const auto count = static_cast<std::uint32_t>((about.size + part_size - 1) / part_size);
-  pending_.emplace(count, with_.rng.split("parts"));
+  pending_.emplace(parts_in(about), with_.rng.split("parts"));
 }
 
 void download::handle(const found& what, time_point now) {
@@ -94,19 +93,17 @@ void download::handle(const stored& what, time_point now) {
   case blocks_errc::wrong_tree:
   case blocks_errc::beyond_end:
     return ban(what.from, describe(what.how.error()), now);
-  case blocks_errc::unknown_file:
-    return end(unexpected(explained{"the file was deleted meanwhile"}));
   default:
-    return end(unexpected(explained{describe(what.how.error())}));
+    return handle(what.how.error(), now);
   }
 }
 
-void download::end(expected<void, explained> how) {
+void download::end(expected<void, explained> how, std::optional<blocks_errc> cause) {
   if (std::exchange(ended_, true))
     return;
   for (const auto& [who, at] : sources_)
-    effects_.push(send{who, encode(cancel_message{with_.file})});
-  effects_.push(ended{std::move(how)});
+    effects_.push(send{who, cancel_frame(with_.file)});
+  effects_.push(ended{std::move(how), cause});
 }
 
 // ---- peers
@@ -121,7 +118,7 @@ void download::handle(const peer_came& who, time_point now) {
 
 void download::ask(const peer_id& who, source& at, time_point now) {
   at.asked_at = now;
-  effects_.push(send{who, encode(want_message{with_.file})});
+  effects_.push(send{who, want_frame(with_.file)});
 }
 
 void download::handle(const peer_went& who, time_point now) {
@@ -141,12 +138,12 @@ void download::ban(const peer_id& who, std::string why, time_point now) {
   handle(peer_went{who}, now);
 }
 
-void download::handle(const told& what, time_point now) {
-  const auto from = sources_.find(what.from);
+void download::handle(const from_peer<wire::BlocksHave>& have, time_point now) {
+  const auto from = sources_.find(have.peer);
   if (ended_ || !loaded_ || from == sources_.end())
     return;
-  if (what.what.about && !about_) {
-    set_manifest(*what.what.about);
+  if (const auto about = about_ ? std::nullopt : manifest_in(*have.message)) {
+    set_manifest(*about);
     progress_at_ = now;
     effects_.push(add_manifest{*about_});
     effects_.push(progress{});
@@ -154,33 +151,29 @@ void download::handle(const told& what, time_point now) {
   if (!pending_) // it is asked again
     return;
   auto& has = from->second.has;
-  if (!what.what.parts.empty())
+  for (const auto& range : ranges_in(have.message->parts())) {
     has.resize(pending_->size());
-  for (const auto& range : what.what.parts) {
     if (std::uint64_t{range.first} + range.count > has.size())
-      return ban(what.from, "announced a part that the file does not have", now);
+      return ban(have.peer, "announced a part that the file does not have", now);
     for (auto i = range.first; i < range.first + range.count; ++i)
       set_has(from->second, i, true);
   }
   request_parts(now);
 }
 
-void download::handle(const refused& what, time_point now) {
-  const auto from = sources_.find(what.from);
+void download::handle(const from_peer<wire::BlocksRefusal>& refused, time_point now) {
+  const auto from = sources_.find(refused.peer);
   if (ended_ || !pending_ || from == sources_.end())
     return;
   auto& at = from->second;
   auto numbers = numbers_in(at.waiting);
-  std::erase_if(numbers, [&](std::uint32_t number) {
-    return std::ranges::none_of(what.what.parts, [&](const part_range& range) {
-      return number >= range.first && number - range.first < range.count;
-    });
-  });
+  const auto ranges = ranges_in(refused.message->parts());
+  std::erase_if(numbers, [&](std::uint32_t number) { return !contains(ranges, number); });
   give_up(at, numbers);
-  if (what.what.why == refusal::missing)
+  if (refusal{refused.message->why()} == refusal::missing) {
     for (const auto number : numbers)
       set_has(at, number, false);
-  if (what.what.why == refusal::busy) {
+  } else {
     at.window = 1;
     at.rests_until = now + rest_min;
   }
@@ -225,7 +218,7 @@ void download::request_parts(time_point now) {
     auto& waiting = sources_.at(who).waiting;
     std::ranges::sort(waiting.end() - static_cast<std::ptrdiff_t>(numbers.size()), waiting.end(), {},
                       &request::number);
-    effects_.push(send{who, encode(get_message{with_.file, ranges_of(numbers)})});
+    effects_.push(send{who, get_frame(with_.file, ranges_of(numbers))});
   }
 }
 
@@ -253,7 +246,7 @@ void download::give_up(source& at, const std::vector<std::uint32_t>& numbers) {
 void download::take_back(const peer_id& who, source& at, std::vector<std::uint32_t> numbers) {
   give_up(at, numbers);
   std::ranges::sort(numbers);
-  effects_.push(send{who, encode(cancel_message{with_.file, ranges_of(numbers)})});
+  effects_.push(send{who, cancel_frame(with_.file, ranges_of(numbers))});
 }
 
 // ---- parts
@@ -263,23 +256,24 @@ void download::handle(const piece_came& what, time_point now) {
   if (ended_ || !pending_ || from == sources_.end())
     return;
   auto& at = from->second;
-  if (what.what.data.size() == piece_size) { // not if it only pretends to send
+  const auto piece = bytes_in(what.piece.data());
+  const auto& name = *what.piece.name();
+  if (piece.size() == piece_size) { // not if it only pretends to send
     at.heard_at = now;
     if (now - part_at_ < slow_part_within)
       progress_at_ = now;
   }
-  if (what.what.offset == 0 && !begin_part(what, at, now))
+  if (name.offset() == 0 && !begin_part(what, at, now))
     return;
-  if (!at.coming || what.what.number != at.coming->number ||
-      what.what.offset != at.coming->what.data.size()) {
+  if (!at.coming || name.number() != at.coming->number || name.offset() != at.coming->what.data.size()) {
     at.coming.reset(); // a piece was lost
     return;
   }
-  const auto size = size_of(at.coming->number);
+  const auto size = size_of_part(*about_, at.coming->number);
   auto& data = at.coming->what.data;
-  if (what.what.data.empty() || what.what.data.size() > size - data.size())
+  if (piece.empty() || piece.size() > size - data.size())
     return ban(what.from, describe(blocks_errc::wrong_size), now);
-  data.insert(data.end(), what.what.data.begin(), what.what.data.end());
+  data.insert(data.end(), piece.begin(), piece.end());
   if (data.size() == size)
     finish_part(what.from, at, now);
 }
@@ -287,7 +281,7 @@ void download::handle(const piece_came& what, time_point now) {
 /// Returns false if the part is not needed.
 bool download::begin_part(const piece_came& what, source& at, time_point now) {
   at.coming.reset();
-  const auto number = what.what.number;
+  const auto number = what.piece.name()->number();
   if (!at.awaits(number)) {
     if (at.surplus == 0 || number >= pending_->size()) {
       effects_.push(punish{what.from, "sent a part that was not requested", unrequested_cost});
@@ -300,15 +294,15 @@ bool download::begin_part(const piece_came& what, source& at, time_point now) {
     if (is_useful && at.silences <= 1)
       take_back(number);
     if (!is_useful || in_flight_ >= in_flight_max) {
-      effects_.push(duplicate{size_of(number)});
+      effects_.push(duplicate{size_of_part(*about_, number)});
       return false;
     }
     // It is as good as a requested one. It comes before those.
     add_request(at, number, now);
     std::rotate(at.waiting.begin(), at.waiting.end() - 1, at.waiting.end());
   }
-  at.coming = {number, {{}, path_in(what.what.path)}};
-  at.coming->what.data.reserve(size_of(number));
+  at.coming = {number, {{}, path_in(bytes_in(what.piece.path()))}};
+  at.coming->what.data.reserve(size_of_part(*about_, number));
   return true;
 }
 

@@ -48,31 +48,20 @@ public:
     bool searches = false; ///< the user of this class answers `search`
   };
 
-  // ---- inputs
+  // ---- inputs, besides BlocksHave and BlocksRefusal
 
   /// What the store has. The first input.
-  struct found {
-    std::optional<manifest> about;
-    std::vector<std::uint32_t> parts;
-  };
+  using found = file_holding;
   struct peer_came {
     peer_id peer;
   };
   struct peer_went {
     peer_id peer;
   };
-  struct told {
-    peer_id from;
-    have_message what;
-  };
-  struct refused {
-    peer_id from;
-    refusal_message what;
-  };
   /// A piece of a part. Those before it must have come.
   struct piece_came {
     peer_id from;
-    part_piece what; ///< only read by handle()
+    const wire::BlocksPiece& piece; ///< only read by handle()
   };
   struct stored {
     peer_id from;
@@ -123,6 +112,7 @@ public:
   struct search {};
   struct ended {
     expected<void, explained> how;
+    std::optional<blocks_errc> cause = {}; ///< if the store has failed
   };
   using effect = std::variant<arm, send, add_manifest, add_part, punish, progress, duplicate, search, ended>;
 
@@ -148,8 +138,8 @@ public:
   void handle(const found& what, time_point now);
   void handle(const peer_came& who, time_point now);
   void handle(const peer_went& who, time_point now);
-  void handle(const told& what, time_point now);
-  void handle(const refused& what, time_point now);
+  void handle(const from_peer<wire::BlocksHave>& have, time_point now);
+  void handle(const from_peer<wire::BlocksRefusal>& refused, time_point now);
   void handle(const piece_came& what, time_point now);
   void handle(const stored& what, time_point now);
   void handle(const needed& what, time_point now);
@@ -157,6 +147,12 @@ public:
     searching_ = false;
     if (how.found && !about_ && !std::exchange(has_found_, true))
       progress_at_ = now; // they get as much time as the connected ones
+  }
+  /// The store has failed.
+  void handle(blocks_errc why, time_point) {
+    end(unexpected(
+          explained{why == blocks_errc::unknown_file ? "the file was deleted meanwhile" : describe(why)}),
+        why);
   }
   void handle(const abandoned&, time_point) { end(unexpected(explained{"the download was ended"})); }
   void expire(timer_id, time_point now);
@@ -237,10 +233,7 @@ private:
   void check_silence(const peer_id& who, source& at, time_point now);
   bool others_have(const peer_id& but, std::uint32_t number, time_point now) const;
   void ban(const peer_id& who, std::string why, time_point now);
-  void end(expected<void, explained> how);
-  std::size_t size_of(std::uint32_t number) const {
-    return std::min<std::uint64_t>(part_size, about_->size - std::uint64_t{number} * part_size);
-  }
+  void end(expected<void, explained> how, std::optional<blocks_errc> cause = {});
 
   options with_;
   bool loaded_ = false;

@@ -44,44 +44,29 @@ std::size_t level_of(std::uint64_t leaves) {
   return std::min(part_level, tree_depth(leaves));
 }
 
-std::uint64_t size_of_part(const manifest& of, std::uint64_t number) {
-  return std::min<std::uint64_t>(part_size, of.size - number * part_size);
-}
-
 } // namespace
 
 const char* describe(blocks_errc code) {
-  switch (code) {
-  case blocks_errc::unknown_file:
-    return "this node has nothing of this file";
-  case blocks_errc::missing_part:
-    return "a part of the file is missing";
-  case blocks_errc::damaged_block:
-    return "a block of the file is damaged on the disk";
-  case blocks_errc::beyond_end:
-    return "the file is shorter";
-  case blocks_errc::wrong_size:
-    return "the part of the file has the wrong size";
-  case blocks_errc::wrong_path:
-    return "the proof has the wrong length";
-  case blocks_errc::wrong_tree:
-    return "the proof is for something else";
-  case blocks_errc::too_long:
-    return "the file, its name or its type is too long";
-  case blocks_errc::quota_exceeded:
-    return "the quota for files is used up (delete some, or raise blocks.quota_mb; without --data it is at "
-           "most 1 GiB)";
-  case blocks_errc::no_space:
-    return "no space is left on the disk";
-  case blocks_errc::store_failed:
-    return "the disk refused a read or a write";
-  }
-  return "unknown error";
+  constexpr std::array texts{"this node has nothing of this file",
+                             "a part of the file is missing",
+                             "a block of the file is damaged on the disk",
+                             "the file is shorter",
+                             "the part of the file has the wrong size",
+                             "the proof has the wrong length",
+                             "the proof is for something else",
+                             "the file, its name or its type is too long",
+                             "the quota for files is used up (delete some, or raise blocks.quota_mb; without "
+                             "--data it is at most 1 GiB)",
+                             "no space is left on the disk",
+                             "the disk refused a read or a write",
+                             "a part of the node has restarted: try again"};
+  static_assert(texts.size() == static_cast<std::size_t>(blocks_errc::restarted));
+  return texts.at(static_cast<std::size_t>(code) - 1);
 }
 
 expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t number, file_part what) {
   const auto leaves = of.blocks();
-  if (number >= (leaves + part_blocks - 1) / part_blocks)
+  if (number >= parts_in(of))
     return unexpected(blocks_errc::beyond_end);
   if (what.data.size() != size_of_part(of, number))
     return unexpected(blocks_errc::wrong_size);
@@ -98,30 +83,26 @@ expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t
 
 new_part::new_part(bytes content) : content_(std::move(content)), blocks_(hashes_in(content_)) {}
 
-library::upload library::begin(std::uint64_t number) {
-  const auto text = "upload " + std::to_string(number);
-  return {in_, sha256(as_bytes(text))};
-}
-
-library::upload::~upload() {
+file_writer::~file_writer() {
   if (in_)
     in_->discard(place_);
 }
 
-expected<void, blocks_errc> library::upload::add(const new_part& next) {
+expected<void, blocks_errc> file_writer::add(const new_part& next) {
   if (size_ + next.content_.size() > file_size_max)
     return unexpected(blocks_errc::too_long);
   if (size_ % part_size != 0 || next.content_.empty() || next.content_.size() > part_size)
     return unexpected(blocks_errc::wrong_size);
   const auto number = static_cast<std::uint32_t>(size_ / part_size);
-  return checked(in_->put(place_, number, {}, values_of(next.content_, next.blocks_))).map([&] {
-    size_ += next.content_.size();
-    leaves_.insert(leaves_.end(), next.blocks_.begin(), next.blocks_.end());
-  });
+  return checked(in_->put(place_, number, {}, values_of(next.content_, next.blocks_), store::writer::owner))
+    .map([&] {
+      size_ += next.content_.size();
+      leaves_.insert(leaves_.end(), next.blocks_.begin(), next.blocks_.end());
+    });
 }
 
-expected<content_id, blocks_errc> library::upload::finish(const std::string& name, const std::string& type,
-                                                          std::uint64_t expires_ms) {
+expected<content_id, blocks_errc> file_writer::finish(const std::string& name, const std::string& type,
+                                                      std::uint64_t expires_ms) {
   if (size_ == 0)
     return unexpected(blocks_errc::wrong_size);
   if (mended_utf8(name).size() > name_size_max || mended_utf8(type).size() > name_size_max)
@@ -133,6 +114,8 @@ expected<content_id, blocks_errc> library::upload::finish(const std::string& nam
   const auto before = checked(in_->find(id.hash));
   if (!before)
     return unexpected(before.error());
+  if (in_->used() > in_->quota() && !*before)
+    return unexpected(blocks_errc::quota_exceeded);
   // The blocks are stored. Now the parts get their proofs.
   expected<void, blocks_errc> done;
   for (std::size_t first = 0; done && first < leaves.size(); first += part_blocks) {
@@ -152,6 +135,26 @@ expected<content_id, blocks_errc> library::upload::finish(const std::string& nam
   }
   std::exchange(in_, nullptr)->discard(place_);
   return id;
+}
+
+expected<void, blocks_errc> library::begin_upload(const store::upload_ticket& upload) {
+  uploads_.begin(upload, {in_, sha256(as_bytes("upload " + std::to_string(++last_upload_)))});
+  return {};
+}
+
+expected<void, blocks_errc> library::add_to_upload(const store::upload_ticket& upload, const new_part& next) {
+  auto* const writer = uploads_.find(upload);
+  const auto added = writer ? writer->add(next) : unexpected(blocks_errc::restarted);
+  if (!added)
+    uploads_.end(upload);
+  return added;
+}
+
+expected<content_id, blocks_errc> library::finish_upload(const store::upload_ticket& upload,
+                                                         const std::string& name, const std::string& type) {
+  auto* const writer = uploads_.find(upload);
+  uploads_.end(upload);
+  return writer ? writer->finish(name, type, 0) : unexpected(blocks_errc::restarted);
 }
 
 // ---- files of others
@@ -181,22 +184,39 @@ expected<library::file, blocks_errc> library::find(const content_id& id) {
   return file{*about, (*known)->expires_ms};
 }
 
-expected<std::vector<library::file>, blocks_errc> library::list() {
+expected<file_holding, blocks_errc> library::holding(const digest& manifest_hash) {
+  const content_id id{content::manifest, manifest_hash};
+  const auto known = find(id);
+  if (!known)
+    return known.error() == blocks_errc::unknown_file ? expected<file_holding, blocks_errc>{}
+                                                      : unexpected(known.error());
+  return checked(in_->parts_of(id.hash)).map([&](const auto& parts) {
+    return file_holding{known->about, parts};
+  });
+}
+
+expected<file_status, blocks_errc> library::status(const content_id& id) {
+  return find(id).and_then([&](const file& known) {
+    return checked(in_->parts_of(id.hash)).map([&](const auto& parts) {
+      return file_status{id, known.about, known.expires_ms, static_cast<std::uint32_t>(parts.size())};
+    });
+  });
+}
+
+expected<file_list, blocks_errc> library::list() {
   const auto all = checked(in_->collections());
   if (!all)
     return unexpected(all.error());
-  std::vector<file> made;
-  for (const auto& one : *all)
-    if (auto about = decode_manifest(one.content))
-      made.push_back({std::move(*about), one.expires_ms});
-  return made;
+  file_list listed{{}, in_->used(), in_->quota()};
+  for (const auto& collection : *all)
+    if (const auto known = status({content::manifest, collection.id}))
+      listed.files.push_back(*known);
+    else if (known.error() != blocks_errc::unknown_file)
+      return unexpected(known.error());
+  return listed;
 }
 
-expected<std::vector<std::uint32_t>, blocks_errc> library::parts_of(const content_id& id) {
-  return checked(in_->parts_of(id.hash));
-}
-
-expected<library::part, blocks_errc> library::read(const content_id& id, std::uint64_t number) {
+expected<file_part, blocks_errc> library::read(const content_id& id, std::uint64_t number) {
   const auto known = find(id);
   if (!known)
     return unexpected(known.error());
@@ -220,15 +240,27 @@ expected<library::part, blocks_errc> library::read(const content_id& id, std::ui
   if (!data)
     return unexpected(failure(data.error()));
   data->resize(size_of_part(known->about, number));
-  return part{std::move(*data), path_in((*stored)->about)};
+  return file_part{std::move(*data), path_in((*stored)->about)};
 }
 
 expected<void, blocks_errc> library::remove(const content_id& id) {
-  return checked(in_->remove(id.hash));
+  return find(id).and_then([&](const auto&) { return checked(in_->remove(id.hash)); });
 }
 
 expected<void, blocks_errc> library::sync() {
   return checked(in_->sync());
+}
+
+expected<bool, blocks_errc> library::tidy(std::uint64_t wall_ms) {
+  const auto expired = in_->expire(wall_ms);
+  const auto freed = in_->compact(); // in any case, as deleting needs some room on the disk
+  return checked(expired || (freed && *freed) ? freed : unexpected(expired.error()));
+}
+
+std::string library::broken_invariant() {
+  const auto is_too_long = [](const file_status& each) { return each.parts > each.parts_all(); };
+  const auto all = list().value_or(file_list{}).files;
+  return std::ranges::any_of(all, is_too_long) ? "a file has too many parts" : in_->broken_invariant();
 }
 
 } // namespace troupe::blocks

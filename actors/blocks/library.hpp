@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/store/segments/value_store.hpp"
+#include "actors/store/upload_table.hpp"
 #include "messages/codec/blocks_codec.hpp"
 
 #include <memory>
@@ -13,6 +14,13 @@ namespace troupe::blocks {
 constexpr std::size_t part_level = 4;                             ///< of the proof, see block_tree.hpp
 constexpr std::size_t part_blocks = std::size_t{1} << part_level; ///< blocks in a part; the last has fewer
 constexpr std::size_t part_size = part_blocks * block_size;       ///< bytes
+
+inline std::uint32_t parts_in(const manifest& file) {
+  return static_cast<std::uint32_t>((file.size + part_size - 1) / part_size);
+}
+inline std::uint64_t size_of_part(const manifest& file, std::uint64_t number) {
+  return std::min<std::uint64_t>(part_size, file.size - number * part_size);
+}
 
 enum class blocks_errc : std::uint8_t {
   unknown_file = 1, ///< the store has no such manifest
@@ -26,6 +34,7 @@ enum class blocks_errc : std::uint8_t {
   quota_exceeded,
   no_space,
   store_failed,
+  restarted, ///< the actor that owns the store has restarted, and the order is lost
 };
 /// A one-line explanation.
 const char* describe(blocks_errc code);
@@ -60,27 +69,72 @@ public:
   explicit new_part(bytes content);
 
 private:
-  friend class library;
+  friend class file_writer;
   bytes content_;
   std::vector<digest> blocks_;
 };
 
+/// A file of which something is stored.
+struct file_status {
+  content_id id;
+  manifest about;
+  std::uint64_t expires_ms = 0; ///< since 1970; 0: never
+  std::uint32_t parts = 0;      ///< that are stored
+
+  std::uint32_t parts_all() const { return parts_in(about); }
+};
+struct file_list {
+  std::vector<file_status> files;
+  std::uint64_t used = 0;  ///< bytes
+  std::uint64_t quota = 0; ///< bytes
+};
+/// What is stored of a file, if anything.
+struct file_holding {
+  std::optional<manifest> about;
+  std::vector<std::uint32_t> parts; ///< their numbers, ascending
+};
+
+/// A file that is being written. Its parts are deleted unless finish() succeeds.
+class file_writer {
+public:
+  file_writer(std::shared_ptr<store::value_store> in, const digest& place)
+    : in_(std::move(in)), place_(place) {}
+  file_writer(file_writer&&) = default;
+  file_writer& operator=(file_writer&&) = default;
+  ~file_writer();
+
+  expected<void, blocks_errc> add(const new_part& next);
+  /// Returns the file's address when it is durable. After an error, there is no new file.
+  expected<content_id, blocks_errc> finish(const std::string& name, const std::string& type,
+                                           std::uint64_t expires_ms);
+
+private:
+  std::shared_ptr<store::value_store> in_; // null after finish()
+  digest place_;                           // the collection of its parts until the address is known
+  std::vector<digest> leaves_;
+  std::uint64_t size_ = 0;
+};
+
+/// Most methods are orders of its actor (actors/store/orders_interface.hpp).
 class library {
 public:
+  static constexpr const char* actor_name = "files";
   struct file {
     manifest about;
     std::uint64_t expires_ms; ///< since 1970; 0: never
   };
-  using part = file_part;
-  /// A file that is being written. Its parts are deleted unless finish() succeeds.
-  class upload;
 
-  explicit library(std::shared_ptr<store::value_store> in) : in_(std::move(in)) {}
+  /// `last_upload`: higher than the numbers of earlier runs, whose uploads may have left something.
+  explicit library(std::shared_ptr<store::value_store> in, std::uint64_t last_upload = 0)
+    : in_(std::move(in)), last_upload_(last_upload) {}
 
   // ---- new files
-  /// `number` must differ from that of all other uploads. The parts are not declared to the store, so if the
-  /// node ends before finish(), they are deleted when it starts again.
-  upload begin(std::uint64_t number);
+  /// After an error, an upload is undone. Its parts are not declared to the store, so if the node ends before
+  /// it is finished, they are deleted when it starts again.
+  expected<void, blocks_errc> begin_upload(const store::upload_ticket& upload);
+  expected<void, blocks_errc> add_to_upload(const store::upload_ticket& upload, const new_part& next);
+  expected<content_id, blocks_errc> finish_upload(const store::upload_ticket& upload, const std::string& name,
+                                                  const std::string& type);
 
   // ---- files of others
   expected<void, blocks_errc> add_manifest(const manifest& what, std::uint64_t expires_ms);
@@ -89,41 +143,26 @@ public:
 
   // ---- reading
   expected<file, blocks_errc> find(const content_id& id);
-  expected<std::vector<file>, blocks_errc> list();
-  /// The numbers of the stored parts, ascending.
-  expected<std::vector<std::uint32_t>, blocks_errc> parts_of(const content_id& id);
+  expected<file_holding, blocks_errc> holding(const digest& manifest_hash);
+  expected<file_status, blocks_errc> status(const content_id& id);
+  expected<file_list, blocks_errc> list();
   /// A whole part, verified.
-  expected<part, blocks_errc> read(const content_id& id, std::uint64_t number);
+  expected<file_part, blocks_errc> read(const content_id& id, std::uint64_t number);
 
+  /// Fails if the file is unknown.
   expected<void, blocks_errc> remove(const content_id& id);
   expected<void, blocks_errc> sync();
-
-  std::uint64_t used() const { return in_->used(); }   ///< bytes
-  std::uint64_t quota() const { return in_->quota(); } ///< bytes
+  void settle() {
+    uploads_.sweep([](const file_writer&) {});
+  }
+  /// Deletes expired files, and frees the space of one segment.
+  expected<bool, blocks_errc> tidy(std::uint64_t wall_ms);
+  std::string broken_invariant();
 
 private:
   std::shared_ptr<store::value_store> in_;
-};
-
-class library::upload {
-public:
-  upload(upload&&) = default;
-  upload& operator=(upload&&) = default;
-  ~upload();
-
-  expected<void, blocks_errc> add(const new_part& next);
-  /// Returns the file's address when it is durable. After an error, there is no new file.
-  expected<content_id, blocks_errc> finish(const std::string& name, const std::string& type,
-                                           std::uint64_t expires_ms);
-
-private:
-  friend class library;
-  upload(std::shared_ptr<store::value_store> in, const digest& place) : in_(std::move(in)), place_(place) {}
-
-  std::shared_ptr<store::value_store> in_; // null after finish()
-  digest place_;                           // the collection of its parts until the address is known
-  std::vector<digest> leaves_;
-  std::uint64_t size_ = 0;
+  store::upload_table<file_writer> uploads_;
+  std::uint64_t last_upload_;
 };
 
 } // namespace troupe::blocks

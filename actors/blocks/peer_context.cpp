@@ -23,17 +23,14 @@ void peer_context::handle(const credit& more, time_point) {
   read_next();
 }
 
-void peer_context::handle(const say& what, time_point) {
-  write(what.what);
-}
-
 // ---- what this node has
 
-void peer_context::handle(const want_message& what, time_point) {
-  if (wanted_.size() >= wanted_files_max && !wanted_.contains(what.file))
+void peer_context::handle(const flat<wire::BlocksWant>& want, time_point) {
+  const auto file = file_in(*want);
+  if (wanted_.size() >= wanted_files_max && !wanted_.contains(file))
     return; // it asks again
-  wanted_.try_emplace(what.file);
-  look_up_file(what.file);
+  wanted_.try_emplace(file);
+  look_up_file(file);
 }
 
 void peer_context::look_up_file(const digest& file) {
@@ -53,11 +50,8 @@ void peer_context::tell(const digest& file, std::optional<manifest> about,
                         const std::vector<std::uint32_t>& parts) {
   const auto ranges = ranges_of(parts);
   for (std::size_t i = 0; i == 0 || i < ranges.size(); i += ranges_max) {
-    const auto end = std::min(ranges.size(), i + ranges_max);
-    write(encode(have_message{
-      file,
-      std::exchange(about, std::nullopt),
-      {ranges.begin() + static_cast<std::ptrdiff_t>(i), ranges.begin() + static_cast<std::ptrdiff_t>(end)}}));
+    const auto some = std::span{ranges}.subspan(i, std::min(ranges.size() - i, ranges_max));
+    write(have_frame(file, std::exchange(about, std::nullopt), {some.begin(), some.end()}));
   }
 }
 
@@ -91,34 +85,35 @@ void peer_context::expire(timer_id, time_point) {
 
 // ---- requests
 
-void peer_context::handle(const get_message& what, time_point) {
-  if (count_of(what.parts) > request_max)
+void peer_context::handle(const flat<wire::BlocksGet>& get, time_point) {
+  const auto file = file_in(*get);
+  const auto parts = ranges_in(get->parts());
+  if (count_of(parts) > request_max)
     return effects_.push(punish{"requested too many parts at once", greedy_cost});
   std::vector<std::uint32_t> refused;
-  for (const auto& range : what.parts)
+  for (const auto& range : parts)
     for (auto i = range.first; i < range.first + range.count; ++i)
       if (queue_.size() >= queued_max)
         refused.push_back(i);
-      else if (std::ranges::count(queue_, queued{what.file, i}) == 0)
-        queue_.push_back({what.file, i});
+      else if (std::ranges::count(queue_, queued{file, i}) == 0)
+        queue_.push_back({file, i});
   if (!refused.empty())
-    write(encode(refusal_message{what.file, ranges_of(refused), refusal::busy}));
+    write(refusal_frame(file, ranges_of(refused), refusal::busy));
   read_next();
 }
 
-void peer_context::handle(const cancel_message& what, time_point) {
+void peer_context::handle(const flat<wire::BlocksCancel>& cancel, time_point) {
+  const auto file = file_in(*cancel);
+  const auto parts = ranges_in(cancel->parts());
   const auto is_meant = [&](const queued& one) {
-    return one.file == what.file &&
-           (what.parts.empty() || std::ranges::any_of(what.parts, [&](const part_range& range) {
-              return one.number >= range.first && one.number - range.first < range.count;
-            }));
+    return one.file == file && (parts.empty() || contains(parts, one.number));
   };
   std::erase_if(queue_, is_meant);
   for (auto& one : reads_)
     if (one && is_meant(*one))
       one.reset();
-  if (what.parts.empty())
-    wanted_.erase(what.file);
+  if (parts.empty())
+    wanted_.erase(file);
 }
 
 void peer_context::read_next() {
@@ -140,7 +135,7 @@ void peer_context::handle(const part_read& what, time_point) {
       write(std::move(piece));
     effects_.push(served{what.what->data.size()});
   } else {
-    write(encode(refusal_message{what.file, {{what.number, 1}}, refusal::missing}));
+    write(refusal_frame(what.file, {{what.number, 1}}, refusal::missing));
   }
   read_next();
 }

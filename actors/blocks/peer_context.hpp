@@ -76,10 +76,10 @@ public:
 
   void start(time_point) {}
   void handle(const credit& more, time_point now);
-  void handle(const say& what, time_point now);
-  void handle(const want_message& what, time_point now);
-  void handle(const cancel_message& what, time_point now);
-  void handle(const get_message& what, time_point now);
+  void handle(const say& what, time_point) { write(what.what); }
+  void handle(const flat<wire::BlocksWant>& want, time_point now);
+  void handle(const flat<wire::BlocksCancel>& cancel, time_point now);
+  void handle(const flat<wire::BlocksGet>& get, time_point now);
   void handle(const found& what, time_point now);
   void handle(const part_read& what, time_point now);
   void handle(const news& what, time_point now);

@@ -3,47 +3,34 @@
 // responsible for them, and can be read everywhere. Embedders use it through `chunks::files`.
 #pragma once
 
-#include "actors/chunks/exchange_interface.hpp"
+#include "actors/chunks/store/chunk_store.hpp"
+#include "actors/chunks/sync/downstream.hpp"
+#include "actors/runtime/service_interface.hpp"
 #include "messages/coding/file_tree.hpp"
 
 namespace troupe::chunks {
 
 service chunks_service();
 
+struct running;
 /// The service's service_parts::handles.
-struct running {
-  store_handle store;
-  upstream_handle upstream;
-  downstream_handle downstream;
-  chunk_source source;
-  downloads_handle downloads = {};
-};
+using service_pointer = std::shared_ptr<const running>;
 
 struct chunk_problem {
   unsigned status;  ///< of HTTP
   std::string text; ///< one line for the user
+  static chunk_problem of(store::store_errc why);
 };
 
-/// What this node has stored.
-struct store_state {
-  std::uint64_t chunks;
-  std::uint64_t used;    ///< bytes
-  std::uint64_t quota;   ///< bytes
-  std::uint64_t deleted; ///< chunks, to make room
-  /// About how many chunks no other node has yet. Keep a full node running until this is 0. It means nothing
-  /// on a light node: there, put() waits until a full node has the file.
-  std::uint64_t only_here;
-  std::vector<chunk_store::pinned_file> pinned;
-};
-
-/// Files as trees of chunks. Methods may be called from any thread; answers come on threads of the runtime.
+/// Files as trees of chunks. Methods may be called from any thread. Answers come on threads of the runtime,
+/// so callbacks must not block; their exceptions are logged.
 class files {
 public:
   template <class T>
   using answer = std::function<void(expected<T, chunk_problem>)>;
 
   explicit files(const service_host& on);
-  files(const service_links& links, running parts) : links_(links), parts_(std::move(parts)) {}
+  explicit files(service_pointer service) : service_(std::move(service)) {}
 
   /// Stores a file here, and answers with its address when it is durable. Its chunks then move to the nodes
   /// that are responsible for them: see store_state::only_here. A light node answers when a full one has the
@@ -57,24 +44,22 @@ public:
                                   std::uint64_t size = ~std::uint64_t{0}) const;
   /// Gets all chunks of a file, and keeps them here until unpin(). Answers with their number. After an error
   /// or a restart, the node tries again, unless the file does not fit.
-  void pin(const digest& file, answer<std::uint64_t> done) const;
-  /// Gets the missing chunks of a file that pin() was called for before. Private to this folder.
-  void complete_pin(const digest& file, answer<std::uint64_t> done) const;
+  void pin(const digest& file, answer<std::uint64_t> done) const { pin(file, false, std::move(done)); }
+  /// Gets the missing chunks of a file that pin() was called for before.
+  void complete_pin(const digest& file, answer<std::uint64_t> done) const {
+    pin(file, true, std::move(done));
+  }
   void unpin(const digest& file, answer<std::monostate> done) const;
-  /// Lets the node delete the chunks of a file that was put or pinned here when it needs the space, even if
-  /// no other node has them. The status is 404 if it does not keep the file.
+  /// Deletes the chunks of a file that was put or pinned here, even if no other node has them. Those that the
+  /// node holds for others stay. The status is 404 if it does not keep the file.
   void remove(const digest& file, answer<std::monostate> done) const;
   void status(answer<store_state> done) const;
   void streams(answer<sync_state> done) const;
 
 private:
-  service_links links_;
-  running parts_;
-};
+  void pin(const digest& file, bool only_if_listed, answer<std::uint64_t> done) const;
 
-// Private to this folder:
-std::vector<api_route> chunk_routes(const files& of);
-std::vector<console_command> chunk_commands(const files& of);
-child make_pins(const files& of);
+  service_pointer service_; // null: the node runs without chunks
+};
 
 } // namespace troupe::chunks

@@ -5,6 +5,7 @@
 #include "actors/overlay/address.hpp"
 #include "messages/types/peer_id.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -22,6 +23,12 @@ struct surroundings {
   std::size_t depth = 0; ///< nodes with this proximity or more are neighbours, and store the same chunks
   std::vector<neighbour> full; ///< connected full nodes
   bool is_light = false;       ///< this node stores nothing for others
+
+  /// Null unless it is a connected full node.
+  const overlay::address* place_of(const peer_id& peer) const {
+    const auto found = std::ranges::find(full, peer, &neighbour::who);
+    return found == full.end() ? nullptr : &found->at;
+  }
 };
 /// Tells the parts of the node that they have changed.
 struct moved {

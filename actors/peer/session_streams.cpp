@@ -39,8 +39,8 @@ void session_streams::end() {
 }
 
 void session_streams::reset(which one) {
-  if (const auto& stream = streams_.at(place_of(one)).lane)
-    stream->reset();
+  if (const auto& lane = streams_.at(place_of(one)).lane)
+    lane->reset();
 }
 
 std::optional<session_streams::which> session_streams::find(const drain_counter& known_by) const {

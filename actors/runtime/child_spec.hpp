@@ -10,6 +10,10 @@
 namespace troupe {
 
 struct child_spec {
+  /// For stop_within: the child is never killed. make_child() sets it for supervisors, as they must not end
+  /// before their own children.
+  static constexpr duration no_deadline = duration::max();
+
   std::string key; ///< unique in its supervisor; the last part of the child's logical path
   restart kind = restart::permanent;
   duration stop_within = std::chrono::seconds{1}; ///< time to stop after being asked, before it is killed

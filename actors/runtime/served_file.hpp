@@ -32,4 +32,27 @@ inline std::optional<http_response> refused_upload(const http_request& asked) {
   return std::nullopt;
 }
 
+/// Makes a callback for the result of a file service. An error becomes the answer, and a value goes to
+/// `then`.
+template <class Then>
+auto or_refuse(http_reply reply, Then then) {
+  return [reply = std::move(reply), then = std::move(then)](const auto& result) {
+    result ? then(*result) : reply(http_error(result.error().status, result.error().text));
+  };
+}
+/// The same, and the answer to a value is the JSON that `to_json` makes of it.
+template <class ToJson>
+auto answer_with(const http_reply& reply, ToJson to_json) {
+  return or_refuse(reply, [reply, to_json](const auto& value) { reply(json_response(to_json(value))); });
+}
+inline auto answer_done(const http_reply& reply) {
+  return answer_with(reply, [](const auto&) { return "{}"; });
+}
+
+/// What stands for `*` in a path such as /api/v1/SERVICE/*/pin, as an id.
+inline std::string address_in_path(std::string_view path) {
+  path.remove_prefix(path.find('/', std::string_view{"/api/v1/"}.size()) + 1);
+  return std::string{typed::canonical_id(path.substr(0, path.find('/')))};
+}
+
 } // namespace troupe

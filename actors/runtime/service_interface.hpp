@@ -99,8 +99,9 @@ struct api_route {
   std::string method = "GET"; ///< which includes HEAD
   /// The last segment names a peer. As in the console, it can be short; it is passed on as an id in base58.
   bool names_peer = false;
-  /// The query parameters that `serve` reads, in lower case. If there are any, a request is refused that has
-  /// two values for one or misspells one. Unless it is a GET, so is one with a parameter of another route.
+  /// The query parameters that `serve` reads, in lower case. If the list is not empty, the server refuses a
+  /// request that misspells one of them or gives it two values. It also refuses a parameter that belongs to
+  /// another route, except in a GET.
   std::vector<std::string> parameters = {};
 };
 

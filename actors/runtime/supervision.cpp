@@ -152,7 +152,8 @@ void supervision::ask(order place, child& one) {
   one.at = phase::asked;
   ++asked_;
   out_.push(ask_child_to_stop{one.spec.key});
-  out_.push(arm{timer_id{place}, one.spec.stop_within});
+  if (one.spec.stop_within != child_spec::no_deadline)
+    out_.push(arm{timer_id{place}, one.spec.stop_within});
 }
 
 expected<void, runtime_errc> supervision::add(child_spec spec, time_point now) {

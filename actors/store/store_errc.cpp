@@ -17,6 +17,8 @@ const char* describe(store_errc code) {
     return "a stored record is damaged";
   case store_errc::quota_exceeded:
     return "the quota of the store is used up";
+  case store_errc::restarted:
+    return "a part of the node has restarted: try again";
   }
   return "unknown store error";
 }

@@ -14,6 +14,7 @@ enum class store_errc : std::uint8_t {
   log_failed = 4,
   record_damaged = 5, ///< the stored data is damaged
   quota_exceeded = 6, ///< the values would take more space than allowed
+  restarted = 7,      ///< the actor that owns the store has restarted, and the order is lost
 };
 
 /// A one-line explanation.

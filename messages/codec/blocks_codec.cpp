@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "messages/codec/blocks_codec.hpp"
 
-#include "messages/codec/frame_writer.hpp"
-#include "messages/codec/signing.hpp"
-#include "wire/crypto_generated.h" // before the other, which uses it
-
-#include "wire/blocks_generated.h"
-
 #include <algorithm>
 
 namespace troupe::blocks {
@@ -14,37 +8,17 @@ namespace {
 
 constexpr std::uint64_t parts_max = std::uint64_t{1} << 26; // of the largest file
 
-using builder = flatbuffers::FlatBufferBuilder;
-using wire_ranges = flatbuffers::Vector<const wire::PartRange*>;
-
-std::optional<part_ranges> read(const wire_ranges* from) {
-  part_ranges made;
-  if (!from)
-    return made;
-  if (from->size() > ranges_max)
-    return std::nullopt;
-  std::uint64_t next = 0;
-  for (const auto* one : *from) {
-    const auto end = std::uint64_t{one->first()} + one->count();
-    if (one->count() == 0 || one->first() < next || end > parts_max)
-      return std::nullopt;
-    made.push_back({one->first(), one->count()});
-    next = end;
-  }
-  return made;
-}
-
-auto write(builder& to, const part_ranges& ranges) {
+std::vector<wire::PartRange> write(const part_ranges& ranges) {
   std::vector<wire::PartRange> made;
   for (const auto& one : ranges)
     made.emplace_back(one.first, one.count);
-  return to.CreateVectorOfStructs(made);
+  return made;
 }
 
-template <class Table>
-chunk_ptr framed(builder& with, flatbuffers::Offset<Table> root) {
-  with.Finish(root);
-  return single_frame<Table>(with);
+chunk_ptr with_parts(const digest& file, const part_ranges& parts, auto create, auto... more) {
+  const auto name = to_wire(file);
+  const auto ranges = write(parts);
+  return make_frame(create, &name, &ranges, more...);
 }
 
 } // namespace
@@ -66,97 +40,52 @@ std::uint64_t count_of(const part_ranges& ranges) {
   return all;
 }
 
-// ---- decoding
-
-std::optional<want_message> decode(const wire::BlocksWant& frame) {
-  return want_message{from_wire(*frame.file())};
+part_ranges ranges_in(const flatbuffers::Vector<const wire::PartRange*>* field) {
+  part_ranges ranges;
+  for (flatbuffers::uoffset_t i = 0; field && i < field->size(); ++i)
+    ranges.push_back({field->Get(i)->first(), field->Get(i)->count()});
+  return ranges;
 }
 
-std::optional<cancel_message> decode(const wire::BlocksCancel& frame) {
-  auto parts = read(frame.parts());
-  return parts ? std::optional{cancel_message{from_wire(*frame.file()), std::move(*parts)}} : std::nullopt;
+std::optional<manifest> manifest_in(const wire::BlocksHave& have) {
+  const auto about = have.manifest() ? decode_manifest(bytes_in(have.manifest())) : std::nullopt;
+  return about && id_of(*about).hash == file_in(have) ? about : std::nullopt;
 }
 
-std::optional<have_message> decode(const wire::BlocksHave& frame) {
-  auto parts = read(frame.parts());
-  if (!parts)
-    return std::nullopt;
-  have_message made{from_wire(*frame.file()), std::nullopt, std::move(*parts)};
-  if (const auto* encoded = frame.manifest()) {
-    made.about = decode_manifest({encoded->data(), encoded->size()});
-    if (!made.about || id_of(*made.about).hash != made.file)
-      return std::nullopt;
-  }
-  return made;
-}
-
-std::optional<get_message> decode(const wire::BlocksGet& frame) {
-  auto parts = read(frame.parts());
-  if (!parts || parts->empty())
-    return std::nullopt;
-  return get_message{from_wire(*frame.file()), std::move(*parts)};
-}
-
-std::optional<refusal_message> decode(const wire::BlocksRefusal& frame) {
-  auto parts = read(frame.parts());
-  if (!parts || parts->empty())
-    return std::nullopt;
-  return refusal_message{from_wire(*frame.file()), std::move(*parts),
-                         frame.why() == 1 ? refusal::missing : refusal::busy};
-}
-
-part_piece view_of(const wire::BlocksPiece& frame) {
-  part_piece made{frame.name()->file(),
-                  frame.name()->number(),
-                  frame.name()->offset(),
-                  {},
-                  {frame.data()->data(), frame.data()->size()}};
-  if (const auto* path = frame.path())
-    made.path = {path->data(), path->size()};
-  return made;
+bool is_valid(const part_ranges& ranges) {
+  std::uint64_t next = 0;
+  return ranges.size() <= ranges_max && std::ranges::all_of(ranges, [&](const part_range& range) {
+           const auto first = std::exchange(next, std::uint64_t{range.first} + range.count);
+           return range.count > 0 && range.first >= first && next <= parts_max;
+         });
 }
 
 std::uint64_t prefix_of(const digest& file) {
   return flatbuffers::ReadScalar<std::uint64_t>(file.data());
 }
 
-// ---- encoding
-
-chunk_ptr encode(const want_message& what) {
-  builder with;
-  const auto file = to_wire(what.file);
-  return framed(with, wire::CreateBlocksWant(with, &file));
+chunk_ptr want_frame(const digest& file) {
+  const auto name = to_wire(file);
+  return make_frame(wire::CreateBlocksWant, &name);
 }
 
-chunk_ptr encode(const cancel_message& what) {
-  builder with;
-  const auto file = to_wire(what.file);
-  const auto parts = write(with, what.parts);
-  return framed(with, wire::CreateBlocksCancel(with, &file, parts));
+chunk_ptr cancel_frame(const digest& file, const part_ranges& parts) {
+  return with_parts(file, parts, wire::CreateBlocksCancelDirect);
 }
 
-chunk_ptr encode(const have_message& what) {
-  builder with;
-  const auto file = to_wire(what.file);
-  flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>> about;
-  if (what.about)
-    about = with.CreateVector(encode(*what.about));
-  const auto parts = write(with, what.parts);
-  return framed(with, wire::CreateBlocksHave(with, &file, about, parts));
+chunk_ptr get_frame(const digest& file, const part_ranges& parts) {
+  return with_parts(file, parts, wire::CreateBlocksGetDirect);
 }
 
-chunk_ptr encode(const get_message& what) {
-  builder with;
-  const auto file = to_wire(what.file);
-  const auto parts = write(with, what.parts);
-  return framed(with, wire::CreateBlocksGet(with, &file, parts));
+chunk_ptr refusal_frame(const digest& file, const part_ranges& parts, refusal why) {
+  return with_parts(file, parts, wire::CreateBlocksRefusalDirect, static_cast<std::uint8_t>(why));
 }
 
-chunk_ptr encode(const refusal_message& what) {
-  builder with;
-  const auto file = to_wire(what.file);
-  const auto parts = write(with, what.parts);
-  return framed(with, wire::CreateBlocksRefusal(with, &file, parts, static_cast<std::uint8_t>(what.why)));
+chunk_ptr have_frame(const digest& file, const std::optional<manifest>& about, const part_ranges& parts) {
+  const auto name = to_wire(file);
+  const auto encoded = about ? encode(*about) : bytes{};
+  const auto ranges = write(parts);
+  return make_frame(wire::CreateBlocksHaveDirect, &name, about ? &encoded : nullptr, &ranges);
 }
 
 std::vector<digest> path_in(byte_view joined) {
@@ -178,7 +107,7 @@ bytes joined(const std::vector<digest>& path) {
 
 std::vector<chunk_ptr> encode(const digest& file, std::uint32_t number, const file_part& what) {
   std::vector<chunk_ptr> made;
-  builder with{piece_size + 1'024};
+  flatbuffers::FlatBufferBuilder with{piece_size + 1'024};
   for (std::size_t offset = 0; offset < what.data.size(); offset += piece_size) {
     with.Clear();
     const auto size = std::min(piece_size, what.data.size() - offset);

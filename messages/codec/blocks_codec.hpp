@@ -1,35 +1,33 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Converts the frames of the block exchange to structs and back (docs/protocols/blocks.md). Pure.
+// The messages of the block exchange (docs/protocols/blocks.md): their table, their limits, and how to make
+// them. Pure.
 #pragma once
 
 #include "messages/codec/manifest.hpp"
-#include "messages/types/chunk.hpp"
-#include "messages/types/frame.hpp"
+#include "messages/codec/message_table.hpp"
+#include "messages/codec/signing.hpp"
+#include "wire/crypto_generated.h" // before the other, which uses it
+
+#include "wire/blocks_generated.h"
 
 #include <optional>
 #include <vector>
 
-namespace troupe::wire {
-struct BlocksWant;
-struct BlocksCancel;
-struct BlocksHave;
-struct BlocksGet;
-struct BlocksPiece;
-struct BlocksRefusal;
-} // namespace troupe::wire
+namespace troupe::blocks {
+inline constexpr message_table exchange_messages{
+  message_row<flat<wire::BlocksWant>>{{0x0901, "blocks.want"}},
+  message_row<flat<wire::BlocksCancel>>{{0x0902, "blocks.cancel"}},
+  message_row<flat<wire::BlocksHave>>{{0x0903, "blocks.have"}},
+  message_row<flat<wire::BlocksGet>>{{0x0904, "blocks.get"}},
+  message_row<batch<wire::BlocksPiece>>{{0x0905, "blocks.piece"}},
+  message_row<flat<wire::BlocksRefusal>>{{0x0906, "blocks.refusal"}}};
+static_assert(has_unique_types(exchange_messages));
+} // namespace troupe::blocks
 
-template <>
-struct troupe::frame_type<troupe::wire::BlocksWant> : std::integral_constant<std::uint16_t, 0x0901> {};
-template <>
-struct troupe::frame_type<troupe::wire::BlocksCancel> : std::integral_constant<std::uint16_t, 0x0902> {};
-template <>
-struct troupe::frame_type<troupe::wire::BlocksHave> : std::integral_constant<std::uint16_t, 0x0903> {};
-template <>
-struct troupe::frame_type<troupe::wire::BlocksGet> : std::integral_constant<std::uint16_t, 0x0904> {};
-template <>
-struct troupe::frame_type<troupe::wire::BlocksPiece> : std::integral_constant<std::uint16_t, 0x0905> {};
-template <>
-struct troupe::frame_type<troupe::wire::BlocksRefusal> : std::integral_constant<std::uint16_t, 0x0906> {};
+template <class Table>
+  requires(troupe::blocks::exchange_messages.type_of<Table>() != 0)
+struct troupe::frame_type<Table>
+  : std::integral_constant<std::uint16_t, troupe::blocks::exchange_messages.type_of<Table>()> {};
 
 namespace troupe::blocks {
 
@@ -47,46 +45,43 @@ using part_ranges = std::vector<part_range>;
 part_ranges ranges_of(const std::vector<std::uint32_t>& numbers);
 /// How many parts these are.
 std::uint64_t count_of(const part_ranges& ranges);
+inline bool contains(const part_ranges& ranges, std::uint32_t number) {
+  return std::ranges::any_of(ranges, [&](const auto& range) { return number - range.first < range.count; });
+}
 
-struct want_message {
-  digest file;
-};
-struct cancel_message {
-  digest file;
-  part_ranges parts = {}; ///< empty: everything
-};
-struct have_message {
-  digest file;
-  std::optional<manifest> about = {};
-  part_ranges parts = {};
-};
-struct get_message {
-  digest file;
-  part_ranges parts;
-};
 enum class refusal : std::uint8_t {
   missing = 1, ///< the peer does not have the parts
   busy = 2,    ///< too much was requested
 };
-struct refusal_message {
-  digest file;
-  part_ranges parts;
-  refusal why;
-};
 
-// Nothing if ranges overlap, are not ascending or go beyond the last possible part, or if there are more than
-// ranges_max; likewise for a manifest that is not that of the file.
-std::optional<want_message> decode(const wire::BlocksWant& frame);
-std::optional<cancel_message> decode(const wire::BlocksCancel& frame);
-std::optional<have_message> decode(const wire::BlocksHave& frame);
-std::optional<get_message> decode(const wire::BlocksGet& frame);
-std::optional<refusal_message> decode(const wire::BlocksRefusal& frame);
+digest file_in(const auto& message) {
+  return from_wire(*message.file());
+}
+part_ranges ranges_in(const flatbuffers::Vector<const wire::PartRange*>* field);
+/// Nothing if there is none, or if it is not that of the file.
+std::optional<manifest> manifest_in(const wire::BlocksHave& have);
+/// False if ranges overlap, are not ascending or go beyond the last possible part, or if there are more than
+/// ranges_max.
+bool is_valid(const part_ranges& ranges);
+inline bool is_valid(const wire::BlocksWant&) {
+  return true;
+}
+/// A request and a refusal must also name a part, and a manifest must be that of the file.
+template <class Table>
+bool is_valid(const Table& message) {
+  const auto ranges = ranges_in(message.parts());
+  if constexpr (std::is_same_v<Table, wire::BlocksHave>)
+    return is_valid(ranges) && (!message.manifest() || manifest_in(message));
+  else
+    return is_valid(ranges) && (!ranges.empty() || std::is_same_v<Table, wire::BlocksCancel>);
+}
 
-chunk_ptr encode(const want_message& what);
-chunk_ptr encode(const cancel_message& what);
-chunk_ptr encode(const have_message& what);
-chunk_ptr encode(const get_message& what);
-chunk_ptr encode(const refusal_message& what);
+chunk_ptr want_frame(const digest& file);
+/// Without parts, it cancels everything.
+chunk_ptr cancel_frame(const digest& file, const part_ranges& parts = {});
+chunk_ptr have_frame(const digest& file, const std::optional<manifest>& about, const part_ranges& parts);
+chunk_ptr get_frame(const digest& file, const part_ranges& parts);
+chunk_ptr refusal_frame(const digest& file, const part_ranges& parts, refusal why);
 
 /// 16 blocks with the proof that they belong to a file.
 struct file_part {
@@ -94,15 +89,6 @@ struct file_part {
   std::vector<digest> path;
 };
 
-/// A piece of a part, as it is in a frame.
-struct part_piece {
-  std::uint64_t file; ///< prefix_of its digest
-  std::uint32_t number;
-  std::size_t offset;
-  byte_view path; ///< only in the first piece
-  byte_view data;
-};
-part_piece view_of(const wire::BlocksPiece& frame);
 /// The first 8 bytes. Pieces name their file by them, as a whole digest in each would add a third to the
 /// traffic besides content.
 std::uint64_t prefix_of(const digest& file);

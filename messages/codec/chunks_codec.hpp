@@ -1,58 +1,44 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Converts the messages about chunks to structs and back (docs/protocols/chunks.md). Addresses of chunks are
-// not verified here. Pure.
+// The messages about chunks (docs/protocols/chunks.md): their tables, their limits, and how to make them.
+// Addresses of chunks are not verified here. Pure.
 #pragma once
 
+#include "messages/codec/message_table.hpp"
 #include "messages/crypto/sha256.hpp"
-#include "messages/types/chunk.hpp"
-#include "messages/types/frame.hpp"
+#include "wire/crypto_generated.h" // before the other, which uses it
+
+#include "wire/chunks_generated.h"
 
 #include <optional>
 #include <string>
 #include <vector>
 
-namespace troupe::wire {
-struct ChunkRequest;
-struct ChunkCancel;
-struct ChunkAnswer;
-struct StreamInvite;
-struct StreamSubscribe;
-struct StreamOffered;
-struct StreamWanted;
-struct StreamDelivery;
-struct StreamUnsubscribe;
-struct StreamQuit;
-struct ChunksSynced;
-struct StreamStored;
-struct StreamRefused;
-} // namespace troupe::wire
+namespace troupe::chunks {
 
-template <>
-struct troupe::frame_type<troupe::wire::ChunkRequest> : std::integral_constant<std::uint16_t, 0x0b01> {};
-template <>
-struct troupe::frame_type<troupe::wire::ChunkCancel> : std::integral_constant<std::uint16_t, 0x0b02> {};
-template <>
-struct troupe::frame_type<troupe::wire::ChunkAnswer> : std::integral_constant<std::uint16_t, 0x0b03> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamInvite> : std::integral_constant<std::uint16_t, 0x0b04> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamSubscribe> : std::integral_constant<std::uint16_t, 0x0b05> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamOffered> : std::integral_constant<std::uint16_t, 0x0b06> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamWanted> : std::integral_constant<std::uint16_t, 0x0b07> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamDelivery> : std::integral_constant<std::uint16_t, 0x0b08> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamUnsubscribe> : std::integral_constant<std::uint16_t, 0x0b09> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamQuit> : std::integral_constant<std::uint16_t, 0x0b0a> {};
-template <>
-struct troupe::frame_type<troupe::wire::ChunksSynced> : std::integral_constant<std::uint16_t, 0x0b0b> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamStored> : std::integral_constant<std::uint16_t, 0x0b0c> {};
-template <>
-struct troupe::frame_type<troupe::wire::StreamRefused> : std::integral_constant<std::uint16_t, 0x0b0d> {};
+inline constexpr message_table retrieval_messages{
+  message_row<flat<wire::ChunkRequest>>{{0x0b01, "chunks.request"}},
+  message_row<flat<wire::ChunkCancel>>{{0x0b02, "chunks.cancel"}},
+  message_row<flat<wire::ChunkAnswer>>{{0x0b03, "chunks.answer"}}};
+inline constexpr message_table stream_messages{
+  message_row<flat<wire::StreamInvite>>{{0x0b04, "chunks.invite"}},
+  message_row<flat<wire::StreamSubscribe>>{{0x0b05, "chunks.subscribe"}},
+  message_row<flat<wire::StreamOffered>>{{0x0b06, "chunks.offered"}},
+  message_row<flat<wire::StreamWanted>>{{0x0b07, "chunks.wanted"}},
+  message_row<batch<wire::StreamDelivery>>{{0x0b08, "chunks.delivery"}},
+  message_row<flat<wire::StreamUnsubscribe>>{{0x0b09, "chunks.unsubscribe"}},
+  message_row<flat<wire::StreamQuit>>{{0x0b0a, "chunks.quit"}},
+  message_row<flat<wire::ChunksSynced>>{{0x0b0b, "chunks.synced"}},
+  message_row<flat<wire::StreamStored>>{{0x0b0c, "chunks.stored"}},
+  message_row<flat<wire::StreamRefused>>{{0x0b0d, "chunks.refused"}}};
+static_assert(has_unique_types(retrieval_messages, stream_messages));
+template <class Table>
+constexpr auto type_of = std::max(retrieval_messages.type_of<Table>(), stream_messages.type_of<Table>());
+
+} // namespace troupe::chunks
+
+template <class Table>
+  requires(troupe::chunks::type_of<Table> != 0)
+struct troupe::frame_type<Table> : std::integral_constant<std::uint16_t, troupe::chunks::type_of<Table>> {};
 
 namespace troupe::chunks {
 
@@ -67,107 +53,78 @@ struct stream_name {
   bytes key;        ///< at most 32 bytes: the number of the bin, or the address of the file
   friend auto operator<=>(const stream_name&, const stream_name&) = default;
 };
-
-struct request_message {
-  std::uint64_t id;
-  digest address;
-  std::uint8_t hops = 0;
-};
-struct cancel_message {
-  std::uint64_t id;
-};
-struct invite_message {
-  stream_name stream;
-  std::uint64_t epoch;
-  std::uint64_t last;
-};
-struct subscribe_message {
-  std::uint32_t id;
-  stream_name stream;
-  std::uint64_t first;
-  std::uint64_t last; ///< 0: open
-};
-struct offered_message {
-  std::uint32_t id;
-  std::uint64_t first;
-  std::uint64_t last;
-  std::uint64_t newest;
-  std::vector<digest> hashes;
-  bytes proof = {};
-};
-struct wanted_message {
-  std::uint32_t id;
-  std::vector<bool> wanted; ///< of the hashes in the offer; decoded with up to 7 more entries
-  std::uint64_t first = 0;  ///< the next range
-  std::uint64_t last = 0;   ///< 0: open
-  bool more = true;
-};
-struct unsubscribe_message {
-  std::uint32_t id;
-};
 enum class quit_reason : std::uint8_t {
   complete = 1,
   unknown_stream = 2,
   too_many = 3,
   failed = 4,
-  unsubscribed = 5, ///< the answer to unsubscribe_message; the id can be used again
-  no_room = 6,      ///< only in refused_message
-};
-struct quit_message {
-  std::uint32_t id;
-  quit_reason why;
-};
-struct refused_message {
-  stream_name stream;
-  quit_reason why;
-};
-struct synced_message {
-  bool synced;
-};
-struct stored_message {
-  stream_name stream;
-  std::uint64_t last;
+  unsubscribed = 5, ///< the answer to StreamUnsubscribe; the id can be used again
+  no_room = 6,      ///< only in StreamRefused
 };
 
-// Nothing if a name, key or proof is too long, a list of hashes has no multiple of 32 bytes or more than
-// batch_max hashes, a range ends before it begins, or a reason is unknown.
-std::optional<request_message> decode(const wire::ChunkRequest& frame);
-std::optional<cancel_message> decode(const wire::ChunkCancel& frame);
-std::optional<invite_message> decode(const wire::StreamInvite& frame);
-std::optional<subscribe_message> decode(const wire::StreamSubscribe& frame);
-std::optional<offered_message> decode(const wire::StreamOffered& frame);
-std::optional<wanted_message> decode(const wire::StreamWanted& frame);
-std::optional<unsubscribe_message> decode(const wire::StreamUnsubscribe& frame);
-std::optional<quit_message> decode(const wire::StreamQuit& frame);
-std::optional<refused_message> decode(const wire::StreamRefused& frame);
-std::optional<synced_message> decode(const wire::ChunksSynced& frame);
-std::optional<stored_message> decode(const wire::StreamStored& frame);
+// ---- reading
 
-chunk_ptr encode(const request_message& what);
-chunk_ptr encode(const cancel_message& what);
-chunk_ptr encode(const invite_message& what);
-chunk_ptr encode(const subscribe_message& what);
-chunk_ptr encode(const offered_message& what);
-chunk_ptr encode(const wanted_message& what);
-chunk_ptr encode(const unsubscribe_message& what);
-chunk_ptr encode(const quit_message& what);
-chunk_ptr encode(const refused_message& what);
-chunk_ptr encode(const synced_message& what);
-chunk_ptr encode(const stored_message& what);
+/// False if a name, key, chunk or proof has a wrong length, a list of hashes has no multiple of 32 bytes or
+/// more than batch_max hashes, a range ends before it begins, or a reason is unknown.
+template <class Table>
+bool is_valid(const Table& message) {
+  bool good = true;
+  if constexpr (requires { message.key(); })
+    good &= message.name()->size() > 0 && message.name()->size() <= 16 && message.key()->size() <= 32;
+  if constexpr (requires { message.data(); })
+    good &=
+      !message.data() || (message.data()->size() >= span_size && message.data()->size() <= chunk_data_max);
+  if constexpr (requires { message.hashes(); })
+    good &= message.hashes()->size() % sizeof(digest) == 0 && message.first() <= message.last() &&
+            message.hashes()->size() <= batch_max * sizeof(digest) &&
+            bytes_in(message.proof()).size() <= proof_max;
+  if constexpr (requires { message.first(); })
+    good &= message.last() == 0 || message.first() <= message.last();
+  if constexpr (requires { message.wanted(); })
+    good &= message.wanted()->size() <= batch_max / 8;
+  if constexpr (requires { message.why(); })
+    good &= message.why() >= 1 && message.why() <= (std::is_same_v<Table, wire::StreamRefused> ? 6 : 5);
+  return good;
+}
+stream_name stream_in(const auto& message) {
+  return {message.name()->str(), to_bytes(bytes_in(message.key()))};
+}
+digest address_in(const wire::ChunkRequest& request);
+std::vector<digest> hashes_in(const wire::StreamOffered& offer);
+/// Whether the hash at this place of the offer is wanted.
+bool is_wanted(const wire::StreamWanted& answer, std::size_t place);
 
-// Chunks are not copied into structs.
-struct answer_view {
-  std::uint64_t id;
-  std::optional<byte_view> data; ///< nothing: not found
-};
-struct delivery_view {
-  std::uint32_t id;
-  byte_view data;
-};
-// Nothing if the data is shorter than a span, or longer than a chunk.
-std::optional<answer_view> view_of(const wire::ChunkAnswer& frame);
-std::optional<delivery_view> view_of(const wire::StreamDelivery& frame);
-chunk_ptr encode_answer(std::uint64_t id, std::optional<byte_view> data);
+// ---- writing; messages/schema/chunks.fbs explains the fields. For the others, make_frame() is enough
+
+chunk_ptr request_frame(std::uint64_t id, const digest& address, std::uint8_t hops);
+/// `chunk` is null if it was not found.
+inline chunk_ptr answer_frame(std::uint64_t id, const bytes* chunk) {
+  return make_frame(wire::CreateChunkAnswerDirect, id, chunk);
+}
+inline chunk_ptr invite_frame(const stream_name& stream, std::uint64_t epoch, std::uint64_t last) {
+  return make_frame(wire::CreateStreamInviteDirect, stream.name.c_str(), &stream.key, epoch, last);
+}
+inline chunk_ptr subscribe_frame(std::uint32_t id, const stream_name& stream, std::uint64_t first,
+                                 std::uint64_t last) {
+  return make_frame(wire::CreateStreamSubscribeDirect, id, stream.name.c_str(), &stream.key, first, last);
+}
+chunk_ptr offered_frame(std::uint32_t id, std::uint64_t first, std::uint64_t last, std::uint64_t newest,
+                        const std::vector<digest>& hashes, const bytes& proof = {});
+chunk_ptr wanted_frame(std::uint32_t id, const std::vector<bool>& wanted, std::uint64_t first,
+                       std::uint64_t last, bool more);
+inline chunk_ptr unsubscribe_frame(std::uint32_t id) {
+  return make_frame(wire::CreateStreamUnsubscribe, id);
+}
+inline chunk_ptr quit_frame(std::uint32_t id, quit_reason why) {
+  return make_frame(wire::CreateStreamQuit, id, static_cast<std::uint8_t>(why));
+}
+inline chunk_ptr refused_frame(const stream_name& stream, quit_reason why) {
+  return make_frame(wire::CreateStreamRefusedDirect, stream.name.c_str(), &stream.key,
+                    static_cast<std::uint8_t>(why));
+}
+inline chunk_ptr stored_frame(const stream_name& stream, std::uint64_t last) {
+  return make_frame(wire::CreateStreamStoredDirect, stream.name.c_str(), &stream.key, last);
+}
 /// Many deliveries in few buffers. Chunks without data are left out.
 std::vector<chunk_ptr> encode_deliveries(std::uint32_t id, const std::vector<bytes>& chunks);
 

@@ -177,7 +177,8 @@ digest file_splitter::finish() {
 
 // ---- reading
 
-file_joiner::file_joiner(const digest& root, std::uint64_t first) : first_(first) {
+file_joiner::file_joiner(const digest& root, std::uint64_t first, std::uint64_t end)
+  : first_(first), end_(end) {
   constexpr auto unknown = ~std::uint64_t{0}; // until the root has come
   parts_.emplace(0, part{root, unknown});
 }
@@ -243,7 +244,7 @@ void file_joiner::fill(std::uint64_t offset, byte_view content) {
   const auto each = span_below(span);
   for (std::size_t i = 0; i < content.size() / sizeof(digest); ++i) {
     const auto size = std::min(each, span - i * each);
-    if (offset + i * each + size > first_)
+    if (offset + i * each + size > first_ && offset + i * each < end_)
       parts_.emplace(offset + i * each, part{address_at(content, i), size});
   }
 }

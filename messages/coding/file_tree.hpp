@@ -80,7 +80,8 @@ expected<std::uint64_t, tree_errc> checked_span(byte_view chunk);
 /// error, the rest of the file cannot be read.
 class file_joiner {
 public:
-  file_joiner(const digest& root, std::uint64_t first);
+  /// It needs no chunk that has only bytes from `end` on.
+  file_joiner(const digest& root, std::uint64_t first, std::uint64_t end = ~std::uint64_t{0});
 
   /// Chunks to get next, in the order in which they are needed. Intermediate chunks are needed earlier than
   /// those of the file itself. `ahead`: how many may be on their way or waiting to be taken.
@@ -105,6 +106,7 @@ private:
   void fill(std::uint64_t offset, byte_view content);
 
   std::uint64_t first_;
+  std::uint64_t end_;
   std::optional<std::uint64_t> size_;
   std::map<std::uint64_t, part> parts_;          // what was not taken yet, by offset in the file
   std::multimap<digest, std::uint64_t> awaited_; // offsets of the parts that wait for a chunk

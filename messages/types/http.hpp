@@ -30,6 +30,8 @@ public:
   /// Before the first piece, allows the body of a request to be longer than usual, and to take as long as it
   /// needs.
   virtual void allow(std::uint64_t bytes_max) { static_cast<void>(bytes_max); }
+  /// All of its bytes, if that is known before the first piece.
+  virtual std::optional<std::uint64_t> known_size() const { return std::nullopt; }
 };
 
 using http_fields = std::vector<std::pair<std::string, std::string>>;

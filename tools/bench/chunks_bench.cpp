@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe bench chunks`: how fast chunks are hashed, stored, synchronised and retrieved. Crypto++ and dd do
 // comparable work in the same call.
-#include "actors/chunks/chunk_store.hpp"
+#include "actors/chunks/store/chunk_store.hpp"
 #include "actors/store/folder_storage.hpp"
 #include "actors/store/lmdb_record_store.hpp"
 #include "messages/codec/chunks_codec.hpp"
@@ -111,16 +111,17 @@ double storing_seconds(std::size_t count) {
   random_stream rng{count};
   bytes data(stored_together * chunks::chunk_data_max);
   rng.fill(data);
-  std::vector<chunks::chunk_store::item> items;
+  std::vector<store::value_store::value> items;
   for (std::size_t i = 0; i < stored_together; ++i)
     items.push_back({{}, byte_view{data}.subspan(i * chunks::chunk_data_max, chunks::chunk_data_max)});
   const auto begun = std::chrono::steady_clock::now();
   for (std::size_t done = 0; done < count; done += stored_together) {
     for (auto& one : items)
-      rng.fill(one.address);
-    or_throw(into->put(std::span{items}.first(std::min(stored_together, count - done))));
+      rng.fill(one.key);
+    items.resize(std::min(stored_together, count - done));
+    or_throw(into->put({items}));
   }
-  or_throw(into->sync());
+  or_throw(values.store->sync());
   return bench::seconds_since(begun);
 }
 

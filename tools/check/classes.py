@@ -14,7 +14,6 @@ CLASS_LINES_MAX = 500
 # Classes that were longer before there was a limit. Add none, and raise no number.
 LONG_CLASSES = {
     "troupe::blocks::download": 550,
-    "troupe::chunks::chunk_store": 650,
     "troupe::peer::peers_shell": 950,
     "troupe::peer::session": 600,
 }

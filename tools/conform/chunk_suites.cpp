@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The suites about chunks: which ones a node gets, which ones it has, and their addresses.
-#include "actors/chunks/intervals.hpp"
-#include "actors/chunks/sync_bins.hpp"
+#include "actors/chunks/sync/intervals.hpp"
+#include "actors/chunks/sync/sync_bins.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/coding/chunk_tree.hpp"
 #include "tools/conform/suites.hpp"

@@ -9,14 +9,20 @@
 
 namespace troupe {
 
+/// The answer to something that an actor has asked for, with what that actor does next (promise.hpp).
+struct resume {
+  std::function<void()> run;
+};
 struct call;
-using caller_handle = handle<takes<call>>;
+using caller_handle = handle<takes<call>, takes<resume>>;
 
 struct call {
   std::function<void(caller_handle::pointer self)> run; ///< must not block
 };
 
 caller_handle spawn_caller(caf::actor_system& system, node_context context);
+/// Runs code of a user. Its exceptions are logged, and go no further.
+void run_guarded(const node_context& context, const std::function<void()>& callback);
 
 /// Sends a request from outside the actor system. Calls `then` with the answer, or `failed` with the error,
 /// on a thread of the system.

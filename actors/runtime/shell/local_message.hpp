@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Messages that never leave the process. For each list of types that is sent, CAF generates three classes
-// with some sixty functions, most of them to print and serialise. These messages need none of that, so one
-// class holds them all, and a type costs three small functions (docs/decisions/0022-build-time.md).
+// Messages that never leave the process. CAF generates about sixty functions for each type of message, mostly
+// to print and serialise it, and that slows the build. Local messages need neither, so they all travel in one
+// wrapper class, which needs three small functions per type (docs/decisions/0022-build-time.md).
 // Only send.hpp uses this.
 #pragma once
 

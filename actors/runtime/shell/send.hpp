@@ -74,6 +74,16 @@ void post(const Handle& to, Parts&&... parts) {
     caf::anon_send(to, std::forward<Parts>(parts)...);
 }
 
+/// The same, but ahead of the messages waiting in the mailbox.
+template <class Handle, class... Parts>
+  requires local_message::goes_to<Handle, Parts...>
+void post_urgent(const Handle& to, Parts&&... parts) {
+  if (to)
+    to->enqueue(local_message::make(nullptr, caf::make_message_id(caf::message_priority::high),
+                                    {local_message::pass<Parts>(parts)...}),
+                nullptr);
+}
+
 /// Sends a one-way message after `delay`, on the actor system's clock. It cannot be cancelled; shells use
 /// their timer table instead.
 template <class Self, class Handle, class Rep, class Period, class... Parts>

@@ -30,6 +30,19 @@ struct child {
   caf::actor address;
 };
 
+/// True for the handle of a supervisor that is an actor of its own (supervisor_interface.hpp).
+template <class Handle>
+inline constexpr bool is_supervisor = false;
+
+/// Gives a supervisor all the time that its children need to stop, unless the user has chosen a time.
+template <class Start>
+child_spec spec_for(child_spec spec) {
+  using started = std::invoke_result_t<Start, caf::actor_system&, const node_context&>;
+  if (is_supervisor<started> && spec.stop_within == child_spec{}.stop_within)
+    spec.stop_within = child_spec::no_deadline;
+  return spec;
+}
+
 /// Makes a child with a stable address from spawn_proxy<Handle>. The handle may be null if
 /// nobody sends to the child.
 template <class Handle, class Start>
@@ -39,7 +52,7 @@ child make_child(child_spec spec, const Handle& address, Start start) {
     const Handle started = start(system, context);
     return caf::actor_cast<caf::strong_actor_ptr>(started);
   };
-  return {std::move(spec), std::move(begin), caf::actor_cast<caf::actor>(address)};
+  return {spec_for<Start>(std::move(spec)), std::move(begin), caf::actor_cast<caf::actor>(address)};
 }
 
 /// Makes a child without a proxy.
@@ -48,7 +61,7 @@ child make_child(child_spec spec, Start start) {
   auto begin = [start](caf::actor_system& system, const node_context& context) {
     return caf::actor_cast<caf::strong_actor_ptr>(start(system, context));
   };
-  return {std::move(spec), std::move(begin), {}};
+  return {spec_for<Start>(std::move(spec)), std::move(begin), {}};
 }
 
 struct supervisor_hooks {

@@ -17,6 +17,8 @@ struct stop_child {
 };
 
 using supervisor_handle = handle<answers<caf::strong_actor_ptr, start_child>, takes<stop_child>>;
+template <>
+inline constexpr bool is_supervisor<supervisor_handle> = true;
 
 /// Starts the children in order. As a child of another supervisor it is permanent; if it gives up, it ends
 /// with an error, which its supervisor then handles.

@@ -31,15 +31,11 @@ expected<std::shared_ptr<record_store>, explained> open_index(const fs::path& fo
     .map([](auto made) -> std::shared_ptr<record_store> { return made; });
 }
 
-} // namespace
-
+/// `log`: used in place of the folder, if it is not null.
 expected<value_store::opened, explained> open_values(const fs::path& folder, std::shared_ptr<storage> log,
                                                      const peer_id& identity, value_store::options how) {
   std::shared_ptr<record_store> index = std::make_shared<memory_record_store>();
-  if (!log && folder.empty()) {
-    log = std::make_shared<memory_storage>();
-    how.quota = std::min(how.quota, memory_quota_max);
-  } else if (!log) {
+  if (!log) {
     std::error_code failed;
     fs::create_directories(folder / "log", failed);
     if (failed)
@@ -55,6 +51,21 @@ expected<value_store::opened, explained> open_values(const fs::path& folder, std
   if (!opened)
     return cannot_open(folder, describe(opened.error()));
   return *std::move(opened);
+}
+
+} // namespace
+
+std::function<expected<value_store::opened, explained>()>
+values_in(const data_directory* directory,
+          const std::function<std::shared_ptr<storage>(const std::string&)>& logs, const std::string& name,
+          const peer_id& identity, value_store::options how) {
+  const auto folder = directory ? directory->path() / name : fs::path{};
+  auto log = logs ? logs(name) : nullptr;
+  if (!log && !directory) {
+    log = std::make_shared<memory_storage>();
+    how.quota = std::min(how.quota, memory_quota_max);
+  }
+  return [=] { return open_values(folder, log, identity, how); };
 }
 
 } // namespace troupe::store

@@ -2,6 +2,7 @@
 // Opens the value store of a service in the node's data directory. Blocking.
 #pragma once
 
+#include "actors/store/data_directory.hpp"
 #include "actors/store/segments/value_store.hpp"
 #include "messages/types/peer_id.hpp"
 
@@ -11,10 +12,19 @@ namespace troupe::store {
 
 constexpr std::uint64_t memory_quota_max = 1u << 30; ///< bytes, for nodes without a data directory
 
-/// `folder`: where the values are; empty: in memory. `log`: used in place of the folder, if it is not null.
-/// The error is one line for the user.
-expected<value_store::opened, explained> open_values(const std::filesystem::path& folder,
-                                                     std::shared_ptr<storage> log, const peer_id& identity,
-                                                     value_store::options how);
+/// Makes a function that opens the values called `name`, each time with what was stored before. They are in
+/// the storage that `logs` has under that name, or in the data directory, or else in memory. Both may be
+/// null. Its error is one line for the user.
+std::function<expected<value_store::opened, explained>()>
+values_in(const data_directory* directory,
+          const std::function<std::shared_ptr<storage>(const std::string&)>& logs, const std::string& name,
+          const peer_id& identity, value_store::options how);
+
+/// For map_error(): makes a line for the user that begins with `task`, the step of opening that failed.
+inline auto as_disk_error(std::string task) {
+  return [task = std::move(task)](store_errc why) {
+    return explained{task + ": " + std::string{describe(why)} + " (check the disk)"};
+  };
+}
 
 } // namespace troupe::store

@@ -60,7 +60,7 @@ value_index::value value_in(byte_view from) {
   return made;
 }
 
-value_index::collection collection_in(const digest& id, byte_view from) {
+value_index::collection_entry collection_in(const digest& id, byte_view from) {
   unpacker fields{from};
   const auto expires = fields.u64();
   return {id, expires, to_bytes(fields.text())};
@@ -104,7 +104,8 @@ expected<std::optional<log_place>, store_errc> value_index::find_part(const dige
   });
 }
 
-expected<std::optional<value_index::collection>, store_errc> value_index::find_collection(const digest& id) {
+expected<std::optional<value_index::collection_entry>, store_errc>
+value_index::find_collection(const digest& id) {
   return find(key_of(collection_kind, id)).map([&](const auto& found) {
     return found ? std::optional{collection_in(id, *found)} : std::nullopt;
   });
@@ -140,7 +141,7 @@ void value_index::set_part(const digest& collection, std::uint32_t number,
   set(part_key(collection, number), to ? std::optional{packed(*to)} : std::nullopt);
 }
 
-void value_index::set_collection(const digest& id, const std::optional<collection>& to) {
+void value_index::set_collection(const digest& id, const std::optional<collection_entry>& to) {
   set(key_of(collection_kind, id),
       to ? std::optional{packer{}.u64(to->expires_ms).text(to->content).take()} : std::nullopt);
 }
@@ -156,9 +157,9 @@ void value_index::lose_part(const digest& collection, std::uint32_t number) {
 
 expected<void, store_errc> value_index::commit() {
   std::vector<record_change> all;
-  for (auto& [key, value] : std::exchange(changes_, {})) {
-    unsynced_ += key.size() + (value ? value->size() : 0) + record_overhead;
-    all.push_back({key, std::move(value)});
+  for (auto& [key, content] : std::exchange(changes_, {})) {
+    unsynced_ += key.size() + (content ? content->size() : 0) + record_overhead;
+    all.push_back({key, std::move(content)});
   }
   return in_->write(all);
 }
@@ -206,8 +207,8 @@ expected<std::vector<std::pair<digest, std::uint32_t>>, store_errc> value_index:
     .map([&] { return std::move(made); });
 }
 
-expected<std::vector<value_index::collection>, store_errc> value_index::collections() {
-  std::vector<collection> made;
+expected<std::vector<value_index::collection_entry>, store_errc> value_index::collections() {
+  std::vector<collection_entry> made;
   return each(key_of(collection_kind),
               [&](const record& one) { made.push_back(collection_in(id_in(one.key), one.value)); })
     .map([&] { return std::move(made); });

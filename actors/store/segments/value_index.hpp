@@ -20,7 +20,7 @@ public:
     std::uint32_t sum = 0;        ///< CRC-32C of its data
     std::uint32_t references = 0; ///< by parts
   };
-  struct collection {
+  struct collection_entry {
     digest id;
     std::uint64_t expires_ms; ///< since 1970; 0: never
     bytes content;
@@ -30,7 +30,7 @@ public:
 
   expected<std::optional<value>, store_errc> find_value(const digest& key);
   expected<std::optional<log_place>, store_errc> find_part(const digest& collection, std::uint32_t number);
-  expected<std::optional<collection>, store_errc> find_collection(const digest& id);
+  expected<std::optional<collection_entry>, store_errc> find_collection(const digest& id);
   /// The place up to which the log is covered.
   expected<std::optional<log_place>, store_errc> find_end();
   /// Whether a part was forgotten without its values, which so have too many references.
@@ -39,7 +39,7 @@ public:
   // These changes wait until commit(), which makes all of them or none.
   void set_value(const digest& key, const std::optional<value>& to);
   void set_part(const digest& collection, std::uint32_t number, const std::optional<log_place>& to);
-  void set_collection(const digest& id, const std::optional<collection>& to);
+  void set_collection(const digest& id, const std::optional<collection_entry>& to);
   void set_end(log_place to);
   /// Forgets a part whose values are not known.
   void lose_part(const digest& collection, std::uint32_t number);
@@ -49,7 +49,7 @@ public:
   expected<void, store_errc> each_value(const std::function<void(const digest&, const value&)>& visit);
   expected<std::vector<std::uint32_t>, store_errc> parts_of(const digest& collection);
   expected<std::vector<std::pair<digest, std::uint32_t>>, store_errc> all_parts();
-  expected<std::vector<collection>, store_errc> collections();
+  expected<std::vector<collection_entry>, store_errc> collections();
   /// The ids of those whose time is over.
   expected<std::vector<digest>, store_errc> expired(std::uint64_t now_ms);
   /// Collections that have parts, but were never declared.

@@ -225,8 +225,8 @@ expected<std::optional<part_record>, store_errc> value_log::read_part(log_place 
 }
 
 std::uint64_t value_log::size_of(std::uint32_t segment) const {
-  const auto found = sizes_.find(segment);
-  return found == sizes_.end() ? 0 : found->second;
+  const auto entry = sizes_.find(segment);
+  return entry == sizes_.end() ? 0 : entry->second;
 }
 
 void value_log::set_size(std::uint32_t segment, std::uint64_t size) {

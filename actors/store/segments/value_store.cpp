@@ -142,8 +142,8 @@ value_store::result value_store::apply(const value_log::found& what) {
   if (const auto* part = std::get_if<part_record>(&what.what))
     done = apply(*part, what);
   else if (const auto* collection = std::get_if<collection_record>(&what.what))
-    index_.set_collection(
-      collection->id, value_index::collection{collection->id, collection->expires_ms, collection->content});
+    index_.set_collection(collection->id, value_index::collection_entry{
+                                            collection->id, collection->expires_ms, collection->content});
   else
     done = remove_all(std::get<removal_record>(what.what).collection);
   return done.and_then([&] { return index_.commit(); });

@@ -29,7 +29,7 @@ public:
     digest key;
     byte_view data; ///< may be empty if the value is stored already
   };
-  using collection = value_index::collection;
+  using collection_entry = value_index::collection_entry;
 
   /// What was found when the store was opened.
   struct opened {
@@ -43,7 +43,7 @@ public:
                                            options how);
 
   /// Makes a collection, or changes it.
-  expected<void, store_errc> declare(const collection& what) {
+  expected<void, store_errc> declare(const collection_entry& what) {
     discarded_.erase(what.id);
     return append(collection_record{what.id, what.expires_ms, what.content}, {});
   }
@@ -93,10 +93,10 @@ public:
   expected<std::vector<std::uint32_t>, store_errc> parts_of(const digest& collection) {
     return index_.parts_of(collection);
   }
-  expected<std::optional<collection>, store_errc> find(const digest& id) {
+  expected<std::optional<collection_entry>, store_errc> find(const digest& id) {
     return index_.find_collection(id);
   }
-  expected<std::vector<collection>, store_errc> collections() { return index_.collections(); }
+  expected<std::vector<collection_entry>, store_errc> collections() { return index_.collections(); }
 
   /// How many of these collections, from the first on, have to be removed so that used() falls by at least
   /// `size` bytes. Fails with quota_exceeded if all are not enough. Changes nothing.

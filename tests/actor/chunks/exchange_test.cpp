@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actors that exchange chunks with a peer, when messages cross or actors restart. The test is the peer.
 #include "actors/chunks/exchange_interface.hpp"
-#include "actors/chunks/file_stream.hpp"
+#include "actors/chunks/sync/file_stream.hpp"
 #include "actors/runtime/shell/supervisor_interface.hpp"
 #include "actors/store/memory_record_store.hpp"
 #include "actors/store/memory_storage.hpp"

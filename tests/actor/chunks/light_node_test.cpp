@@ -2,7 +2,7 @@
 // How files get from a light node to a full one and back, with the actors of both on a simulated network.
 #include "actors/chunks/chunks_interface.hpp"
 
-#include "actors/chunks/file_stream.hpp"
+#include "actors/chunks/sync/file_stream.hpp"
 #include "actors/runtime/shell/supervisor_interface.hpp"
 #include "actors/store/memory_record_store.hpp"
 #include "actors/store/memory_storage.hpp"

@@ -2,7 +2,7 @@
 // A store of chunks on a disk in memory, for its tests.
 #pragma once
 
-#include "actors/chunks/chunk_store.hpp"
+#include "actors/chunks/store/chunk_store.hpp"
 
 #include "actors/overlay/address.hpp"
 #include "messages/types/random_stream.hpp"

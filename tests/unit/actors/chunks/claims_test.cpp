@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "actors/chunks/claims.hpp"
+#include "actors/chunks/sync/claims.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How a light node reads a file from the streams of full nodes. Some lack chunks, lie, or say nothing.
-#include "actors/chunks/downloads.hpp"
+#include "actors/chunks/files/downloads.hpp"
 
-#include "actors/chunks/file_stream.hpp"
+#include "actors/chunks/sync/file_stream.hpp"
 #include "actors/peer/send_lane.hpp"
 #include "actors/runtime/timer_table.hpp"
 #include "messages/crypto/keys.hpp"

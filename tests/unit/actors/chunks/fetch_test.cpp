@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Whom a fetch asks, when it asks somebody else, and what those who wait for the chunk get. The test is all
 // nodes.
-#include "actors/chunks/fetch.hpp"
+#include "actors/chunks/retrieval/fetch.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Reading a file whose chunks come in any order, late, or never.
-#include "actors/chunks/file_reader.hpp"
+#include "actors/chunks/files/file_reader.hpp"
 
 #include "messages/types/random_stream.hpp"
 

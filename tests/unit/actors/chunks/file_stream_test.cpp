@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How a file gets from one node to another: what is sent, what the receiver makes itself, and what it
 // refuses.
-#include "actors/chunks/file_stream.hpp"
+#include "actors/chunks/sync/file_stream.hpp"
 
 #include "messages/types/random_stream.hpp"
 

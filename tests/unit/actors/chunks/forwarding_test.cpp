@@ -2,7 +2,7 @@
 // A network of nodes that fetch chunks from each other in virtual time. It shows whether the rules of
 // `next_hop` and `fetch` work together: requests find the chunk after few hops, and fail soon if nobody has
 // it.
-#include "actors/chunks/fetch.hpp"
+#include "actors/chunks/retrieval/fetch.hpp"
 #include "actors/overlay/kademlia.hpp"
 #include "messages/types/random_stream.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // To which full nodes a light node gives its files, and when it gives up.
-#include "actors/chunks/handover.hpp"
+#include "actors/chunks/sync/handover.hpp"
 
 #include "actors/runtime/timer_table.hpp"
 #include "messages/crypto/keys.hpp"

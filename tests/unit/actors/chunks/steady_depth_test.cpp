@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A lower depth counts only after some time, as connections may be missing for a moment.
-#include "actors/chunks/steady_depth.hpp"
+#include "actors/chunks/sync/steady_depth.hpp"
 
 #include <catch2/catch.hpp>
 

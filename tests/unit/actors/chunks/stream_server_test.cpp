@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What a node offers and sends one peer, in which order, and how it treats a peer that breaks the rules.
-#include "actors/chunks/stream_server.hpp"
+#include "actors/chunks/sync/stream_server.hpp"
 
 #include "actors/peer/send_lane.hpp"
 #include "actors/runtime/timer_table.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Both sides of a stream, with stores that are slow and change, and connections that are lost.
-#include "actors/chunks/stream_server.hpp"
-#include "actors/chunks/syncer.hpp"
+#include "actors/chunks/sync/stream_server.hpp"
+#include "actors/chunks/sync/syncer.hpp"
 #include "actors/runtime/timer_table.hpp"
 #include "messages/types/random_stream.hpp"
 #include "tests/support/stream_frames.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How a node gets the chunks of a peer's stream, and what it refuses.
-#include "actors/chunks/syncer.hpp"
+#include "actors/chunks/sync/syncer.hpp"
 
 #include "actors/runtime/timer_table.hpp"
 #include "tests/support/stream_frames.hpp"

@@ -7,12 +7,10 @@
 #include "messages/coding/chunk_tree.hpp"
 #include "tools/lab/cluster/node_life.hpp"
 #include "tools/lab/services/chunks/chunks.hpp"
-#include "wire/crypto_generated.h" // before the other, which uses it
-
-#include "wire/chunks_generated.h"
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 namespace troupe::lab {
 namespace {
@@ -37,14 +35,13 @@ chunk_ptr half_a_hash(std::uint32_t id, std::uint64_t first) {
   return single_frame<wire::StreamOffered>(with);
 }
 
-/// The message in a frame. Nothing if it is another one, or malformed.
+/// The message in a frame. Null if it is another one, or malformed.
 template <class Table>
-auto message_in(const frame_run& run, const frame_run::item& item) {
-  using message = decltype(chunks::decode(std::declval<const Table&>()));
+flat<Table> message_in(const frame_run& run, const frame_run::item& item) {
   if (item.type != frame_type_v<Table>)
-    return message{};
+    return {};
   const auto frame = flat<Table>::adopt(run.owner, run.owner->data() + item.offset, item.length);
-  return frame ? chunks::decode(**frame) : message{};
+  return frame && chunks::is_valid(**frame) ? *frame : flat<Table>{};
 }
 
 /// Carries out a role. It is called in the actors of several peers, and has no state.
@@ -57,28 +54,30 @@ struct chunk_liar {
   }
 
   // Each returns whether it has taken the message from the service.
-  bool asked(const peer_id& by, const chunks::request_message& what) const {
-    if (how == chunk_lie::false_chunks)
-      say(by, chunks::retrieval_protocol, chunks::encode_answer(what.id, invented_chunk(what.id)));
-    else if (how == chunk_lie::no_answers && what.id % 2 == 0) // the others wait for an answer
-      say(by, chunks::retrieval_protocol, chunks::encode_answer(what.id, std::nullopt));
+  bool asked(const peer_id& by, const wire::ChunkRequest& what) const {
+    if (const auto chunk = invented_chunk(what.id()); how == chunk_lie::false_chunks)
+      say(by, chunks::retrieval_protocol, chunks::answer_frame(what.id(), &chunk));
+    else if (how == chunk_lie::no_answers && what.id() % 2 == 0) // the others wait for an answer
+      say(by, chunks::retrieval_protocol, chunks::answer_frame(what.id(), nullptr));
     return how == chunk_lie::false_chunks || how == chunk_lie::no_answers;
   }
-  bool subscribed(const peer_id& by, const chunks::subscribe_message& what) const {
+  bool subscribed(const peer_id& by, const wire::StreamSubscribe& what) const {
     if (how == chunk_lie::endless_streams)
-      offer(by, what.id, what.first);
+      offer(by, what.id(), what.first());
     return how == chunk_lie::endless_streams;
   }
-  bool answered(const peer_id& by, const chunks::wanted_message& what) const {
+  bool answered(const peer_id& by, const wire::StreamWanted& what) const {
     if (how == chunk_lie::endless_streams) {
-      if (what.more)
-        offer(by, what.id, what.first);
+      if (what.more())
+        offer(by, what.id(), what.first());
       return true;
     }
-    const auto wanted = std::ranges::count(what.wanted, true);
+    int wanted = 0;
+    for (const auto bits : bytes_in(what.wanted()))
+      wanted += std::popcount(bits);
     if (how == chunk_lie::false_chunks && wanted > 0)
-      for (auto& some :
-           chunks::encode_deliveries(what.id, {static_cast<std::size_t>(wanted), invented_chunk(what.id)}))
+      for (auto& some : chunks::encode_deliveries(
+             what.id(), {static_cast<std::size_t>(wanted), invented_chunk(what.id())}))
         say(by, chunks::streams_protocol, std::move(some));
     return wanted > 0 && (how == chunk_lie::false_chunks || how == chunk_lie::no_deliveries);
   }
@@ -87,10 +86,10 @@ struct chunk_liar {
   void offer(const peer_id& to, std::uint32_t id, std::uint64_t first) const {
     if (id % 3 == 0)
       return say(to, chunks::streams_protocol, half_a_hash(id, first));
-    chunks::offered_message lie{id, first, first, first + 1'000'000, {}};
+    std::vector<digest> hashes;
     if (id % 3 == 1)
-      random_stream{first}.fill(lie.hashes.emplace_back());
-    say(to, chunks::streams_protocol, encode(lie));
+      random_stream{first}.fill(hashes.emplace_back());
+    say(to, chunks::streams_protocol, chunks::offered_frame(id, first, first, first + 1'000'000, hashes));
   }
 
   bool takes(const peer_id& from, const frame_run& run, const frame_run::item& item) const {

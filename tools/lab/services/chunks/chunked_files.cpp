@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/chunks/chunked_files.hpp"
 
-#include "actors/chunks/chunks_interface.hpp"
+#include "actors/chunks/exchange_interface.hpp"
 #include "node/tree/node_tree.hpp"
 #include "tools/lab/workload/compare_body.hpp"
 
@@ -113,35 +113,28 @@ std::shared_ptr<const chunked_files::audit> chunked_files::ask_stores(const over
   for (auto& [who, wanted] : assign(tables)) {
     ++made->open;
     const tree_host on{*nodes_->life(who)->tree()};
-    const auto parts = std::any_cast<chunks::running>(*on.handles_of("chunks"));
-    post(parts.store, chunks::store_job{[=, all = shared_from_this(), who = who,
-                                         wanted = std::move(wanted)](chunks::chunk_store& in) {
-           const auto count = all->lacking(in, wanted);
-           all->at_->hand_over([=, size = wanted.size()] {
-             --made->open;
-             if (count > 0)
-               made->flaw =
-                 fmt::format("{} lacks {} of {} chunks that it should store", node_name(who), count, size);
-           });
-         }});
+    const auto service = std::any_cast<chunks::service_pointer>(*on.handles_of("chunks"));
+    std::vector<digest> addresses;
+    chunks::chunk_batch placed{{}, shared_from_this()};
+    for (const auto index : wanted) {
+      addresses.push_back(chunks_[index].address);
+      if (places_)
+        placed.chunks.push_back({chunks_[index].address, chunks_[index].data});
+    }
+    store::tell<&chunks::chunk_store::put>(service->store, {std::move(placed)});
+    const auto judge = [made, all = shared_from_this(), who = who, size = wanted.size()](const auto& found) {
+      const auto count = found ? static_cast<std::size_t>(std::ranges::count(*found, bytes{})) : size;
+      all->at_->hand_over([=] {
+        --made->open;
+        if (count > 0)
+          made->flaw =
+            fmt::format("{} lacks {} of {} chunks that it should store", node_name(who), count, size);
+      });
+    };
+    store::ask<&chunks::chunk_store::read>(service->store, {std::move(addresses)}, service->links.caller,
+                                           judge);
   }
   return made;
-}
-
-/// How many of these chunks the store does not have. Runs on its thread.
-std::size_t chunked_files::lacking(chunks::chunk_store& in, const wanted_chunks& wanted) const {
-  std::vector<digest> addresses;
-  std::vector<chunks::chunk_store::item> placed;
-  for (const auto index : wanted) {
-    const auto& chunk = chunks_[index];
-    addresses.push_back(chunk.address);
-    if (places_)
-      placed.push_back({chunk.address, chunk.data});
-  }
-  if (!placed.empty() && !in.put(placed))
-    return wanted.size();
-  const auto known = in.has(addresses);
-  return known ? static_cast<std::size_t>(std::ranges::count(*known, false)) : wanted.size();
 }
 
 void chunked_files::tell_audit(const std::string& flaw) {

@@ -9,10 +9,6 @@
 
 #include <deque>
 
-namespace troupe::chunks {
-class chunk_store;
-}
-
 namespace troupe::lab {
 
 class chunked_files : public std::enable_shared_from_this<chunked_files> {
@@ -78,7 +74,6 @@ private:
   void put(std::size_t index);
   void was_put(std::size_t index, std::uint64_t life, const std::string& error);
   std::map<node_index, wanted_chunks> assign(const overlay_tables& tables);
-  std::size_t lacking(chunks::chunk_store& in, const wanted_chunks& wanted) const;
   void read_more(node_index who);
   void was_read(node_index who, std::size_t index, const std::string& error, bool is_wrong);
   void tell(node_index who, chunk_event::step which, std::size_t count, std::string error) const;

@@ -59,20 +59,11 @@ void add_chunks(service_tables& to) {
                       new_check<readable_check>, false},
                    });
   to.actors.insert(to.actors.end(), {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch",
-                                     "upstream", "downstream", "syncer", "downloads"});
-  to.frames.insert(to.frames.end(), {{frame_type_v<wire::ChunkRequest>, "chunks.request"},
-                                     {frame_type_v<wire::ChunkCancel>, "chunks.cancel"},
-                                     {frame_type_v<wire::ChunkAnswer>, "chunks.answer"},
-                                     {frame_type_v<wire::StreamInvite>, "chunks.invite"},
-                                     {frame_type_v<wire::StreamSubscribe>, "chunks.subscribe"},
-                                     {frame_type_v<wire::StreamOffered>, "chunks.offered"},
-                                     {frame_type_v<wire::StreamWanted>, "chunks.wanted"},
-                                     {frame_type_v<wire::StreamDelivery>, "chunks.delivery"},
-                                     {frame_type_v<wire::StreamUnsubscribe>, "chunks.unsubscribe"},
-                                     {frame_type_v<wire::StreamQuit>, "chunks.quit"},
-                                     {frame_type_v<wire::ChunksSynced>, "chunks.synced"},
-                                     {frame_type_v<wire::StreamStored>, "chunks.stored"},
-                                     {frame_type_v<wire::StreamRefused>, "chunks.refused"}});
+                                     "streams", "syncer", "downloads"});
+  for (const auto& row : chunks::retrieval_messages.rows)
+    to.frames.push_back({row.type, row.name});
+  for (const auto& row : chunks::stream_messages.rows)
+    to.frames.push_back({row.type, row.name});
   add_chunk_liars(to);
 }
 

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Nodes that exchange parts of files and do it badly. They claim to have all of each file that somebody
 // wants.
-#include "actors/blocks/network_actor.hpp"
-#include "actors/peer/lane_sink_interface.hpp"
+#include "actors/blocks/exchange_interface.hpp"
 #include "actors/runtime/shell/spawn.hpp"
 #include "messages/codec/frame_writer.hpp"
 #include "messages/coding/block_tree.hpp"
 #include "tools/lab/cluster/peers_life.hpp"
 #include "tools/lab/services/files/files.hpp"
-#include "wire/crypto_generated.h" // before the other, which uses it
-
-#include "wire/blocks_generated.h"
 
 #include <algorithm>
 #include <array>
@@ -27,11 +23,7 @@ enum class file_lie : std::uint8_t { other_content, other_tree, nothing, drip, g
 constexpr std::array<std::string_view, 5> file_lies{"false-parts", "false-proofs", "withhold-parts",
                                                     "drip-parts", "greedy-reader"};
 
-using liar_front =
-  handle<takes<peer::received, flat<wire::BlocksWant>>, takes<peer::received, flat<wire::BlocksCancel>>,
-         takes<peer::received, flat<wire::BlocksHave>>, takes<peer::received, flat<wire::BlocksGet>>,
-         takes<peer::received, flat<wire::BlocksRefusal>>,
-         takes<peer::received, batch<wire::BlocksPiece>>>::extend_with<peer::subscriber>;
+using liar_front = peer::with_messages<peer::subscriber, exchange_messages>;
 using liar_inside = with_timers<liar_front>;
 
 struct liar_state {
@@ -93,37 +85,42 @@ struct file_liar {
     send(self, peers, peer::send_frames{to, exchange_protocol, std::move(what)});
   }
   void claim(const peer_id& to, const manifest& about) const {
-    say(to, encode(have_message{id_of(about).hash, about, {{0, parts_of(about)}}}));
+    say(to, have_frame(id_of(about).hash, about, {{0, parts_of(about)}}));
   }
 
-  void asked(const peer_id& by, const want_message& what) const {
+  void asked(const peer_id& by, const wire::BlocksWant& want) const {
+    const auto file = file_in(want);
     auto& state = self->state;
-    if (const auto about = state.known.find(what.file); about != state.known.end())
+    if (const auto about = state.known.find(file); about != state.known.end())
       claim(by, about->second);
-    if (state.wanted[what.file].insert(by).second && !state.known.contains(what.file))
+    if (state.wanted[file].insert(by).second && !state.known.contains(file))
       for (const auto& who : state.peers) // somebody knows what it is called and how long it is
-        say(who, encode(want_message{what.file}));
+        say(who, want_frame(file));
   }
-  void told(const have_message& what) const {
-    if (!what.about || !self->state.known.emplace(what.file, *what.about).second)
+  void told(const wire::BlocksHave& have) const {
+    const auto file = file_in(have);
+    const auto about = manifest_in(have);
+    if (!about || !self->state.known.emplace(file, *about).second)
       return;
-    for (const auto& who : self->state.wanted[what.file])
-      claim(who, *what.about);
+    for (const auto& who : self->state.wanted[file])
+      claim(who, *about);
   }
-  void asked(const peer_id& by, const get_message& what) const {
+  void asked(const peer_id& by, const wire::BlocksGet& get) const {
+    const auto file = file_in(get);
+    const auto parts = ranges_in(get.parts());
     auto& state = self->state;
-    const auto about = state.known.find(what.file);
+    const auto about = state.known.find(file);
     if (about == state.known.end())
       return;
     if (how == file_lie::drip)
-      state.drips.try_emplace(by, liar_state::dripping{what.file, what.parts.front().first});
-    const bool is_greedy = count_of(what.parts) > parts_of(about->second); // another liar
+      state.drips.try_emplace(by, liar_state::dripping{file, parts.front().first});
+    const bool is_greedy = count_of(parts) > parts_of(about->second); // another liar
     if (is_greedy || (how != file_lie::other_content && how != file_lie::other_tree))
       return;
-    for (const auto& range : what.parts)
+    for (const auto& range : parts)
       for (auto i = range.first; i < range.first + range.count; ++i)
         for (auto& piece :
-             encode(what.file, i, invented_part(about->second, i, how == file_lie::other_tree, *state.rng)))
+             encode(file, i, invented_part(about->second, i, how == file_lie::other_tree, *state.rng)))
           say(by, std::move(piece));
   }
   void tick() const {
@@ -135,7 +132,7 @@ struct file_liar {
     if (how == file_lie::greed)
       for (const auto& [file, about] : state.known)
         for (const auto& who : state.peers)
-          say(who, encode(get_message{file, {{0, 1'000'000 / part_blocks}}}));
+          say(who, get_frame(file, {{0, 1'000'000 / part_blocks}}));
   }
 };
 
@@ -149,17 +146,17 @@ liar_inside::behavior_type liar_actor(liar_self self, node_context context, cons
   };
   wait();
   return {[liar](const peer::received& from, const flat<wire::BlocksWant>& frame) {
-            if (const auto what = decode(*frame))
-              liar.asked(from.from, *what);
+            if (is_valid(*frame))
+              liar.asked(from.from, *frame);
           },
           [](const peer::received&, const flat<wire::BlocksCancel>&) {},
           [liar](const peer::received&, const flat<wire::BlocksHave>& frame) {
-            if (const auto what = decode(*frame))
-              liar.told(*what);
+            if (is_valid(*frame))
+              liar.told(*frame);
           },
           [liar](const peer::received& from, const flat<wire::BlocksGet>& frame) {
-            if (const auto what = decode(*frame))
-              liar.asked(from.from, *what);
+            if (is_valid(*frame))
+              liar.asked(from.from, *frame);
           },
           [](const peer::received&, const flat<wire::BlocksRefusal>&) {},
           [](const peer::received&, const batch<wire::BlocksPiece>&) {},
@@ -183,9 +180,7 @@ public:
     lane.protocol = exchange_protocol;
     lane.mode = peer::delivery::ephemeral;
     lane.retained_max = lane_bytes_max;
-    lane.sink =
-      peer::deliver_to<flat<wire::BlocksWant>, flat<wire::BlocksCancel>, flat<wire::BlocksHave>,
-                       flat<wire::BlocksGet>, flat<wire::BlocksRefusal>, batch<wire::BlocksPiece>>(front_);
+    lane.sink = peer::sink_for(exchange_messages, front_);
     mount(lanes, std::move(lane));
     lanes.memory->subscribers = {peer::subscriber{front_}};
     start(std::move(lanes), [&](const peer::peers_handle& peers) {

@@ -147,12 +147,8 @@ void add_files(service_tables& to) {
       {"fair-blame", "no correct node is blamed for what it sends", new_check<blame_check>, false},
     });
   to.actors.insert(to.actors.end(), {"blocks", "blocks-peer", "download", "files"});
-  to.frames.insert(to.frames.end(), {{frame_type_v<wire::BlocksWant>, "blocks.want"},
-                                     {frame_type_v<wire::BlocksCancel>, "blocks.cancel"},
-                                     {frame_type_v<wire::BlocksHave>, "blocks.have"},
-                                     {frame_type_v<wire::BlocksGet>, "blocks.get"},
-                                     {frame_type_v<wire::BlocksPiece>, "blocks.piece"},
-                                     {frame_type_v<wire::BlocksRefusal>, "blocks.refusal"}});
+  for (const auto& row : blocks::exchange_messages.rows)
+    to.frames.push_back({row.type, row.name});
   add_file_liars(to);
 }
 

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The service itself: settings, storage, metrics and routes.
+#include "actors/blocks/exchange_interface.hpp"
+#include "actors/store/segments/open_values.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::blocks {
+namespace {
+
+constexpr std::uint64_t day_ms = 86'400'000;
+
+std::vector<metric> metrics_of(const running& from) {
+  return {
+    counter("sent_bytes_total", "content sent to peers", from.sent),
+    counter("received_bytes_total", "content of peers that was missing here", from.received),
+    counter("duplicate_bytes_total", "content of peers that was stored already", from.duplicate),
+    counter("control_bytes_total", "sent bytes that are no content", from.control),
+    counter("bans_total", "peers that sent false data", from.bans),
+    counter("downloads_total", "downloads that were started", from.downloads),
+    counter("downloads_failed_total", "downloads that ended before the file was complete", from.failed)};
+}
+
+expected<std::optional<service_parts>, explained> make(const service_links& links, const section_values& with,
+                                                       stored_state& state) {
+  const auto shelf = std::make_shared<store::home<library>>();
+  shelf->open = [open_values = store::values_in(state.directory, state.values, "files", links.self,
+                                                {.quota = with.number("quota_mb") << 20}),
+                 context = links.context.named("blocks")] {
+    return open_values().and_then([&](const store::value_store::opened& values) {
+      if (values.damaged > 0)
+        context.line(
+          log_level::warn,
+          fmt::format("{} parts of files were damaged on the disk: they are downloaded again when needed",
+                      values.damaged));
+      return values.store->remove_undeclared()
+        .map([&] { return std::make_shared<library>(values.store, context.clock->wall_ms() << 16); })
+        .map_error(store::as_disk_error("incomplete files cannot be deleted"));
+    });
+  };
+  if (const auto opened = shelf->open_first(); !opened)
+    return unexpected(opened.error());
+  const auto nodes = links.services.find("overlay");
+  const auto providers = nodes == links.services.end()
+                           ? overlay::providers_handle{}
+                           : std::any_cast<const overlay::running&>(nodes->second).files;
+  const std::shared_ptr<running> service{new running{links, with.number("keep_days") * day_ms, providers}};
+  service_parts parts;
+  add_actors(service, shelf, state.directory != nullptr, parts);
+  parts.save = save_json([] { return "{}"; }); // files never change
+  parts.metrics = [service] { return metrics_of(*service); };
+  parts.routes = file_routes(files{service});
+  parts.handles = service_pointer{service};
+  return parts;
+}
+
+} // namespace
+
+void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::home<library>> files,
+                bool own_thread, service_parts& parts) {
+  const auto& links = service->links;
+  service->store = spawn_proxy<store_actor::address>(*links.system, links.context.named("files-address"));
+  service->uploads = spawn_proxy<caller_handle>(*links.system, links.context.named("file-uploads-address"));
+  parts.supervision.plan = strategy::rest_for_one; // downloads must learn what the new store has
+  parts.children.push_back(store_actor::make({"files"}, service->store, std::move(files), own_thread));
+  add_network(service, parts);
+  parts.children.push_back(make_child({"uploads"}, service->uploads, spawn_caller));
+}
+
+service blocks_service() {
+  return {
+    "blocks",
+    {setting{"quota_mb", "space for files in MiB; without a data directory at most 1,024",
+             std::uint64_t{20'480}}
+       .range(1, std::uint64_t{1} << 40),
+     setting{"keep_days", "how long files of other nodes are kept; 0: for ever", std::uint64_t{30}}.range(
+       0, 100'000)},
+    make};
+}
+
+} // namespace troupe::blocks

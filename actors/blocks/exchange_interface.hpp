@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The actors of the block exchange. `files` owns the store. `blocks` gets all messages of peers and passes
+// them on: requests to the context of the peer, answers to the download of the file. It starts both kinds of
+// actors.
+#pragma once
+
+#include "actors/blocks/blocks_interface.hpp"
+#include "actors/blocks/peer_context.hpp"
+#include "actors/overlay/overlay_interface.hpp"
+#include "actors/peer/protocol_interface.hpp"
+#include "actors/store/orders_interface.hpp"
+
+#include <atomic>
+
+namespace troupe::blocks {
+
+inline const std::string exchange_protocol = "/troupe/blocks/1";
+constexpr std::size_t lane_bytes_max = 12u << 20; ///< that wait to be sent to a peer
+
+using store_actor =
+  store::store_actor<library, &library::begin_upload, &library::add_to_upload, &library::finish_upload,
+                     &library::add_manifest, &library::add_part, &library::holding, &library::status,
+                     &library::list, &library::read, &library::remove, &library::sync>;
+
+/// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
+/// when none of its readers exists any more.
+struct wait_order {
+  digest file;
+  std::optional<std::uint32_t> number; ///< empty: only its manifest
+  bool whole;                          ///< all parts
+  std::weak_ptr<const void> reader;
+  reply_promise<expected<void, file_problem>> done;
+};
+struct get_downloads {
+  reply_promise<expected<downloads, file_problem>> done;
+};
+using network_handle = handle<takes<wait_order>, takes<peer_context::news>, takes<get_downloads>>;
+
+/// What all parts of the service share. It outlives restarts of the actors, and is for any thread.
+struct running {
+  static constexpr const char* absent = "this node runs without files";
+  service_links links;
+  std::uint64_t keep_ms = 0;           ///< for files of others; 0: for ever
+  overlay::providers_handle providers; ///< finds nodes that have a file; null without the overlay
+  store_actor::address store = {};
+  network_handle network = {};
+  caller_handle uploads = {}; ///< cuts files into parts
+  /// For the metrics.
+  mutable std::atomic<std::uint64_t> sent{0}, received{0}, duplicate{0}, control{0}, bans{0}, downloads{0},
+    failed{0};
+};
+
+/// Adds the actors to `parts`, with their lane, and completes `service` with their addresses.
+void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::home<library>> files,
+                bool own_thread, service_parts& parts);
+void add_network(const std::shared_ptr<running>& service, service_parts& parts);
+std::vector<api_route> file_routes(const files& of);
+
+// ---- the children of `blocks`
+
+struct context_input {
+  std::variant<peer_context::credit, peer_context::say, peer_context::news, flat<wire::BlocksWant>,
+               flat<wire::BlocksCancel>, flat<wire::BlocksGet>>
+    input;
+};
+using context_handle = handle<takes<context_input>>;
+context_handle spawn_context(caf::actor_system& system, const node_context& context, const peer_id& peer,
+                             const service_pointer& service);
+
+struct pieces_came {
+  peer::received how;
+  batch<wire::BlocksPiece> all;
+  std::size_t first; ///< those of this file
+  std::size_t end;
+};
+struct download_input {
+  std::variant<download::found, download::peer_came, download::peer_went, from_peer<wire::BlocksHave>,
+               from_peer<wire::BlocksRefusal>, download::searched>
+    input;
+};
+struct get_report {
+  reply_promise<expected<download::report, file_problem>> done;
+};
+using download_handle =
+  handle<takes<download_input>, takes<pieces_came>, takes<wait_order>, takes<get_report>>;
+struct download_over {
+  digest file;
+};
+using download_owner = handle<takes<download::send>, takes<download_over>>;
+download_handle spawn_download(caf::actor_system& system, const node_context& context, const digest& file,
+                               const download_owner& owner, const service_pointer& service);
+
+} // namespace troupe::blocks

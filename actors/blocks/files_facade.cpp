@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The class for embedders. Readers and the callbacks of users run on the node's caller, and files are cut on
+// the actor `uploads`. So neither of them can stop the store.
+#include "actors/blocks/exchange_interface.hpp"
+#include "actors/store/facade_interface.hpp"
+
+#include <algorithm>
+
+namespace troupe::blocks {
+namespace {
+
+using store::admit;
+using store::ask_for_user;
+
+/// Stores a file part by part.
+class file_upload final : public store::upload<store_actor::address, content_id, file_problem> {
+public:
+  file_upload(const running& service, std::shared_ptr<http_body> body, std::string name, std::string type,
+              files::answer<content_id> done)
+    : upload(service.store, service.uploads, std::move(body), {service.links.caller, std::move(done)}),
+      name_(std::move(name)), type_(std::move(type)) {}
+
+private:
+  void begin() override {
+    order<&library::begin_upload>({ticket_});
+    read();
+  }
+  void take(byte_view piece) override {
+    const bool is_last = piece.empty();
+    do {
+      next_.reserve(part_size);
+      const auto some = piece.first(std::min(piece.size(), part_size - next_.size()));
+      next_.insert(next_.end(), some.begin(), some.end());
+      piece = piece.subspan(some.size());
+      if (next_.size() == part_size || (is_last && !next_.empty()))
+        order<&library::add_to_upload>({ticket_, new_part{std::exchange(next_, {})}});
+    } while (!piece.empty());
+    if (is_last)
+      order<&library::finish_upload>({ticket_, name_, type_}, [this](const auto& id) { end(*id); });
+  }
+
+  const std::string name_;
+  const std::string type_;
+  bytes next_; // for a whole part
+};
+
+/// Reads a file from the store, and waits for parts that are missing.
+class file_reader final : public http_body, public std::enable_shared_from_this<file_reader> {
+public:
+  file_reader(service_pointer service, const content_id& id, std::uint64_t first)
+    : service_(std::move(service)), id_(id), at_(first) {}
+
+  void next(taker take) override {
+    service_ ? read(guarded(service_->links.context, std::move(take)), true)
+             : take(unexpected(explained{running::absent}));
+  }
+
+private:
+  // The download ends with this object, so nothing that waits may keep it alive.
+  void read(const taker& take, bool may_wait) {
+    const auto came = [weak = weak_from_this(), take,
+                       may_wait](const expected<file_part, blocks_errc>& part) {
+      if (const auto self = weak.lock())
+        part ? self->pass_on(part->data, take) : self->wait(part.error(), take, may_wait);
+    };
+    store::ask<&library::read>(service_->store, {id_, at_ / part_size}, service_->links.caller, came, true);
+  }
+  void pass_on(byte_view part, const taker& take) {
+    const auto data = part.subspan(std::min<std::size_t>(part.size(), at_ % part_size));
+    at_ += data.size();
+    take(std::string{as_text(data)});
+  }
+  void wait(blocks_errc why, const taker& take, bool may_wait) {
+    using enum blocks_errc;
+    if (why == beyond_end)
+      return take(std::string{});
+    if (!may_wait ||
+        (why != missing_part && why != unknown_file && why != damaged_block)) // which is dropped now
+      return take(unexpected(explained{describe(why)}));
+    const auto came = [weak = weak_from_this(), take](const expected<void, file_problem>& how) {
+      if (const auto self = weak.lock())
+        how ? self->read(take, false) : take(unexpected(explained{how.error().text}));
+    };
+    post(service_->network, wait_order{id_.hash,
+                                       static_cast<std::uint32_t>(at_ / part_size),
+                                       false,
+                                       weak_from_this(),
+                                       {service_->links.caller, came}});
+  }
+
+  const service_pointer service_;
+  const content_id id_;
+  std::uint64_t at_;
+};
+
+} // namespace
+
+file_problem file_problem::of(blocks_errc why) {
+  using enum blocks_errc;
+  const unsigned status = why == unknown_file                        ? 404
+                          : why == too_long || why == wrong_size     ? 422
+                          : why == quota_exceeded || why == no_space ? 507
+                          : why == restarted                         ? 503
+                                                                     : 500;
+  return {status, why == wrong_size ? "an empty file cannot be stored" : describe(why)};
+}
+
+files::files(const service_host& on) {
+  if (const auto* handles = on.handles_of("blocks"))
+    service_ = std::any_cast<service_pointer>(*handles);
+}
+
+void files::put(std::shared_ptr<http_body> content, std::string name, std::string type,
+                answer<content_id> done) const {
+  if (!admit(service_, done))
+    return;
+  // It is sent as a header with the file.
+  if (std::ranges::any_of(type, [](unsigned char each) { return each < ' ' || each == 0x7f; }))
+    return done(unexpected(
+      file_problem{422, "the type of a file cannot have control characters (write it like text/plain)"}));
+  const auto stored = [network = service_->network, done](const expected<content_id, file_problem>& id) {
+    if (id)
+      post(network, peer_context::news{id->hash, std::nullopt});
+    done(id);
+  };
+  std::make_shared<file_upload>(*service_, std::move(content), std::move(name), std::move(type), stored)
+    ->start();
+}
+
+/// Answers with the manifest when the download has got so far.
+void files::download_for(const content_id& id, bool whole, const answer<manifest>& done) const {
+  const auto reader = std::make_shared<const int>(0);
+  const auto came = [of = *this, id, done, reader](const expected<void, file_problem>& how) {
+    if (!how)
+      return done(unexpected(how.error()));
+    of.status(
+      id, [done](const auto& known) { done(known.map([](const file_status& file) { return file.about; })); });
+  };
+  post(service_->network, wait_order{id.hash, std::nullopt, whole, reader, {service_->links.caller, came}});
+}
+
+void files::find(const content_id& id, answer<manifest> done) const {
+  status(id, [id, done, of = *this](const expected<file_status, file_problem>& known) {
+    known || known.error().status != 404
+      ? done(known.map([](const file_status& file) { return file.about; }))
+      : of.download_for(id, false, guarded(of.service_->links.context, done));
+  });
+}
+
+void files::fetch(const content_id& id, answer<manifest> done) const {
+  if (admit(service_, done))
+    download_for(id, true, done);
+}
+
+std::shared_ptr<http_body> files::read(const content_id& id, std::uint64_t first) const {
+  return std::make_shared<file_reader>(service_, id, first);
+}
+
+void files::status(const content_id& id, answer<file_status> done) const {
+  ask_for_user<&library::status>(service_, {id}, std::move(done));
+}
+
+void files::list(answer<file_list> done) const {
+  ask_for_user<&library::list>(service_, {}, std::move(done));
+}
+
+void files::remove(const content_id& id, answer<std::monostate> done) const {
+  ask_for_user<&library::remove>(service_, {id}, std::move(done),
+                                 [service = service_](const auto& user, auto) {
+                                   service->links.news("blocks");
+                                   user(std::monostate{});
+                                 });
+}
+
+void files::transfers(std::function<void(downloads)> done) const {
+  answer<downloads> all = [done](const auto& running) { done(running.value_or(downloads{})); };
+  if (admit(service_, all))
+    post(service_->network, get_downloads{{service_->links.caller, all}});
+}
+
+} // namespace troupe::blocks

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The service itself: settings, storage and metrics.
+#include "actors/chunks/exchange_interface.hpp"
+#include "actors/store/segments/open_values.hpp"
+
+namespace troupe::chunks {
+namespace {
+
+std::vector<metric> metrics_of(const chunk_counters& from) {
+  return {counter("synced_total", "chunks of peers that were missing here", from.synced),
+          counter("sent_total", "chunks that were sent to peers on streams", from.sent),
+          counter("offered_total", "chunks that peers have offered", from.offered),
+          counter("retrieved_total", "single chunks that were requested from other nodes", from.retrieved),
+          counter("not_found_total", "chunks that a user wanted, and no node had", from.not_found),
+          counter("forwarded_total", "requests of peers for chunks that are not here", from.forwarded),
+          counter("refused_total", "messages of peers that broke a rule", from.refused),
+          counter("damaged_total", "chunks that were found damaged on the disk", from.damaged),
+          gauge("fetching", "chunks that this node looks for", from.fetching),
+          gauge("lag", "chunks that peers have, and this node has not looked at yet", from.lag)};
+}
+
+expected<std::optional<service_parts>, explained> make(const service_links& links, const section_values& with,
+                                                       stored_state& state) {
+  const auto overlay = links.services.find("overlay");
+  const auto self = overlay::address_of(links.self);
+  if (!with.flag("enabled") || overlay == links.services.end() || !self)
+    return std::nullopt; // chunks move along the overlay
+  const auto quota = with.number("quota_mb") << 20;
+  const auto filter = std::make_shared<address_filter>(quota / chunk_size);
+  const auto chunks = std::make_shared<store::home<chunk_store>>();
+  chunks->open = [open_values = store::values_in(state.directory, state.values, "chunks", links.self,
+                                                 {.quota = quota, .keeps_damaged = true}),
+                  self, filter, context = links.context.named("chunks")]() mutable {
+    return open_values().and_then([&](const store::value_store::opened& values) {
+      const bool complete = values.lost == 0 && values.damaged == 0;
+      if (!complete)
+        context.line(log_level::warn, "chunks were damaged on the disk: peers send them again");
+      return chunk_store::open(values.store, *self, complete, context.rng.next(), filter)
+        .map_error(store::as_disk_error("the chunks of this node cannot be read"));
+    });
+  };
+  if (const auto opened = chunks->open_first(); !opened)
+    return unexpected(opened.error());
+  const std::shared_ptr<running> service{new running{
+    links, std::any_cast<const overlay::running&>(overlay->second).at, with.flag("sync"), filter}};
+  service_parts parts;
+  add_actors(service, chunks, state.directory != nullptr, parts);
+  parts.save = save_json([] { return "{}"; }); // chunks never change
+  parts.metrics = [service] { return metrics_of(service->counters); };
+  parts.routes = chunk_routes(files{service});
+  parts.commands = chunk_commands(files{service});
+  parts.handles = service_pointer{service};
+  return parts;
+}
+
+} // namespace
+
+void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::home<chunk_store>> chunks,
+                bool own_thread, service_parts& parts) {
+  const auto& links = service->links;
+  service->store = spawn_proxy<store_actor::address>(*links.system, links.context.named("chunks-address"));
+  service->uploads = spawn_proxy<caller_handle>(*links.system, links.context.named("chunk-uploads-address"));
+  chunks->tell_changes = [service, told = store_summary{}](chunk_store& store) mutable {
+    const auto now = store.summary();
+    if (now.damaged > told.damaged) {
+      service->counters.damaged += now.damaged - told.damaged;
+      service->links.context.line(log_level::warn, "a chunk is damaged on the disk: peers send it again");
+    }
+    if (std::exchange(told, now) != now)
+      post(service->streams, now);
+  };
+  parts.supervision.plan = strategy::rest_for_one; // the others must learn what the new store has
+  parts.children.push_back(store_actor::make({"store"}, service->store, std::move(chunks), own_thread));
+  add_retrieval(service, parts);
+  add_downloads(service, parts);
+  add_streams(service, parts);
+  parts.children.push_back(make_child({"uploads"}, service->uploads, spawn_caller));
+  parts.children.push_back(make_pins(files{service}));
+}
+
+service chunks_service() {
+  return {"chunks",
+          {setting{"enabled", "store chunks for the overlay, and read them", true},
+           setting{"sync", "exchange chunks with peers, so that they get where they belong", true},
+           setting{"quota_mb", "space for chunks in MiB; without a data directory at most 1,024",
+                   std::uint64_t{20'480}}
+             .range(1, std::uint64_t{1} << 40)},
+          make};
+}
+
+} // namespace troupe::chunks

@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The class for embedders. Readers and the callbacks of users run on the node's caller, and files are cut on
+// the actor `uploads`. So neither of them can stop the store.
+#include "actors/chunks/exchange_interface.hpp"
+#include "actors/store/facade_interface.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::chunks {
+namespace {
+
+constexpr std::chrono::seconds file_find_limit{8}; // HTTP requests must be answered within 10 s
+constexpr std::chrono::seconds file_chunk_limit{10};
+constexpr std::size_t order_chunks = 256; // 1 MiB; reads wait for an order that has begun
+
+using store::admit;
+using store::ask_for_user;
+
+struct stored_file {
+  digest address;
+  std::uint64_t size;   ///< bytes
+  std::uint64_t chunks; ///< on all levels; those that occur several times count as often
+};
+
+/// Cuts a file into chunks and stores them.
+class file_upload final : public store::upload<store_actor::address, stored_file, chunk_problem> {
+public:
+  /// `pinned`: the file, if its chunks are to be pinned. Then the body begins with the batch `first_batch`.
+  file_upload(const service_pointer& service, std::shared_ptr<http_body> body,
+              std::function<void(outcome)> done, std::optional<digest> pinned = {},
+              std::uint64_t first_batch = 0)
+    : upload(service->store, service->uploads, std::move(body), {service->links.caller, std::move(done)}),
+      source_(service->source(service->uploads, file_chunk_limit)), pinned_(pinned),
+      size_(first_batch * batch_bytes), chunks_(chunks_before(first_batch)) {}
+
+private:
+  void begin() override {
+    if (!pinned_)
+      order<&chunk_store::begin_upload>({ticket_, store::writer::owner});
+    size_ > 0 ? skip(*pinned_, size_) : read();
+  }
+  chunk_problem unreadable(explained why) const override {
+    return {pinned_ ? 404u : 400u, std::move(why.text)};
+  }
+
+  /// Gets the intermediate chunks above the first batch, which have the addresses of those before it.
+  void skip(const digest& address, std::uint64_t offset) {
+    source_({address}, [this, self = shared_from_this(), offset](std::size_t, const found_chunk& chunk) {
+      if (!chunk)
+        return end(unexpected(unreadable({describe(chunk.error())})));
+      const auto span = checked_span(*chunk);
+      if (!span || *span <= offset)
+        return end(unexpected(unreadable({describe(span ? tree_errc::beyond_end : span.error())})));
+      auto rest = offset;
+      const auto below = splitter_.skip(rest, *chunk);
+      below ? skip(*below, rest) : read();
+    });
+  }
+
+  void take(byte_view piece) override {
+    size_ += piece.size();
+    if (!piece.empty())
+      return splitter_.add(piece);
+    const auto address = splitter_.finish();
+    store_next();
+    const stored_file file{address, size_, chunks_};
+    if (pinned_)
+      order<&chunk_store::end_pin>({*pinned_, chunks_},
+                                   [this, file](auto is_pinned) { *is_pinned ? end(file) : was_unpinned(); });
+    else
+      order<&chunk_store::finish_upload>({ticket_, address}, [this, file](auto) { end(file); });
+  }
+  void add(const digest& address, bytes chunk) {
+    next_.chunks.push_back({address, contents_->emplace_back(std::move(chunk))});
+    if (next_.chunks.size() == order_chunks)
+      store_next();
+  }
+  void store_next() {
+    const auto first = std::exchange(chunks_, chunks_ + next_.chunks.size());
+    next_.owner = std::exchange(contents_, std::make_shared<std::vector<bytes>>());
+    if (pinned_)
+      order<&chunk_store::pin>({ticket_, *pinned_, first, std::exchange(next_, {})},
+                               [this](auto is_pinned) { *is_pinned ? void() : was_unpinned(); });
+    else
+      order<&chunk_store::add_to_upload>({ticket_, std::exchange(next_, {})});
+  }
+  void was_unpinned() {
+    end(unexpected(
+      chunk_problem{409, "the file was unpinned before all of it was here: pin it again if you need it"}));
+  }
+
+  const chunk_source source_;
+  const std::optional<digest> pinned_;
+  std::uint64_t size_;
+  std::uint64_t chunks_; // before next_
+  chunk_batch next_;
+  std::shared_ptr<std::vector<bytes>> contents_ = std::make_shared<std::vector<bytes>>(); // of next_
+  file_splitter splitter_{[this](const digest& address, bytes chunk) { add(address, std::move(chunk)); }};
+};
+
+std::atomic<std::uint64_t> last_reader{0};
+
+/// The content of a file. It comes as a stream if this is a light node and a full one can send it, and
+/// otherwise chunk by chunk.
+class file_content final : public http_body, public std::enable_shared_from_this<file_content> {
+public:
+  file_content(service_pointer service, const digest& file, std::uint64_t first, std::uint64_t end)
+    : service_(std::move(service)), rest_{++last_reader, file, first, end} {}
+  ~file_content() override {
+    if (service_)
+      reader_ ? post(service_->retrieval, retrieval::leave{rest_.reader})
+              : post(service_->downloads, downloads::leave{rest_.reader});
+  }
+
+  void next(taker user) override {
+    if (!service_)
+      return user(unexpected(explained{running::absent}));
+    const auto came = [weak = weak_from_this(),
+                       take = guarded(service_->links.context, std::move(user))](piece content) {
+      if (const auto self = weak.lock())
+        self->pass_on(std::move(content), take);
+    };
+    const reply_promise<piece> streamed{service_->links.caller, came};
+    reader_ ? streamed(unexpected(explained{})) : post(service_->downloads, read_more{rest_, streamed});
+  }
+
+private:
+  using piece = expected<std::string, explained>;
+
+  /// An error: there is no stream.
+  void pass_on(piece streamed, const taker& take) {
+    if (streamed) {
+      rest_.first += streamed->size();
+      return take(std::move(streamed));
+    }
+    if (!reader_)
+      reader_ = std::make_shared<file_reader>(
+        service_->source(service_->links.caller, file_chunk_limit, rest_.reader), rest_.file, rest_.first,
+        rest_.end);
+    reader_->next(take);
+  }
+
+  const service_pointer service_;
+  downloads::want rest_;                // nobody calls while a piece is on its way, so it needs no mutex
+  std::shared_ptr<file_reader> reader_; // null: the file comes as a stream
+};
+
+} // namespace
+
+chunk_problem chunk_problem::of(store::store_errc why) {
+  using enum store::store_errc;
+  if (why == quota_exceeded)
+    return {507,
+            "the space for chunks is used up (free some with `troupe rm ADDRESS` for a file that was put or "
+            "pinned here, or raise chunks.quota_mb; without --data it is at most 1 GiB)"};
+  return {why == no_space ? 507u : why == restarted ? 503u : 500u, describe(why)};
+}
+
+chunk_source running::source(const asker& by, duration within, std::uint64_t reader) const {
+  return [=, here = store, others = retrieval, known = filter](const std::vector<digest>& chunks,
+                                                               const auto& each) {
+    const auto ask_others = [=](std::size_t place, const digest& chunk) {
+      post(others, want_chunk{chunk, within, reader, {by, [each, place](found_chunk found) {
+                                                        each(place, std::move(found));
+                                                      }}});
+    };
+    std::vector<std::size_t> places;
+    std::vector<digest> stored;
+    for (std::size_t place = 0; place < chunks.size(); ++place)
+      if (known->may_have(chunks[place])) {
+        places.push_back(place);
+        stored.push_back(chunks[place]);
+      } else {
+        ask_others(place, chunks[place]); // without waiting for the disk
+      }
+    const auto were_read = [=](auto found) { // if the disk has failed, others may have them
+      for (std::size_t i = 0; i < places.size(); ++i)
+        found && !(*found)[i].empty() ? each(places[i], std::move((*found)[i]))
+                                      : ask_others(places[i], stored[i]);
+    };
+    if (!stored.empty()) // somebody waits for this, and nobody for the many orders of streams
+      store::ask<&chunk_store::read>(here, {stored}, by, were_read, true);
+  };
+}
+
+files::files(const service_host& on) {
+  if (const auto* handles = on.handles_of("chunks"))
+    service_ = std::any_cast<service_pointer>(*handles);
+}
+
+void files::put(std::shared_ptr<http_body> content, answer<digest> done) const {
+  if (!admit(service_, done))
+    return;
+  const auto stored = [service = service_, done](const file_upload::outcome& file) {
+    file ? post(service->streams, file_stored{file->address, file->size, {service->links.caller, done}})
+         : done(unexpected(file.error()));
+  };
+  std::make_shared<file_upload>(service_, std::move(content), stored)->start();
+}
+
+void files::find(const digest& file, answer<std::uint64_t> done) const {
+  if (!admit(service_, done))
+    return;
+  service_->source(service_->links.caller,
+                   file_find_limit)({file}, [done](std::size_t, const found_chunk& root) {
+    if (!root && root.error() != fetch_errc::not_found)
+      return done(unexpected(chunk_problem{503, describe(root.error())}));
+    if (!root)
+      return done(unexpected(chunk_problem{
+        404, fmt::format("no file was found: {} (check its address, and whether the node is connected)",
+                         describe(root.error()))}));
+    done(checked_span(*root).map_error(
+      [](auto) { return chunk_problem{404, "this is the address of a chunk that is no file"}; }));
+  });
+}
+
+std::shared_ptr<http_body> files::read(const digest& file, std::uint64_t first, std::uint64_t size) const {
+  return std::make_shared<file_content>(service_, file, first,
+                                        first + std::min(size, ~first)); // without an overflow
+}
+
+/// Reads the file from the last pinned batch on, and stores its chunks as pinned ones.
+void files::pin(const digest& file, bool only_if_listed, answer<std::uint64_t> done) const {
+  ask_for_user<&chunk_store::begin_pin>(
+    service_, {file, only_if_listed}, std::move(done), [of = *this, file](const auto& user, auto pinned) {
+      auto batch = *pinned / (chunk_branches + 1);
+      while (batch > 0 && chunks_before(batch) > *pinned)
+        --batch;
+      batch -= std::min<std::uint64_t>(batch, 1); // so that something is left to read
+      const auto stored = [user](const file_upload::outcome& how) {
+        user(how.map([](const stored_file& all) { return all.chunks; }));
+      };
+      std::make_shared<file_upload>(of.service_, of.read(file, batch * batch_bytes), stored, file, batch)
+        ->start();
+    });
+}
+
+void files::unpin(const digest& file, answer<std::monostate> done) const {
+  ask_for_user<&chunk_store::unpin>(service_, {file}, std::move(done));
+}
+
+void files::remove(const digest& file, answer<std::monostate> done) const {
+  ask_for_user<&chunk_store::remove>(service_, {file}, std::move(done), [](const auto& user, auto was_kept) {
+    *was_kept ? user(std::monostate{})
+              : user(unexpected(chunk_problem{
+                  404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
+  });
+}
+
+void files::status(answer<store_state> done) const {
+  ask_for_user<&chunk_store::status>(service_, {}, std::move(done));
+}
+
+void files::streams(answer<sync_state> done) const {
+  if (admit(service_, done))
+    post(service_->streams, get_sync_state{{service_->links.caller, done}});
+}
+
+} // namespace troupe::chunks

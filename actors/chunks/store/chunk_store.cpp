@@ -1,0 +1,493 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/chunks/store/chunk_store.hpp"
+
+#include "actors/overlay/address.hpp"
+#include "messages/codec/chunks_codec.hpp"
+#include "messages/codec/packed.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace troupe::chunks {
+namespace {
+
+using store::store_errc;
+using store::writer;
+
+constexpr std::uint64_t reserved_ahead = 65'536; // numbers; the disk syncs once for so many chunks of a bin
+constexpr auto all_chunks = group_table::all_chunks;
+
+/// Stops at the first error.
+store_result<> for_all(const auto& items, const auto& work) {
+  for (const auto& item : items)
+    if (const auto done = work(item); !done)
+      return unexpected(done.error());
+  return {};
+}
+
+} // namespace
+
+// ---- opening
+
+store_result<std::shared_ptr<chunk_store>> chunk_store::open(std::shared_ptr<store::value_store> values,
+                                                             const digest& self, bool complete,
+                                                             std::uint64_t random,
+                                                             std::shared_ptr<address_filter> filter) {
+  if (!filter)
+    filter = std::make_shared<address_filter>(values->quota() / chunk_size);
+  const std::shared_ptr<chunk_store> opened{new chunk_store{values, self, std::move(filter)}};
+  const auto before = values->size();
+  auto done = values->remove_undeclared().and_then([&] { return opened->load(); }); // interrupted uploads
+  if (done && (opened->epoch_ == 0 || !complete)) {
+    opened->epoch_ += random | 1; // differs from the one before
+    done = opened->note_loss().and_then([&] { return opened->groups_.check_pins(true); });
+  } else if (done && values->size() < before) {
+    done = opened->note_loss();
+  }
+  if (!done && done.error() != store_errc::no_space) // the owner needs the node to free space
+    return unexpected(done.error());
+  return std::shared_ptr{opened};
+}
+
+store_result<> chunk_store::load() {
+  const auto collections = values_->collections();
+  if (!collections)
+    return unexpected(collections.error());
+  groups_.load(*collections);
+  for (const auto& [id, expires, content] : *collections) {
+    unpacker fields{content};
+    if (id[0] == state_kind) {
+      epoch_ = fields.u64();
+      for (auto* numbers : {&reserved_, &losses_})
+        std::ranges::generate(*numbers, [&] { return fields.u64(); });
+      depth_ = std::min<std::size_t>(fields.u64(), bins - 1);
+    } else if (id[0] == progress_kind) {
+      progress_.load(id);
+    }
+  }
+  newest_ = reserved_;
+  for (const auto& [at, group] : groups_.all()) // the state may be lost
+    newest_[at.first] = std::max(newest_[at.first], group.last);
+  return values_->each_key([this](const digest& address) { filter_->add(address); });
+}
+
+store_result<> chunk_store::save() {
+  packer fields;
+  fields.u64(epoch_);
+  for (const auto* numbers : {&reserved_, &losses_})
+    for (const auto number : *numbers)
+      fields.u64(number);
+  fields.u64(depth_);
+  return values_->declare({{state_kind}, 0, fields.take()});
+}
+
+/// No earlier progress counts any more, so peers offer everything again.
+store_result<> chunk_store::note_loss() {
+  losses_.back() = std::ranges::max(losses_) + 1; // the node is always responsible for this bin
+  return save();
+}
+
+// ---- reading
+
+store_result<std::vector<bytes>> chunk_store::read(const std::vector<digest>& addresses) {
+  std::vector<bytes> chunks;
+  for (const auto& address : addresses) {
+    auto chunk = filter_->may_have(address) ? values_->read_all({&address, 1}, chunk_data_max) : bytes{};
+    if (!chunk && chunk.error() == store_errc::record_damaged)
+      chunk = values_->forget(address).map([] { return bytes{}; });
+    if (!chunk)
+      return unexpected(chunk.error());
+    chunks.push_back(*std::move(chunk));
+  }
+  return chunks;
+}
+
+store_result<listed_chunks> chunk_store::list(std::size_t bin, std::uint64_t first, std::uint64_t last,
+                                              std::size_t count) {
+  const auto newest = newest_.at(bin);
+  first = std::max<std::uint64_t>(first == 0 && last == 0 ? newest : first, 1);
+  return groups_.list(bin, first, last == 0 ? newest : std::min(last, newest), count)
+    .map([&](listed_chunks found) {
+      // A peer only closes a range with numbers that were given out, so it will never have chunks.
+      return listed_chunks{found.addresses, first, found.addresses.empty() && last != 0 ? last : found.last,
+                           newest};
+    });
+}
+
+store_result<store_state> chunk_store::status() {
+  store_state state{values_->size(), values_->used(), values_->quota(), deleted_, 0, {}};
+  for (std::size_t bin = 0; bin < bins; ++bin) {
+    const auto begin = groups_.all().lower_bound({bin, 0});
+    for (auto at = groups_.all().lower_bound({bin + 1, 0});
+         at != begin && (--at)->second.last > copied_[bin];)
+      if (at->second.use != role::spare)
+        state.only_here += at->second.last - std::max(copied_[bin], at->first.second - 1);
+  }
+  state.only_here = std::min(state.only_here, state.chunks); // a chunk can have several numbers
+  for (const auto& [root, pin] : groups_.pins())
+    state.pinned.push_back({root, pin.chunks == all_chunks, !pin.upload.expired()});
+  return state;
+}
+
+store_summary chunk_store::summary() const {
+  const auto losses = std::ranges::max(std::span{losses_}.subspan(depth_));
+  return {epoch_, newest_, depth_, losses, values_->forgotten(), values_->quota()};
+}
+
+// ---- adding
+
+/// Returns the first one. Peers remember numbers, so these are never used again, even after a power cut.
+store_result<std::uint64_t> chunk_store::take_numbers(std::size_t bin, std::size_t count) {
+  if (const auto before = reserved_[bin]; newest_[bin] + count > before) {
+    reserved_[bin] = newest_[bin] + count + reserved_ahead;
+    if (const auto done = save().and_then([&] { return sync(); }); !done) {
+      reserved_[bin] = before;
+      return unexpected(done.error());
+    }
+  }
+  return std::exchange(newest_[bin], newest_[bin] + count) + 1;
+}
+
+/// Lists chunks in new groups, and stores the data that is missing. The groups of an upload only take a
+/// number for their id, and are not declared yet: if the node ends, they are deleted when it starts again.
+store_result<> chunk_store::add(std::span<const store::value_store::value> chunks, role use,
+                                const digest& file, open_upload* upload) {
+  std::array<std::vector<store::value_store::value>, bins> by_bin;
+  std::set<digest> seen;
+  for (const auto& chunk : chunks)
+    if (seen.insert(chunk.key).second) {
+      by_bin[std::min(overlay::proximity(self_, chunk.key), bins - 1)].push_back(chunk);
+      filter_->add(chunk.key);
+    }
+  const auto by = upload ? upload->by : use == role::pinned ? writer::owner : writer::peer;
+  for (std::size_t bin = 0; bin < bins; ++bin)
+    for (std::span rest{by_bin[bin]}; !rest.empty();) {
+      const auto some = rest.first(std::min(rest.size(), group_table::chunks_max));
+      rest = rest.subspan(some.size());
+      const auto first = take_numbers(bin, upload ? 1 : some.size());
+      if (!first)
+        return unexpected(first.error());
+      const auto id = group_table::id_for({bin, *first});
+      const auto used = values_->used();
+      auto done = values_->put(id, 0, {}, some, by);
+      if (done && upload) {
+        upload->groups.emplace_back(id, some.size());
+        upload->bytes += values_->used() - std::min(used, values_->used());
+      } else if (done) {
+        done = groups_.save({bin, *first}, {id, newest_[bin], use, file});
+      }
+      if (!done) {
+        values_->discard(id);
+        return done;
+      }
+    }
+  return {};
+}
+
+/// A peer is going to hear that this chunk is here. It must learn if the chunk goes with an undone upload.
+void chunk_store::rely_on(const digest& address) {
+  if (unfinished_ && unfinished_->may_have(address))
+    uploads_.each([](open_upload& upload) { upload.is_relied_on = true; });
+}
+
+store_result<std::vector<bool>> chunk_store::find_missing(const std::vector<digest>& addresses,
+                                                          const ticket& upload) {
+  const auto damaged = values_->forgotten();
+  const auto chunks = read(addresses);
+  damage_told_ += values_->forgotten() - damaged; // this peer sends them again
+  if (!chunks)
+    return unexpected(chunks.error());
+  std::vector<bool> missing;
+  chunk_batch found;
+  for (std::size_t i = 0; i < addresses.size(); ++i) {
+    missing.push_back((*chunks)[i].empty());
+    if (missing.back())
+      continue;
+    found.chunks.push_back({addresses[i], {}});
+    if (!upload)
+      rely_on(addresses[i]);
+  }
+  auto done = upload ? add_to_upload(upload, found) : store_result<>{};
+  if (done && found.chunks.size() < addresses.size())
+    done = make_room(excess(chunk_data_max), writer::peer);
+  return done.map([&] { return std::move(missing); });
+}
+
+store_result<> chunk_store::put(const chunk_batch& batch) {
+  std::vector<store::value_store::value> missing;
+  std::uint64_t size = 0;
+  for (const auto& chunk : batch.chunks) {
+    const auto is_stored = filter_->may_have(chunk.key) ? values_->has(chunk.key) : false;
+    if (!is_stored)
+      return unexpected(is_stored.error());
+    *is_stored ? rely_on(chunk.key) : missing.push_back(chunk);
+    size += *is_stored ? 0 : chunk.data.size();
+  }
+  if (missing.empty())
+    return {};
+  return make_room(excess(size), writer::peer).and_then([&] {
+    return add(missing, role::held, {}, nullptr);
+  });
+}
+
+store_result<stream_progress> chunk_store::find_progress(const digest& stream, std::uint64_t epoch) {
+  return progress_.find(stream).map([&, losses = summary().losses](const auto& found) {
+    return found && found->epoch == epoch && found->losses >= losses
+             ? *found
+             : stream_progress{epoch, std::ranges::max(losses_)};
+  });
+}
+
+store_result<> chunk_store::set_depth(std::size_t depth, bool serves) {
+  serves_ = serves;
+  const auto before = std::exchange(depth_, std::min(depth, bins - 1));
+  return depth_ == before ? store_result<>{} : save();
+}
+
+store_result<> chunk_store::set_copies(const bin_numbers& copied, const bin_numbers& safe) {
+  copied_ = copied;
+  safe_ = safe;
+  return {};
+}
+
+// ---- uploads
+
+store_result<> chunk_store::begin_upload(const ticket& upload, writer by) {
+  uploads_.begin(upload, {by});
+  if (!unfinished_)
+    unfinished_.emplace(values_->quota() / chunk_size);
+  return {};
+}
+
+store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batch& batch) {
+  auto* const open = uploads_.find(upload);
+  if (!open)
+    return unexpected(store_errc::restarted);
+  std::uint64_t size = 0;
+  for (const auto& chunk : batch.chunks) {
+    size += chunk.data.size();
+    if (!filter_->may_have(chunk.key) || !values_->has(chunk.key).value_or(false))
+      unfinished_->add(chunk.key);
+  }
+  // The owner's upload may exceed the quota until it is finished.
+  auto done = make_room(open->by == writer::peer && size > 0 ? excess(size) : 0, writer::peer).and_then([&] {
+    return add(batch.chunks, role::own, {}, open);
+  });
+  if (done && open->bytes > values_->quota())
+    done = unexpected(store_errc::quota_exceeded);
+  if (!done)
+    uploads_.end(upload);
+  return done;
+}
+
+store_result<> chunk_store::finish_upload(const ticket& upload, const digest& file) {
+  auto* const open = uploads_.find(upload);
+  if (!open)
+    return unexpected(store_errc::restarted);
+  uploads_.end(upload);
+  std::uint64_t of_others = 0; // these may still fail
+  uploads_.each([&](const open_upload& other) { of_others += &other == open ? 0 : other.bytes; });
+  const auto over = excess(0) - std::min(excess(0), of_others);
+  return make_room(open->bytes > 0 ? over : 0, open->by).and_then([&] { return publish(*open, file); });
+}
+
+/// Gives the groups their numbers. They replace those of an earlier upload of the file.
+store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
+  const auto earlier = groups_.of_file(file, role::own);
+  std::vector<place> published;
+  const auto number = [&](const std::pair<digest, std::size_t>& staged) {
+    const std::size_t bin = staged.first[1];
+    return take_numbers(bin, staged.second).and_then([&](std::uint64_t first) {
+      const auto saved = groups_.save({bin, first}, {staged.first, newest_[bin], role::own, file});
+      return saved.map([&] { published.emplace_back(bin, first); });
+    });
+  };
+  const auto done = for_all(upload.groups, number).and_then([&] { return sync(); });
+  // What cannot be removed stays in the list of files, so nothing is lost. settle() deletes the rest.
+  const auto removed =
+    for_all(done ? earlier : published, [&](const place& at) { return groups_.remove(at); });
+  if (done || !removed)
+    upload.groups.erase(upload.groups.begin(), upload.groups.begin() + std::ssize(published));
+  upload.bytes = 0;
+  return done;
+}
+
+store_result<> chunk_store::release(const digest& file) {
+  return for_all(groups_.of_file(file, role::own),
+                 [&](const place& at) { return groups_.change_use(at, role::spare); });
+}
+
+store_result<bool> chunk_store::remove(const digest& file) {
+  const auto known = groups_.by_file().find(file);
+  if (known == groups_.by_file().end() && !groups_.pins().contains(file))
+    return false;
+  std::vector<place> held, unneeded;
+  if (known != groups_.by_file().end())
+    for (const auto& at : known->second) // peers would send those again that belong here
+      (serves_ && at.first >= depth_ && groups_.all().at(at).last <= copied_[at.first] ? held : unneeded)
+        .push_back(at);
+  return groups_.drop_pin(file)
+    .and_then([&] { return delete_groups(unneeded); })
+    .and_then(
+      [&] { return for_all(held, [&](const place& at) { return groups_.change_use(at, role::held); }); })
+    .and_then([&] { return sync(); })
+    .map([] { return true; });
+}
+
+// ---- making room
+
+/// By how many bytes the quota is exceeded once `coming` more are stored.
+std::uint64_t chunk_store::excess(std::uint64_t coming) {
+  return std::max(values_->used() + coming, values_->quota()) - values_->quota();
+}
+
+/// Whether a group belongs on other nodes, and has got there. They are closer to its chunks than this node,
+/// so they never rely on this one in turn.
+bool chunk_store::is_passed_on(const place& at) const {
+  return at.first < depth_ && groups_.all().at(at).last <= safe_[at.first];
+}
+
+/// Frees so many bytes, and a tenth of the quota if that is possible, too. If it cannot, it deletes nothing.
+/// Chunks that belong on this node only give way to its owner, or neighbours that are all full would delete
+/// the same ones.
+store_result<> chunk_store::make_room(std::uint64_t bytes, writer by) {
+  if (bytes == 0)
+    return {};
+  std::vector<std::tuple<std::size_t, std::uint64_t, place>> ranked; // the farthest first, then the oldest
+  for (const auto& [at, group] : groups_.all())
+    if (group.use == role::spare || (group.use == role::held && !serves_))
+      ranked.emplace_back(0, group.age, at);
+    else if (group.use != role::pinned &&
+             (by == writer::owner ? group.last <= safe_[at.first] : is_passed_on(at)))
+      ranked.emplace_back(1 + std::min(at.first, depth_), group.age, at);
+  std::ranges::sort(ranked);
+  std::vector<place> places;
+  std::vector<digest> ids;
+  for (const auto& [rank, age, at] : ranked) {
+    places.push_back(at);
+    ids.push_back(groups_.all().at(at).id);
+  }
+  auto count = values_->count_to_free(ids, bytes + values_->quota() / 10);
+  if (!count)
+    count = values_->count_to_free(ids, bytes);
+  const auto before = values_->size();
+  const auto done =
+    count.and_then([&](std::size_t first) { return delete_groups(std::span{places}.first(first)); });
+  deleted_ += before - values_->size();
+  return done;
+}
+
+/// First notes the loss, so that no progress claims the chunks after a crash.
+store_result<> chunk_store::delete_groups(std::span<const place> places) {
+  if (places.empty())
+    return {};
+  const auto loss = std::ranges::max(losses_) + 1;
+  for (const auto& at : places)
+    losses_[is_passed_on(at) ? at.first : bins - 1] = loss;
+  return save().and_then(
+    [&] { return for_all(places, [&](const place& at) { return groups_.remove(at); }); });
+}
+
+// ---- pins
+
+store_result<std::uint64_t> chunk_store::begin_pin(const digest& root, bool only_if_listed) {
+  if (const auto known = groups_.pins().find(root); known != groups_.pins().end())
+    return known->second.chunks == all_chunks ? 0 : known->second.chunks;
+  if (only_if_listed)
+    return 0;
+  return groups_.save_pin(root, 0).and_then([&] { return sync(); }).map([] { return std::uint64_t{0}; });
+}
+
+store_result<bool> chunk_store::pin(const ticket& upload, const digest& root, std::uint64_t first,
+                                    const chunk_batch& batch) {
+  const auto known = groups_.pins().find(root);
+  if (known == groups_.pins().end() || first > known->second.chunks)
+    return false;
+  groups_.note_pinner(root, upload);
+  const auto end = first + batch.chunks.size();
+  if (end <= known->second.chunks) // by an earlier upload, or by another one at the same time
+    return true;
+  const auto done =
+    add(batch.chunks, role::pinned, root, nullptr).and_then([&] { return groups_.save_pin(root, end); });
+  return done ? true : give_up_pin(root, done.error());
+}
+
+store_result<bool> chunk_store::end_pin(const digest& root, std::uint64_t count) {
+  const auto known = groups_.pins().find(root);
+  if (known == groups_.pins().end() || known->second.chunks < count)
+    return false;
+  if (known->second.chunks == all_chunks)
+    return true;
+  if (const auto room = make_room(excess(0), writer::owner); !room)
+    return give_up_pin(root, room.error());
+  return groups_.save_pin(root, all_chunks).and_then([&] { return sync(); }).map([] { return true; });
+}
+
+/// A part of a file that does not fit must not take the space.
+store_result<bool> chunk_store::give_up_pin(const digest& root, store_errc why) {
+  store_result<> done;
+  if (why == store_errc::quota_exceeded || why == store_errc::no_space)
+    done =
+      groups_.drop_pin(root).and_then([&] { return delete_groups(groups_.of_file(root, role::pinned)); });
+  return unexpected(done ? why : done.error());
+}
+
+store_result<> chunk_store::unpin(const digest& root) {
+  const auto spare = [&](const place& at) { return groups_.change_use(at, role::spare); };
+  return groups_.drop_pin(root)
+    .and_then([&] { return for_all(groups_.of_file(root, role::pinned), spare); })
+    .and_then([&] { return sync(); });
+}
+
+// ---- upkeep
+
+store_result<> chunk_store::sync() {
+  const auto done = values_->sync(store::sync_scope::log);
+  if (!done && done.error() == store_errc::record_damaged)
+    return note_loss().and_then([&] { return done; });
+  return done;
+}
+
+void chunk_store::settle() {
+  bool has_lost = values_->forgotten() != damage_told_;
+  damage_told_ = values_->forgotten();
+  uploads_.sweep([&](const open_upload& upload) {
+    const auto before = values_->size();
+    for (const auto& [id, count] : upload.groups)
+      values_->discard(id);
+    has_lost = has_lost || (upload.is_relied_on && values_->size() < before);
+  });
+  if (uploads_.empty())
+    unfinished_.reset();
+  if (has_lost) // peers hear of it even if it cannot be saved; tidy() reports a disk that has failed
+    static_cast<void>(note_loss().and_then([&] { return groups_.check_pins(); }));
+}
+
+store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
+  const auto before = values_->size();
+  const auto done =
+    values_
+      ->expire(wall_ms) // what could not be discarded before
+      .and_then([&](auto) { return values_->size() < before ? note_loss() : store_result<>{}; })
+      .and_then([&] { return groups_.check_pins(); })
+      .and_then([&] { return sync(); })
+      .and_then([&] { return values_->sync(); });
+  const auto freed = values_->compact(); // in any case, as the rest may need room on the disk
+  return done || (freed && *freed) ? freed : unexpected(done.error());
+}
+
+std::string chunk_store::broken_invariant() {
+  for (const auto& [at, group] : groups_.all()) {
+    const auto declared = values_->find(group.id);
+    if (at.second > group.last || group.last > newest_[at.first])
+      return "a group has numbers that were never given out";
+    if (declared && !*declared)
+      return "a group is not declared to the value store";
+  }
+  for (const auto& [root, pin] : groups_.pins())
+    if (pin.chunks > 0 && groups_.of_file(root, role::pinned).empty())
+      return "a pin has chunks, but no groups";
+  return values_->broken_invariant();
+}
+
+} // namespace troupe::chunks

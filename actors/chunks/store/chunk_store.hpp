@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The chunks of a node, in bins by their proximity to the node's address (docs/protocols/chunks.md). Each
+// chunk has a number in its bin. Numbers only grow, so that peers can ask for what is new. To make room, the
+// store only deletes chunks that nobody needs here, or that peers have. Most methods are orders of its actor
+// (actors/store/orders_interface.hpp). Blocking. Single-threaded.
+#pragma once
+
+#include "actors/chunks/store/address_filter.hpp"
+#include "actors/chunks/store/progress_table.hpp"
+#include "actors/store/upload_table.hpp"
+
+namespace troupe::chunks {
+
+/// Up to 16,384 chunks whose addresses have been checked.
+struct chunk_batch {
+  std::vector<store::value_store::value> chunks; ///< each has 8 bytes of span, then the content
+  std::shared_ptr<const void> owner = nullptr;   ///< of their data
+};
+/// What the other actors have to know about the store.
+struct store_summary {
+  /// Different for each store, and after damage. Numbers of another epoch mean nothing here.
+  std::uint64_t epoch = 0;
+  /// The latest number in each bin; 0: none yet. It is up to 65,536 larger after a restart, so that no number
+  /// is used again if the latest chunks were lost in a power cut.
+  bin_numbers newest{};
+  std::size_t depth = 0;     ///< as it was set last, also before a restart
+  std::uint64_t losses = 0;  ///< grows when chunks are gone that peers may expect to be here
+  std::uint64_t damaged = 0; ///< chunks that were found damaged since the store was opened
+  std::uint64_t quota = 0;   ///< bytes
+  friend bool operator==(const store_summary&, const store_summary&) = default;
+};
+struct store_state;
+
+class chunk_store {
+public:
+  static constexpr const char* actor_name = "chunk-store";
+  static constexpr std::size_t bins = bin_count;
+  using ticket = store::upload_ticket;
+  struct pinned_file {
+    digest root;
+    bool is_complete; ///< all of its chunks are pinned
+    bool is_active;   ///< an upload is adding them now
+    friend bool operator==(const pinned_file&, const pinned_file&) = default;
+  };
+
+  /// Opens the chunks in `values`, which has nothing else. `self`: the node's address in the overlay.
+  /// `complete`: whether `values` was opened without lost or damaged data. If not, or if the store is new, it
+  /// gets a new epoch from `random`. All addresses are added to `filter`; null: the store makes its own.
+  static store_result<std::shared_ptr<chunk_store>> open(std::shared_ptr<store::value_store> values,
+                                                         const digest& self, bool complete,
+                                                         std::uint64_t random,
+                                                         std::shared_ptr<address_filter> filter = nullptr);
+
+  // ---- reading
+  /// With their spans. Empty ones are not stored, or have changed on the disk. Then they can be put again.
+  store_result<std::vector<bytes>> read(const std::vector<digest>& addresses);
+  /// Up to `count` chunks of a bin, from the number `first` to `last`; 0: to the latest one. If both are 0,
+  /// it begins with the latest one.
+  store_result<listed_chunks> list(std::size_t bin, std::uint64_t first, std::uint64_t last,
+                                   std::size_t count);
+  store_result<store_state> status();
+  store_summary summary() const;
+  store_result<store_summary> describe() { return summary(); }
+
+  // ---- chunks of peers
+  /// Which of these chunks are not stored intact. Fails if there is no room for them. The others become a
+  /// part of the upload, if there is one.
+  store_result<std::vector<bool>> find_missing(const std::vector<digest>& addresses, const ticket& upload);
+  /// Leaves out chunks that are stored already. After an error, some of the others may be stored.
+  store_result<> put(const chunk_batch& batch);
+  /// What has come of a stream of a peer whose store has this epoch. Nothing counts from before a loss.
+  store_result<stream_progress> find_progress(const digest& stream, std::uint64_t epoch);
+  store_result<> save_progress(const digest& stream, const stream_progress& progress) {
+    return progress_.save(stream, progress);
+  }
+  /// The node is responsible for the bins from `depth` on, if it `serves` others at all.
+  store_result<> set_depth(std::size_t depth, bool serves);
+  /// Up to the numbers `copied`, a connected peer has all chunks of each bin. Up to `safe`, so many have them
+  /// that they may be deleted here.
+  store_result<> set_copies(const bin_numbers& copied, const bin_numbers& safe);
+
+  // ---- uploads. Peers hear of their chunks, and room is made for them, only when they are finished. After
+  // an error, an upload is undone
+  store_result<> begin_upload(const ticket& upload, store::writer by);
+  store_result<> add_to_upload(const ticket& upload, const chunk_batch& batch);
+  /// Makes the file durable. It is kept until peers have it. Its chunks get new numbers, even if they were
+  /// here.
+  store_result<> finish_upload(const ticket& upload, const digest& file);
+  /// The chunks that were put with this file may be deleted when room is needed.
+  store_result<> release(const digest& file);
+  /// Unpins the file, and deletes its chunks, except for those that the node has to hold for others, or that
+  /// other files need. Returns whether the file was put or pinned here.
+  store_result<bool> remove(const digest& file);
+
+  // ---- pins
+  /// Lists a file as pinned, which survives a restart, unless it is listed already. Returns how many of its
+  /// chunks are pinned, from the first one on; 0 if all are.
+  store_result<std::uint64_t> begin_pin(const digest& root, bool only_if_listed);
+  /// Stores chunks, in the order of the file: `first` is how many are before them. Returns false if some of
+  /// those are not pinned, because of an unpin(): then stop. A file that does not fit is removed.
+  store_result<bool> pin(const ticket& upload, const digest& root, std::uint64_t first,
+                         const chunk_batch& batch);
+  /// The file has `count` chunks. Returns false if not all of them are pinned, as above.
+  store_result<bool> end_pin(const digest& root, std::uint64_t count);
+  store_result<> unpin(const digest& root);
+
+  // ---- upkeep
+  store_result<> sync();
+  void settle();
+  store_result<bool> tidy(std::uint64_t wall_ms);
+  std::string broken_invariant();
+
+private:
+  using role = group_table::role;
+  using place = group_table::place;
+  struct open_upload {
+    store::writer by;
+    std::vector<std::pair<digest, std::size_t>> groups = {}; ///< their ids, and how many chunks they have
+    std::uint64_t bytes = 0;                                 ///< that it has added to the store
+    bool is_relied_on = false; ///< a peer may have heard that one of its chunks is here
+  };
+
+  chunk_store(std::shared_ptr<store::value_store> values, const digest& self,
+              std::shared_ptr<address_filter> filter)
+    : values_(std::move(values)), filter_(std::move(filter)), self_(self) {}
+
+  store_result<> load();
+  store_result<> save();
+  store_result<> note_loss();
+  store_result<std::uint64_t> take_numbers(std::size_t bin, std::size_t count);
+  store_result<> add(std::span<const store::value_store::value> chunks, role use, const digest& file,
+                     open_upload* upload);
+  void rely_on(const digest& address);
+  store_result<> publish(open_upload& upload, const digest& file);
+  std::uint64_t excess(std::uint64_t coming);
+  bool is_passed_on(const place& at) const;
+  store_result<> make_room(std::uint64_t bytes, store::writer by);
+  store_result<> delete_groups(std::span<const place> places);
+  store_result<bool> give_up_pin(const digest& root, store::store_errc why);
+
+  std::shared_ptr<store::value_store> values_;
+  std::shared_ptr<address_filter> filter_;
+  digest self_;
+  group_table groups_{*values_};
+  progress_table progress_{*values_};
+  store::upload_table<open_upload> uploads_;
+  std::optional<address_filter> unfinished_; // chunks that open uploads may have added
+  // Saved in the state:
+  std::uint64_t epoch_ = 0;
+  bin_numbers reserved_{}; // numbers up to these are never used again after a restart
+  bin_numbers
+    losses_{}; // when chunks were last deleted from each bin; each loss is one later than all before
+  std::size_t depth_ = 0;
+
+  bin_numbers newest_{}, copied_{}, safe_{};
+  bool serves_ = true;
+  std::uint64_t deleted_ = 0;
+  std::uint64_t damage_told_ = 0; // value_store::forgotten() when a loss was noted for it
+};
+
+/// What this node has stored.
+struct store_state {
+  std::uint64_t chunks;
+  std::uint64_t used;    ///< bytes
+  std::uint64_t quota;   ///< bytes
+  std::uint64_t deleted; ///< chunks, to make room
+  /// About how many chunks no connected peer has. Keep a full node running until this is 0. It means nothing
+  /// on a light node: there, put() waits until a full node has the file.
+  std::uint64_t only_here;
+  std::vector<chunk_store::pinned_file> pinned;
+};
+
+} // namespace troupe::chunks

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/chunks/store/group_table.hpp"
+
+#include "messages/codec/packed.hpp"
+
+#include <algorithm>
+
+namespace troupe::chunks {
+
+static digest pin_id(digest root) {
+  root[0] = pin_kind;
+  return root;
+}
+
+digest group_table::id_for(const place& number) {
+  digest id{group_kind, static_cast<std::uint8_t>(number.first)};
+  for (std::size_t i = 0; i < 8; ++i)
+    id[2 + i] = static_cast<std::uint8_t>(number.second >> (56 - 8 * i));
+  return id;
+}
+
+void group_table::load(const std::vector<store::value_store::collection_entry>& collections) {
+  bin_numbers counts{}, seen{};
+  for (const auto& [id, expires, content] : collections) {
+    if (id[0] == pin_kind) { // they come after the groups, and do not count if some of those were lost
+      unpacker fields{content};
+      digest root{};
+      std::ranges::copy(fields.raw(root.size()), root.begin());
+      const auto chunks = fields.u64();
+      pins_[root].chunks = of_file(root, role::pinned).size() >= fields.u64() ? chunks : 0;
+    }
+    if (id[0] != group_kind)
+      continue;
+    place at{std::min<std::size_t>(id[1], bin_count - 1), 0};
+    for (std::size_t i = 0; i < 8; ++i)
+      at.second = at.second << 8 | id[2 + i];
+    group found{id, at.second + chunks_max - 1};
+    // The release 01d6d71 wrote no fields for a held group, one for a pinned one, and two for an own one.
+    unpacker fields{content};
+    if (!content.empty()) {
+      std::ranges::copy(fields.raw(sizeof(digest)), found.file.begin());
+      found.use = fields.done() ? role::pinned : role::own;
+    }
+    if (!fields.done())
+      found.last = fields.u64();
+    if (!fields.done()) {
+      at.second = fields.u64();
+      found.use = static_cast<role>(fields.u8());
+    }
+    remember(at, found);
+    ++counts[at.first];
+    if (found.use == role::pinned)
+      pins_.try_emplace(found.file); // its record may be lost
+  }
+  // The order of groups in different bins is not stored. But all bins grow at the same time.
+  added_ = groups_.size() + 1;
+  for (auto& [at, which] : groups_)
+    which.age = ++seen[at.first] * added_ / counts[at.first];
+}
+
+void group_table::remember(const place& at, const group& which) {
+  groups_.emplace(at, which);
+  if (which.use == role::own || which.use == role::pinned)
+    files_[which.file].insert(at);
+}
+
+void group_table::forget(const place& at) {
+  const auto gone = groups_.extract(at);
+  const auto file = gone ? files_.find(gone.mapped().file) : files_.end();
+  if (file != files_.end() && file->second.erase(at) > 0 && file->second.empty())
+    files_.erase(file);
+}
+
+store_result<> group_table::save(const place& at, group changed) {
+  packer fields;
+  fields.raw(changed.file).u64(changed.last).u64(at.second).u8(static_cast<std::uint8_t>(changed.use));
+  return values_.declare({changed.id, 0, fields.take()}).map([&] {
+    changed.age = changed.age > 0 ? changed.age : ++added_;
+    forget(at);
+    remember(at, changed);
+  });
+}
+
+store_result<> group_table::change_use(const place& at, role use) {
+  auto changed = groups_.at(at);
+  changed.use = use;
+  return save(at, changed);
+}
+
+store_result<> group_table::remove(const place& at) {
+  return values_.remove(groups_.at(at).id).map([&] { forget(at); });
+}
+
+store_result<std::vector<digest>> group_table::chunks_of(const group& which) {
+  return values_.part(which.id, 0).map([](const auto& part) {
+    std::vector<digest> addresses;
+    for (std::size_t i = 0; part && i < part->entries.size(); ++i)
+      addresses.push_back(part->entries[i].key);
+    return addresses;
+  });
+}
+
+store_result<listed_chunks> group_table::list(std::size_t bin, std::uint64_t first, std::uint64_t last,
+                                              std::size_t count) {
+  listed_chunks found{{}, first, std::max(last, first - 1)};
+  std::set<digest> seen; // a chunk can have several numbers
+  auto at = groups_.upper_bound({bin, first});
+  if (at != groups_.begin() && std::prev(at)->first.first == bin && std::prev(at)->second.last >= first)
+    --at;
+  for (const auto end = groups_.upper_bound({bin, last}); first <= last && at != end; ++at) {
+    const auto chunks = chunks_of(at->second);
+    if (!chunks)
+      return unexpected(chunks.error());
+    for (auto number = at->first.second; const auto& address : *chunks) {
+      if (number >= first && number <= last && seen.insert(address).second)
+        found.addresses.push_back(address);
+      if (found.addresses.size() == count)
+        return listed_chunks{std::move(found.addresses), first, number};
+      ++number;
+    }
+  }
+  return found;
+}
+
+std::vector<group_table::place> group_table::of_file(const digest& file, role use) const {
+  std::vector<place> places;
+  if (const auto known = files_.find(file); known != files_.end())
+    std::ranges::copy_if(known->second, std::back_inserter(places),
+                         [&](const place& at) { return groups_.at(at).use == use; });
+  return places;
+}
+
+store_result<> group_table::save_pin(const digest& root, std::uint64_t chunks) {
+  packer fields;
+  fields.raw(root).u64(chunks).u64(of_file(root, role::pinned).size());
+  return values_.declare({pin_id(root), 0, fields.take()}).map([&] { pins_[root].chunks = chunks; });
+}
+
+store_result<> group_table::drop_pin(const digest& root) {
+  return values_.remove(pin_id(root)).map([&] { pins_.erase(root); });
+}
+
+store_result<> group_table::check_pins(bool in_any_case) {
+  auto checked = values_.forgotten();
+  if (checked == pins_checked_ && !in_any_case)
+    return {};
+  for (const auto& [root, state] : pins_) {
+    if (!state.upload.expired()) { // that upload would take a new start for an unpin
+      checked = pins_checked_;
+      continue;
+    }
+    for (const auto& at : of_file(root, role::pinned)) {
+      const auto done = values_.part(groups_.at(at).id, 0).and_then([&, &file = root](const auto& list) {
+        const auto saved = list && values_.has_all_of(*list) ? store_result<>{} : save_pin(file, 0);
+        return saved && !list ? remove(at) : saved; // a damaged list never comes back
+      });
+      if (!done)
+        return done;
+    }
+  }
+  pins_checked_ = checked;
+  return {};
+}
+
+} // namespace troupe::chunks

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/chunks/sync/downstream.hpp"
+
+#include "actors/chunks/sync/file_stream.hpp"
+#include "messages/codec/peer_id_text.hpp"
+#include "messages/types/overloaded.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::chunks {
+namespace {
+
+constexpr timer_id synced_timer{1};
+constexpr timer_id flush_timer{2};
+constexpr std::chrono::seconds synced_told_after{1};
+
+} // namespace
+
+void downstream::start(time_point now) {
+  // So peers do not mistake a subscription for one of an earlier run.
+  next_id_ = static_cast<std::uint32_t>(now.time_since_epoch() / std::chrono::milliseconds{2}) * 2;
+}
+
+// ---- which streams run
+
+void downstream::handle(const moved& to, time_point now) {
+  around_ = to.now;
+  std::erase_if(peers_, [&](const auto& entry) {
+    return !entry.second.is_open && !around_->place_of(entry.first) &&
+           entry.second.heard_at <= now - invites_kept;
+  });
+  for (auto& [peer, from] : peers_)
+    start_syncers(peer, from);
+  count();
+}
+
+/// After a loss, peers must not count on what they were told, and the streams begin again.
+void downstream::handle(const store_summary& summary, time_point) {
+  if (std::exchange(store_, summary).losses >= summary.losses)
+    return;
+  for (auto& [peer, from] : peers_) {
+    for (auto& [name, one] : from.streams)
+      if (bin_of(name) && !one.key.empty()) {
+        effects_.push(outlet{peer, stored_frame(name, 0)});
+        stop(peer, from, one);
+      }
+    start_syncers(peer, from);
+  }
+  count();
+}
+
+void downstream::handle(const lane_changed& lane, time_point now) {
+  auto& from = peers_[lane.peer];
+  from.is_open = lane.is_open;
+  from.heard_at = now;
+  for (auto& [name, one] : from.streams)
+    stop(lane.peer, from, one); // what they have sent may be lost
+  if (lane.is_open) {
+    const bool forgot = !std::exchange(from.was_open, true) && is_restart_;
+    effects_.push(outlet{lane.peer, make_frame(wire::CreateChunksSynced, told_synced_, forgot)});
+    for (const auto id : std::exchange(from.left, {}))
+      effects_.push(outlet{lane.peer, unsubscribe_frame(id)});
+  }
+  start_syncers(lane.peer, from);
+  count();
+}
+
+/// A file may take half of the space.
+std::optional<quit_reason> downstream::objection(const publisher& from, const stream_name& name,
+                                                 std::uint64_t last) const {
+  if (!file_of(name))
+    return bin_of(name) ? std::nullopt : std::optional{quit_reason::unknown_stream};
+  if (around_->is_light || !syncs_)
+    return quit_reason::unknown_stream;
+  if (store_.quota > 0 && last > store_.quota / 2 / chunk_size)
+    return quit_reason::no_room;
+  const auto is_other = [&](const auto& entry) { return file_of(entry.first) && entry.first != name; };
+  const bool has_room = std::ranges::count_if(from.streams, is_other) < std::ptrdiff_t{files_from_peer_max};
+  return has_room ? std::nullopt : std::optional{quit_reason::too_many};
+}
+
+void downstream::handle(const from_peer<wire::StreamInvite>& invite, time_point now) {
+  auto& from = peers_[invite.peer];
+  const auto name = stream_in(*invite.message);
+  if (const auto why = objection(from, name, invite.message->last()))
+    return effects_.push(outlet{invite.peer, refused_frame(name, *why)});
+  from.heard_at = now;
+  auto& invited = from.streams[name];
+  stop(invite.peer, from, invited); // the peer does not know its subscriptions any more
+  invited.epoch = invite.message->epoch();
+  invited.last = invite.message->last();
+  if (file_of(name) && !invited.upload)
+    invited.upload = store::make_upload_ticket();
+  start_syncers(invite.peer, from);
+  count();
+}
+
+/// The peer may not have passed the handshake of the overlay yet. Bins need its place there, but light nodes
+/// have files, too.
+void downstream::start_syncers(const peer_id& peer, publisher& from) {
+  const auto* const place = around_->place_of(peer);
+  for (auto& [name, one] : from.streams) {
+    const auto bin = bin_of(name);
+    if (!one.key.empty() || !from.is_open || around_->is_light || !syncs_ || (bin && !place))
+      continue;
+    one.from = place ? *place : overlay::address{};
+    one.key = fmt::format("{}-{}-{}", short_name(peer), bin ? std::to_string(*bin) : "file", ++started_);
+    effects_.push(start_syncer{one.key, {peer, name}});
+  }
+}
+
+// ---- syncers
+
+downstream::plan downstream::handle(const starting& syncer, time_point) {
+  auto& one = peers_.at(syncer.peer).streams.at(syncer.stream);
+  next_id_ += next_id_ == ~std::uint32_t{1} ? 4 : 2; // never 0
+  one.first_id = next_id_;
+  const auto bin = bin_of(syncer.stream);
+  syncer::options options{.stream = syncer.stream,
+                          .last = one.last,
+                          .first_id = one.first_id,
+                          .live = bin.has_value(),
+                          .keeps = !bin};
+  if (bin)
+    options.fits = [from = one.from, bin](const digest& chunk) {
+      return std::min(overlay::proximity(from, chunk), bin_count - 1) == bin;
+    };
+  return {syncer.peer, one.epoch, std::move(options), one.upload};
+}
+
+/// Otherwise the peer would keep the subscriptions, and it has room for only so many.
+void downstream::end_run(const peer_id& peer, publisher& from, stream& ended) {
+  const auto first_id = std::exchange(ended.first_id, 0);
+  if (first_id == 0)
+    return;
+  ended.last = std::max(ended.last, ended.now.newest); // what has come since is not offered again
+  ended.now.is_synced = false;
+  for (const auto id : {first_id, first_id + 1}) {
+    from.is_open ? effects_.push(outlet{peer, unsubscribe_frame(id)}) : from.left.push_back(id);
+    release({peer, id});
+  }
+}
+
+void downstream::stop(const peer_id& peer, publisher& from, stream& ended) {
+  end_run(peer, from, ended);
+  if (!ended.key.empty())
+    effects_.push(stop_syncer{std::exchange(ended.key, {})});
+}
+
+void downstream::handle(const paused& syncer, time_point) {
+  for (auto& [peer, from] : peers_)
+    for (auto& [name, one] : from.streams)
+      if (one.key == syncer.key)
+        end_run(peer, from, one);
+  count();
+}
+
+std::string downstream::syncer_of(const peer_id& peer, std::uint32_t id) const {
+  if (const auto from = peers_.find(peer); from != peers_.end())
+    for (const auto& [name, one] : from->second.streams)
+      if (one.first_id != 0 && one.first_id == (id & ~1u))
+        return one.key;
+  return {};
+}
+
+void downstream::handle(const report& told, time_point) {
+  if (syncer_of(told.peer, told.first_id).empty())
+    return;
+  auto& from = peers_.at(told.peer);
+  const auto entry =
+    std::ranges::find(from.streams, told.first_id, [](const auto& one) { return one.second.first_id; });
+  const auto name = entry->first;
+  auto& one = entry->second;
+  const auto see = [&](const syncer::view& view) {
+    one.now = view;
+    if (bin_of(name))
+      unflushed_[{told.peer, told.first_id}] = {name, view.complete_to};
+    flush_soon();
+    count();
+  };
+  const auto end = [&](const over& how) {
+    if (how.why != quit_reason::complete && (file_of(name) || how.why == quit_reason::no_room))
+      effects_.push(outlet{told.peer, refused_frame(name, how.why)}); // so the peer looks for another node
+    if (how.again)
+      return;
+    stop(told.peer, from, one);
+    from.streams.erase(entry);
+    count();
+  };
+  std::visit(overloaded{see, end,
+                        [&](const syncer::send& order) { effects_.push(outlet{told.peer, order.what}); },
+                        [&](const syncer::release& batch) { release({told.peer, batch.id}); },
+                        [&](const syncer::check& batch) {
+                          if (requested_.add({{told.peer, batch.id}, batch.hashes}))
+                            effects_.push(permit{one.key, batch});
+                        }},
+             told.news);
+}
+
+void downstream::release(const claims::owner& subscription) {
+  for (auto& [who, chunks] : requested_.release(subscription))
+    effects_.push(permit{syncer_of(who.first, who.second), {who.second, std::move(chunks)}});
+}
+
+// ---- what the peers are told
+
+void downstream::flush_soon() {
+  if (unflushed_.empty() || std::exchange(is_flushing_, true))
+    return;
+  flushing_ = std::exchange(unflushed_, {});
+  effects_.push(flush{});
+}
+
+/// A peer only hears that its chunks are stored when a power cut cannot take them.
+void downstream::handle(const flushed& answer, time_point) {
+  for (const auto& [run, stored] : std::exchange(flushing_, {}))
+    if (syncer_of(run.first, run.second).empty())
+      continue;
+    else if (answer.is_durable)
+      effects_.push(outlet{run.first, stored_frame(stored.first, stored.second)});
+    else
+      unflushed_.emplace(run, stored);
+  effects_.push(arm{flush_timer, answer.is_durable ? flushed_every : flushed_again_after});
+}
+
+void downstream::expire(timer_id timer, time_point) {
+  if (timer == flush_timer) {
+    is_flushing_ = false;
+    flush_soon();
+  } else if (std::exchange(told_synced_, is_synced_) != is_synced_) {
+    for (const auto& [peer, from] : peers_)
+      effects_.push(outlet{peer, make_frame(wire::CreateChunksSynced, is_synced_, false)});
+  }
+}
+
+void downstream::count() {
+  const auto state = snapshot();
+  effects_.push(changed{state.lag});
+  if (std::exchange(is_synced_, state.is_synced) != state.is_synced)
+    effects_.push(arm{synced_timer, synced_told_after});
+}
+
+sync_state downstream::snapshot() const {
+  sync_state state{{}, {}, !around_->full.empty(), around_->is_light};
+  for (const auto& [peer, from] : peers_) {
+    state.peers.emplace(peer, from.is_synced);
+    for (const auto& [name, one] : from.streams)
+      if (const auto bin = bin_of(name); bin && !one.key.empty()) {
+        state.streams.push_back({peer, *bin, one.now});
+        state.lag += one.now.lag;
+        state.is_synced = state.is_synced && one.now.is_synced;
+      }
+  }
+  return state;
+}
+
+} // namespace troupe::chunks

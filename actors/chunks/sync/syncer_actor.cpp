@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The actor that gets one stream of one peer. It checks and stores the chunks. If the stream can be tried
+// again later, it ends, and its supervisor starts it again.
+#include "actors/chunks/exchange_interface.hpp"
+#include "actors/chunks/sync/file_stream.hpp"
+#include "actors/runtime/shell/shell.hpp"
+
+namespace troupe::chunks {
+namespace {
+
+using syncer_inside = with_timers<syncer_handle>::extend<takes<resume>>;
+using syncer_pointer = self_ptr<syncer_inside, struct syncer_state>;
+
+/// Under which the store keeps the progress of a stream.
+digest progress_key(const peer_id& peer, const stream_name& stream) {
+  auto all = to_bytes(peer.multihash());
+  all.insert(all.end(), stream.name.begin(), stream.name.end());
+  all.insert(all.end(), stream.key.begin(), stream.key.end());
+  return sha256(all);
+}
+
+/// Carries out the machine's effects.
+struct syncer_state {
+  syncer_pointer self = nullptr;
+  downstream::plan plan;
+  syncer_owner owner;
+  service_pointer service;
+  std::optional<offered_file> file; ///< nothing for a bin
+  stream_progress progress;
+  std::optional<syncer::view> told;
+  std::optional<shell<syncer, syncer_inside, std::reference_wrapper<syncer_state>>>
+    core; ///< once the progress is known
+  static inline const char* name = "syncer";
+  syncer_state() = default;
+
+  void tell(auto news) const {
+    post(owner, downstream::report{plan.peer, plan.options.first_id, std::move(news)});
+  }
+  void end(quit_reason why, bool may_pass);
+  /// An error ends the stream. Otherwise `then` gets the result.
+  template <auto Method>
+  void ask_store(store::arguments_of<Method> arguments, std::function<void(store::result_of<Method>)> then) {
+    store::ask<Method>(service->store, std::move(arguments), asker{self}, [this, then](auto result) {
+      result ? then(std::move(result)) : fail(result.error());
+    });
+  }
+  void fail(store::store_errc why) {
+    service->links.context.line(log_level::error,
+                                std::string{"chunks of peers cannot be stored: "} + describe(why));
+    const bool is_full = why == store::store_errc::quota_exceeded || why == store::store_errc::no_space;
+    end(is_full ? quit_reason::no_room : quit_reason::failed, true);
+  }
+  void feed(const auto& input) {
+    if (!core)
+      return;
+    core->feed_from(plan.peer, input);
+    if (const auto view = core->snapshot(); std::exchange(told, view) != view)
+      tell(view);
+  }
+  void begin(const node_context& context, const stream_progress& before) {
+    progress = before;
+    plan.options.done = before.done;
+    core.emplace(self, context, ticket_desk{}, syncer{plan.options}, std::ref(*this)).start();
+    tell(*(told = core->snapshot())); // the peer may have forgotten how far it is
+  }
+
+  void operator()(syncer::send order) const { tell(std::move(order)); }
+  void operator()(const syncer::release& order) const { tell(order); }
+  void operator()(syncer::check order) const {
+    service->counters.offered += order.hashes.size();
+    if (service->counters.fetching > 0)
+      post(service->retrieval, retrieval::offered{plan.peer, order.hashes});
+    tell(std::move(order));
+  }
+  void operator()(const syncer::ended& order) {
+    end(order.why, order.why == quit_reason::failed || order.why == quit_reason::too_many);
+  }
+  void operator()(const syncer::refuse& order) {
+    service->punish(plan.peer, describe(order.why), cost_of(order.why));
+    end(quit_reason::failed, order.why == stream_errc::too_slow); // it may only be busy
+  }
+  void operator()(const syncer::save& order) {
+    progress.done = order.done;
+    if (!file) // a file is always offered as a whole, as the hashes are needed
+      store::tell<&chunk_store::save_progress>(service->store,
+                                               {progress_key(plan.peer, plan.options.stream), progress});
+  }
+  void operator()(const syncer::keep& order) {
+    ask_store<&chunk_store::finish_upload>({plan.upload, *file_of(plan.options.stream)},
+                                           [this, order](auto) { feed(syncer::stored{order.id, 1}); });
+  }
+
+  void save(const syncer::stored& count, chunk_batch batch) {
+    const auto were_stored = [this, count](auto) {
+      service->counters.synced += count.count;
+      feed(count);
+    };
+    file ? ask_store<&chunk_store::add_to_upload>({plan.upload, std::move(batch)}, were_stored)
+         : ask_store<&chunk_store::put>({std::move(batch)}, were_stored);
+  }
+  /// Checks what is offered of a file, and stores the intermediate chunks above it. So when the last offer is
+  /// answered, the whole file is stored.
+  void take(const flat<wire::StreamOffered>& offer) {
+    if (file) {
+      auto above = file->add(*offer);
+      if (!above)
+        return (*this)(syncer::refuse{above.error()});
+      const auto chunks = std::make_shared<const std::vector<offered_file::chunk>>(*std::move(above));
+      chunk_batch batch{{}, chunks};
+      for (const auto& [address, chunk] : *chunks)
+        batch.chunks.push_back({address, chunk});
+      save({offer->id(), 0}, std::move(batch));
+    }
+    feed(offer);
+  }
+  /// Stores the chunks right from the buffer that they came in.
+  void take(const deliveries_came& came) {
+    std::map<std::uint32_t, std::vector<store::value_store::value>> by_id;
+    for (auto i = came.first; core && i < came.end; ++i) {
+      const auto& delivery = came.all.root(i);
+      const auto chunk = bytes_in(delivery.data());
+      if (!is_valid(delivery) || !checked_span(chunk))
+        return (*this)(syncer::refuse{stream_errc::false_chunk});
+      const auto address = address_of_chunk(chunk);
+      if (!core->feed(syncer::delivered{delivery.id(), address}))
+        return;
+      by_id[delivery.id()].push_back({address, chunk});
+    }
+    for (const auto& [id, chunks] : by_id)
+      save({id, chunks.size()}, {chunks, std::make_shared<deliveries_came>(came)});
+  }
+};
+
+/// The peer looks for another node for a file, so only the stream of a bin is tried again.
+void syncer_state::end(quit_reason why, bool may_pass) {
+  tell(downstream::over{why, may_pass && !file});
+  if (may_pass && !file)
+    self->quit();
+}
+
+syncer_inside::behavior_type syncer_actor(syncer_pointer self, node_context context,
+                                          const downstream::plan& plan, const syncer_owner& owner,
+                                          const service_pointer& service) {
+  auto& state = self->state;
+  state.self = self;
+  state.plan = plan;
+  state.owner = owner;
+  state.service = service;
+  if (const auto address = file_of(plan.options.stream)) {
+    state.file.emplace(*address, plan.options.last);
+    state.ask_store<&chunk_store::begin_upload>({plan.upload, store::writer::peer},
+                                                [&state, context](auto) { state.begin(context, {}); });
+  } else {
+    state.ask_store<&chunk_store::find_progress>(
+      {progress_key(plan.peer, plan.options.stream), plan.epoch},
+      [&state, context](auto found) { state.begin(context, *found); });
+  }
+  return {[&state](const from_peer<wire::StreamOffered>& offer) {
+            charged_to(offer.peer, [&] { state.take(offer.message); });
+          },
+          [&state](const from_peer<wire::StreamQuit>& quit) { state.feed(quit.message); },
+          [&state](const deliveries_came& came) { charged_to(came.how.from, [&] { state.take(came); }); },
+          [&state](downstream::permit& permit) {
+            state.ask_store<&chunk_store::find_missing>({std::move(permit.chunks.hashes), state.plan.upload},
+                                                        [&state, id = permit.chunks.id](auto missing) {
+                                                          state.feed(
+                                                            syncer::checked{id, *std::move(missing)});
+                                                        });
+          },
+          [&state](timer_fired fired) { state.core->wake(fired); },
+          resumes};
+}
+
+} // namespace
+
+syncer_handle spawn_syncer(caf::actor_system& system, const node_context& context,
+                           const downstream::plan& plan, const syncer_owner& owner,
+                           const service_pointer& service) {
+  return spawn(system, context, syncer_actor, plan, owner, service);
+}
+
+} // namespace troupe::chunks

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Decides which peers get the chunks of which bins, invites them, and counts what they have stored
+// (docs/protocols/chunks.md). A stream_server for each peer does the sending. Pure; streams_actor runs it.
+#pragma once
+
+#include "actors/chunks/store/chunk_store.hpp"
+#include "actors/chunks/surroundings.hpp"
+#include "actors/chunks/sync/steady_depth.hpp"
+#include "actors/chunks/sync/sync_bins.hpp"
+#include "actors/runtime/machine.hpp"
+
+#include <variant>
+
+namespace troupe::chunks {
+
+class upstream {
+public:
+  /// So many peers must have a chunk before it may be deleted here, unless only one is connected.
+  static constexpr std::size_t safe_copies = 2;
+  static constexpr duration growth_told_every = std::chrono::milliseconds{20};
+
+  // ---- inputs: surroundings with the overlay's depth, store_summary, lane_changed, StreamStored, and:
+  /// The peer has lost its invites.
+  struct forgot {
+    peer_id peer;
+  };
+
+  // ---- effects: outlet; moved, with the depth that counts; and:
+  /// The same, but only with the full nodes that can get messages now.
+  struct reachable : moved {};
+  /// The peer may get these bins from now on.
+  struct serve {
+    peer_id peer;
+    bin_set bins;
+  };
+  /// There are new numbers in these bins.
+  struct grown {
+    bin_set bins;
+  };
+  /// See chunk_store::set_copies.
+  struct copies {
+    bin_numbers copied{}, safe{};
+    friend bool operator==(const copies&, const copies&) = default;
+  };
+  using effect = std::variant<arm, outlet, moved, reachable, serve, grown, copies>;
+
+  /// `syncs`: false if no peer is to be invited.
+  explicit upstream(bool syncs) : syncs_(syncs) {}
+  void start(time_point) {}
+  void handle(const surroundings& table, time_point now);
+  void handle(const store_summary& summary, time_point now);
+  void handle(const lane_changed& lane, time_point now);
+  void handle(const from_peer<wire::StreamStored>& stored, time_point now);
+  void handle(const forgot& by, time_point now);
+  void expire(timer_id timer, time_point now);
+  std::optional<effect> poll() { return effects_.poll(); }
+
+  struct subscriber {
+    bin_set served, invited;
+    bin_numbers stored{}; ///< as it has said last; 0 for bins that it is not invited to
+  };
+  /// The peers that the lane is open to.
+  const std::map<peer_id, subscriber>& snapshot() const { return peers_; }
+
+private:
+  void move(time_point now);
+  void invite(const peer_id& peer, subscriber& to);
+  void tell_reachable();
+  void count_copies();
+
+  bool syncs_;
+  std::optional<surroundings> table_;
+  std::optional<store_summary> store_;
+  steady_depth depth_;
+  std::shared_ptr<const surroundings> around_ = std::make_shared<surroundings>();
+  std::map<peer_id, subscriber> peers_;
+  bin_set grown_; // since that was told
+  copies copies_;
+  effect_queue<effect> effects_;
+};
+
+} // namespace troupe::chunks

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What the classes for embedders of both file services share: orders for a user, and uploads. `Service` has
+// `links`, `store`, and the text `absent` for a node that runs without it.
+#pragma once
+
+#include "actors/store/orders_interface.hpp"
+#include "actors/store/upload_table.hpp"
+#include "messages/types/http.hpp"
+
+namespace troupe::store {
+
+/// Guards the callback. Returns false, after calling it, if the node runs without the service.
+template <class Service, class T, class Problem>
+bool admit(const std::shared_ptr<const Service>& service, std::function<void(expected<T, Problem>)>& done) {
+  if (service)
+    done = guarded(service->links.context, std::move(done));
+  else
+    done(unexpected(Problem{503, Service::absent}));
+  return service != nullptr;
+}
+
+/// An error of the store goes to `done`, and a result to `then(done, result)`, on the node's caller.
+template <auto Method, class Service, class T, class Problem, class Then>
+void ask_for_user(const Service& service, arguments_of<Method> arguments,
+                  std::function<void(expected<T, Problem>)> done, Then then) {
+  if (admit(service, done))
+    ask<Method>(service->store, std::move(arguments), service->links.caller, [done, then](auto result) {
+      result ? then(done, std::move(result)) : done(unexpected(Problem::of(result.error())));
+    });
+}
+/// The user gets the result as it is.
+template <auto Method, class Service, class T, class Problem>
+void ask_for_user(const Service& service, arguments_of<Method> arguments,
+                  std::function<void(expected<T, Problem>)> done) {
+  ask_for_user<Method>(service, std::move(arguments), std::move(done), [](const auto& user, auto result) {
+    if constexpr (std::is_same_v<T, std::monostate>)
+      user(T{});
+    else
+      user(*std::move(result));
+  });
+}
+
+/// Reads a body, and sends orders to a store for its pieces. The store undoes an upload that is abandoned
+/// before it is finished (upload_table.hpp).
+/// Derived classes cut the body. After start(), only the actor `on` uses the object. `Problem` has a status
+/// of HTTP and a line for the user; `Problem::of` makes one from an error of the store.
+template <class Handle, class Result, class Problem>
+class upload : public std::enable_shared_from_this<upload<Handle, Result, Problem>> {
+public:
+  using outcome = expected<Result, Problem>;
+  static constexpr std::size_t orders_max = 4; ///< while so many wait, the body is not read
+
+  upload(Handle store, asker on, std::shared_ptr<http_body> body, reply_promise<outcome> done)
+    : body_(std::move(body)), store_(std::move(store)), on_(std::move(on)), done_(std::move(done)) {}
+  upload(const upload&) = delete;
+  upload& operator=(const upload&) = delete;
+  virtual ~upload() = default;
+
+  /// From any thread.
+  void start() {
+    post(on_, resume{[self = this->shared_from_this()] { self->begin(); }});
+  }
+
+protected:
+  /// Must lead to read() or end().
+  virtual void begin() = 0;
+  /// The next piece of the body; an empty one is the end.
+  virtual void take(byte_view piece) = 0;
+  virtual Problem unreadable(explained why) const { return {400, std::move(why.text)}; }
+
+  /// An error ends the upload. Otherwise `then` gets the result.
+  template <auto Method>
+  void order(arguments_of<Method> arguments, std::function<void(result_of<Method>)> then = nullptr) {
+    ++orders_;
+    ask<Method>(store_, std::move(arguments), on_,
+                [this, self = this->shared_from_this(), then](auto result) {
+                  --orders_;
+                  if (!ticket_)
+                    return;
+                  if (!result)
+                    return end(unexpected(Problem::of(result.error())));
+                  if (then)
+                    then(std::move(result));
+                  if (std::exchange(is_paused_, false))
+                    read();
+                });
+  }
+  void read() {
+    is_paused_ = orders_ >= orders_max;
+    if (is_paused_ || !ticket_)
+      return;
+    const auto came = [this, self = this->shared_from_this()](expected<std::string, explained> piece) {
+      if (!ticket_)
+        return;
+      if (!piece)
+        return end(unexpected(unreadable(piece.error())));
+      take(as_bytes(*piece));
+      if (!piece->empty())
+        read();
+    };
+    body_->next(reply_promise<expected<std::string, explained>>{on_, came});
+  }
+  void end(outcome result) {
+    ticket_ = nullptr; // first, so that the user's next order finds the upload undone
+    body_ = nullptr;
+    done_(std::move(result));
+  }
+
+  upload_ticket ticket_ = make_upload_ticket(); ///< null after the end
+  std::shared_ptr<http_body> body_;
+
+private:
+  const Handle store_;
+  const asker on_;
+  const reply_promise<outcome> done_;
+  std::size_t orders_ = 0;
+  bool is_paused_ = false;
+};
+
+} // namespace troupe::store
