@@ -28,6 +28,7 @@ struct download_state {
   /// Each once, however many parts it waits for.
   std::set<std::weak_ptr<const void>, std::owner_less<std::weak_ptr<const void>>> readers;
   std::optional<file_problem> result; ///< once it is over: for those who wait for something that is not here
+  bool lacks_manifest = false;        ///< it is known, but the store does not have it
   std::optional<shell<download, download_inside, std::reference_wrapper<download_state>>> core;
   static inline const char* name = "download";
   download_state() = default;
@@ -49,9 +50,12 @@ struct download_state {
   }
   void operator()(const download::add_manifest& order) {
     const auto expires = service->keep_ms > 0 ? core->context().clock->wall_ms() + service->keep_ms : 0;
-    store::ask<&library::add_manifest>(
-      service->store, {order.what, expires}, asker{self},
-      [this](const auto& added) { added ? void() : core->feed(added.error()); });
+    lacks_manifest = true;
+    store::ask<&library::add_manifest>(service->store, {order.what, expires}, asker{self},
+                                       [this](const auto& added) {
+                                         lacks_manifest = !added;
+                                         added ? answer() : core->feed(added.error());
+                                       });
   }
   /// Checks the part here, as the store's thread is busy with the disk.
   void operator()(download::add_part order) {
@@ -93,7 +97,7 @@ struct download_state {
     std::erase_if(waiting, [&](const wait_order& order) {
       const bool is_here = order.whole    ? machine.complete()
                            : order.number ? machine.has(*order.number)
-                                          : machine.about().has_value();
+                                          : machine.about() && !lacks_manifest;
       if (is_here || result)
         is_here ? order.done({}) : order.done(unexpected(*result));
       return is_here || result.has_value();
