@@ -5,6 +5,19 @@
 
 namespace troupe::chunks {
 
+std::shared_ptr<http_body::taker> file_reader::waiting() {
+  auto user = take_.lock();
+  if (!user)
+    take_ = user = std::make_shared<taker>();
+  return user;
+}
+
+void file_reader::next(taker take) {
+  const auto user = waiting();
+  *user = std::move(take);
+  go_on(false);
+}
+
 void file_reader::came(const digest& address, const found_chunk& chunk) {
   if (failed_)
     return;
@@ -17,13 +30,14 @@ void file_reader::came(const digest& address, const found_chunk& chunk) {
 
 /// Gives the reader what is there, and requests what is needed next.
 void file_reader::go_on(bool has_waited) {
-  const auto content = take_ ? joiner_.take() : bytes{};
+  const auto user = waiting();
+  const auto content = *user ? joiner_.take() : bytes{};
   const bool has_piece = !content.empty() || joiner_.done();
-  const auto take = has_piece || failed_ ? std::exchange(take_, nullptr) : nullptr;
+  const auto take = has_piece || failed_ ? std::exchange(*user, nullptr) : nullptr;
   if (has_waited)
     ahead_ = std::min(ahead_ + content.size() / chunk_size, ahead_max);
   if (const auto wanted = failed_ ? std::vector<digest>{} : joiner_.next(ahead_); !wanted.empty())
-    from_(wanted, [weak = weak_from_this(), wanted = std::make_shared<std::vector<digest>>(wanted)](
+    from_(wanted, [weak = weak_from_this(), user, wanted = std::make_shared<std::vector<digest>>(wanted)](
                     std::size_t place, const found_chunk& chunk) {
       if (const auto self = weak.lock())
         self->came((*wanted)[place], chunk);

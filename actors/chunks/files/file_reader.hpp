@@ -28,12 +28,10 @@ public:
               std::uint64_t end = ~std::uint64_t{0})
     : from_(std::move(from)), joiner_(file, first, end) {}
 
-  void next(taker take) override {
-    take_ = std::move(take);
-    go_on(false);
-  }
+  void next(taker take) override;
 
 private:
+  std::shared_ptr<taker> waiting();
   void came(const digest& address, const found_chunk& chunk);
   /// `has_waited`: the reader is faster than the chunks come.
   void go_on(bool has_waited);
@@ -41,7 +39,8 @@ private:
   const chunk_source from_;
   file_joiner joiner_;
   std::size_t ahead_ = ahead_first;
-  taker take_;
+  // The open requests own it. If they are lost as the node stops, it must go too, as it may own this object.
+  std::weak_ptr<taker> take_;
   std::optional<explained> failed_;
 };
 
