@@ -60,6 +60,8 @@ void downstream::handle(const lane_changed& lane, time_point now) {
     effects_.push(outlet{lane.peer, make_frame(wire::CreateChunksSynced, told_synced_, forgot)});
     for (const auto id : std::exchange(from.left, {}))
       effects_.push(outlet{lane.peer, unsubscribe_frame(id)});
+    for (const auto& refusal : std::exchange(from.refusals, {}))
+      effects_.push(outlet{lane.peer, refusal});
   }
   start_syncers(lane.peer, from);
   count();
@@ -82,9 +84,14 @@ std::optional<quit_reason> downstream::objection(const publisher& from, const st
 void downstream::handle(const from_peer<wire::StreamInvite>& invite, time_point now) {
   auto& from = peers_[invite.peer];
   const auto name = stream_in(*invite.message);
-  if (const auto why = objection(from, name, invite.message->last()))
-    return effects_.push(outlet{invite.peer, refused_frame(name, *why)});
   from.heard_at = now;
+  if (const auto why = objection(from, name, invite.message->last())) {
+    if (from.is_open)
+      effects_.push(outlet{invite.peer, refused_frame(name, *why)});
+    else if (from.refusals.size() < files_from_peer_max)
+      from.refusals.push_back(refused_frame(name, *why));
+    return;
+  }
   auto& invited = from.streams[name];
   stop(invite.peer, from, invited); // the peer does not know its subscriptions any more
   invited.epoch = invite.message->epoch();

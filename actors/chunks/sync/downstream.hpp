@@ -122,6 +122,7 @@ private:
     time_point heard_at = {}; ///< the latest invite, or change of the lane
     std::map<stream_name, stream> streams = {};
     std::vector<std::uint32_t> left = {}; ///< subscriptions that could not be ended, as the lane was closed
+    std::vector<chunk_ptr> refusals = {}; ///< wait for the lane; at most files_from_peer_max
   };
   using confirmations = std::map<claims::owner, std::pair<stream_name, std::uint64_t>>; // by first id
 
