@@ -182,6 +182,7 @@ streams_inside::behavior_type streams_actor(streams_pointer self, node_context c
   state.down.emplace(self, context, ticket_desk{}, downstream{service->syncs, is_restart}, std::ref(state))
     .start();
   state.giving.emplace(self, context, ticket_desk{}, handover{}, std::ref(state));
+  state(upstream::copies{}); // the peers that an earlier run has counted on may be gone
   store::ask<&chunk_store::describe>(service->store, {}, asker{self}, [&state](const auto& summary) {
     summary ? state.take(*summary) : void();
   });
