@@ -14,6 +14,7 @@
 #include "actors/runtime/shell/supervisor.hpp"
 #include "messages/types/assert.hpp"
 
+#include <atomic>
 #include <mutex>
 #include <tuple>
 
@@ -66,6 +67,7 @@ struct home {
   /// one that is still there, as soon as that one has completed its order.
   std::mutex guard = {};
   const void* owner = nullptr;
+  std::atomic<std::uint64_t> runs = 0; ///< only the latest may take the store, whichever gets there first
 };
 
 /// One run of the actor.
@@ -86,10 +88,12 @@ public:
   }
 
   /// Throws if the store cannot be opened, so that the supervisor tries again later.
-  void open(std::shared_ptr<home<Store>> at, const node_context& context) {
+  void open(std::shared_ptr<home<Store>> at, const node_context& context, std::uint64_t run) {
     home_ = std::move(at);
     context_ = context;
     const std::scoped_lock lock{home_->guard};
+    if (run != home_->runs)
+      return;
     if (std::exchange(home_->owner, this)) {
       home_->store = nullptr; // an order may have left it half changed
       const auto opened = home_->open();
@@ -163,8 +167,9 @@ public:
   /// `own_thread`: for a store on a disk, which is slow.
   static child make(child_spec spec, const address& at, std::shared_ptr<home<Store>> from, bool own_thread) {
     return make_child(std::move(spec), at, [=](caf::actor_system& system, const node_context& context) {
-      return own_thread ? spawn_at<caf::detached>(system, nullptr, context, run, from)
-                        : spawn(system, context, run, from);
+      const std::uint64_t number = ++from->runs;
+      return own_thread ? spawn_at<caf::detached>(system, nullptr, context, run, from, number)
+                        : spawn(system, context, run, from, number);
     });
   }
 
@@ -177,8 +182,8 @@ private:
     return [&state](order<Method>& next) { state.serve(next); };
   }
   static typename inside::behavior_type run(self_ptr<inside, keeper<Store>> self, node_context context,
-                                            const std::shared_ptr<home<Store>>& from) {
-    self->state.open(from, context);
+                                            const std::shared_ptr<home<Store>>& from, std::uint64_t number) {
+    self->state.open(from, context, number);
     const auto tidy_after = [self](duration pause) {
       send_after(self, handle<takes<tidy_store>>{self}, pause, tidy_store{});
     };
