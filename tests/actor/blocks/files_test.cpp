@@ -1,69 +1,258 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The class for embedders and the actor that owns the files, with the store of one node.
-#include "actors/blocks/blocks_interface.hpp"
+// The class for embedders, and the routes that use it, with the actors of one node.
+#include "tests/actor/blocks/block_scene.hpp"
 
-#include "actors/store/memory_record_store.hpp"
-#include "actors/store/memory_storage.hpp"
-#include "tests/support/faulty_storage.hpp"
-#include "tests/support/stage.hpp"
-
-#include <catch2/catch.hpp>
+#include <boost/json.hpp>
 
 namespace blocks_files_actor_test {
 
-using namespace troupe;
-using namespace troupe::blocks;
+using namespace block_scene;
+using namespace std::chrono_literals;
 
 namespace {
 
-struct scene {
-  test::stage on;
-  std::shared_ptr<test::faulty_storage> disk =
-    std::make_shared<test::faulty_storage>(std::make_shared<store::memory_storage>());
-  std::shared_ptr<store::value_store> values =
-    store::value_store::open(disk, std::make_shared<store::memory_record_store>(), {.segment_size = 1'000})
-      .value()
-      .store;
-  library_handle shelf = spawn_library(on.system(), on.context("files"), values, false);
+using disk_call = test::faulty_storage::call;
+using found_file = expected<manifest, file_problem>;
 
-  ~scene() { on.stop(shelf); }
-};
+unsigned status_of(const auto& result) {
+  return result ? 200 : result.error().status;
+}
+
+void send_part(scene& now, remote_file& file, std::uint32_t number) {
+  for (const auto& piece : file.part(number))
+    now.say(piece);
+  now.on.run();
+}
 
 } // namespace
 
 TEST_CASE("files: a type that would begin another header is refused", "[actor][blocks]") {
   scene now;
-  const files users{service_links{},
-                    {{}, now.shelf, nullptr, std::make_shared<std::atomic<std::uint64_t>>(1)}};
-  const auto put = [&](const std::string& type) {
-    std::optional<expected<content_id, file_problem>> got;
-    users.put(whole_body("text"), "name", type, [&got](auto how) { got = std::move(how); });
-    now.on.run();
-    return got.value();
-  };
-  CHECK(put("text/plain").has_value());
-  for (const auto* type : {"a/b\r\nX: y", "a/b\x7f"}) {
-    const auto refused = put(type);
-    REQUIRE_FALSE(refused.has_value());
-    CHECK(refused.error().status == 422);
-  }
+  CHECK(now.put("text", "text/plain"));
+  for (const auto* type : {"a/b\r\nX: y", "a/b\x7f"})
+    CHECK(status_of(now.put("text", type)) == 422);
 }
 
 TEST_CASE("files: a full disk gets room again though expired files cannot be deleted yet",
           "[actor][blocks]") {
   scene now;
+  const auto values = now.values.lock();
   const auto removed = sha256(as_bytes("removed"));
   for (std::uint32_t i = 0; i < 10; ++i) {
     const std::string text(600, static_cast<char>('a' + i));
     const store::value_store::value one{sha256(as_bytes(text)), as_bytes(text)};
-    REQUIRE(now.values->put(removed, i, {}, {&one, 1}));
+    REQUIRE(values->put(removed, i, {}, {&one, 1}));
   }
-  REQUIRE(now.values->remove(removed));
-  REQUIRE(now.values->declare({sha256(as_bytes("expired")), 1, {}}));
+  REQUIRE(values->remove(removed));
+  REQUIRE(values->declare({sha256(as_bytes("expired")), 1, {}}));
   const auto before = now.disk->list().value().size();
-  now.disk->fail(test::faulty_storage::call::append, store::store_errc::no_space);
-  now.on.pass(std::chrono::minutes{2});
+  now.disk->fail(disk_call::append, store::store_errc::no_space);
+  now.on.pass(2min);
   CHECK(now.disk->list().value().size() < before);
+}
+
+TEST_CASE("files: a disk that has no room for a manifest is reported as full", "[actor][blocks]") {
+  const auto method = GENERATE(&files::find, &files::fetch);
+  std::optional<found_file> told;
+  scene now;
+  const remote_file file{"text"};
+  now.open_lane();
+  (now.users().*method)(file.id, scene::keep_in(told));
+  REQUIRE(now.got<wire::BlocksWant>().size() == 1);
+  now.disk->fail(disk_call::append, store::store_errc::no_space);
+  now.disk->fail(disk_call::create, store::store_errc::no_space);
+  now.say(file.have());
+  now.on.run();
+  CHECK(status_of(told.value()) == 507);
+}
+
+TEST_CASE("files: a file of a peer is found, read and announced", "[actor][blocks]") {
+  std::optional<found_file> told;
+  std::optional<expected<std::string, explained>> piece;
+  scene now;
+  remote_file file{"some text"};
+  now.open_lane();
+  now.users().find(file.id, scene::keep_in(told));
+  now.on.run();
+  now.say(file.have());
+  CHECK(now.got<wire::BlocksGet>().empty());
+  CHECK(told.value().value() == file.about);
+  const auto reader = now.users().read(file.id, 5);
+  reader->next(scene::keep_in(piece));
+  REQUIRE(now.got<wire::BlocksGet>().size() == 1);
+  send_part(now, file, 0);
+  CHECK(piece.value().value() == "text");
+  CHECK(now.offers.back().files == std::vector{file.id.hash});
+}
+
+TEST_CASE("files: a read error withdraws no announcements, and the node tries again", "[actor][blocks]") {
+  scene now;
+  const auto file = now.put("text").value();
+  now.on.pass(59min);
+  now.offers.clear();
+  now.index->fail_reads(store::store_errc::io_failed);
+  now.on.pass(5min);
+  CHECK(now.offers.empty());
+  CHECK(now.on.log().has("files cannot be announced"));
+  now.index->fail_reads(std::nullopt);
+  now.on.pass(1min);
+  REQUIRE(now.offers.size() == 1);
+  CHECK(now.offers[0].all);
+  CHECK(now.offers[0].files == std::vector{file.hash});
+}
+
+TEST_CASE("files: a reader that goes away ends its download", "[actor][blocks]") {
+  scene now;
+  const remote_file file{"text"};
+  now.open_lane();
+  auto reader = now.users().read(file.id);
+  reader->next([](const auto&) {});
+  now.on.run();
+  now.say(file.have());
+  now.on.pass(1s);
+  REQUIRE(now.got<wire::BlocksGet>().size() == 1);
+  CHECK(now.got<wire::BlocksCancel>().empty());
+  reader = nullptr;
+  now.on.pass(1s);
+  CHECK(now.got<wire::BlocksCancel>().size() == 1);
+  CHECK(now.answer_to<downloads>([&](auto done) { now.users().transfers(done); }).empty());
+}
+
+TEST_CASE("files: only so many can wait for one download", "[actor][blocks]") {
+  constexpr std::size_t waiting_max = 8'192;
+  std::map<unsigned, std::size_t> answers; // by status
+  scene now;
+  for (std::size_t i = 0; i <= waiting_max; ++i)
+    now.users().fetch({content::manifest, {7}}, [&](const auto& how) { ++answers[status_of(how)]; });
+  now.on.run();
+  CHECK(answers == std::map<unsigned, std::size_t>{{503, 1}});
+  now.on.pass(1min);
+  CHECK(answers[404] == waiting_max);
+}
+
+// ---- routes
+
+TEST_CASE("files: the routes tell how much of a file is stored, whatever its name contains",
+          "[actor][blocks]") {
+  scene now;
+  remote_file file{random_text(part_size + 1), "a\"\xff\n"};
+  const auto path = "/" + file.id.text();
+  now.open_lane();
+  CHECK(now.serve("GET", "/*/status", path + "/status").status == 404);
+  CHECK(now.serve("POST", "/*", path).status == 202);
+  now.say(file.have());
+  send_part(now, file, 0);
+  const auto told = boost::json::parse(now.serve("GET", "/*/status", path + "/status").body);
+  CHECK(told.at("cid") == boost::json::value(file.id.text()));
+  CHECK(told.at("name") == "a\"\xef\xbf\xbd\n");
+  CHECK(told.at("parts") == 2);
+  CHECK(told.at("stored") == 1);
+  CHECK(told.at("expires_ms").is_null());
+}
+
+TEST_CASE("files: the routes list downloads, also those whose manifest is not known yet", "[actor][blocks]") {
+  scene now;
+  remote_file file{random_text(part_size + 1)};
+  const content_id unknown{content::manifest, {7}};
+  now.open_lane();
+  for (const auto& id : {file.id, unknown})
+    now.serve("POST", "/*", "/" + id.text());
+  now.say(file.have());
+  send_part(now, file, 0);
+  const auto told = boost::json::parse(now.serve("GET", "", "").body);
+  CHECK(told.at("files").as_array().size() == 1);
+  CHECK(told.at("quota").to_number<std::uint64_t>() == store::value_store::options{}.quota);
+  std::map<std::string, boost::json::object> by_address;
+  for (const auto& one : told.at("downloads").as_array())
+    by_address.emplace(one.at("cid").as_string(), one.as_object());
+  REQUIRE(by_address.size() == 2);
+  CHECK(by_address.at(file.id.text()).at("parts") == 2);
+  CHECK(by_address.at(file.id.text()).at("peers").at(0).at("sent") == 1);
+  CHECK_FALSE(by_address.at(unknown.text()).contains("parts"));
+}
+
+// ---- callbacks and restarts
+
+TEST_CASE("files: a callback that throws restarts nothing", "[actor][blocks]") {
+  scene now;
+  const auto file = now.put("text").value();
+  int calls = 0;
+  const auto fails = [&calls](const auto&) {
+    ++calls;
+    throw std::runtime_error{"a mistake of the embedder"};
+  };
+  const auto body = now.users().read(file);
+  body->next(fails);
+  now.users().put(whole_body("more"), "", "", fails);
+  now.users().find(file, fails);
+  now.users().fetch(file, fails);
+  now.users().status(file, fails);
+  now.users().list(fails);
+  now.users().remove({}, fails);
+  now.users().transfers(fails);
+  now.on.pass(1s);
+  CHECK(calls == 8);
+  CHECK(now.on.log().has("a mistake of the embedder"));
+  CHECK(now.actors.restarts() == 0);
+  CHECK(now.list().files.size() == 2);
+}
+
+TEST_CASE("files: peers are served while a callback takes its time", "[actor][blocks]") {
+  scene now;
+  const auto file = now.put("text").value();
+  now.open_lane();
+  std::size_t answers = 0;
+  now.users().list([&](const auto&) {
+    now.say(want_frame(file.hash));
+    answers = now.got<wire::BlocksHave>().size(); // all other actors run meanwhile
+  });
+  now.on.run();
+  CHECK(answers == 1);
+}
+
+TEST_CASE("files: each callback is called once if the node stops first", "[actor][blocks]") {
+  const bool is_caller_first = GENERATE(false, true);
+  std::vector<unsigned> statuses;
+  const auto note = [&statuses](const auto& how) {
+    statuses.push_back(status_of(how));
+    throw std::runtime_error{"a mistake of the embedder"};
+  };
+  scene now;
+  now.users().find({content::manifest, {7}}, note);
+  now.users().fetch({content::manifest, {8}}, note);
+  now.on.run();
+  REQUIRE(statuses.empty());
+  if (is_caller_first)
+    now.on.stop(now.links.caller);
+  now.actors.stop();
+  now.on.run();
+  now.on.stop(now.links.caller);
+  now.users().find({}, note);
+  now.users().put(whole_body("text"), "", "", note);
+  now.on.run();
+  CHECK(statuses == std::vector<unsigned>(4, 503));
+}
+
+TEST_CASE("files: a store that has crashed is opened anew, without the uploads that had begun",
+          "[actor][blocks]") {
+  std::optional<expected<content_id, file_problem>> told;
+  scene now;
+  const auto kept = now.put("text").value();
+  const auto used = now.list().used;
+  const auto body = std::make_shared<slow_body>();
+  now.users().put(body, "", "", scene::keep_in(told));
+  now.on.run();
+  body->give(random_text(part_size + 1));
+  now.on.run();
+  REQUIRE(now.list().used > used);
+  now.actors.kill("files");
+  now.on.pass(1s);
+  CHECK(now.opened == 2);
+  body->give("");
+  now.on.run();
+  CHECK(status_of(told.value()) == 503);
+  CHECK(now.list().used == used);
+  CHECK(now.read(now.users().read(kept)).value() == "text");
 }
 
 } // namespace blocks_files_actor_test

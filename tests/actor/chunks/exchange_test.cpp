@@ -1,512 +1,453 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actors that exchange chunks with a peer, when messages cross or actors restart. The test is the peer.
-#include "actors/chunks/exchange_interface.hpp"
-#include "actors/chunks/sync/file_stream.hpp"
-#include "actors/runtime/shell/supervisor_interface.hpp"
-#include "actors/store/memory_record_store.hpp"
-#include "actors/store/memory_storage.hpp"
-#include "messages/coding/file_tree.hpp"
-#include "messages/crypto/keys.hpp"
-#include "tests/support/faulty_storage.hpp"
-#include "tests/support/stage.hpp"
-#include "tests/support/stream_frames.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/actor/chunks/chunk_scene.hpp"
 
 namespace exchange_actor_test {
 
-using namespace troupe;
-using namespace troupe::chunks;
+using namespace chunk_scene;
 using namespace std::chrono_literals;
 
 namespace {
 
-using peers_part = handle<takes<peer::send_frames>, takes<peer::misbehaved>, takes<peer::lane_spec>>;
-struct no_state {};
-
-struct outside {
-  std::vector<chunk_ptr> sent;
-  std::size_t faults = 0;
-  std::size_t mounted = 0;
-};
-
-peers_part::behavior_type peers_of(self_ptr<peers_part, no_state>, node_context, outside* to) {
-  return {[to](const peer::send_frames& what) { to->sent.push_back(what.frames); },
-          [to](const peer::misbehaved&) { ++to->faults; }, [to](const peer::lane_spec&) { ++to->mounted; }};
-}
-
-using table_pointer = std::shared_ptr<const overlay::hive::view>;
-
-table_pointer table_with(std::vector<overlay::member> members) {
-  return std::make_shared<const overlay::hive::view>(
-    overlay::hive::view{overlay::kademlia{digest{1}}, std::move(members), {}, overlay::role::full, 1});
-}
-
-overlay::overlay_handle::behavior_type overlay_with(self_ptr<overlay::overlay_handle, no_state>, node_context,
-                                                    const table_pointer& table) {
-  return {[table](overlay::get_view) { return overlay::view_answer{table}; },
-          [](const overlay::look_up&) { return overlay::lookup::found{}; },
-          [table](const overlay::watch_table& by) { post(by.who, overlay::view_answer{table}); }};
-}
-
-/// A chunk in bin 0 of the peer.
-bytes peer_chunk() {
+/// A chunk in bin 0 of the peer, and of the node.
+bytes peer_chunk(std::uint16_t number = 0) {
   bytes made(span_size + 100);
   made[0] = 100;
+  made[span_size] = static_cast<std::uint8_t>(number);
+  made[span_size + 1] = static_cast<std::uint8_t>(number >> 8);
   while (address_of_chunk(made)[0] < 0x80)
     ++made.back();
   return made;
 }
 
-/// This node and one peer, which is a neighbour.
-struct scene {
-  explicit scene(std::uint64_t quota = 1'000'000) {
-    const auto values =
-      store::value_store::open(disk, std::make_shared<store::memory_record_store>(), {quota}).value().store;
-    stored = chunk_store::open(values, digest{1}, true, 1).value();
-    peers = spawn(on.system(), on.context("peers"), peers_of, &seen);
-    setup->links.system = &on.system();
-    setup->links.context = on.context("node");
-    setup->links.peers = caf::actor_cast<peer::peers_handle>(caf::actor_cast<caf::strong_actor_ptr>(peers));
-    setup->store = spawn_proxy<store_handle>(on.system(), on.context("store-address"));
-    setup->links.caller = spawn_caller(on.system(), on.context("caller"));
-    setup->filter = stored->filter();
-    setup->counters = std::make_shared<chunk_counters>();
-    auto single = make_retrieval(setup);
-    auto all = make_streams(setup);
-    retrieval = std::move(single.lane);
-    streams = std::move(all.lane);
-    std::vector<child> children{make_child({"store"}, setup->store, [this](auto& in, const auto& as) {
-      return spawn_store(in, as, stored, setup->upstream, false);
-    })};
-    children.insert(children.end(), single.actors.begin(), single.actors.end());
-    children.insert(children.end(), all.actors.begin(), all.actors.end());
-    supervision_options rules;
-    rules.plan = strategy::rest_for_one;
-    root = spawn_supervisor(on.system(), on.context("chunks"), rules, children);
-    on.run();
-  }
-  ~scene() { on.stop(root, peers, caller); }
+void invite(const scene& now, std::uint64_t last = 1) {
+  now.say(invite_frame(stream_of_bin(0), 1, last));
+}
 
-  void open_lane() {
-    streams.credit(peer, 1u << 20);
-    on.run();
-  }
-  moved neighbour_at(std::size_t depth) const {
-    return {std::make_shared<const surroundings>(surroundings{digest{1}, depth, {{peer, digest{}}}})};
-  }
-  void meet(std::size_t depth = 0) {
-    post(setup->downstream, neighbour_at(depth));
-    post(setup->retrieval, neighbour_at(depth));
-    on.run();
-  }
-  void add(const chunk_store::item& chunk) {
-    post(setup->store, store_job{[&](chunk_store& in) { CHECK(in.put({&chunk, 1})); }});
-    on.run();
-  }
-  void say(const chunk_ptr& frames) { CHECK(streams.sink({peer, nullptr}, frames_in(frames))); }
-  template <class Message>
-  void say(const Message& what) {
-    say(encode(what));
-  }
-  void invite() { say(invite_message{stream_of_bin(0), 1, 1}); }
-  /// The peer answers the only request that it has got.
-  void answer(const bytes& chunk) {
-    REQUIRE(seen.sent.size() == 1);
-    const auto run = frames_in(seen.sent[0]);
-    const auto request = decode(*test::frame_as<wire::ChunkRequest>(run, run.items[0])).value();
-    CHECK(retrieval.sink({peer, nullptr}, frames_in(encode_answer(request.id, chunk))));
-  }
-  /// What the peer got since the last call of this function.
-  template <class Message>
-  std::vector<Message> got() {
-    on.run();
-    std::vector<Message> made;
-    for (const auto& one : std::exchange(seen.sent, {}))
-      test::take_stream_frames(one, [&](const auto& what) {
-        if constexpr (std::same_as<std::decay_t<decltype(what)>, Message>)
-          made.push_back(what);
-      });
-    return made;
-  }
+/// The peer comes, and invites the node. Returns the ids of the subscriptions: to new chunks, and to the one
+/// that is there.
+std::array<std::uint32_t, 2> begin_stream(scene& now, std::size_t depth = 0) {
+  now.open_lane();
+  now.meet(depth);
+  invite(now);
+  const auto both = now.got<wire::StreamSubscribe>();
+  REQUIRE(both.size() == 2);
+  return {both[0]->id(), both[1]->id()};
+}
 
-  /// Tells who is in the overlay.
-  void change_table(std::vector<overlay::member> members) {
-    post(caf::actor_cast<overlay::table_watcher>(setup->upstream),
-         overlay::view_answer{table_with(std::move(members))});
-    on.run();
-  }
-  /// The same. Returns how many invites the peer got.
-  std::size_t invites_with(std::vector<overlay::member> members) {
-    change_table(std::move(members));
-    return invites();
-  }
-  std::size_t invites() {
-    std::size_t made = 0;
-    for (const auto& one : std::exchange(seen.sent, {}))
-      for (const auto& item : frames_in(one).items)
-        made += item.type == frame_type_v<wire::StreamInvite> ? 1u : 0u;
-    return made;
-  }
-  bool is_synced() {
-    std::optional<bool> told;
-    request_from<sync_state>(
-      caller, setup->downstream, 5s, get_sync_state{}, [&](const sync_state& now) { told = now.is_synced; },
-      [](const std::string&) {});
-    on.run();
-    return told.value();
-  }
+void deliver(scene& now, std::uint32_t id, std::uint16_t number) {
+  const auto chunk = peer_chunk(number);
+  now.say(offered_frame(id, number, number, number, {address_of_chunk(chunk)}));
+  now.on.run();
+  now.say(encode_deliveries(id, {chunk}).front());
+  now.on.run();
+}
 
-  test::stage on;
-  const std::shared_ptr<test::faulty_storage> disk =
-    std::make_shared<test::faulty_storage>(std::make_shared<store::memory_storage>());
-  std::shared_ptr<chunk_store> stored;
-  outside seen;
-  const peer_id peer = key_pair::from_seed({}).id();
-  peers_part peers;
-  caller_handle caller = spawn_caller(on.system(), on.context("caller"));
-  std::shared_ptr<exchange_setup> setup = std::make_shared<exchange_setup>();
-  peer::lane_spec retrieval;
-  peer::lane_spec streams;
-  supervisor_handle root;
-};
+/// The latest number that the peer was told is stored; 0: none.
+std::uint64_t confirmed(scene& now) {
+  const auto all = now.got<wire::StreamStored>();
+  return all.empty() ? 0 : all.back()->last();
+}
+
+bool is_synced(scene& now) {
+  return now.ask<sync_state>([&](auto done) { now.users().streams(done); }).value().is_synced;
+}
+
+std::size_t invites_with(scene& now, members around) {
+  now.change_table(std::move(around));
+  return now.got<wire::StreamInvite>().size();
+}
+
+void want(const scene& now, const digest& chunk, std::vector<bytes>& found) {
+  now.service->source(now.links.caller, 10s)(
+    {chunk}, [&found](std::size_t, const found_chunk& how) { found.push_back(how.value_or(bytes{})); });
+}
+
+/// Sends a file as a light node does. Returns whether the node has confirmed it.
+bool hand_over(scene& now, const std::string& text) {
+  const auto chunks = chunks_of(text);
+  const auto stream = stream_of_file(root_of(text));
+  now.say(invite_frame(stream, 0, last_in_stream(text.size())));
+  const auto asked = now.got<wire::StreamSubscribe>().at(0);
+  for (auto first = asked->first(), last = asked->last();;) {
+    const auto offer = offer_of(chunks, asked->id(), stream, first, last);
+    now.say(offer);
+    const auto answers = now.got<wire::StreamWanted>();
+    if (answers.empty() || !answers[0]->more())
+      return !answers.empty();
+    const auto hashes = hashes_in(*messages_in<wire::StreamOffered>(frames_in(offer)).at(0));
+    for (std::size_t place = 0; place < hashes.size(); ++place)
+      if (is_wanted(*answers[0], place))
+        now.say(encode_deliveries(asked->id(), {chunks.at(hashes[place])}).front());
+    first = answers[0]->first();
+    last = answers[0]->last();
+  }
+}
 
 } // namespace
 
+// ---- streams that the node gets
+
 TEST_CASE("chunk exchange: a stream that begins again does not wait for its earlier run", "[actor][chunks]") {
+  const auto steps = GENERATE(range(0, 6)); // how far the offer has got
   scene now;
-  now.open_lane();
-  now.meet();
-  now.invite();
-  const auto before = now.got<subscribe_message>();
-  REQUIRE(before.size() == 2);
+  const auto before = begin_stream(now);
   const digest chunk{0x80}; // in bin 0 of the peer
-  now.say(offered_message{before[1].id, 1, 1, 1, {chunk}});
-  now.on.run_one(); // the offer is at the syncer, which will ask whether the chunk is missing
-  now.invite();
-  now.on.run();
-  const auto sent = now.seen.sent;
-  const auto after = now.got<subscribe_message>();
+  now.say(offered_frame(before[1], 1, 1, 1, {chunk}));
+  for (int i = 0; i < steps; ++i)
+    now.on.run_one();
+  invite(now);
+  const auto after = now.got<wire::StreamSubscribe>();
   REQUIRE(after.size() == 2);
-  now.seen.sent = sent;
-  CHECK(now.got<unsubscribe_message>().size() == 2); // otherwise the peer would keep the first ones
-  now.say(offered_message{after[1].id, 1, 1, 1, {chunk}});
-  const auto wanted = now.got<wanted_message>();
+  CHECK(now.got<wire::StreamUnsubscribe>().size() == 2); // otherwise the peer would keep the first ones
+  now.got<wire::StreamWanted>();
+  now.say(offered_frame(after[1]->id(), 1, 1, 1, {chunk}));
+  const auto wanted = now.got<wire::StreamWanted>();
   REQUIRE(wanted.size() == 1);
-  CHECK(wanted[0].wanted[0]);
-  CHECK(now.seen.faults == 0);
+  CHECK(is_wanted(*wanted[0], 0));
+  CHECK(now.faults == 0);
 }
 
 TEST_CASE("chunk exchange: an invite is not forgotten before the peer is known", "[actor][chunks]") {
   scene now;
-  now.invite();
-  post(now.setup->downstream, moved{std::make_shared<surroundings>()});
-  now.on.run();
+  invite(now);
+  now.change_table({});
   now.open_lane();
   now.meet();
-  CHECK(now.got<subscribe_message>().size() == 2);
+  CHECK(now.got<wire::StreamSubscribe>().size() == 2);
 }
 
-TEST_CASE("chunk exchange: streams go on after a restart", "[actor][chunks]") {
+TEST_CASE("chunk exchange: after a restart, the node asks for invites, and streams go on",
+          "[actor][chunks]") {
+  const std::string actor = GENERATE("store", "retrieval", "downloads", "streams");
   scene now;
-  now.open_lane();
-  now.meet();
-  now.invite();
-  const auto before = now.got<subscribe_message>();
-  REQUIRE(before.size() == 2);
-  post(now.setup->store, store_job{[](chunk_store&) { throw std::runtime_error{"a test"}; }});
+  const auto before = begin_stream(now);
+  CHECK_FALSE(now.got<wire::ChunksSynced>().at(0)->forgot());
+  now.actors.kill(actor);
   now.on.pass(10s);
-  REQUIRE(now.seen.mounted == 1);
+  REQUIRE(now.mounted == 1);
   now.open_lane();
-  now.meet();
-  const auto after = now.got<subscribe_message>(); // the peer does not invite this node again
+  CHECK(now.got<wire::ChunksSynced>().at(0)->forgot());
+  invite(now);
+  const auto after = now.got<wire::StreamSubscribe>();
   REQUIRE(after.size() == 2);
-  CHECK(after[0].id > before[1].id); // the peer still knows the others
+  CHECK(after[0]->id() > before[1]); // the peer may still know the others
+  deliver(now, after[1]->id(), 1);
+  now.on.pass(1s);
+  CHECK(confirmed(now) == 1);
 }
 
 TEST_CASE("chunk exchange: when a lane opens again, the peer hears what this node could not tell it",
           "[actor][chunks]") {
   scene now;
+  const auto before = begin_stream(now);
+  now.got<wire::ChunksSynced>();
+  now.give_credit(now.peer, 0);
+  REQUIRE(now.got<wire::StreamUnsubscribe>().empty());
   now.open_lane();
-  now.meet();
-  now.invite();
-  const auto before = now.got<subscribe_message>();
-  REQUIRE(before.size() == 2);
-  now.streams.credit(now.peer, 0);
-  now.on.run();
-  REQUIRE(now.seen.sent.empty());
-  now.open_lane();
-  const auto sent = now.seen.sent;
-  const auto left = now.got<unsubscribe_message>(); // otherwise the peer would keep them for ever
+  const auto left = now.got<wire::StreamUnsubscribe>(); // otherwise the peer would keep them for ever
   REQUIRE(left.size() == 2);
-  CHECK(left[0].id == before[0].id);
-  now.seen.sent = sent;
-  CHECK(now.got<subscribe_message>().size() == 2);
-  const auto says_how_far = [](const chunk_ptr& one) {
-    return frames_in(one).items.front().type == frame_type_v<wire::ChunksSynced>;
-  };
-  CHECK(std::ranges::count_if(sent, says_how_far) == 1);
-}
-
-TEST_CASE("chunk exchange: who asks for a chunk when it has just come gets it, too", "[actor][chunks]") {
-  scene now;
-  now.meet();
-  bytes chunk(span_size + 1);
-  chunk[0] = 1;
-  std::size_t found = 0;
-  const auto want = [&] {
-    post(now.setup->retrieval,
-         want_chunk{address_of_chunk(chunk), 10s,
-                    [&](const expected<bytes, explained>& how) { found += how ? 1u : 0u; }});
-  };
-  want();
-  now.on.run();
-  now.answer(chunk);
-  now.on.run_one(); // the answer is at the fetch, which will end
-  want();
-  now.on.run();
-  CHECK(found == 2);
-  want(); // the store may not have got to it yet
-  now.on.run();
-  CHECK(found == 3);
-  CHECK(now.seen.sent.size() == 1);
+  CHECK(left[0]->id() == before[0]);
+  CHECK(now.got<wire::StreamSubscribe>().size() == 2);
+  CHECK(now.got<wire::ChunksSynced>().size() == 1);
 }
 
 TEST_CASE("chunk exchange: each invite that leads to nothing is answered", "[actor][chunks]") {
-  scene now;
-  now.open_lane();
-  const auto answer_to = [&](const stream_name& stream, std::uint64_t last) {
-    now.say(invite_message{stream, 0, last});
-    const auto refused = now.got<refused_message>();
+  const auto answer_to = [](scene& now, const stream_name& stream, std::uint64_t last) {
+    now.say(invite_frame(stream, 0, last));
+    const auto refused = now.got<wire::StreamRefused>();
     REQUIRE(refused.size() == 1);
-    CHECK(refused[0].stream == stream);
-    return refused[0].why;
+    CHECK(stream_in(*refused[0]) == stream);
+    return quit_reason{refused[0]->why()};
   };
-  CHECK(answer_to({"NONE", {}}, 1) == quit_reason::unknown_stream);
-  CHECK(answer_to(stream_of_file({}), 1'000) == quit_reason::no_room);
-  now.setup->syncs = false;
-  CHECK(answer_to(stream_of_file({}), 2) == quit_reason::unknown_stream);
-  now.setup->syncs = true;
-  for (std::uint8_t i = 1; i <= files_from_peer_max; ++i)
-    now.say(invite_message{stream_of_file({i}), 0, 2});
-  CHECK(now.got<refused_message>().empty());
-  CHECK(answer_to(stream_of_file({}), 2) == quit_reason::too_many);
+  const bool syncs = GENERATE(true, false);
+  scene now{{.quota = 1'000'000, .syncs = syncs}};
+  now.open_lane();
+  CHECK(answer_to(now, {"NONE", {}}, 1) == quit_reason::unknown_stream);
+  if (!syncs) {
+    CHECK(answer_to(now, stream_of_file({}), 2) == quit_reason::unknown_stream);
+    return;
+  }
+  CHECK(answer_to(now, stream_of_file({}), 1'000) == quit_reason::no_room);
+  for (std::uint8_t i = 1; i <= downstream::files_from_peer_max; ++i)
+    now.say(invite_frame(stream_of_file({i}), 0, 2));
+  CHECK(now.got<wire::StreamRefused>().empty());
+  CHECK(answer_to(now, stream_of_file({}), 2) == quit_reason::too_many);
 }
 
-TEST_CASE("chunk exchange: a subscription waits until this node can answer it", "[actor][chunks]") {
-  scene now;
-  now.change_table({{now.peer, digest{}, overlay::role::full}});
-  const bytes chunk(100);
-  now.add({digest{0x80}, chunk});
-  now.say(subscribe_message{2, stream_of_bin(0), 1, 1});
-  now.on.run();
+TEST_CASE("chunk exchange: the first refusals wait until the lane is open", "[actor][chunks]") {
+  scene now{{.quota = 1'000'000}};
+  for (std::uint8_t i = 0; i < 100; ++i)
+    now.say(invite_frame(stream_of_file({i}), 0, 1'000));
+  now.change_table({});
   now.open_lane();
-  CHECK(now.got<offered_message>().size() == 1);
+  CHECK(now.got<wire::StreamRefused>().size() == downstream::files_from_peer_max);
 }
 
-TEST_CASE("chunk exchange: a stream whose chunks cannot be stored begins again later", "[actor][chunks]") {
-  scene now{10}; // bytes
-  now.open_lane();
-  now.meet();
-  now.invite();
-  const auto before = now.got<subscribe_message>();
-  REQUIRE(before.size() == 2);
-  const auto chunk = peer_chunk();
-  now.say(offered_message{before[1].id, 1, 1, 1, {address_of_chunk(chunk)}});
-  now.on.run();
-  now.say(encode_deliveries(before[1].id, {chunk}).front());
-  CHECK(now.got<unsubscribe_message>().size() == 2); // otherwise the peer would soon have too many
-  CHECK_FALSE(now.is_synced());
-  now.on.pass(10s);
-  CHECK(now.got<subscribe_message>().size() == 2);
-}
-
-TEST_CASE("chunk exchange: one peer cannot take all places for early subscriptions", "[actor][chunks]") {
-  scene now;
-  now.change_table({{now.peer, digest{}, overlay::role::full}});
-  const bytes chunk(100);
-  now.add({digest{0x80}, chunk});
-  now.say(subscribe_message{2, stream_of_bin(0), 1, 1});
-  const auto other = key_pair::from_seed({1}).id();
-  for (std::uint32_t i = 0; i < 2'000; ++i)
-    CHECK(
-      now.streams.sink({other, nullptr}, frames_in(encode(subscribe_message{i, stream_of_bin(0), 1, 1}))));
-  now.on.run();
-  now.open_lane();
-  CHECK(now.got<offered_message>().size() == 1);
+TEST_CASE(
+  "chunk exchange: a stream whose chunks cannot be stored begins again, after longer and longer pauses",
+  "[actor][chunks]") {
+  scene now{{.quota = 10}};
+  auto id = begin_stream(now)[1];
+  for (const auto pause : {1'000ms, 2'000ms, 4'000ms, 8'000ms}) {
+    now.say(offered_frame(id, 1, 1, 1, {address_of_chunk(peer_chunk())}));
+    CHECK(now.got<wire::StreamUnsubscribe>().size() == 2); // otherwise the peer would soon have too many
+    CHECK_FALSE(is_synced(now));
+    now.on.pass(pause - 1ms);
+    CHECK(now.got<wire::StreamSubscribe>().empty());
+    now.on.pass(pause / 4);
+    id = now.got<wire::StreamSubscribe>().at(1)->id();
+  }
+  CHECK(now.actors.restarts() == 0);
 }
 
 TEST_CASE("chunk exchange: a peer is told that its chunks are stored when a power cut cannot take them",
           "[actor][chunks]") {
   scene now;
-  const bytes earlier(100);
-  now.add({digest{0x80}, earlier}); // the first chunk of a bin needs a sync of its own
-  now.open_lane();
-  now.meet();
-  now.invite();
-  const auto subscribed = now.got<subscribe_message>();
-  REQUIRE(subscribed.size() == 2);
-  const auto chunk = peer_chunk();
-  now.disk->fail(test::faulty_storage::call::sync, store::store_errc::io_failed);
-  now.say(offered_message{subscribed[1].id, 1, 1, 1, {address_of_chunk(chunk)}});
-  now.on.run();
-  now.say(encode_deliveries(subscribed[1].id, {chunk}).front());
-  now.on.pass(10s);
-  CHECK(now.got<stored_message>().empty());
+  now.add({0x80}); // the first chunk of a bin needs a sync of its own
+  const auto ids = begin_stream(now);
+  now.disk->fail(disk_call::sync, store::store_errc::io_failed);
+  deliver(now, ids[1], 1);
+  now.on.pass(15s);
+  CHECK(confirmed(now) == 0);
+  CHECK(now.on.log().has("new chunks could not be written"));
   now.disk->heal();
   now.on.pass(1min);
-  const auto stored = now.got<stored_message>();
-  REQUIRE(stored.size() == 1);
-  CHECK(stored[0].last == 1);
+  CHECK(confirmed(now) == 1);
 }
 
-TEST_CASE("chunk exchange: a peer that enters the overlay again is invited again", "[actor][chunks]") {
+TEST_CASE("chunk exchange: chunks that come soon after each other share a sync", "[actor][chunks]") {
   scene now;
-  now.open_lane();
-  const overlay::member neighbour{now.peer, digest{}, overlay::role::full};
-  CHECK(now.invites_with({neighbour}) == 0); // there are no chunks
-  post(now.setup->upstream, bins_grown{{0, 3}});
-  CHECK(now.invites_with({neighbour}) == 2);
-  CHECK(now.invites_with({neighbour}) == 0);
-  CHECK(now.invites_with({}) == 0); // this ends its streams
-  CHECK(now.invites_with({neighbour}) == 2);
-}
-
-TEST_CASE("chunk exchange: only a peer that should have chunks can say that it has them", "[actor][chunks]") {
-  scene now;
-  now.open_lane();
-  const bytes chunk(100);
-  now.add({digest{0x80}, chunk});
-  const auto only_here_after_news = [&] {
-    now.say(stored_message{stream_of_bin(0), 1});
-    now.on.run();
-    std::uint64_t left = 0;
-    post(now.setup->store, store_job{[&](chunk_store& in) { left = in.only_here(); }});
-    now.on.run();
-    return left;
-  };
-  CHECK(only_here_after_news() == 1);
-  CHECK(now.invites_with({{now.peer, digest{}, overlay::role::full}}) == 1);
-  CHECK(only_here_after_news() == 0);
-}
-
-TEST_CASE("chunk exchange: after a start, the earlier depth counts until the overlay's is steady",
-          "[actor][chunks]") {
-  scene now;
-  *now.setup->depth = steady_depth{8};
-  now.open_lane();
-  post(now.setup->upstream, bins_grown{{0, 3}});
-  const overlay::member peer{now.peer, digest{}, overlay::role::full}; // in bin 7
-  now.setup->overlay = spawn(now.on.system(), now.on.context("overlay"), overlay_with, table_with({peer}));
-  CHECK(now.invites_with({peer}) == 0);
-  now.on.pass(steady_depth::settled_after - 1s);
-  CHECK(now.invites() == 0);
+  const auto ids = begin_stream(now);
+  deliver(now, ids[1], 1);
+  const auto before = now.disk->syncs;
+  for (std::uint16_t number = 2; number <= 10; ++number)
+    deliver(now, ids[0], number);
+  CHECK(confirmed(now) == 0);
   now.on.pass(1s);
-  CHECK(now.invites() == 2);
-  now.on.stop(now.setup->overlay);
+  CHECK(confirmed(now) == 10);
+  CHECK(now.disk->syncs == before + 1);
 }
 
-TEST_CASE("chunk exchange: with a lower depth, streams look again for what has come", "[actor][chunks]") {
-  scene now;
-  now.open_lane();
-  now.meet(4);
-  now.invite();
-  CHECK(now.got<subscribe_message>().size() == 2);
+TEST_CASE("chunk exchange: with a lower depth, streams look again for what was deleted", "[actor][chunks]") {
+  const bool deletes = GENERATE(true, false);
+  scene now{{.quota = 10'000}};
+  deliver(now, begin_stream(now, 4)[1], 1);
+  now.add({0x80}, bytes(4'000));
+  now.count_as_safe();
+  now.add({2}, bytes(4'000));
+  if (deletes)
+    now.add({3}, bytes(4'000)); // takes the place of those that belong on other nodes
   now.meet(5);
-  CHECK(now.got<subscribe_message>().empty());
-  now.meet(3); // the store may have deleted chunks that the node needs now
-  CHECK(now.got<subscribe_message>().size() == 2);
+  now.meet(0);
+  CHECK(now.got<wire::StreamSubscribe>().empty());
+  now.on.pass(steady_depth::settled_after);
+  CHECK(now.got<wire::StreamSubscribe>().size() == (deletes ? 2 : 0));
+  CHECK(confirmed(now) == (deletes ? 0 : 1));
 }
 
-TEST_CASE("chunk exchange: what had come does not count if the depth falls before the store says so",
+TEST_CASE("chunk exchange: what had come does not count if the depth falls while a stream begins",
           "[actor][chunks]") {
-  scene now{1'000}; // bytes
-  now.open_lane();
-  now.meet(4);
-  post(now.setup->store, store_job{[&](chunk_store& in) {
-         in.set_depth(4);
-         chunk_store::progress before{.epoch = 1};
-         before.done.add({1, 1});
-         CHECK(in.save_progress(progress_key(now.peer, stream_of_bin(0)), before));
-       }});
-  const bytes chunk(600);
-  now.add({digest{0x80}, chunk});
-  now.add({digest{2}, chunk}); // takes the place of the first one, which belongs on other nodes
-  now.invite();
-  now.on.run_one(); // the store is asked what has come
-  post(now.setup->store, store_job{[](chunk_store& in) { in.set_depth(0); }});
-  now.meet(0);
-  CHECK(now.got<subscribe_message>().size() == 2); // for new chunks, and for the one that was deleted
+  const auto steps = GENERATE(range(0, 6));
+  scene now{{.quota = 10'000}};
+  deliver(now, begin_stream(now, 4)[1], 1);
+  now.add({0x80}, bytes(4'000));
+  now.count_as_safe();
+  now.add({2}, bytes(4'000));
+  now.add({3}, bytes(4'000));
+  invite(now);
+  for (int i = 0; i < steps; ++i)
+    now.on.run_one();
+  store::tell<&chunk_store::set_depth>(now.service->store, {0, true});
+  const auto asked = now.got<wire::StreamSubscribe>();
+  REQUIRE_FALSE(asked.empty());
+  CHECK(asked.back()->first() == 1); // the chunk that was deleted
 }
 
 TEST_CASE("chunk exchange: a node is not synced before it knows what it lacks", "[actor][chunks]") {
   scene now;
   now.open_lane();
-  now.meet(4);
-  REQUIRE(now.is_synced());
-  now.say(invite_message{stream_of_bin(0), 1, 0});
-  CHECK_FALSE(now.is_synced()); // the answer comes before that of the store
-  CHECK(now.is_synced());
-  post(now.setup->downstream, now.neighbour_at(3));
-  CHECK_FALSE(now.is_synced());
-  CHECK(now.is_synced());
+  CHECK_FALSE(is_synced(now)); // there is no full node that could tell it
+  now.meet();
+  REQUIRE(is_synced(now));
+  invite(now, 0);
+  CHECK_FALSE(is_synced(now)); // the answer comes before that of the store
+  CHECK(is_synced(now));
 }
 
 TEST_CASE("chunk exchange: a lane that closes while its actor restarts does not count as open",
           "[actor][chunks]") {
   scene now;
-  now.open_lane();
-  now.change_table({{now.peer, digest{}, overlay::role::full}});
-  now.invite();
-  REQUIRE(now.got<subscribe_message>().size() == 2);
-  REQUIRE_FALSE(now.is_synced());
-  post(now.setup->upstream,
-       file_stored{{}, 1, [](handover::outcome) { throw std::runtime_error{"a test"}; }});
+  begin_stream(now);
+  REQUIRE_FALSE(is_synced(now));
+  now.actors.kill("streams");
   now.on.pass(10s); // nobody says that the lane has closed
-  REQUIRE(now.seen.mounted == 1);
-  CHECK(now.is_synced()); // nothing is missing that a connected peer has
+  REQUIRE(now.mounted == 1);
+  CHECK(is_synced(now)); // nothing is missing that a connected peer has
 }
 
 TEST_CASE("chunk exchange: invites are kept while the connection is gone for a moment", "[actor][chunks]") {
   scene now;
-  now.open_lane();
-  now.meet();
-  now.invite();
-  REQUIRE(now.got<subscribe_message>().size() == 2);
+  begin_stream(now);
   now.on.pass(2min);
-  now.streams.credit(now.peer, 0);
-  now.on.run();
-  post(now.setup->downstream, moved{std::make_shared<surroundings>()});
-  now.on.run();
+  now.give_credit(now.peer, 0);
+  now.change_table({});
   now.open_lane();
   now.meet();
-  CHECK(now.got<subscribe_message>().size() == 2);
+  CHECK(now.got<wire::StreamSubscribe>().size() == 2);
+}
+
+TEST_CASE("chunk exchange: a light node's file is not confirmed after an error of the store",
+          "[actor][chunks]") {
+  const auto call = GENERATE(disk_call::read, disk_call::append, disk_call::sync);
+  scene now;
+  now.open_lane();
+  const auto text = random_text(20'000);
+  REQUIRE(now.put(text.substr(0, 2 * chunk_size))); // these chunks are here already
+  const auto before = now.count();
+  now.disk->fail(call, store::store_errc::io_failed);
+  CHECK_FALSE(hand_over(now, text));
+  CHECK(quit_reason{now.got<wire::StreamRefused>().at(0)->why()} == quit_reason::failed);
+  now.disk->heal();
+  now.on.pass(1min);
+  CHECK(now.count() == before);
+  CHECK(hand_over(now, text));
+  CHECK(now.has_all(chunks_of(text)));
+}
+
+// ---- streams that the node sends
+
+TEST_CASE("chunk exchange: a subscription before the lane is open is dropped, and an invite follows",
+          "[actor][chunks]") {
+  scene now;
+  now.meet();
+  now.add({0x80});
+  now.say(subscribe_frame(2, stream_of_bin(0), 1, 1));
+  now.on.run();
+  now.open_lane();
+  CHECK(now.got<wire::StreamOffered>().empty());
+  CHECK(now.got<wire::StreamInvite>().size() == 1);
+  now.say(subscribe_frame(2, stream_of_bin(0), 1, 1));
+  CHECK(now.got<wire::StreamOffered>().size() == 1);
+}
+
+TEST_CASE("chunk exchange: a peer that enters the overlay again is invited again", "[actor][chunks]") {
+  scene now;
+  now.open_lane();
+  CHECK(invites_with(now, {now.neighbour()}) == 0); // there are no chunks
+  now.add({0x80});
+  now.add({0x10});
+  CHECK(invites_with(now, {now.neighbour()}) == 2);
+  CHECK(invites_with(now, {now.neighbour()}) == 0);
+  CHECK(invites_with(now, {}) == 0); // this ends its streams
+  CHECK(invites_with(now, {now.neighbour()}) == 2);
+}
+
+TEST_CASE("chunk exchange: a peer that has forgotten its streams is invited again", "[actor][chunks]") {
+  scene now;
+  now.open_lane();
+  now.add({0x80});
+  REQUIRE(invites_with(now, {now.neighbour()}) == 1);
+  now.say(subscribe_frame(2, stream_of_bin(0), 1, 0));
+  now.say(make_frame(wire::CreateChunksSynced, false, false));
+  CHECK(now.got<wire::StreamInvite>().empty());
+  now.say(make_frame(wire::CreateChunksSynced, false, true));
+  CHECK(now.got<wire::StreamInvite>().size() == 1);
+  now.say(subscribe_frame(2, stream_of_bin(0), 1, 0)); // the id is free again
+  CHECK(now.got<wire::StreamOffered>().size() == 2);
+  CHECK(now.faults == 0);
+}
+
+TEST_CASE("chunk exchange: only a peer that should have chunks can say that it has them", "[actor][chunks]") {
+  scene now;
+  now.open_lane();
+  now.add({0x80});
+  const auto only_here_after_news = [&] {
+    now.say(stored_frame(stream_of_bin(0), 1));
+    now.on.run();
+    return now.state().only_here;
+  };
+  CHECK(only_here_after_news() == 1);
+  CHECK(invites_with(now, {now.neighbour()}) == 1);
+  CHECK(only_here_after_news() == 0);
+}
+
+TEST_CASE("chunk exchange: the copies of a peer that has left during a restart do not count",
+          "[actor][chunks]") {
+  scene now;
+  now.open_lane();
+  now.meet();
+  now.add({0x80});
+  now.say(stored_frame(stream_of_bin(0), 1));
+  now.on.run();
+  REQUIRE(now.state().only_here == 0);
+  now.actors.kill("streams");
+  now.change_table({});
+  now.on.pass(10s);
+  CHECK(now.state().only_here == 1);
+}
+
+TEST_CASE("chunk exchange: with two full peers, the word of one does not make an upload deletable",
+          "[actor][chunks]") {
+  scene now{{.quota = 100'000}};
+  const overlay::member other{key_pair::from_seed({1}).id(), digest{2}, overlay::role::full};
+  now.open_lane();
+  now.give_credit(other.who, 1u << 20);
+  now.change_table({now.neighbour(), other});
+  const auto first = random_text(60'000);
+  const auto second = random_text(60'001);
+  REQUIRE(now.put(first));
+  const auto claims_all = [&](const peer_id& who) {
+    for (std::size_t bin = 0; bin < bin_count; ++bin)
+      now.say_as(who, stored_frame(stream_of_bin(bin), 1'000'000));
+    now.on.run();
+  };
+  claims_all(now.peer);
+  claims_all(now.peer);
+  const auto refused = now.put(second);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().status == 507);
+  CHECK(now.has_all(chunks_of(first)));
+  claims_all(other.who);
+  CHECK(now.put(second));
+}
+
+TEST_CASE("chunk exchange: after a start, the earlier depth counts until the overlay's is steady",
+          "[actor][chunks]") {
+  scene now{{.depth_before = 8}};
+  now.open_lane();
+  now.add({0x80});
+  now.add({0x10});
+  CHECK(invites_with(now, {now.neighbour()}) == 0);
+  now.on.pass(steady_depth::settled_after - 1s);
+  CHECK(now.got<wire::StreamInvite>().empty());
+  now.on.pass(1s);
+  CHECK(now.got<wire::StreamInvite>().size() == 2);
 }
 
 TEST_CASE("chunk exchange: a change of the table only concerns streams that begin or end",
           "[actor][chunks]") {
   scene now;
   now.open_lane();
-  const overlay::member peer{now.peer, digest{}, overlay::role::full};
   const overlay::member other{key_pair::from_seed({1}).id(), digest{2}, overlay::role::full};
-  now.change_table({peer});
-  now.say(subscribe_message{2, stream_of_bin(0), 1, 0});
+  now.meet();
+  now.say(subscribe_frame(2, stream_of_bin(0), 1, 0));
   now.on.run();
   // Nobody tells the server about this chunk yet. An offer would show that it has looked without a reason.
-  const bytes chunk(100);
-  REQUIRE(now.stored->put(std::array{chunk_store::item{digest{0x80}, chunk}}));
+  const auto tell_changes = std::exchange(now.home->tell_changes, [](chunk_store&) {});
+  now.add({0x80});
   now.on.pass(1s);
-  now.change_table({peer, other});
+  now.change_table({now.neighbour(), other});
   now.on.pass(1s);
-  CHECK(now.got<offered_message>().empty());
-  post(now.setup->upstream, bins_grown{{0}});
+  CHECK(now.got<wire::StreamOffered>().empty());
+  tell_changes(now.stored());
   now.on.pass(1s);
-  CHECK(now.got<offered_message>().size() == 1);
-  now.say(wanted_message{2, {false}, 2, 0, true});
+  CHECK(now.got<wire::StreamOffered>().size() == 1);
+  now.say(wanted_frame(2, {false}, 2, 0, true));
   now.on.pass(1s);
   now.change_table({other});
   now.on.pass(1s);
-  CHECK(now.got<quit_message>().size() == 1);
+  CHECK(now.got<wire::StreamQuit>().size() == 1);
 }
 
 TEST_CASE("chunk exchange: a live stream without a range begins at the cursor, as in Swarm",
@@ -514,54 +455,94 @@ TEST_CASE("chunk exchange: a live stream without a range begins at the cursor, a
   const auto cursor = GENERATE(as<std::uint8_t>{}, 0, 10);
   scene now;
   now.open_lane();
-  now.change_table({{now.peer, digest{}, overlay::role::full}});
-  const bytes chunk(100);
+  now.meet();
   for (std::uint8_t i = 0; i < cursor; ++i)
-    now.add({digest{0x80, i}, chunk});
-  now.say(subscribe_message{2, stream_of_bin(0), 0, 0});
+    now.add({0x80, i});
+  now.say(subscribe_frame(2, stream_of_bin(0), 0, 0));
   now.on.pass(1s);
-  now.add({digest{0x81}, chunk});
+  now.add({0x81});
   now.on.pass(1s);
-  CHECK(now.got<offered_message>().at(0).first == (cursor == 0 ? 1u : 10u));
+  CHECK(now.got<wire::StreamOffered>().at(0)->first() == (cursor == 0 ? 1u : 10u));
+}
+
+TEST_CASE("chunk exchange: peers hear of chunks that get new numbers", "[actor][chunks]") {
+  scene now;
+  now.open_lane();
+  now.meet();
+  const auto text = random_text(100'000);
+  REQUIRE(now.put(text));
+  now.say(subscribe_frame(2, stream_of_bin(0), now.stored().summary().newest[0] + 1, 0));
+  now.on.pass(1s);
+  REQUIRE(now.got<wire::StreamOffered>().empty());
+  REQUIRE(now.put(text));
+  now.on.pass(1s);
+  const auto is_in_bin = [](const auto& chunk) { return chunk.first[0] >= 0x80; };
+  CHECK(std::ssize(hashes_in(*now.got<wire::StreamOffered>().at(0))) ==
+        std::ranges::count_if(chunks_of(text), is_in_bin));
+}
+
+// ---- single chunks
+
+TEST_CASE("chunk exchange: who asks for a chunk when it has just come gets it, too", "[actor][chunks]") {
+  const auto steps = GENERATE(range(0, 5)); // how far the answer has got
+  std::vector<bytes> found;
+  scene now;
+  now.meet();
+  const auto chunk = peer_chunk();
+  want(now, address_of_chunk(chunk), found);
+  now.say_about_chunk(answer_frame(now.got<wire::ChunkRequest>().at(0)->id(), &chunk));
+  for (int i = 0; i < steps; ++i)
+    now.on.run_one();
+  want(now, address_of_chunk(chunk), found);
+  CHECK(now.got<wire::ChunkRequest>().empty());
+  CHECK(found == std::vector{chunk, chunk});
 }
 
 TEST_CASE("chunk exchange: recent chunks need no store, until newer ones replace them", "[actor][chunks]") {
+  std::vector<bytes> found;
   scene now;
-  const auto address = address_of_chunk(peer_chunk());
-  now.setup->filter = nullptr;
-  now.setup->recent->add(address, peer_chunk());
-  auto without_store = *now.setup;
-  without_store.store = spawn_proxy<store_handle>(now.on.system(), now.on.context("never-started"));
-  const auto found = std::make_shared<bytes>();
-  chunk_source{without_store}.get(address, 1s, [found](const auto& how) { *found = how.value_or(bytes{}); });
-  now.on.run();
-  CHECK(*found == peer_chunk());
-  for (std::size_t i = 0; i < recent_chunks::chunks_max; ++i)
-    now.setup->recent->add(sha256(as_bytes(std::to_string(i))), {});
-  CHECK_FALSE(now.setup->recent->find(address));
+  now.meet(4); // the chunks belong on other nodes
+  now.answer_requests();
+  const auto requests_for = [&](std::uint16_t number) {
+    const auto chunk = peer_chunk(number);
+    now.elsewhere[address_of_chunk(chunk)] = chunk;
+    want(now, address_of_chunk(chunk), found);
+    return now.got<wire::ChunkRequest>().size();
+  };
+  CHECK(requests_for(0) == 1);
+  CHECK(requests_for(0) == 0);
+  CHECK(found == std::vector{peer_chunk(), peer_chunk()});
+  CHECK(now.count() == 0);
+  for (std::uint16_t number = 1; number <= retrieval::recent_max; ++number)
+    requests_for(number);
+  CHECK(requests_for(0) == 1);
 }
 
 TEST_CASE("chunk exchange: users and peers get stored chunks in the same way", "[actor][chunks]") {
+  std::vector<bytes> found;
   scene now;
-  bytes chunk(span_size + 1);
-  chunk[0] = 1;
-  const auto address = address_of_chunk(chunk);
-  now.add({address, chunk});
-  std::vector<std::optional<bytes>> found;
-  const chunk_source from{*now.setup};
-  for (const auto& one : {address, digest{}})
-    from.get_stored(one, [&](std::optional<bytes> what) { found.push_back(std::move(what)); });
-  CHECK(found.size() == 1); // a chunk that is elsewhere does not wait for the store
-  now.on.run();
-  CHECK(found == std::vector<std::optional<bytes>>{std::nullopt, chunk});
-  CHECK(now.retrieval.sink({now.peer, nullptr}, frames_in(encode(request_message{7, address, 1}))));
-  now.on.run();
-  REQUIRE(now.seen.sent.size() == 1);
-  const auto run = frames_in(now.seen.sent[0]);
-  const auto frame = test::frame_as<wire::ChunkAnswer>(run, run.items[0]);
-  const auto answer = view_of(*frame).value();
-  CHECK(answer.id == 7);
-  CHECK(to_bytes(answer.data.value()) == chunk);
+  now.meet();
+  const auto chunk = peer_chunk();
+  now.add(address_of_chunk(chunk), chunk);
+  want(now, address_of_chunk(chunk), found);
+  now.say_about_chunk(request_frame(7, address_of_chunk(chunk), 1));
+  const auto answers = now.got<wire::ChunkAnswer>();
+  REQUIRE(answers.size() == 1);
+  CHECK(answers[0]->id() == 7);
+  CHECK(to_bytes(bytes_in(answers[0]->data())) == chunk);
+  CHECK(found == std::vector<bytes>(1, chunk));
+  CHECK(now.got<wire::ChunkRequest>().empty());
+}
+
+TEST_CASE("chunk exchange: a chunk that is elsewhere does not wait for the store", "[actor][chunks]") {
+  std::vector<bytes> found;
+  scene now;
+  now.meet();
+  std::size_t orders = 0;
+  now.home->tell_changes = [&](chunk_store&) { ++orders; };
+  want(now, {0x80}, found);
+  CHECK(now.got<wire::ChunkRequest>().size() == 1);
+  CHECK(orders == 0);
 }
 
 } // namespace exchange_actor_test

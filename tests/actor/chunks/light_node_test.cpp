@@ -1,67 +1,42 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How files get from a light node to a full one and back, with the actors of both on a simulated network.
-#include "actors/chunks/chunks_interface.hpp"
-
-#include "actors/chunks/sync/file_stream.hpp"
-#include "actors/runtime/shell/supervisor_interface.hpp"
-#include "actors/store/memory_record_store.hpp"
-#include "actors/store/memory_storage.hpp"
-#include "messages/types/random_stream.hpp"
+#include "tests/actor/chunks/chunk_scene.hpp"
 #include "tests/support/peer_stage.hpp"
-#include "tests/support/stream_frames.hpp"
-
-#include <catch2/catch.hpp>
 
 namespace light_node_actor_test {
 
-using namespace troupe;
-using namespace troupe::chunks;
+using namespace chunk_scene;
 using test::peer_stage;
 
 namespace {
 
-using members = std::vector<overlay::member>;
+service_links links_of(peer_stage& on, std::size_t number) {
+  service_links links;
+  links.system = &on.system();
+  links.context = on.context(number);
+  links.caller = spawn_caller(on.system(), on.context(number).named("caller"));
+  links.peers = on.at(number).peers;
+  return links;
+}
 
-/// The chunk service of a node.
-class chunk_node {
+/// The chunk service of a node on the network.
+class network_node : service_actors, public chunk_node {
 public:
-  chunk_node(peer_stage& on, std::size_t number, overlay::role as, const members& around,
-             std::uint64_t quota = 100'000'000)
-    : on_(on) {
-    const auto self = sha256(as_bytes(std::to_string(number)));
-    stored = open(disk, self, quota);
-    const auto setup = std::make_shared<exchange_setup>();
-    setup->links.system = &on.system();
-    setup->links.context = on.context(number);
-    setup->links.caller = spawn_caller(on.system(), on.context(number).named("caller"));
-    setup->links.peers = on.at(number).peers;
-    setup->counters = std::make_shared<chunk_counters>();
-    std::vector<child> children;
-    for (auto& part : {make_retrieval(setup), make_streams(setup)}) {
-      children.insert(children.end(), part.actors.begin(), part.actors.end());
-      on.mount(number, part.lane);
-    }
-    setup->store =
-      spawn_store(on.system(), on.context(number).named("store"), stored, setup->upstream, false);
-    actors_ = spawn_supervisor(on.system(), on.context(number).named("chunks"), {}, std::move(children));
-    with_ = setup;
-    const overlay::hive::view table{overlay::kademlia{self}, around, {}, as, 1};
-    post(caf::actor_cast<overlay::table_watcher>(setup->upstream),
-         overlay::view_answer{std::make_shared<const overlay::hive::view>(table)});
+  network_node(peer_stage& on, std::size_t number, overlay::role as, const members& around,
+               std::uint64_t quota = 100'000'000)
+    : chunk_node(links_of(on, number), *this,
+                 {.quota = quota, .self = sha256(as_bytes(std::to_string(number))), .as = as}),
+      on_(on) {
+    for (const auto& lane : parts.lanes)
+      on.mount(number, lane);
+    set_table(around, 0);
     on.settle();
   }
-  chunk_node(const chunk_node&) = delete;
-  chunk_node& operator=(const chunk_node&) = delete;
-  ~chunk_node() {
-    caf::anon_send_exit(actors_, caf::exit_reason::kill);
-    caf::anon_send_exit(with_->store, caf::exit_reason::kill);
+  ~network_node() {
+    chunk_node::stop();
     on_.settle();
   }
 
-  files users() const {
-    return {with_->links,
-            {with_->store, with_->upstream, with_->downstream, chunk_source{*with_}, with_->downloads}};
-  }
   /// Waits for the answer.
   expected<digest, chunk_problem> put(const std::string& text) {
     std::optional<expected<digest, chunk_problem>> got;
@@ -83,35 +58,17 @@ public:
     } while (!piece.empty());
     return all.substr(0, size);
   }
-  const chunk_counters& counted() const { return *with_->counters; }
+  const chunk_counters& counted() const { return service->counters; }
   /// The chunks that are left if the power fails now.
   std::shared_ptr<chunk_store> after_power_cut() const {
-    const auto copy = std::make_shared<store::memory_storage>(*disk);
+    const auto copy = std::make_shared<store::memory_storage>(*memory);
     copy->lose_unsynced();
-    return open(copy, {}, stored->quota());
+    return open_chunks(copy, {});
   }
-
-  const std::shared_ptr<store::memory_storage> disk = std::make_shared<store::memory_storage>();
-  std::shared_ptr<chunk_store> stored;
 
 private:
-  static std::shared_ptr<chunk_store> open(const std::shared_ptr<store::memory_storage>& from,
-                                           const digest& self, std::uint64_t quota) {
-    const auto values =
-      store::value_store::open(from, std::make_shared<store::memory_record_store>(), {quota, 1u << 20});
-    return chunk_store::open(values.value().store, self, true, 1).value();
-  }
-
   peer_stage& on_;
-  setup_pointer with_;
-  supervisor_handle actors_;
 };
-
-std::string some_text(std::size_t size) {
-  bytes made(size);
-  random_stream{size}.fill(made);
-  return std::string{as_text(made)};
-}
 
 /// A peer that only has the lane of the streams.
 void mount_fake(peer_stage& on, std::size_t number,
@@ -122,26 +79,14 @@ void mount_fake(peer_stage& on, std::size_t number,
 
 /// A peer that offers a file as it should, and then sends chunks that do not belong to it.
 void mount_liar(peer_stage& on, std::size_t number, const std::string& text) {
-  const auto chunks = std::make_shared<std::map<digest, bytes>>();
-  file_splitter cut{[&](const digest& address, bytes chunk) { (*chunks)[address] = std::move(chunk); }};
-  cut.add(as_bytes(text));
-  cut.finish();
-  const auto source = [chunks](const digest& which, const auto& done) { done(chunks->at(which)); };
-  mount_fake(on, number, [&on, number, source](const peer::received& how, const frame_run& run) {
+  mount_fake(on, number, [&on, number, chunks = chunks_of(text)](const auto& how, const frame_run& run) {
     const auto say = [&](const chunk_ptr& what) {
       post(on.at(number).peers, peer::send_frames{how.from, streams_protocol, what});
     };
-    for (const auto& item : run.items)
-      if (item.type == frame_type_v<wire::StreamSubscribe>) {
-        const auto asked = decode(*test::frame_as<wire::StreamSubscribe>(run, item)).value();
-        collect_file(source, {asked.id, asked.stream, asked.first, asked.last}, [&](const auto& found) {
-          const auto& [id, first, last, newest, hashes, proof] = found.value();
-          say(encode(offered_message{id, first, last, newest, hashes, proof}));
-        });
-      } else if (item.type == frame_type_v<wire::StreamWanted>) {
-        const auto answer = decode(*test::frame_as<wire::StreamWanted>(run, item)).value();
-        say(encode_deliveries(answer.id, {bytes(span_size)}).front());
-      }
+    for (const auto& asked : messages_in<wire::StreamSubscribe>(run))
+      say(offer_of(chunks, asked->id(), stream_in(*asked), asked->first(), asked->last()));
+    for (const auto& answer : messages_in<wire::StreamWanted>(run))
+      say(encode_deliveries(answer->id(), {bytes(span_size)}).front());
     return true;
   });
 }
@@ -151,16 +96,16 @@ void mount_liar(peer_stage& on, std::size_t number, const std::string& text) {
 TEST_CASE("light node: a file is on a full node when it has been put", "[actor][chunks]") {
   peer_stage stage{2};
   stage.start_all();
-  chunk_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}};
-  const chunk_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}};
+  network_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}};
+  const network_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}};
   stage.connect(0, 1);
   const auto begun = stage.scheduler.now();
   for (const std::size_t size : {1'500'000u, 10u}) {
-    const auto before = full.stored->size();
-    const auto text = some_text(size);
+    const auto before = full.count();
+    const auto text = random_text(size);
     const auto tree = tree_of(as_bytes(text));
     CHECK(light.put(text).value() == tree.root);
-    CHECK(full.stored->size() == before + tree.chunks);
+    CHECK(full.count() == before + tree.chunks);
   }
   CHECK(stage.scheduler.now() - begun < std::chrono::seconds{1}); // nothing was tried again
 }
@@ -169,108 +114,101 @@ TEST_CASE("light node: when a file has been put, a power cut cannot take it from
           "[actor][chunks]") {
   peer_stage stage{2};
   stage.start_all();
-  chunk_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}};
-  const chunk_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}};
+  network_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}};
+  const network_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}};
   stage.connect(0, 1);
-  const auto text = some_text(1'500'000);
+  const auto text = random_text(1'500'000);
   const auto file = light.put(text).value();
   const auto left = full.after_power_cut();
-  CHECK(left->size() == tree_of(as_bytes(text)).chunks);
-  CHECK(left->let_go(file).value()); // it was kept like a file of this node
+  CHECK(left->status().value().chunks == tree_of(as_bytes(text)).chunks);
+  CHECK(left->remove(file).value()); // it was kept like a file of this node
 }
 
 TEST_CASE("light node: a file that no full node has stays when another one is safe", "[actor][chunks]") {
   peer_stage stage{2};
   stage.start_all();
-  chunk_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}, 1'000'000};
-  const chunk_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}};
-  const auto text = some_text(600'000);
+  network_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}, 1'000'000};
+  const network_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}};
+  const auto text = random_text(600'000);
   REQUIRE_FALSE(light.put(text)); // they are not connected
   stage.connect(0, 1);
-  REQUIRE(light.put(some_text(100'000)));
-  REQUIRE(light.put(some_text(350'000))); // takes the place of the one before
-  std::vector<digest> all;
-  file_splitter cut{[&](const digest& address, const bytes&) { all.push_back(address); }};
-  cut.add(as_bytes(text));
-  cut.finish();
-  CHECK(light.stored->has(all).value() == std::vector<bool>(all.size(), true));
+  REQUIRE(light.put(random_text(100'000)));
+  REQUIRE(light.put(random_text(350'000))); // takes the place of the one before
+  CHECK(light.has_all(chunks_of(text)));
 }
 
 TEST_CASE("light node: another full node gets the file if the closest one does not answer",
           "[actor][chunks]") {
   peer_stage stage{3};
   stage.start_all();
-  const auto text = some_text(100'000);
+  const auto text = random_text(100'000);
   const auto tree = tree_of(as_bytes(text));
   std::ptrdiff_t invitations = 0;
   mount_fake(stage, 1, [&](const auto&, const frame_run& run) {
     invitations += std::ranges::count(run.items, frame_type_v<wire::StreamInvite>, &frame_run::item::type);
     return true;
   });
-  chunk_node light{stage,
-                   0,
-                   overlay::role::light,
-                   {{stage.id(1), tree.root, overlay::role::full}, {stage.id(2), {}, overlay::role::full}}};
-  const chunk_node full{stage, 2, overlay::role::full, {}};
+  network_node light{stage,
+                     0,
+                     overlay::role::light,
+                     {{stage.id(1), tree.root, overlay::role::full}, {stage.id(2), {}, overlay::role::full}}};
+  const network_node full{stage, 2, overlay::role::full, {}};
   stage.connect(0, 1);
   stage.connect(0, 2);
   CHECK(light.put(text));
   CHECK(invitations == 1);
-  CHECK(full.stored->size() == tree.chunks);
+  CHECK(full.count() == tree.chunks);
 }
 
 TEST_CASE("light node: put says at once that no full node has room for the file", "[actor][chunks]") {
   peer_stage stage{2};
   stage.start_all();
-  chunk_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}};
-  chunk_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}, 1'000'000};
-  REQUIRE(full.put(some_text(600'000))); // stays, as no other node has it
+  network_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}};
+  network_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}, 1'000'000};
+  REQUIRE(full.put(random_text(600'000))); // stays, as no other node has it
   stage.connect(0, 1);
   const auto begun = stage.scheduler.now();
   for (const std::size_t size : {1'000'000u, 450'000u}) { // too large for the node, and for what is left
-    const auto how = light.put(some_text(size));
+    const auto how = light.put(random_text(size));
     REQUIRE_FALSE(how);
     CHECK(how.error().status == 507);
   }
-  CHECK(light.put(some_text(100'000)));
+  CHECK(light.put(random_text(100'000)));
   CHECK(stage.scheduler.now() - begun < std::chrono::seconds{1});
 }
 
 TEST_CASE("light node: a false proof costs points", "[actor][chunks]") {
   peer_stage stage{2};
   stage.start_all();
-  const chunk_node full{stage, 0, overlay::role::full, {}};
+  const network_node full{stage, 0, overlay::role::full, {}};
   const auto say = [&](const chunk_ptr& what) {
     post(stage.at(1).peers, peer::send_frames{stage.id(0), streams_protocol, what});
   };
   mount_fake(stage, 1, [&](const auto&, const frame_run& run) {
-    for (const auto& item : run.items)
-      if (item.type == frame_type_v<wire::StreamSubscribe>) {
-        const auto asked = decode(*test::frame_as<wire::StreamSubscribe>(run, item)).value();
-        say(encode(offered_message{asked.id, 1, 1, 2, {sha256({})}, bytes(40)}));
-      }
+    for (const auto& asked : messages_in<wire::StreamSubscribe>(run))
+      say(offered_frame(asked->id(), 1, 1, 2, {sha256({})}, bytes(40)));
     return true;
   });
   stage.connect(1, 0);
   stage.run(std::chrono::seconds{1});
-  say(encode(invite_message{{"FILE", bytes(32)}, 0, 2}));
+  say(invite_frame(stream_of_file({}), 0, 2));
   stage.run(std::chrono::seconds{1});
   CHECK(stage.at(0).memory->book.score(stage.id(1), stage.scheduler.now()) >= 50);
-  CHECK(full.stored->size() == 0);
+  CHECK(full.count() == 0);
 }
 
 TEST_CASE("light node: a file comes as a stream, also if the closest full node sends false data",
           "[actor][chunks]") {
   peer_stage stage{3};
   stage.start_all();
-  const auto text = some_text(1'500'000);
+  const auto text = random_text(1'500'000);
   const auto root = tree_of(as_bytes(text)).root;
   mount_liar(stage, 1, text);
-  chunk_node light{stage,
-                   0,
-                   overlay::role::light,
-                   {{stage.id(1), root, overlay::role::full}, {stage.id(2), {}, overlay::role::full}}};
-  chunk_node full{stage, 2, overlay::role::full, {}};
+  network_node light{stage,
+                     0,
+                     overlay::role::light,
+                     {{stage.id(1), root, overlay::role::full}, {stage.id(2), {}, overlay::role::full}}};
+  network_node full{stage, 2, overlay::role::full, {}};
   REQUIRE(full.put(text).value() == root);
   stage.connect(0, 1);
   stage.connect(0, 2);
@@ -287,9 +225,9 @@ TEST_CASE("light node: a file comes as a stream, also if the closest full node s
 TEST_CASE("light node: a file is read chunk by chunk if no full node sends a stream", "[actor][chunks]") {
   peer_stage stage{2};
   stage.start_all();
-  const auto text = some_text(1'500'000);
-  chunk_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}};
-  chunk_node full{stage, 1, overlay::role::full, {}};
+  const auto text = random_text(1'500'000);
+  network_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}};
+  network_node full{stage, 1, overlay::role::full, {}};
   const auto root = full.put(text).value();
   mount_fake(stage, 1, [](const auto&, const auto&) { return true; }); // in place of the real one
   stage.connect(0, 1);

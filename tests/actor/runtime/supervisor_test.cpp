@@ -380,4 +380,21 @@ TEST_CASE("supervisor: an address that was told to end drops waiting and new mes
   REQUIRE(in.dropped->load() == 2u);
 }
 
+TEST_CASE("supervisor: one that is a child is not killed while its own child takes long to stop",
+          "[actor][runtime]") {
+  scene in;
+  auto slow = in.make("slow", restart::permanent, true);
+  slow.spec.stop_within = 3s;
+  const auto inner = make_child({"inner"}, [slow](caf::actor_system& system, const node_context& context) {
+    return spawn_supervisor(system, context, {}, {slow});
+  });
+  in.raise(strategy::rest_for_one, {in.make("first"), inner});
+  in.read();
+  in.tell("first", act::crash);
+  in.on.pass(2'900ms);
+  CHECK(in.read() == words{"-first"});
+  in.on.pass(200ms);
+  CHECK(in.read() == words{"-slow", "+first", "+slow"});
+}
+
 } // namespace supervisor_actor_test
