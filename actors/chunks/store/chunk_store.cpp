@@ -253,7 +253,9 @@ store_result<> chunk_store::set_copies(const bin_numbers& copied, const bin_numb
 // ---- uploads
 
 store_result<> chunk_store::begin_upload(const ticket& upload, writer by) {
-  uploads_.begin(upload, {by});
+  open_upload begun{by}; // it may outlast the others, and be the last to have a chunk that a peer relies on
+  uploads_.each([&](const open_upload& other) { begun.is_relied_on |= other.is_relied_on; });
+  uploads_.begin(upload, begun);
   if (!unfinished_)
     unfinished_.emplace(values_->quota() / chunk_size);
   return {};
@@ -266,8 +268,7 @@ store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batc
   std::uint64_t size = 0;
   for (const auto& chunk : batch.chunks) {
     size += chunk.data.size();
-    if (!filter_->may_have(chunk.key) || !values_->has(chunk.key).value_or(false))
-      unfinished_->add(chunk.key);
+    unfinished_->add(chunk.key); // also if it is stored, as its other groups may be deleted meanwhile
   }
   // The owner's upload may exceed the quota until it is finished.
   auto done = make_room(open->by == writer::peer && size > 0 ? excess(size) : 0, writer::peer).and_then([&] {

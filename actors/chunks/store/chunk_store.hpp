@@ -144,7 +144,7 @@ private:
   group_table groups_{*values_};
   progress_table progress_{*values_};
   store::upload_table<open_upload> uploads_;
-  std::optional<address_filter> unfinished_; // chunks that open uploads may have added
+  std::optional<address_filter> unfinished_; // the chunks of open uploads
   // Saved in the state:
   std::uint64_t epoch_ = 0;
   bin_numbers reserved_{}; // numbers up to these are never used again after a restart
