@@ -75,7 +75,7 @@ private:
   std::shared_ptr<const surroundings> around_ = std::make_shared<surroundings>();
   std::map<peer_id, subscriber> peers_;
   bin_set grown_; // since that was told
-  copies copies_;
+  std::optional<copies> copies_; // as told last; at first, the store may have those of an earlier run
   effect_queue<effect> effects_;
 };
 
