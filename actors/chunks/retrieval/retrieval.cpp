@@ -61,12 +61,9 @@ void retrieval::handle(const leave& reader, time_point) {
 
 void retrieval::handle(const from_peer<wire::ChunkRequest>& request, time_point) {
   const auto id = request.message->id();
-  const auto open = std::distance(requests_.lower_bound({request.peer, 0}),
-                                  requests_.upper_bound({request.peer, ~std::uint64_t{0}}));
   if (const auto known = recent_.find(address_in(*request.message)); known != recent_.end())
     effects_.push(send{request.peer, answer_frame(id, &known->second)});
-  else if (request.message->hops() == 0 || requests_.contains({request.peer, id}) ||
-           open >= std::ptrdiff_t{requests_max})
+  else if (request.message->hops() == 0 || requests_.contains({request.peer, id}))
     effects_.push(send{request.peer, answer_frame(id, nullptr)});
   else
     effects_.push(look_up{request});
@@ -74,9 +71,12 @@ void retrieval::handle(const from_peer<wire::ChunkRequest>& request, time_point)
 
 bool retrieval::handle(const looked_up& found, time_point now) {
   const auto& [peer, request] = found.request;
-  if (!found.chunk.empty())
-    effects_.push(send{peer, answer_frame(request->id(), &found.chunk)});
-  if (!found.chunk.empty() || requests_.contains({peer, request->id()}))
+  const auto open =
+    std::distance(requests_.lower_bound({peer, 0}), requests_.upper_bound({peer, ~std::uint64_t{0}}));
+  const bool is_answered = !found.chunk.empty() || open >= std::ptrdiff_t{requests_max};
+  if (is_answered)
+    effects_.push(send{peer, answer_frame(request->id(), found.chunk.empty() ? nullptr : &found.chunk)});
+  if (is_answered || requests_.contains({peer, request->id()}))
     return false;
   const auto* const origin = around_->place_of(peer);
   const fetch::wait how{0, {}, origin ? std::optional{*origin} : std::nullopt, request->hops()};
