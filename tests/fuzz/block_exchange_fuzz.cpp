@@ -4,10 +4,7 @@
 #include "actors/blocks/download.hpp"
 #include "actors/blocks/peer_context.hpp"
 #include "messages/crypto/keys.hpp"
-#include "messages/types/flat.hpp"
-#include "wire/crypto_generated.h" // before the other, which uses it
-
-#include "wire/blocks_generated.h"
+#include "tests/support/block_frames.hpp"
 
 #include <cstdlib>
 
@@ -32,7 +29,7 @@ struct conversation {
     auto owner = chunk::copy_of(data);
     const auto* payload = owner->data();
     if (const auto table = flat<Table>::adopt(std::move(owner), payload, data.size()))
-      then(**table);
+      then(*table);
   }
 
   void drain() {
@@ -51,9 +48,13 @@ struct conversation {
   }
 
   void take(std::uint8_t kind, const peer_id& from, byte_view body) {
-    const auto serving = [&](const auto& table) {
-      if (const auto what = decode(table))
-        serve.handle(*what, now);
+    const auto serving = [&](const auto& message) {
+      if (is_valid(*message))
+        serve.handle(message, now);
+    };
+    const auto fetching = [&]<class Table>(const flat<Table>& message) {
+      if (is_valid(*message))
+        fetch.handle(from_peer<Table>{from, message}, now);
     };
     switch (kind % 6) {
     case 0:
@@ -63,19 +64,12 @@ struct conversation {
     case 2:
       return with<wire::BlocksGet>(body, serving);
     case 3:
-      return with<wire::BlocksHave>(body, [&](const auto& table) {
-        if (const auto what = decode(table))
-          fetch.handle(download::told{from, *what}, now);
-      });
+      return with<wire::BlocksHave>(body, fetching);
     case 4:
-      return with<wire::BlocksRefusal>(body, [&](const auto& table) {
-        if (const auto what = decode(table))
-          fetch.handle(download::refused{from, *what}, now);
-      });
+      return with<wire::BlocksRefusal>(body, fetching);
     default:
-      return with<wire::BlocksPiece>(body, [&](const auto& table) {
-        fetch.handle(download::piece_came{from, view_of(table)}, now);
-      });
+      return with<wire::BlocksPiece>(
+        body, [&](const auto& table) { fetch.handle(download::piece_came{from, *table}, now); });
     }
   }
 
@@ -88,10 +82,9 @@ struct conversation {
       serve.expire(timer_id{1 + what % 2u}, now);
     } else if (what < 9) {
       const auto size = number == 39 ? part_size - 7 : part_size;
-      fetch.handle(
-        download::piece_came{who,
-                             {prefix_of(id_of(about).hash), number, 0, {}, byte_view{zeros}.first(size)}},
-        now);
+      const flat<wire::BlocksPiece> piece =
+        part_piece{prefix_of(id_of(about).hash), number, 0, {}, byte_view{zeros}.first(size)};
+      fetch.handle(download::piece_came{who, *piece}, now);
     } else if (what < 12 && !storing.empty()) {
       const auto [from, part] = storing.front();
       storing.erase(storing.begin());
@@ -121,7 +114,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const auto& who : peers)
     on.fetch.handle(download::peer_came{who}, on.now);
   on.fetch.handle(download::found{about, {3}}, on.now);
-  on.fetch.handle(download::told{peers[1], {id_of(about).hash, {}, {{0, 40}}}}, on.now);
+  on.fetch.handle(from_peer<wire::BlocksHave>{peers[1], have_message{id_of(about).hash, {}, {{0, 40}}}},
+                  on.now);
   on.drain();
   byte_view rest{data, size};
   for (std::size_t steps = 0; rest.size() >= 4 && steps < 200; ++steps) {

@@ -6,10 +6,7 @@
 #include "actors/store/memory_storage.hpp"
 #include "messages/codec/frame_reader.hpp"
 #include "messages/crypto/keys.hpp"
-#include "messages/types/flat.hpp"
-#include "wire/crypto_generated.h" // before the other, which uses it
-
-#include "wire/blocks_generated.h"
+#include "tests/support/only_frame.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -185,13 +182,8 @@ void block_world::act(const std::shared_ptr<place<peer_context>>& of, peer_conte
   if (auto* order = std::get_if<peer_context::send>(&what)) {
     send(of->owner, of->peer, std::move(order->what));
   } else if (const auto* question = std::get_if<peer_context::look_up>(&what)) {
-    const content_id id{blocks::content::manifest, question->file};
-    peer_context::found made{question->file, {}, {}};
-    if (const auto known = home.files.find(id)) {
-      made.about = known->about;
-      made.parts = home.files.parts_of(id).value();
-    }
-    answer(std::move(made));
+    const auto held = home.files.holding(question->file).value();
+    answer(peer_context::found{question->file, held.about, held.parts});
   } else if (const auto* wanted = std::get_if<peer_context::read_part>(&what)) {
     auto part = home.files.read({blocks::content::manifest, wanted->file}, wanted->number);
     auto number = wanted->number;
@@ -222,14 +214,16 @@ void block_world::tell_downloads(std::size_t i, const Input& what) {
 // ---- files
 
 content_id block_world::add(std::size_t i, std::size_t size, std::uint64_t seed) {
-  auto upload = nodes_[i]->files.begin(seed);
+  auto& files = nodes_[i]->files;
+  const auto upload = store::make_upload_ticket();
+  must(files.begin_upload(upload));
   const auto content = random_content(size, seed);
   for (byte_view rest = content; !rest.empty();) {
     const auto part = rest.first(std::min(blocks::part_size, rest.size()));
-    must(upload.add(blocks::new_part{to_bytes(part)}));
+    must(files.add_to_upload(upload, blocks::new_part{to_bytes(part)}));
     rest = rest.subspan(part.size());
   }
-  const auto id = upload.finish("", "", 0).value();
+  const auto id = files.finish_upload(upload, "", "").value();
   for (const auto& [peer, at] : nodes_[i]->peers)
     feed(at, peer_context::news{id.hash, std::nullopt});
   return id;
@@ -255,12 +249,7 @@ void block_world::fetch(std::size_t i, const content_id& id) {
   made->machine.start(now_);
   for (const auto& [peer, at] : home.peers)
     feed(made, download::peer_came{nodes_[peer]->id});
-  download::found found;
-  if (const auto known = home.files.find(id)) {
-    found.about = known->about;
-    found.parts = home.files.parts_of(id).value();
-  }
-  feed(made, found);
+  feed(made, home.files.holding(id.hash).value());
 }
 
 void block_world::abandon(std::size_t i, const content_id& id) {
@@ -273,7 +262,7 @@ void block_world::need(std::size_t i, const content_id& id, std::uint32_t part) 
 }
 
 std::size_t block_world::stored(std::size_t i, const content_id& id) {
-  return nodes_[i]->files.parts_of(id).value().size();
+  return nodes_[i]->files.holding(id.hash).value().parts.size();
 }
 
 std::optional<expected<void, std::string>> block_world::result(std::size_t i, const content_id& id) const {
@@ -352,10 +341,12 @@ void block_world::send(std::size_t from, std::size_t to, chunk_ptr what) {
 
 namespace {
 
-template <class Table, class Then>
-void pass_on(const chunk_ptr& owner, const frame_run::item& at, Then then) {
-  const auto frame = flat<Table>::adopt(owner, owner->data() + at.offset, at.length);
-  then(blocks::decode(**frame).value());
+template <class Table>
+flat<Table> valid_frame(const frame_run& run, const frame_run::item& at) {
+  auto message = frame_as<Table>(run, at);
+  if (!blocks::is_valid(*message))
+    throw std::runtime_error("a node has sent a message that is not valid");
+  return message;
 }
 
 } // namespace
@@ -370,33 +361,33 @@ void block_world::deliver(std::size_t from, std::size_t to, const chunk_ptr& fra
       feed(std::shared_ptr{one->second}, what);
   };
   const auto& who = nodes_[from]->id;
-  for (const auto& at : frames_in(frames).items) {
-    std::optional<blocks::part_piece> piece;
+  const auto answer = [&]<class Table>(const flat<Table>& message) {
+    to_download(blocks::prefix_of(blocks::file_in(*message)), from_peer<Table>{who, message});
+  };
+  const auto all = frames_in(frames);
+  for (const auto& at : all.items) {
+    flat<wire::BlocksPiece> piece;
     if (at.type == frame_type_v<wire::BlocksPiece>)
-      piece =
-        blocks::view_of(**flat<wire::BlocksPiece>::adopt(frames, frames->data() + at.offset, at.length));
+      piece = frame_as<wire::BlocksPiece>(all, at);
+    const bool begins_part = piece && piece->name()->offset() == 0;
     const passing frame{from, to, at.type,
-                        piece && piece->offset == 0 ? std::optional{piece->number} : std::nullopt};
+                        begins_part ? std::optional{piece->name()->number()} : std::nullopt};
     if (arrives && !arrives(frame))
       continue;
     if (frame.part)
       parts_sent.push_back(frame);
     if (piece)
-      to_download(piece->file, download::piece_came{who, *piece});
+      to_download(piece->name()->file(), download::piece_came{who, *piece});
     else if (at.type == frame_type_v<wire::BlocksWant>)
-      pass_on<wire::BlocksWant>(frames, at, to_context);
+      to_context(valid_frame<wire::BlocksWant>(all, at));
     else if (at.type == frame_type_v<wire::BlocksCancel>)
-      pass_on<wire::BlocksCancel>(frames, at, to_context);
+      to_context(valid_frame<wire::BlocksCancel>(all, at));
     else if (at.type == frame_type_v<wire::BlocksGet>)
-      pass_on<wire::BlocksGet>(frames, at, to_context);
+      to_context(valid_frame<wire::BlocksGet>(all, at));
     else if (at.type == frame_type_v<wire::BlocksHave>)
-      pass_on<wire::BlocksHave>(frames, at, [&](const auto& what) {
-        to_download(blocks::prefix_of(what.file), download::told{who, what});
-      });
+      answer(valid_frame<wire::BlocksHave>(all, at));
     else
-      pass_on<wire::BlocksRefusal>(frames, at, [&](const auto& what) {
-        to_download(blocks::prefix_of(what.file), download::refused{who, what});
-      });
+      answer(valid_frame<wire::BlocksRefusal>(all, at));
   }
 }
 

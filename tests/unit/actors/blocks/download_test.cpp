@@ -4,10 +4,7 @@
 
 #include "messages/codec/frame_reader.hpp"
 #include "messages/crypto/keys.hpp"
-#include "messages/types/flat.hpp"
-#include "wire/crypto_generated.h" // before the other, which uses it
-
-#include "wire/blocks_generated.h"
+#include "tests/support/block_frames.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -76,7 +73,7 @@ struct fetching {
     drain();
   }
   void tell(std::size_t from, const part_ranges& parts) {
-    give(download::told{peer(from), {id_of(about).hash, about, parts}});
+    give(from_peer<wire::BlocksHave>{peer(from), have_message{id_of(about).hash, about, parts}});
   }
   void wait(duration time) {
     for (const auto end = now + time; now < end;) {
@@ -119,8 +116,9 @@ struct fetching {
   /// A piece of zeros.
   void piece(std::size_t from, std::uint32_t number, std::size_t offset, std::size_t size) {
     static const bytes zeros(part_size + 1);
-    give(download::piece_came{
-      peer(from), {prefix_of(id_of(about).hash), number, offset, {}, byte_view{zeros}.first(size)}});
+    const flat<wire::BlocksPiece> sent =
+      part_piece{prefix_of(id_of(about).hash), number, offset, {}, byte_view{zeros}.first(size)};
+    give(download::piece_came{peer(from), *sent});
   }
   void part(std::size_t from, std::uint32_t number) {
     const bool is_last = (number + 1) * std::uint64_t{part_size} > about.size;
@@ -238,7 +236,7 @@ TEST_CASE("download: a peer that refuses a part is not asked for it again until 
           "[unit][blocks]") {
   auto file = fetching::started(1, 1);
   CHECK(file.asked_of(0) == numbers{0});
-  file.give(download::refused{peer(0), {{}, {{0, 1}}, refusal::missing}});
+  file.give(from_peer<wire::BlocksRefusal>{peer(0), refusal_message{{}, {{0, 1}}, refusal::missing}});
   file.wait(1s);
   CHECK(file.asked_of(0).empty());
   file.tell(0, {{0, 1}});
@@ -247,7 +245,7 @@ TEST_CASE("download: a peer that refuses a part is not asked for it again until 
 
 TEST_CASE("download: a busy peer gets a pause of a second, and others its requests", "[unit][blocks]") {
   auto file = fetching::started(2, 1);
-  file.give(download::refused{peer(0), {{}, {{0, 2}}, refusal::busy}});
+  file.give(from_peer<wire::BlocksRefusal>{peer(0), refusal_message{{}, {{0, 2}}, refusal::busy}});
   file.asked.clear();
   file.wait(900ms);
   CHECK(file.asked_of(0).empty());
@@ -534,7 +532,8 @@ TEST_CASE("download: looks for other nodes if no connected one has the missing p
   on.wait(300ms);
   CHECK(on.searches == 1);
   on.machine.handle(download::peer_came{peer(1)}, on.now);
-  on.machine.handle(download::told{peer(1), {id_of(on.file).hash, {}, {{0, 2}}}}, on.now);
+  on.machine.handle(from_peer<wire::BlocksHave>{peer(1), have_message{id_of(on.file).hash, {}, {{0, 2}}}},
+                    on.now);
   on.wait(1s);
   CHECK(on.searches == 1);
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A peer that serves false parts is punished, and the file still comes from an honest one.
+#include "tests/support/block_frames.hpp"
 #include "tests/support/block_world.hpp"
 
 #include <catch2/catch.hpp>

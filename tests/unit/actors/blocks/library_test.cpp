@@ -28,14 +28,17 @@ struct place {
       files(values) {}
 
   expected<content_id, blocks_errc> add(byte_view content, const std::string& name = "") {
-    auto upload = files.begin(1);
-    while (!content.empty()) {
+    const auto upload = store::make_upload_ticket();
+    auto added = files.begin_upload(upload);
+    while (added && !content.empty()) {
       const auto part = content.first(std::min(part_size, content.size()));
-      if (const auto added = upload.add(new_part{to_bytes(part)}); !added)
-        return unexpected(added.error());
+      added = files.add_to_upload(upload, new_part{to_bytes(part)});
       content = content.subspan(part.size());
     }
-    return upload.finish(name, "", 0);
+    auto id = added.and_then([&] { return files.finish_upload(upload, name, ""); });
+    files.settle();
+    CHECK(files.broken_invariant().empty());
+    return id;
   }
   /// Adds a part to a file that is known here.
   expected<void, blocks_errc> add_part(const manifest& of, std::uint64_t number, file_part what) {
@@ -78,7 +81,7 @@ TEST_CASE("library: files of all sizes are read back, and have the address of th
     REQUIRE(on.add(content).value() == id); // again
     CHECK(on.add(content, "other name").value() != id);
   }
-  CHECK(on.files.list().value().size() == 14);
+  CHECK(on.files.list().value().files.size() == 14);
   used = on.values->used();
   const auto first = on.add(as_bytes("some file contents")).value();
   CHECK(first.text() == "zDvZRwzm1ePSzKSXt57D5YxHwcSDmsCyYN65wW4HT7fuX9HrzFXy");
@@ -101,9 +104,10 @@ TEST_CASE("library: blocks that differ only in their padding are not confused", 
 TEST_CASE("library: an upload that fails or ends early leaves nothing behind", "[unit][blocks]") {
   place on{3'000'000};
   CHECK(on.add({}).error() == blocks_errc::wrong_size);
-  CHECK(on.add(content_of(5'000'000)).error() == blocks_errc::quota_exceeded);
+  CHECK(on.add(content_of(5'000'000)).error() == blocks_errc::quota_exceeded); // when it is finished
+  CHECK(on.add(content_of(7'000'000)).error() == blocks_errc::quota_exceeded); // before that
   {
-    auto upload = on.files.begin(2);
+    auto upload = file_writer{on.values, digest{2}};
     CHECK(upload.add(new_part{content_of(part_size + 1)}).error() == blocks_errc::wrong_size);
     REQUIRE(upload.add(new_part{content_of(1'000'000)}));
     CHECK(upload.add(new_part{content_of(1'000'000)}).error() == blocks_errc::wrong_size); // not the last one
@@ -111,7 +115,22 @@ TEST_CASE("library: an upload that fails or ends early leaves nothing behind", "
   }
   CHECK(on.values->used() == 0);
   CHECK(on.values->collections().value().empty());
-  CHECK(on.files.begin(3).finish(std::string(256, 'a'), "", 0).error() == blocks_errc::wrong_size);
+  CHECK(file_writer(on.values, digest{3}).finish(std::string(256, 'a'), "", 0).error() ==
+        blocks_errc::wrong_size);
+}
+
+TEST_CASE("library: an upload is undone when its last ticket is gone", "[unit][blocks]") {
+  place on;
+  auto upload = store::make_upload_ticket();
+  CHECK(on.files.add_to_upload(upload, new_part{content_of(100)}).error() == blocks_errc::restarted);
+  REQUIRE(on.files.begin_upload(upload));
+  REQUIRE(on.files.add_to_upload(upload, new_part{content_of(100)}));
+  on.files.settle();
+  CHECK(on.values->used() == 100);
+  CHECK(on.files.list().value().files.empty());
+  upload.reset();
+  on.files.settle();
+  CHECK(on.values->used() == 0);
 }
 
 TEST_CASE("library: what an upload of a killed node has left does not harm the next one", "[unit][blocks]") {
@@ -139,18 +158,19 @@ TEST_CASE("library: after death at any moment of an upload, the file is whole or
                       .value()
                       .store};
       end->comes_after(calls, test::death::moment::before);
-      auto upload = dying.begin(1);
-      if (upload.add(first) && upload.add(last))
-        static_cast<void>(upload.finish("film", "", 0));
+      const auto upload = store::make_upload_ticket();
+      if (dying.begin_upload(upload) && dying.add_to_upload(upload, first) &&
+          dying.add_to_upload(upload, last))
+        static_cast<void>(dying.finish_upload(upload, "film", ""));
       has_died = end->happened();
     }
     records->lose_unsynced();
     const auto values = store::value_store::open(disk, records, {}).value().store;
     REQUIRE(values->remove_undeclared());
     library files{values};
-    const auto left = files.list().value();
+    const auto left = files.list().value().files;
     for (const auto& one : left)
-      CHECK(files.parts_of(id_of(one.about)).value().size() == 2);
+      CHECK(one.parts == 2);
     CHECK(values->used() == (left.empty() ? 0 : part_size + 100'000));
   }
 }
@@ -164,14 +184,14 @@ TEST_CASE("library: a file that a full disk does not take is not listed, and del
   library files{values};
   for (const auto which : {call::append, call::sync}) {
     {
-      auto upload = files.begin(1);
+      auto upload = file_writer{values, digest{1}};
       REQUIRE(upload.add(new_part{content_of(100'000)}));
       disk->fail(which, store::store_errc::no_space);
       const auto made = upload.finish("film", "", 0);
       REQUIRE_FALSE(made);
       CHECK(made.error() == blocks_errc::no_space);
     }
-    CHECK(files.list().value().empty());
+    CHECK(files.list().value().files.empty());
     disk->heal();
     REQUIRE(values->expire(0));
     CHECK(values->used() == 0);
@@ -196,7 +216,7 @@ TEST_CASE("library: another node gets a file part by part, in any order", "[unit
     REQUIRE(to.add_part(about, number, from.files.read(id, number).value()));
   }
   CHECK(to.whole(id).value() == content);
-  CHECK(to.files.parts_of(id).value() == std::vector<std::uint32_t>{0, 1, 2, 3});
+  CHECK(to.files.holding(id.hash).value().parts == std::vector<std::uint32_t>{0, 1, 2, 3});
   // It can serve others.
   CHECK(to.files.read(id, 3)->path == from.files.read(id, 3)->path);
 }
@@ -210,7 +230,7 @@ TEST_CASE("library: each kind of wrong part has its own error, and is not stored
   const auto good = from.files.read(id, 1).value();
   CHECK(to.add_part(about, 1, good).error() == blocks_errc::unknown_file);
   REQUIRE(to.files.add_manifest(about, 0));
-  const auto error = [&](std::uint64_t number, const library::part& what) {
+  const auto error = [&](std::uint64_t number, const file_part& what) {
     return to.add_part(about, number, what).error();
   };
   CHECK(error(4, good) == blocks_errc::beyond_end);
@@ -228,7 +248,7 @@ TEST_CASE("library: each kind of wrong part has its own error, and is not stored
   wrong.data[12'345] ^= 1;
   CHECK(error(1, wrong) == blocks_errc::wrong_tree);
   CHECK(to.values->used() == 0);
-  CHECK(to.files.parts_of(id)->empty());
+  CHECK(to.files.holding(id.hash).value().parts.empty());
   CHECK(to.add_part(about, 1, good));
 }
 
@@ -237,7 +257,7 @@ TEST_CASE("library: a block that the disk has changed is never handed out", "[un
   const auto id = on.add(content_of(100'000)).value();
   on.disk->flip(on.disk->list().value().front(), 50'000, 3);
   CHECK(on.whole(id).error() == blocks_errc::damaged_block);
-  CHECK(on.files.parts_of(id).value().empty()); // so it can come from a peer, or again from here
+  CHECK(on.files.holding(id.hash).value().parts.empty()); // so it can come from a peer, or again from here
   REQUIRE(on.add(content_of(100'000)).value() == id);
   CHECK(on.whole(id).value() == content_of(100'000));
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a node keeps for its users: pinned files, and uploaded chunks that no other node has.
+// What a node keeps for its users: pinned files, and uploads until other nodes have them.
+#include "messages/codec/packed.hpp"
 #include "tests/support/faulty_storage.hpp"
 #include "tests/unit/actors/chunks/chunk_machine.hpp"
 
@@ -11,29 +12,31 @@ TEST_CASE("chunk store: pinned chunks stay until they are unpinned", "[unit][chu
   const auto pinned = several(0, 10, 5);
   REQUIRE(put(*on.now, several(0, 0, 50)));
   REQUIRE(pin(*on.now, root, 0, pinned));
-  REQUIRE(pin(*on.now, root, 5, {at(0, 20), at(0, 9'999)})); // the second one is not stored
+  REQUIRE(pin(*on.now, root, 5, {at(0, 20)}));
   REQUIRE(pin(*on.now, at(1, 2), 0, pinned));
   on.open();
-  CHECK(on->pinned().size() == 2);
+  on.only_cache();
+  CHECK(on.state().pinned.size() == 2);
   REQUIRE(put(*on.now, several(1, 100, 90)));
-  CHECK(on->deleted() == 44);
+  CHECK(on.state().deleted == 44);
   for (const auto& one : pinned)
-    CHECK(on->read(one).value() == content_of(one));
+    CHECK(has(on, one));
   CHECK(has(on, at(0, 20)));
   CHECK_FALSE(has(on, at(0, 21)));
-  const auto before = on->newest();
+  const auto before = on.newest();
   REQUIRE(put(*on.now, pinned));
-  CHECK(on->newest() == before); // peers still find them in the bin
+  CHECK(on.newest() == before); // peers still find them in the bin
   CHECK(listed_in(on, 0, 20) == addresses{pinned[0], pinned[1], pinned[2], pinned[3], pinned[4], at(0, 20)});
 
   REQUIRE(on->unpin(at(1, 2)));
   REQUIRE(on->unpin(at(1, 3)));
-  REQUIRE(on->pinned().size() == 1);
-  CHECK(on->pinned().front().root == root);
+  REQUIRE(on.state().pinned.size() == 1);
+  CHECK(on.state().pinned.front().root == root);
   REQUIRE(put(*on.now, several(2, 200, 90)));
   CHECK(has(on, pinned[0]));
   REQUIRE(on->unpin(root));
   on.open();
+  on.only_cache();
   CHECK(has(on, pinned[0])); // until the room is needed
   REQUIRE(put(*on.now, several(3, 300, 90)));
   CHECK_FALSE(has(on, pinned[0]));
@@ -42,11 +45,13 @@ TEST_CASE("chunk store: pinned chunks stay until they are unpinned", "[unit][chu
 TEST_CASE("chunk store: there is no room if all chunks are pinned", "[unit][chunks]") {
   machine on;
   const auto all = several(0, 0, 100);
-  REQUIRE(put(*on.now, all));
   REQUIRE(pin(*on.now, at(1, 1), 0, all));
+  on.only_cache();
+  on.spread();
+  CHECK(upload(*on.now, digest{1}, {at(5, 500)}).error() == store_errc::quota_exceeded);
   CHECK(put(*on.now, {at(5, 500)}).error() == store_errc::quota_exceeded);
   CHECK(put(*on.now, all));
-  CHECK(on->size() == 100);
+  CHECK(on.state().chunks == 100);
   REQUIRE(on->unpin(at(1, 1)));
   CHECK(put(*on.now, {at(5, 500)}));
 }
@@ -58,24 +63,23 @@ TEST_CASE("chunk store: a pin that was interrupted goes on after a restart", "[u
   const auto root = at(1, 1);
   const auto all = several(0, 0, 20);
   REQUIRE(put(*on.now, all));
-  REQUIRE(on->begin_pin(root));
+  REQUIRE(on->begin_pin(root, false));
   on.open();
-  CHECK(on->pinned() == pins{{root, false, false}}); // no chunk has come yet
-  const auto upload = std::make_shared<int>();
-  on->work_for(upload);
-  REQUIRE(pin(*on.now, root, 0, {all.begin(), all.begin() + 12}));
-  CHECK(on->pinned() == pins{{root, false, true}});
+  CHECK(on.state().pinned == pins{{root, false, false}}); // no chunk has come yet
+  const auto ticket = store::make_upload_ticket();
+  REQUIRE(pin(*on.now, root, 0, {all.begin(), all.begin() + 12}, ticket));
+  CHECK(on.state().pinned == pins{{root, false, true}});
   on.open();
-  CHECK(on->pinned() == pins{{root, false, false}});
+  CHECK(on.state().pinned == pins{{root, false, false}});
   CHECK_FALSE(on->end_pin(root, 20).value());
 
-  const auto before = on->newest();
+  const auto before = on.newest();
   REQUIRE(pin(*on.now, root, 0, {all.begin(), all.begin() + 12}));
-  CHECK(on->newest() == before); // they are pinned already
+  CHECK(on.newest() == before); // they are pinned already
   REQUIRE(pin(*on.now, root, 12, {all.begin() + 12, all.end()}));
   CHECK(on->end_pin(root, 20).value());
   on.open();
-  CHECK(on->pinned() == pins{{root, true, false}});
+  CHECK(on.state().pinned == pins{{root, true, false}});
 }
 
 TEST_CASE("chunk store: an upload cannot pin a file that was unpinned since it began", "[unit][chunks]") {
@@ -85,92 +89,142 @@ TEST_CASE("chunk store: an upload cannot pin a file that was unpinned since it b
   REQUIRE(put(*on.now, all));
   REQUIRE(pin(*on.now, root, 0, {all.begin(), all.begin() + 10}));
   REQUIRE(on->unpin(root));
-  CHECK_FALSE(on->pin(root, 0, all).value());
+  CHECK_FALSE(on->pin(nullptr, root, 0, batch_of(all)).value());
   CHECK_FALSE(on->end_pin(root, 10).value());
-  CHECK(on->pinned().empty());
-  REQUIRE(on->begin_pin(root)); // by another upload, which has not come so far
-  CHECK_FALSE(on->pin(root, 10, {all.begin() + 10, all.end()}).value());
+  CHECK(on.state().pinned.empty());
+  REQUIRE(on->begin_pin(root, false)); // by another upload, which has not come so far
+  CHECK_FALSE(on->pin(nullptr, root, 10, batch_of({all.begin() + 10, all.end()})).value());
   CHECK_FALSE(on->end_pin(root, 20).value());
 }
 
-TEST_CASE("chunk store: only incomplete pins are given up", "[unit][chunks]") {
+TEST_CASE("chunk store: a pin that does not fit is given up, and takes nothing from others",
+          "[unit][chunks]") {
   machine on;
   const auto all = several(0, 0, 20);
-  REQUIRE(put(*on.now, all));
   REQUIRE(pin(*on.now, at(1, 1), 0, all));
-  REQUIRE(pin(*on.now, at(1, 2), 0, all));
   REQUIRE(on->end_pin(at(1, 1), 20).value());
-  for (const auto& root : several(1, 1, 3))
-    REQUIRE(on->give_up_pin(root));
-  CHECK(on->pinned() == pins{{at(1, 1), true, false}});
+  REQUIRE(pin(*on.now, at(1, 2), 0, several(0, 10, 100)));
+  CHECK(on->end_pin(at(1, 2), 100).error() == store_errc::quota_exceeded);
+  CHECK(on.state().pinned == pins{{at(1, 1), true, false}});
+  CHECK(on.state().chunks == 20);
+  CHECK(has_all(on, all));
 }
+
+// ---- uploads
 
 TEST_CASE("chunk store: what an upload needs stays until it ends", "[unit][chunks]") {
   machine on;
+  on.only_cache();
   const auto found = several(0, 0, 10);
   const auto added = several(0, 100, 40);
   REQUIRE(put(*on.now, found));
-  REQUIRE(put(*on.now, several(1, 200, 10)));
-  auto upload = std::make_shared<int>();
-  on->work_for(upload);
-  REQUIRE(on->has(found));
-  REQUIRE(put(*on.now, added));
-  on->work_for({});
+  auto ticket = begin_upload(*on.now, added);
+  REQUIRE(on->find_missing(found, ticket).value() == std::vector<bool>(10, false));
   for (std::uint64_t i = 1; i < 4; ++i)
-    REQUIRE(put(*on.now, several(9, 1'000 * i, 45))); // closer, so the others would be deleted first
+    REQUIRE(put(*on.now, several(9, 1'000 * i, 45)));
   CHECK(put(*on.now, several(9, 5'000, 51)).error() == store_errc::quota_exceeded);
-  for (const auto& one : listed_in(on, 0))
-    CHECK(has(on, one));
-  CHECK(listed_in(on, 0).size() == 50);
-  upload.reset();
+  CHECK(has_all(on, found));
+  CHECK(has_all(on, added));
+  ticket.reset();
+  on->settle();
   CHECK(put(*on.now, several(9, 5'000, 51)));
   CHECK_FALSE(has(on, found[0]));
 }
 
-TEST_CASE("chunk store: an upload that pins need not remember what it has found", "[unit][chunks]") {
+TEST_CASE("chunk store: an upload is listed, and takes the room of others, only when it is finished",
+          "[unit][chunks]") {
   machine on;
-  const auto found = several(0, 0, 10);
-  REQUIRE(put(*on.now, found));
-  const auto upload = std::make_shared<int>();
-  on->work_for(upload);
-  REQUIRE(on->has(found));
-  REQUIRE(pin(*on.now, at(1, 1), 0, found));
-  on->work_for({});
-  for (std::uint64_t i = 1; i < 4; ++i)
-    REQUIRE(put(*on.now, several(9, 1'000 * i, 45)));
-  CHECK(on->list(0, 1, 10, 99).value().addresses.empty()); // only their new numbers are left
-  CHECK(on->has(found).value() == std::vector<bool>(10, true));
+  REQUIRE(put(*on.now, several(1, 0, 60)));
+  on.spread();
+  const auto mine = several(2, 100, 60);
+  const auto ticket = begin_upload(*on.now, mine);
+  CHECK(listed_in(on, 2).empty());
+  CHECK(on.state().chunks == 120);
+  REQUIRE(on->finish_upload(ticket, digest{1}));
+  CHECK(on.state().chunks == 60);
+  CHECK(on->finish_upload(ticket, digest{1}).error() == store_errc::restarted);
+  on.disk->lose_unsynced();
+  on.records->lose_unsynced();
+  on.open();
+  CHECK(listed_in(on, 2) == mine);
+  CHECK(has_all(on, mine));
 }
 
-TEST_CASE("chunk store: an upload remembers only so many chunks that it has found", "[unit][chunks]") {
+TEST_CASE("chunk store: nothing is deleted for an upload that cannot succeed", "[unit][chunks]") {
   machine on;
-  on.how.quota = 600'000;
+  REQUIRE(put(*on.now, several(1, 0, 20)));
+  on.spread();
+  REQUIRE(put(*on.now, several(1, 100, 50))); // only here
+  const auto size = GENERATE(std::size_t{51}, std::size_t{101}, std::size_t{250});
+  const auto losses = on.losses();
+  CHECK(upload(*on.now, digest{1}, several(2, 200, size)).error() == store_errc::quota_exceeded);
+  CHECK(on.state().chunks == 70);
+  CHECK(has_all(on, several(1, 0, 20)));
+  CHECK(on.losses() == losses);
+}
+
+TEST_CASE("chunk store: an upload does not survive a restart", "[unit][chunks]") {
+  machine on;
+  const auto ticket = begin_upload(*on.now, several(1, 0, 5));
+  REQUIRE(on->sync());
+  const auto losses = on.losses();
   on.open();
-  const auto found = several(0, 0, chunk_store::found_max);
-  REQUIRE(put(*on.now, found, 32));
-  auto upload = std::make_shared<int>();
-  on->work_for(upload);
-  REQUIRE(on->has(found));
-  on->work_for({});
-  CHECK(on->newest()[0] == 2 * found.size()); // new groups keep them
-  CHECK(put(*on.now, several(9, 0, 90)).error() == store_errc::quota_exceeded);
-  CHECK(on->has(found).value() == std::vector<bool>(found.size(), true));
-  upload.reset();
-  CHECK(put(*on.now, several(9, 0, 90)));
+  CHECK(on.state().chunks == 0);
+  CHECK(on.losses() > losses); // a peer may have relied on them
+  CHECK(on->add_to_upload(ticket, batch_of({at(1, 5)})).error() == store_errc::restarted);
+}
+
+TEST_CASE("chunk store: an undone upload is a loss if a peer has heard of one of its chunks",
+          "[unit][chunks]") {
+  machine on;
+  const auto chunk = at(1, 1);
+  auto ticket = begin_upload(*on.now, {chunk});
+  const bool has_heard = GENERATE(false, true);
+  if (has_heard)
+    REQUIRE((GENERATE(false, true) ? put(*on.now, {chunk}).has_value()
+                                   : on->find_missing({chunk}, nullptr).has_value()));
+  const auto losses = on.losses();
+  ticket.reset();
+  on->settle();
+  CHECK_FALSE(has(on, chunk));
+  CHECK((on.losses() > losses) == has_heard);
+}
+
+TEST_CASE("chunk store: a confirmed chunk does not vanish silently with the last upload that has it",
+          "[unit][chunks]") {
+  machine on;
+  const auto chunk = at(1, 1);
+  chunk_store::ticket last;
+  SECTION("the upload has begun after the peer has asked") {
+    const auto first = begin_upload(*on.now, {chunk});
+    REQUIRE(on->find_missing({chunk}, nullptr).value() == std::vector<bool>{false});
+    last = begin_upload(*on.now, {chunk});
+  }
+  SECTION("the upload has found the chunk in a file that is removed") {
+    REQUIRE(upload(*on.now, digest{1}, {chunk}));
+    last = begin_upload(*on.now, {chunk});
+    REQUIRE(on->remove(digest{1}).value());
+    REQUIRE(on->find_missing({chunk}, nullptr).value() == std::vector<bool>{false});
+  }
+  on->settle();
+  REQUIRE(has(on, chunk));
+  const auto losses = on.losses();
+  last.reset();
+  on->settle();
+  CHECK((has(on, chunk) || on.losses() > losses));
 }
 
 TEST_CASE("chunk store: knows how many chunks are on no other node", "[unit][chunks]") {
   machine on;
   REQUIRE(put(*on.now, several(1, 0, 5)));
   REQUIRE(put(*on.now, several(4, 0, 3)));
-  CHECK(on->only_here() == 8);
-  on->note_copies(1, 4);
-  CHECK(on->only_here() == 4);
-  on->note_copies(1, 2); // of another peer
-  CHECK(on->only_here() == 4);
-  on->note_copies(4, 1'000); // more than there are
+  CHECK(on.state().only_here == 8);
+  REQUIRE(on->set_copies({0, 4, 0, 0, 3}, {}));
+  CHECK(on.state().only_here == 1);
   REQUIRE(put(*on.now, several(4, 100, 1)));
-  CHECK(on->only_here() == 2);
+  CHECK(on.state().only_here == 2);
+  REQUIRE(on->set_copies({}, {})); // the peer has left
+  CHECK(on.state().only_here == 9);
 }
 
 /// Has room for 150,000 bytes, and a few short records.
@@ -187,126 +241,164 @@ public:
   }
 };
 
-TEST_CASE("chunk store: an upload gets room on a full disk that is smaller than the quota",
+TEST_CASE("chunk store: a full disk loses nothing, and takes uploads again after a removal",
           "[unit][chunks]") {
   const auto disk = std::make_shared<small_disk>(std::make_shared<store::memory_storage>());
   const auto values =
     store::value_store::open(disk, std::make_shared<store::memory_record_store>(), {1'000'000, 10'000});
-  const auto on = chunk_store::open(values.value().store, self, true, 7).value();
+  const auto store = chunk_store::open(values.value().store, self, true, 7).value();
+  REQUIRE(upload(*store, digest{1}, several(2, 5'000, 30)));
   std::uint64_t stored = 0;
-  while (stored < 1'000 && put(*on, several(1, stored, 5)))
+  while (stored < 1'000 && put(*store, several(1, stored, 5)))
     stored += 5;
-  REQUIRE(stored < 150);
-  CHECK(put(*on, several(1, 2'000, 5)).error() == store_errc::no_space); // chunks of a peer
-  const auto upload = std::make_shared<int>();
-  on->work_for(upload);
-  CHECK(put(*on, several(1, 3'000, 5)));
-  CHECK(on->has(several(1, 3'000, 5)).value() == std::vector<bool>(5, true));
-  disk->room = 0; // deleting does not help, so it is tried only once
-  REQUIRE_FALSE(put(*on, several(1, 4'000, 5)));
-  const auto left = on->size();
-  REQUIRE_FALSE(put(*on, several(1, 4'000, 5)));
-  CHECK(on->size() == left);
+  REQUIRE(stored < 120);
+  CHECK(put(*store, several(1, 2'000, 5)).error() == store_errc::no_space);
+  CHECK(upload(*store, digest{2}, several(1, 3'000, 5)).error() == store_errc::no_space);
+  CHECK(store->status().value().chunks == stored + 30);
+  REQUIRE(store->remove(digest{1}).value());
+  CHECK(upload(*store, digest{2}, several(1, 3'000, 5)));
+  CHECK(store->broken_invariant().empty());
 }
 
 TEST_CASE("chunk store: deleted chunks do not wait for another node", "[unit][chunks]") {
   machine on;
+  on.only_cache();
   REQUIRE(put(*on.now, several(1, 0, 60)));
   REQUIRE(put(*on.now, several(4, 100, 60))); // takes the place of the others
-  CHECK(on->only_here() == 60);
-  on->note_copies(4, endless);
-  CHECK(on->only_here() == 0);
+  CHECK(on.state().only_here == 60);
+  REQUIRE(on->set_copies({0, 0, 0, 0, 60}, {}));
+  CHECK(on.state().only_here == 0);
 }
 
-TEST_CASE("chunk store: uploaded chunks stay until another node has them", "[unit][chunks]") {
+TEST_CASE("chunk store: uploaded chunks stay until enough other nodes have them", "[unit][chunks]") {
   machine on;
-  const bool is_repeated = GENERATE(false, true); // as an earlier upload was interrupted
-  const bool restarts = GENERATE(false, true);
-  auto upload = std::make_shared<int>();
   const auto mine = several(1, 0, 60);
-  if (is_repeated) {
+  if (GENERATE(false, true)) { // copies of the earlier numbers do not count
     REQUIRE(put(*on.now, mine));
-    on.open();
+    on.spread();
   }
-  on->work_for(upload);
-  REQUIRE(on->has(mine));
-  if (!is_repeated)
-    REQUIRE(put(*on.now, mine));
-  REQUIRE(on->keep_uploaded(at(9, 1)));
-  on->work_for({});
-  upload.reset();
-  if (restarts)
+  REQUIRE(on->set_depth(2, true));
+  REQUIRE(upload(*on.now, at(9, 1), mine));
+  if (GENERATE(false, true))
     on.open();
-  REQUIRE(put(*on.now, several(1, 100, 30)));
-  CHECK(put(*on.now, several(1, 200, 50)).error() == store_errc::quota_exceeded);
-  CHECK(has(on, mine.front()));
-  on->note_copies(1, endless);
-  REQUIRE(on->sync());
-  if (restarts)
-    on.open();
-  REQUIRE(put(*on.now, several(1, 300, 50)));
+  const auto next = several(2, 200, 50);
+  CHECK(put(*on.now, next).error() == store_errc::quota_exceeded);
+  REQUIRE(on->set_copies(on.newest(), {}));
+  CHECK(put(*on.now, next).error() == store_errc::quota_exceeded);
+  CHECK(upload(*on.now, at(9, 2), next).error() == store_errc::quota_exceeded);
+  CHECK(has_all(on, mine));
+  on.spread();
+  REQUIRE(put(*on.now, next));
   CHECK_FALSE(has(on, mine.front()));
 }
 
 TEST_CASE("chunk store: chunks of an upload that fails do not stay, although another one has ended meanwhile",
           "[unit][chunks]") {
   machine on;
-  auto failing = std::make_shared<int>();
-  auto ending = std::make_shared<int>();
-  on->work_for(failing);
-  REQUIRE(put(*on.now, several(1, 0, 60)));
-  on->work_for(ending);
-  const auto kept = several(1, 100, 10);
-  REQUIRE(put(*on.now, kept));
-  REQUIRE(on->keep_uploaded(at(9, 1)));
-  on->work_for({});
+  auto failing = begin_upload(*on.now, several(1, 0, 95));
+  const auto kept = several(1, 90, 10);
+  REQUIRE(upload(*on.now, at(9, 1), kept));
   failing.reset();
-  ending.reset();
-  REQUIRE(put(*on.now, several(1, 200, 50)));
-  CHECK_FALSE(has(on, at(1, 0)));
-  CHECK(has(on, kept.front()));
+  on->settle();
+  CHECK(on.state().chunks == 10);
+  CHECK(has_all(on, kept));
 }
 
-TEST_CASE("chunk store: a user can let go of a file, without harm to others that share chunks with it",
+TEST_CASE("chunk store: a second upload of a file gives its chunks new numbers", "[unit][chunks]") {
+  machine on;
+  const auto all = several(1, 0, 10);
+  REQUIRE(upload(*on.now, at(9, 1), all));
+  on.spread();
+  const auto before = on.newest()[1];
+  REQUIRE(upload(*on.now, at(9, 1), all));
+  CHECK(on->list(1, 1, before, 99).value().addresses.empty());
+  CHECK(on->list(1, before + 1, 0, 99).value().addresses == all);
+  CHECK(on.state().only_here == 10);
+}
+
+TEST_CASE("chunk store: removing a file deletes it, without harm to others that share chunks with it",
           "[unit][chunks]") {
   machine on;
-  const bool restarts = GENERATE(false, true);
-  const auto upload = [&](const digest& file, const addresses& all) {
-    const auto running = std::make_shared<int>();
-    on->work_for(running);
-    REQUIRE(on->has(all));
-    REQUIRE(put(*on.now, all));
-    REQUIRE(on->keep_uploaded(file));
-    on->work_for({});
-  };
-  const auto first = several(1, 0, 60);
   const auto second = several(1, 50, 30); // begins with 10 chunks of the first one
-  upload(at(9, 1), first);
-  const auto before = on->newest();
-  upload(at(9, 1), first);
-  CHECK(on->newest() == before); // peers are not offered it again
-  upload(at(9, 2), second);
-  if (restarts)
+  REQUIRE(upload(*on.now, at(9, 1), several(1, 0, 60)));
+  REQUIRE(upload(*on.now, at(9, 2), second));
+  if (GENERATE(false, true))
     on.open();
-  const auto next = several(2, 1'000, 50);
-  CHECK(put(*on.now, next).error() == store_errc::quota_exceeded);
-  CHECK(on->let_go(at(9, 1)).value());
-  CHECK_FALSE(on->let_go(at(9, 1)).value());
-  if (restarts)
-    on.open();
-  REQUIRE(put(*on.now, next));
-  CHECK_FALSE(has(on, first.front()));
-  CHECK(on->has(second).value() == std::vector<bool>(second.size(), true));
+  CHECK(on->remove(at(9, 1)).value());
+  CHECK_FALSE(on->remove(at(9, 1)).value());
+  CHECK(on.state().chunks == 30);
+  on.open();
+  CHECK(has_all(on, second));
 }
 
-TEST_CASE("chunk store: letting go of a file unpins it", "[unit][chunks]") {
+TEST_CASE("chunk store: a removed file leaves the chunks that the node holds for its neighbours",
+          "[unit][chunks]") {
   machine on;
-  const auto all = several(0, 0, 100);
-  REQUIRE(put(*on.now, all));
-  REQUIRE(pin(*on.now, at(1, 1), 0, all));
-  CHECK(on->let_go(at(1, 1)).value());
-  CHECK(on->pinned().empty());
-  CHECK(put(*on.now, {at(5, 500)}));
+  REQUIRE(on->set_depth(2, true));
+  REQUIRE(upload(*on.now, digest{1}, {at(1, 1), at(2, 2)}));
+  on.spread();
+  REQUIRE(on->remove(digest{1}).value());
+  CHECK_FALSE(has(on, at(1, 1)));
+  CHECK(has(on, at(2, 2)));
+}
+
+TEST_CASE("chunk store: a released file stays until its room is needed", "[unit][chunks]") {
+  machine on;
+  REQUIRE(upload(*on.now, digest{1}, several(1, 0, 60)));
+  REQUIRE(on->release(digest{1}));
+  on.open();
+  CHECK(has_all(on, several(1, 0, 60)));
+  CHECK(put(*on.now, several(2, 100, 60)));
+}
+
+TEST_CASE("chunk store: removing a file unpins it", "[unit][chunks]") {
+  machine on;
+  REQUIRE(pin(*on.now, at(1, 1), 0, several(0, 0, 100)));
+  CHECK(on->remove(at(1, 1)).value());
+  CHECK(on.state().pinned.empty());
+  CHECK(on.state().chunks == 0);
+}
+
+// ---- the records of an earlier release
+
+TEST_CASE("chunk store: groups that 01d6d71 has written keep their roles", "[unit][chunks]") {
+  machine on;
+  auto& values = *on.values.store;
+  const digest pinned_file{9, 1}, own_file{9, 2};
+  const auto held = several(1, 0, 10), pinned = several(1, 100, 10), own = several(1, 200, 10);
+  const auto write = [&](std::uint8_t first, const addresses& all, const bytes& record) {
+    const digest id{2, 1, 0, 0, 0, 0, 0, 0, 0, first};
+    REQUIRE(values.declare({id, 0, record}));
+    REQUIRE(values.put(id, 0, {}, batch_of(all).chunks));
+  };
+  write(1, held, {});
+  write(11, pinned, to_bytes(pinned_file));
+  write(21, own, packer{}.raw(own_file).u64(30).take());
+  REQUIRE(values.declare({{4, 1}, 0, packer{}.raw(pinned_file).u64(~std::uint64_t{0}).u64(1).take()}));
+  packer state;
+  state.u64(77);
+  for (std::size_t i = 0; i < 3 * chunk_store::bins + 1; ++i) // reserved numbers, losses, depth and copies
+    state.u64(i == 1 ? 65'546 : 0);
+  REQUIRE(values.declare({{1}, 0, state.take()}));
+  on.open();
+
+  CHECK(on.epoch() == 77);
+  CHECK(on.state().pinned == pins{{pinned_file, true, false}});
+  CHECK(listed_in(on, 1).size() == 30);
+  CHECK(on->list(1, 15, 22, 99).value().addresses.size() == 8);
+  CHECK(put(*on.now, several(2, 300, 71)).error() == store_errc::quota_exceeded);
+  on.only_cache();
+  CHECK(put(*on.now, several(2, 300, 81)).error() == store_errc::quota_exceeded);
+  REQUIRE(put(*on.now, several(2, 300, 80)));
+  CHECK_FALSE(has(on, held[0]));
+  CHECK(has_all(on, own));
+  CHECK(on->remove(own_file).value());
+  CHECK_FALSE(has(on, own[0]));
+  CHECK(has_all(on, pinned));
+  REQUIRE(on->unpin(pinned_file)); // writes the group in the new form
+  on.open();
+  CHECK(listed_in(on, 1) == pinned);
+  CHECK(on->broken_invariant().empty());
 }
 
 } // namespace chunk_store_test

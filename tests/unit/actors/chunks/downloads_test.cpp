@@ -176,9 +176,11 @@ private:
     while (auto next = node.machine.poll())
       std::visit([&](const auto& one) { carry_out(number, one); }, *next);
   }
-  file_reader::source chunks_of(std::uint8_t number) const {
-    return [this, number](const digest& which, const std::function<void(expected<bytes, explained>)>& done) {
-      full.at(number).lost.contains(which) ? done(unexpected(explained{"lost"})) : done(chunks_.at(which));
+  chunk_source chunks_of(std::uint8_t number) const {
+    return [this, number](const std::vector<digest>& all, const auto& done) {
+      for (std::size_t i = 0; i < all.size(); ++i)
+        done(i, full.at(number).lost.contains(all[i]) ? found_chunk{unexpected(fetch_errc::not_found)}
+                                                      : found_chunk{chunks_.at(all[i])});
     };
   }
   void carry_out(std::uint8_t number, const stream_server::collect& order) {
@@ -206,10 +208,10 @@ private:
 
   void hear(std::uint8_t from, offered_message what) {
     full.at(from).change_offer(what);
-    give(downloads::told<offered_message>{peer(from), std::move(what)});
+    give(from_peer<wire::StreamOffered>{peer(from), what});
   }
   void hear(std::uint8_t from, const quit_message& what) {
-    give(downloads::told<quit_message>{peer(from), what});
+    give(from_peer<wire::StreamQuit>{peer(from), what});
   }
   void hear(std::uint8_t from, const delivery_view& what) {
     auto chunk = to_bytes(what.data);

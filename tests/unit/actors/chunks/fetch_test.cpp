@@ -49,7 +49,7 @@ struct fetching {
   numbers requests = {};                         ///< since the last look
   numbers cancelled = {};
   whos found = {};
-  std::map<std::uint64_t, fetch::failure> missed = {};
+  std::map<std::uint64_t, fetch_errc> missed = {};
   std::vector<duration> measured = {};
   bool is_over = false;
   std::optional<bytes> result = {};
@@ -91,11 +91,11 @@ struct fetching {
   void take(const arm& what) { due = now + what.after; }
   void take(const cancel&) { due.reset(); }
   void take(const fetch::request& what) {
-    CHECK(what.what.id == first_id + sent++);
+    CHECK(what.id == first_id + sent++);
     const std::size_t to = what.to.multihash()[2];
     requests.push_back(to);
-    ids[to] = what.what.id;
-    hops = what.what.hops;
+    ids[to] = what.id;
+    hops = what.hops;
   }
   void take(const fetch::cancelled& what) {
     const std::size_t to = what.to.multihash()[2];
@@ -138,7 +138,7 @@ TEST_CASE("fetch: a waiter whose time is up does not end the others", "[chunks]"
   on.user(1, 1s);
   on.user(2, 5s);
   on.wait(1s);
-  CHECK(on.missed == std::map{std::pair{std::uint64_t{1}, fetch::failure::too_late}});
+  CHECK(on.missed == std::map{std::pair{std::uint64_t{1}, fetch_errc::too_late}});
   on.answer(7, content);
   CHECK(on.found == whos{2});
 }
@@ -174,7 +174,7 @@ TEST_CASE("fetch: only so many can wait", "[chunks]") {
     on.user(who);
   CHECK(on.missed.empty());
   on.user(5'000);
-  CHECK(on.missed == std::map{std::pair{std::uint64_t{5'000}, fetch::failure::too_many_waiters}});
+  CHECK(on.missed == std::map{std::pair{std::uint64_t{5'000}, fetch_errc::busy}});
   on.answer(7, content);
   CHECK(on.found.size() == fetch::waiters_max);
 }
@@ -189,7 +189,7 @@ TEST_CASE("fetch: a request is forwarded 20 times at most", "[chunks]") {
   SECTION("no more") {
     on.node(1, 0, 20);
     CHECK(on.asked().empty());
-    CHECK(on.missed.at(1) == fetch::failure::not_found);
+    CHECK(on.missed.at(1) == fetch_errc::not_found);
     CHECK(on.is_over);
   }
 }
@@ -199,7 +199,7 @@ TEST_CASE("fetch: nodes that ask each other do not wait for each other", "[chunk
   on.user(1);
   CHECK(on.asked() == numbers{7});
   on.node(2, 7);
-  CHECK(on.missed.at(2) == fetch::failure::not_found);
+  CHECK(on.missed.at(2) == fetch_errc::not_found);
   CHECK_FALSE(on.missed.contains(1));
 }
 
@@ -247,7 +247,7 @@ TEST_CASE("fetch: the next node is asked at once after a failure", "[chunks]") {
   on.answer(5);
   on.answer(9);
   CHECK(on.asked().empty()); // nobody is asked twice
-  CHECK(on.missed.at(1) == fetch::failure::not_found);
+  CHECK(on.missed.at(1) == fetch_errc::not_found);
 }
 
 TEST_CASE("fetch: the more nodes have not found it, the more are asked at once", "[chunks]") {
@@ -269,7 +269,7 @@ TEST_CASE("fetch: two nodes that have not found it are enough for other nodes", 
   on.answer(8);
   CHECK(on.missed.empty());
   on.answer(7);
-  CHECK(on.missed == std::map{std::pair{std::uint64_t{2}, fetch::failure::not_found}});
+  CHECK(on.missed == std::map{std::pair{std::uint64_t{2}, fetch_errc::not_found}});
   on.answer(5, content);
   CHECK(on.found == whos{1});
 }
@@ -317,7 +317,7 @@ TEST_CASE("fetch: only so many nodes are asked", "[chunks]") {
       CHECK(on.missed.empty());
       on.answer(nodes[nodes.size() - 1 - i]);
     }
-    CHECK(on.missed.at(1) == fetch::failure::not_found);
+    CHECK(on.missed.at(1) == fetch_errc::not_found);
   }
   SECTION("that do not answer") {
     on.wait(9s);

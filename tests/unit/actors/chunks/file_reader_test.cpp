@@ -13,7 +13,7 @@ using namespace troupe::chunks;
 
 namespace {
 
-using chunk_answer = std::function<void(expected<bytes, explained>)>;
+using chunk_answer = std::function<void(found_chunk)>;
 
 struct scene {
   std::map<digest, bytes> chunks;
@@ -34,8 +34,9 @@ struct scene {
     cut.add(content);
     file = cut.finish();
     reader = std::make_shared<file_reader>(
-      [this](const digest& chunk, chunk_answer done) {
-        asked.emplace_back(chunk, std::move(done));
+      [this](const std::vector<digest>& all, const auto& done) {
+        for (std::size_t i = 0; i < all.size(); ++i)
+          asked.emplace_back(all[i], std::bind_front(done, i));
         most = std::max(most, asked.size());
       },
       file, first);
@@ -54,7 +55,7 @@ struct scene {
     const auto [chunk, done] = std::move(asked[which]);
     asked.erase(asked.begin() + static_cast<std::ptrdiff_t>(which));
     const auto known = chunks.find(chunk);
-    known == chunks.end() ? done(unexpected(explained{"nobody has it"})) : done(known->second);
+    known == chunks.end() ? done(unexpected(fetch_errc::not_found)) : done(known->second);
   }
   /// Reads until the end or an error.
   void read_all(bool in_order) {
@@ -102,7 +103,7 @@ TEST_CASE("file reader: a chunk that is not found ends the file", "[unit][chunks
   const auto lost = byte_view{now.content}.subspan(10 * chunk_size, chunk_size);
   now.chunks.erase(address_of(chunk_size, lost));
   now.read_all(true);
-  CHECK(now.error == "nobody has it");
+  CHECK(now.error == describe(fetch_errc::not_found));
   CHECK(now.got == now.expected_from(0).substr(0, 10 * chunk_size));
 }
 

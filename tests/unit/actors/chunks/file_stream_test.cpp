@@ -4,6 +4,7 @@
 #include "actors/chunks/sync/file_stream.hpp"
 
 #include "messages/types/random_stream.hpp"
+#include "tests/support/stream_frames.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -22,10 +23,11 @@ struct sender {
     file = cut.finish();
   }
 
-  file_reader::source source() const {
-    return [this](const digest& which, const std::function<void(expected<bytes, explained>)>& done) {
-      const auto known = chunks.find(which);
-      known == chunks.end() ? done(unexpected(explained{"not found"})) : done(known->second);
+  chunk_source source() const {
+    return [this](const std::vector<digest>& all, const auto& done) {
+      for (std::size_t i = 0; i < all.size(); ++i)
+        done(i, chunks.contains(all[i]) ? found_chunk{chunks.at(all[i])}
+                                        : found_chunk{unexpected(fetch_errc::not_found)});
     };
   }
   expected<stream_server::collected, stream_server::not_collected> collect(std::uint64_t first,
@@ -45,6 +47,10 @@ struct sender {
   digest file{};
 };
 
+auto add(offered_file& to, const flat<wire::StreamOffered>& offer) {
+  return to.add(*offer);
+}
+
 constexpr std::uint64_t three_batches = 300 * chunk_size + 5;
 
 TEST_CASE("file stream: the receiver gets the data chunks, and makes the others", "[unit][chunks]") {
@@ -63,13 +69,13 @@ TEST_CASE("file stream: the receiver gets the data chunks, and makes the others"
         for (std::size_t i = 0; i < chunks.size(); ++i)
           got.emplace(offer.hashes[i], chunks[i]);
       });
-      auto made = to.add(offer).value();
+      auto made = add(to, offer).value();
       for (auto& [address, chunk] : made)
         CHECK(got.emplace(address, std::move(chunk)).second);
     }
     CHECK(next == from.last);
     CHECK(from.offer(next).hashes.empty());
-    CHECK(to.add(from.offer(next)).value().empty());
+    CHECK(add(to, from.offer(next)).value().empty());
     CHECK(got == from.chunks);
   }
 }
@@ -77,11 +83,11 @@ TEST_CASE("file stream: the receiver gets the data chunks, and makes the others"
 TEST_CASE("file stream: a batch that is offered again makes no more chunks", "[unit][chunks]") {
   const sender from{three_batches};
   offered_file to{from.file, from.last};
-  CHECK(to.add(from.offer(1)).value().size() == 1);
-  CHECK(to.add(from.offer(129)).value().size() == 1);
-  CHECK(to.add(from.offer(129)).value().empty());
-  CHECK(to.add(from.offer(1)).value().empty());
-  CHECK(to.add(from.offer(257)).value().size() == 2); // also the root
+  CHECK(add(to, from.offer(1)).value().size() == 1);
+  CHECK(add(to, from.offer(129)).value().size() == 1);
+  CHECK(add(to, from.offer(129)).value().empty());
+  CHECK(add(to, from.offer(1)).value().empty());
+  CHECK(add(to, from.offer(257)).value().size() == 2); // also the root
 }
 
 TEST_CASE("file stream: only whole batches are offered, and only of files that can be found",
@@ -116,7 +122,7 @@ TEST_CASE("file stream: false offers are refused", "[unit][chunks]") {
     auto last = from.last;
     change(offer, last);
     offered_file to{from.file, last};
-    const auto made = to.add(offer);
+    const auto made = add(to, offer);
     return made ? std::nullopt : std::optional{made.error()};
   };
   CHECK_FALSE(refused([](auto&, auto&) {}));

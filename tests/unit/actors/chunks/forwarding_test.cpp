@@ -5,6 +5,7 @@
 #include "actors/chunks/retrieval/fetch.hpp"
 #include "actors/overlay/kademlia.hpp"
 #include "messages/types/random_stream.hpp"
+#include "tests/support/stream_frames.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -162,7 +163,7 @@ struct network {
       if (const auto* timer = std::get_if<arm>(&*next))
         wake(at, chunk, in, timer->after);
       else if (const auto* asks = std::get_if<fetch::request>(&*next))
-        forward(at, in, *asks);
+        forward(at, in, asks->to, {asks->id, chunk, asks->hops});
       else if (const auto* cancels = std::get_if<fetch::cancelled>(&*next))
         send(at, node_of(cancels->to),
              [=, this, to = node_of(cancels->to), id = cancels->id] { leave(to, chunk, id); });
@@ -192,17 +193,17 @@ struct network {
   }
 
   /// The request is sent for a waiter with one hop less.
-  void forward(std::size_t from, const search& in, const fetch::request& what) {
+  void forward(std::size_t from, const search& in, const peer_id& peer, const request_message& what) {
     ++requests;
-    const auto to = node_of(what.to);
+    const auto to = node_of(peer);
     const auto cause = std::ranges::find_if(in.waiters, [&](const auto& one) {
-      return one.second.hops + 1 == what.what.hops && std::ranges::count(one.second.way, to) == 0;
+      return one.second.hops + 1 == what.hops && std::ranges::count(one.second.way, to) == 0;
     });
     if (cause == in.waiters.end()) {
       ++circles;
       return;
     }
-    send(from, to, [=, this, message = what.what, way = cause->second.way] { requested(to, message, way); });
+    send(from, to, [=, this, way = cause->second.way] { requested(to, what, way); });
   }
 
   void leave(std::size_t at, const digest& chunk, std::uint64_t id) {

@@ -18,16 +18,16 @@ TEST_CASE("steady depth: a restart does not lower it", "[unit][chunks]") {
   on.update(std::nullopt, begun);
   on.update(std::nullopt, begun + 1h); // the node is offline
   CHECK(on.value() == 4);
-  CHECK_FALSE(on.is_settling());
+  CHECK_FALSE(on.settles_at().has_value());
   auto now = begun + 1h;
   for (const std::size_t seen : {0u, 1u, 3u}) { // one connection after the other
     on.update(seen, now += long_enough - 1ms);
     CHECK(on.value() == 4);
-    CHECK(on.is_settling());
+    CHECK(on.settles_at().has_value());
   }
   on.update(4, now += 1ms);
   CHECK(on.value() == 4);
-  CHECK_FALSE(on.is_settling());
+  CHECK_FALSE(on.settles_at().has_value());
   on.update(5, now);
   CHECK(on.value() == 5);
 }
@@ -41,7 +41,7 @@ TEST_CASE("steady depth: a lower one counts if it stays", "[unit][chunks]") {
   CHECK(on.value() == 3);
   on.update(2, begun + 1s + long_enough);
   CHECK(on.value() == 2);
-  CHECK_FALSE(on.is_settling());
+  CHECK_FALSE(on.settles_at().has_value());
 }
 
 } // namespace steady_depth_test

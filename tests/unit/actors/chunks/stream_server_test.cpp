@@ -303,29 +303,23 @@ TEST_CASE("stream server: nonsense ends its subscription, and no other", "[unit]
   to.give(subscribe_message{9, bin, 1, 100});
   to.found(1, 100);
 
-  to.give(subscribe_message{1, bin, 9, 8});
-  CHECK(to.punished == 1);
   to.give(subscribe_message{9, bin, 1, 8}); // in use
-  CHECK(to.punished == 2);
+  CHECK(to.punished == 1);
   CHECK(to.collects.size() == 1);
 
   to.give(subscribe_message{1, bin, 1, 100});
   to.give(wanted_message{1, {true}, 2, 100}); // before the offer
-  CHECK(to.punished == 3);
-  to.give(subscribe_message{1, bin, 1, 100});
-  to.found(1, 9);
-  to.give(wanted_message{1, {true}, 9, 8});
-  CHECK(to.punished == 4);
+  CHECK(to.punished == 2);
   to.want(1, 1, 512, true);
   to.found(513, 600);
   to.give(wanted_message{1, {true}, 601, 0}); // it cannot have all chunks yet
-  CHECK(to.punished == 5);
-  CHECK(to.quits.size() == 3);
+  CHECK(to.punished == 3);
+  CHECK(to.quits.size() == 2);
 
   to.give(unsubscribe_message{77}); // may have crossed with a quit
   to.give(wanted_message{77, {true}, 1, 0});
-  CHECK(to.punished == 5);
-  CHECK(to.quits.size() == 4);
+  CHECK(to.punished == 3);
+  CHECK(to.quits.size() == 3);
 
   to.reads.clear();
   to.give(stream_server::was_read{0, {}});

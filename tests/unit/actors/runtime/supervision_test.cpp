@@ -47,6 +47,20 @@ TEST_CASE("supervision: a child that does not stop in time is killed and only th
   REQUIRE(it.said() == words{"stop b"});
 }
 
+TEST_CASE("supervision: a child without a deadline is never killed, and the next one waits",
+          "[unit][runtime]") {
+  auto children = abc();
+  children[2].stop_within = child_spec::no_deadline;
+  supervision_play it{options(), children};
+  it.said();
+  it.stop();
+  it.pass(1'000h);
+  REQUIRE(it.said() == words{"stop c"});
+  it.leave("c");
+  it.pass(1s);
+  REQUIRE(it.said() == words{"stop b", "kill b"});
+}
+
 TEST_CASE("supervision: stopping cancels pending restarts", "[unit][runtime]") {
   supervision_play it{options(), abc()};
   it.crash("a");

@@ -2,10 +2,7 @@
 #include "messages/codec/blocks_codec.hpp"
 
 #include "messages/codec/frame_reader.hpp"
-#include "messages/types/flat.hpp"
-#include "wire/crypto_generated.h" // before the other, which uses it
-
-#include "wire/blocks_generated.h"
+#include "tests/support/block_frames.hpp"
 
 #include <catch2/catch.hpp>
 

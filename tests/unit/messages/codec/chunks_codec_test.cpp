@@ -3,10 +3,7 @@
 
 #include "messages/codec/frame_reader.hpp"
 #include "messages/codec/frame_writer.hpp"
-#include "messages/types/flat.hpp"
-#include "wire/crypto_generated.h" // before the other, which uses it
-
-#include "wire/chunks_generated.h"
+#include "tests/support/stream_frames.hpp"
 
 #include <catch2/catch.hpp>
 

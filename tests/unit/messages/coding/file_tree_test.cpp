@@ -505,4 +505,32 @@ TEST_CASE("batches: a file with a wrong chunk is not proven", "[unit][chunks]") 
   CHECK(prover.add(chunks.at(half.address)) == unexpected{tree_errc::wrong_span});
 }
 
+TEST_CASE("file tree: a range needs no chunks behind its end", "[unit][chunks]") {
+  bytes content(2 * batch_bytes + 5);
+  random_stream{1}.fill(content);
+  chunk_map all;
+  file_splitter cut{[&](const digest& address, bytes chunk) { all.emplace(address, std::move(chunk)); }};
+  cut.add(content);
+  const auto root = cut.finish();
+  const auto check = [&](std::uint64_t first, std::uint64_t end, std::size_t chunks, std::size_t read_to) {
+    CAPTURE(first, end);
+    file_joiner joiner{root, first, end};
+    std::size_t asked = 0;
+    for (auto next = joiner.next(500); !next.empty(); next = joiner.next(500))
+      for (const auto& address : next) {
+        REQUIRE(joiner.add(address, all.at(address)));
+        ++asked;
+      }
+    CHECK(asked == chunks);
+    CHECK(joiner.take() == to_bytes(byte_view{content}.first(read_to).subspan(first)));
+    CHECK(joiner.done());
+  };
+  check(0, 1, 3, chunk_size); // the root, one chunk below it, and the data
+  check(7, chunk_size, 3, chunk_size);
+  check(7, chunk_size + 1, 4, 2 * chunk_size);
+  check(batch_bytes - 1, batch_bytes, 3, batch_bytes);
+  check(batch_bytes - 1, batch_bytes + 1, 5, batch_bytes + chunk_size);
+  check(2 * batch_bytes, size_max, 2, content.size());
+}
+
 } // namespace file_tree_test
