@@ -38,8 +38,10 @@ public:
   /// and then in the overlay.
   void find(const content_id& id, answer<manifest> done) const;
   /// The file's content from byte `first` on. Parts that are missing are downloaded. The download ends when
-  /// nobody reads the file any more; what has come stays here.
-  std::shared_ptr<http_body> read(const content_id& id, std::uint64_t first = 0) const;
+  /// nobody reads the file any more; what has come stays here. `size`: how many bytes are needed. More may
+  /// come.
+  std::shared_ptr<http_body> read(const content_id& id, std::uint64_t first = 0,
+                                  std::uint64_t size = ~std::uint64_t{0}) const;
   /// Downloads what is missing, and answers when the file is complete.
   void fetch(const content_id& id, answer<manifest> done) const;
   /// What is stored of a file.
@@ -48,6 +50,19 @@ public:
   /// Deletes what is stored of a file.
   void remove(const content_id& id, answer<std::monostate> done) const;
   void transfers(std::function<void(downloads)> done) const;
+  /// Downloads what is missing, and keeps the file until unpin(). Files that are put here are pinned, too.
+  void pin(const content_id& id, answer<manifest> done) const;
+  /// From now on the file is only cached: it expires, and gives way to pinned files.
+  void unpin(const content_id& id, answer<std::monostate> done) const;
+  /// Deletes the files that are only cached. Answers with their bytes when the disk has the space back.
+  void collect_garbage(answer<std::uint64_t> done) const;
+  /// Reads and verifies all parts, while `goes_on` is null or returns true. Damaged ones are downloaded
+  /// again.
+  void check(std::function<bool(const store::check_report&)> goes_on, answer<store::check_report> done) const;
+  /// Gets the whole file from other nodes, without using or changing what is here. It ends early if `asker`
+  /// is gone.
+  void check_peers(const content_id& id, std::weak_ptr<const void> asker, answer<std::monostate> done) const;
+  const service_pointer& service() const { return service_; } ///< internal
 
 private:
   void download_for(const content_id& id, bool whole, const answer<manifest>& done) const;

@@ -17,6 +17,7 @@ std::vector<metric> metrics_of(const running& from) {
     counter("duplicate_bytes_total", "content of peers that was stored already", from.duplicate),
     counter("control_bytes_total", "sent bytes that are no content", from.control),
     counter("bans_total", "peers that sent false data", from.bans),
+    counter("damaged_total", "parts that were found damaged on the disk", from.damaged),
     counter("downloads_total", "downloads that were started", from.downloads),
     counter("downloads_failed_total", "downloads that ended before the file was complete", from.failed)};
 }
@@ -61,6 +62,15 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
   const auto& links = service->links;
   service->store = spawn_proxy<store_actor::address>(*links.system, links.context.named("files-address"));
   service->uploads = spawn_proxy<caller_handle>(*links.system, links.context.named("file-uploads-address"));
+  files->tell_changes = [service](library& store) {
+    for (const auto& [file, number] : store.take_damaged()) {
+      ++service->damaged;
+      service->links.context.line(log_level::warn,
+                                  fmt::format("part {} of {} is damaged on the disk: it is downloaded again",
+                                              number, content_id{content::manifest, file}.text()));
+      repair(service, file, number);
+    }
+  };
   parts.supervision.plan = strategy::rest_for_one; // downloads must learn what the new store has
   parts.children.push_back(store_actor::make({"files"}, service->store, std::move(files), own_thread));
   add_network(service, parts);

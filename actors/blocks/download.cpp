@@ -47,6 +47,7 @@ std::vector<std::uint32_t> numbers_in(const auto& requests) {
 void download::set_manifest(const manifest& about) {
   about_ = about;
   pending_.emplace(parts_in(about), with_.rng.split("parts"));
+  pending_->want(wanted_);
 }
 
 void download::handle(const found& what, time_point now) {
@@ -67,7 +68,11 @@ void download::handle(const found& what, time_point now) {
 }
 
 void download::handle(const needed& what, time_point now) {
-  with_.at_once = true;
+  if (!std::exchange(with_.at_once, true) || (pending_ && in_flight_ == 0 && !pending_->lacks_wanted()))
+    progress_at_ = part_at_ = now; // the time in which nothing was needed does not count
+  wanted_ = what.ranges;
+  if (pending_)
+    pending_->want(wanted_);
   if (what.number)
     needed_ = what.number;
   request_parts(now);

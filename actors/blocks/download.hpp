@@ -71,6 +71,7 @@ public:
   /// Somebody waits for this part, or for all of them.
   struct needed {
     std::optional<std::uint32_t> number;
+    part_ranges ranges = {{0, ~std::uint32_t{0}}}; ///< all parts that somebody needs; they may overlap
   };
 
   /// Nobody needs the file any more.
@@ -207,7 +208,7 @@ private:
   }
   /// Does nothing while the connected peers have something to send, or nobody needs it.
   void search_others(time_point now) {
-    if (in_flight_ > 0 || (about_ && !with_.at_once))
+    if (in_flight_ > 0 || (about_ && (!with_.at_once || !pending_->lacks_wanted())))
       search_at_ = now + searched_after;
     if (!with_.searches || searching_ || now < search_at_)
       return;
@@ -241,6 +242,7 @@ private:
   std::optional<manifest> about_;
   std::optional<pending_parts> pending_;
   std::optional<std::uint32_t> needed_;
+  part_ranges wanted_ = needed{}.ranges;
   std::map<peer_id, source> sources_;
   std::size_t in_flight_ = 0; // requested or being stored
   time_point progress_at_{};

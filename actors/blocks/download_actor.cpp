@@ -3,7 +3,7 @@
 #include "actors/blocks/exchange_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
 
-#include <set>
+#include <map>
 
 namespace troupe::blocks {
 namespace {
@@ -14,8 +14,7 @@ constexpr std::chrono::milliseconds look_at_readers_every{500};
 constexpr std::chrono::seconds search_limit{20}; // longer than any search takes
 constexpr std::size_t waiting_max = 8'192;       // orders
 
-struct look_at_readers {};
-using download_inside = with_timers<download_handle>::extend<takes<look_at_readers>, takes<resume>>;
+using download_inside = with_timers<download_handle>::extend<takes<resume>>;
 using download_pointer = self_ptr<download_inside, struct download_state>;
 
 /// Carries out the machine's effects.
@@ -25,8 +24,9 @@ struct download_state {
   download_owner owner;
   service_pointer service;
   std::vector<wait_order> waiting;
-  /// Each once, however many parts it waits for.
-  std::set<std::weak_ptr<const void>, std::owner_less<std::weak_ptr<const void>>> readers;
+  /// With the parts that each needs.
+  std::map<std::weak_ptr<const void>, part_range, std::owner_less<>> readers;
+  bool is_probe = false;
   std::optional<file_problem> result; ///< once it is over: for those who wait for something that is not here
   bool lacks_manifest = false;        ///< it is known, but the store does not have it
   std::optional<shell<download, download_inside, std::reference_wrapper<download_state>>> core;
@@ -49,9 +49,10 @@ struct download_state {
       [tell](const std::string&) { tell(false); });
   }
   void operator()(const download::add_manifest& order) {
-    const auto expires = service->keep_ms > 0 ? core->context().clock->wall_ms() + service->keep_ms : 0;
+    if (is_probe)
+      return;
     lacks_manifest = true;
-    store::ask<&library::add_manifest>(service->store, {order.what, expires}, asker{self},
+    store::ask<&library::add_manifest>(service->store, {order.what, service->expiry()}, asker{self},
                                        [this](const auto& added) {
                                          lacks_manifest = !added;
                                          added ? answer() : core->feed(added.error());
@@ -61,15 +62,17 @@ struct download_state {
   void operator()(download::add_part order) {
     const auto was_stored = [this, from = order.from, number = order.number,
                              size = order.what.data.size()](const expected<void, blocks_errc>& how) {
-      service->received += how ? size : 0;
+      service->received += how && !is_probe ? size : 0;
       core->feed(download::stored{from, number, how});
     };
     auto part = check_part(*core->machine().about(), order.number, std::move(order.what));
-    part ? store::ask<&library::add_part>(service->store, {*std::move(part)}, asker{self}, was_stored)
-         : was_stored(unexpected(part.error()));
+    part && !is_probe
+      ? store::ask<&library::add_part>(service->store, {*std::move(part)}, asker{self}, was_stored)
+      : was_stored(part.map([](const auto&) {}));
   }
   void operator()(const download::progress& part) {
-    post(service->network, peer_context::news{file, part.number});
+    if (!is_probe)
+      post(service->network, peer_context::news{file, part.number});
     answer();
   }
   void operator()(const download::ended& end) {
@@ -83,13 +86,30 @@ struct download_state {
   }
 
   void take(const wait_order& order) {
+    if (result) // its owner knows that by now, and starts another download
+      return post(service->network, order);
     if (waiting.size() >= waiting_max)
       return order.done(unexpected(file_problem{503, "too many wait for this file: try again later"}));
     waiting.push_back(order);
-    readers.insert(order.reader);
+    const auto first = order.number.value_or(0);
+    readers[order.reader] = {first,
+                             order.number || order.whole ? std::min(order.last - first, ~first - 1) + 1 : 0};
     answer();
     if (order.number || order.whole)
-      core->feed(download::needed{order.number});
+      core->feed(download::needed{order.number, needed_parts()});
+  }
+  part_ranges needed_parts() const {
+    part_ranges ranges;
+    for (const auto& [reader, range] : readers)
+      ranges.push_back(range);
+    return ranges;
+  }
+  void count_readers() {
+    const auto have_left = std::erase_if(readers, [](const auto& entry) { return entry.first.expired(); });
+    if (readers.empty())
+      core->feed(download::abandoned{});
+    else if (have_left > 0)
+      core->feed(download::needed{std::nullopt, needed_parts()});
   }
   /// Answers those who wait for something that is here, or never comes.
   void answer() {
@@ -106,11 +126,13 @@ struct download_state {
 };
 
 download_inside::behavior_type download_actor(download_pointer self, node_context context, const digest& file,
-                                              const download_owner& owner, const service_pointer& service) {
+                                              bool is_probe, const download_owner& owner,
+                                              const service_pointer& service) {
   ++service->downloads;
   auto& state = self->state;
   state.self = self;
   state.file = file;
+  state.is_probe = is_probe;
   state.owner = owner;
   state.service = service;
   auto& core = state.core.emplace(self, context, ticket_desk{},
@@ -118,11 +140,14 @@ download_inside::behavior_type download_actor(download_pointer self, node_contex
                                             context.rng.split("download"), false, bool{service->providers}}},
                                   std::ref(state));
   core.start();
-  store::ask<&library::holding>(service->store, {file}, asker{self}, [&core](const auto& found) {
-    found ? core.feed(*found) : core.feed(found.error());
-  });
+  if (is_probe)
+    core.feed(download::found{});
+  else
+    store::ask<&library::holding>(service->store, {file}, asker{self}, [&core](const auto& found) {
+      found ? core.feed(*found) : core.feed(found.error());
+    });
   const auto look_again = [self] {
-    send_after(self, handle<takes<look_at_readers>>{self}, look_at_readers_every, look_at_readers{});
+    send_after(self, handle<takes<look_at_readers>>{self}, look_at_readers_every, look_at_readers{true});
   };
   look_again();
   return {[&core](const download_input& came) {
@@ -135,11 +160,10 @@ download_inside::behavior_type download_actor(download_pointer self, node_contex
           [&state](const wait_order& order) { state.take(order); },
           [&core](const get_report& order) { order.done(core.snapshot()); },
           [&core](timer_fired fired) { core.wake(fired); },
-          [&state, look_again](look_at_readers) {
-            std::erase_if(state.readers, [](const auto& reader) { return reader.expired(); });
-            if (state.readers.empty())
-              state.core->feed(download::abandoned{});
-            look_again();
+          [&state, look_again](look_at_readers look) {
+            state.count_readers();
+            if (look.repeats)
+              look_again();
           },
           resumes};
 }
@@ -147,8 +171,8 @@ download_inside::behavior_type download_actor(download_pointer self, node_contex
 } // namespace
 
 download_handle spawn_download(caf::actor_system& system, const node_context& context, const digest& file,
-                               const download_owner& owner, const service_pointer& service) {
-  return spawn(system, context, download_actor, file, owner, service);
+                               bool is_probe, const download_owner& owner, const service_pointer& service) {
+  return spawn(system, context, download_actor, file, is_probe, owner, service);
 }
 
 } // namespace troupe::blocks

@@ -20,7 +20,8 @@ constexpr std::size_t lane_bytes_max = 12u << 20; ///< that wait to be sent to a
 using store_actor =
   store::store_actor<library, &library::begin_upload, &library::add_to_upload, &library::finish_upload,
                      &library::add_manifest, &library::add_part, &library::holding, &library::status,
-                     &library::list, &library::read, &library::remove, &library::sync>;
+                     &library::list, &library::read, &library::remove, &library::sync, &library::pin,
+                     &library::unpin, &library::collect_garbage, &library::free_space, &library::check_some>;
 
 /// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
 /// when none of its readers exists any more.
@@ -30,6 +31,8 @@ struct wait_order {
   bool whole;                          ///< all parts
   std::weak_ptr<const void> reader;
   reply_promise<expected<void, file_problem>> done;
+  std::uint32_t last = ~std::uint32_t{0}; ///< the reader needs the parts from `number` to this one
+  bool is_probe = false;                  ///< the parts must come from other nodes, and are not stored
 };
 struct get_downloads {
   reply_promise<expected<downloads, file_problem>> done;
@@ -47,8 +50,16 @@ struct running {
   caller_handle uploads = {}; ///< cuts files into parts
   /// For the metrics.
   mutable std::atomic<std::uint64_t> sent{0}, received{0}, duplicate{0}, control{0}, bans{0}, downloads{0},
-    failed{0};
+    failed{0}, damaged{0};
+
+  /// When a file expires that is cached from now on.
+  std::uint64_t expiry() const {
+    return keep_ms > 0 ? links.context.clock->wall_ms() + keep_ms : library::never;
+  }
 };
+
+/// Gets a part, or all of a file, although no user waits for it. A failure is logged.
+void repair(const service_pointer& service, const digest& file, std::optional<std::uint32_t> number);
 
 /// Adds the actors to `parts`, with their lane, and completes `service` with their addresses.
 void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::home<library>> files,
@@ -81,13 +92,17 @@ struct download_input {
 struct get_report {
   reply_promise<expected<download::report, file_problem>> done;
 };
-using download_handle =
-  handle<takes<download_input>, takes<pieces_came>, takes<wait_order>, takes<get_report>>;
+/// Ends the download if it has no readers.
+struct look_at_readers {
+  bool repeats = false;
+};
+using download_handle = handle<takes<look_at_readers>, takes<download_input>, takes<pieces_came>,
+                               takes<wait_order>, takes<get_report>>;
 struct download_over {
   digest file;
 };
 using download_owner = handle<takes<download::send>, takes<download_over>>;
 download_handle spawn_download(caf::actor_system& system, const node_context& context, const digest& file,
-                               const download_owner& owner, const service_pointer& service);
+                               bool is_probe, const download_owner& owner, const service_pointer& service);
 
 } // namespace troupe::blocks

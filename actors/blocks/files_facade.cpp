@@ -22,7 +22,7 @@ public:
 
 private:
   void begin() override {
-    order<&library::begin_upload>({ticket_});
+    order<&library::begin_upload>({ticket_, body_->known_size().value_or(0)});
     read();
   }
   void take(byte_view piece) override {
@@ -47,8 +47,8 @@ private:
 /// Reads a file from the store, and waits for parts that are missing.
 class file_reader final : public http_body, public std::enable_shared_from_this<file_reader> {
 public:
-  file_reader(service_pointer service, const content_id& id, std::uint64_t first)
-    : service_(std::move(service)), id_(id), at_(first) {}
+  file_reader(service_pointer service, const content_id& id, std::uint64_t first, std::uint64_t end)
+    : service_(std::move(service)), id_(id), at_(first), end_(end) {}
 
   void next(taker take) override {
     service_ ? read(guarded(service_->links.context, std::move(take)), true)
@@ -58,6 +58,8 @@ public:
 private:
   // The download ends with this object, so nothing that waits may keep it alive.
   void read(const taker& take, bool may_wait) {
+    if (at_ >= end_)
+      return take(std::string{});
     const auto came = [weak = weak_from_this(), take,
                        may_wait](const expected<file_part, blocks_errc>& part) {
       if (const auto self = weak.lock())
@@ -81,16 +83,19 @@ private:
       if (const auto self = weak.lock())
         how ? self->read(take, false) : take(unexpected(explained{how.error().text}));
     };
-    post(service_->network, wait_order{id_.hash,
-                                       static_cast<std::uint32_t>(at_ / part_size),
-                                       false,
-                                       weak_from_this(),
-                                       {service_->links.caller, came}});
+    post(service_->network,
+         wait_order{id_.hash,
+                    static_cast<std::uint32_t>(at_ / part_size),
+                    false,
+                    weak_from_this(),
+                    {service_->links.caller, came},
+                    static_cast<std::uint32_t>(std::min<std::uint64_t>((end_ - 1) / part_size, UINT32_MAX))});
   }
 
   const service_pointer service_;
   const content_id id_;
   std::uint64_t at_;
+  const std::uint64_t end_;
 };
 
 } // namespace
@@ -152,8 +157,9 @@ void files::fetch(const content_id& id, answer<manifest> done) const {
     download_for(id, true, done);
 }
 
-std::shared_ptr<http_body> files::read(const content_id& id, std::uint64_t first) const {
-  return std::make_shared<file_reader>(service_, id, first);
+std::shared_ptr<http_body> files::read(const content_id& id, std::uint64_t first, std::uint64_t size) const {
+  return std::make_shared<file_reader>(service_, id, first,
+                                       first + std::min(size, ~first)); // without an overflow
 }
 
 void files::status(const content_id& id, answer<file_status> done) const {
@@ -165,11 +171,58 @@ void files::list(answer<file_list> done) const {
 }
 
 void files::remove(const content_id& id, answer<std::monostate> done) const {
-  ask_for_user<&library::remove>(service_, {id}, std::move(done),
-                                 [service = service_](const auto& user, auto) {
-                                   service->links.news("blocks");
-                                   user(std::monostate{});
-                                 });
+  ask_for_user<&library::remove>(
+    service_, {id}, std::move(done), [service = service_](const auto& user, auto) {
+      service->links.news("blocks");
+      user(std::monostate{});
+      // The user does not wait for this. If it fails, the store tries again, and logs why.
+      store::free_space<&library::free_space>(service, false, answer<int>{[](const auto&) {}}, 0);
+    });
+}
+
+void files::pin(const content_id& id, answer<manifest> done) const {
+  if (!admit(service_, done))
+    return;
+  const auto listed = [of = *this, id](const answer<manifest>& user, auto) {
+    of.fetch(id, [of, user](const expected<manifest, file_problem>& about) {
+      about ? ask_for_user<&library::sync>(of.service_, {}, user,
+                                           [about](const auto& synced, auto) { synced(about); })
+            : user(about);
+    });
+  };
+  find(id, [service = service_, id, done, listed](const expected<manifest, file_problem>& about) {
+    about ? ask_for_user<&library::pin>(service, {id}, done, listed) : done(about);
+  });
+}
+
+void files::unpin(const content_id& id, answer<std::monostate> done) const {
+  ask_for_user<&library::unpin>(service_, {id, service_ ? service_->expiry() : 0}, std::move(done));
+}
+
+void files::collect_garbage(answer<std::uint64_t> done) const {
+  ask_for_user<&library::collect_garbage>(
+    service_, {}, std::move(done), [service = service_](const auto& user, auto freed) {
+      service->links.news("blocks");
+      store::free_space<&library::free_space>(service, true, user, *freed);
+    });
+}
+
+void files::check(std::function<bool(const store::check_report&)> goes_on,
+                  answer<store::check_report> done) const {
+  if (admit(service_, done))
+    store::check_store<&library::check_some>(service_, {}, std::move(goes_on), done);
+}
+
+void files::check_peers(const content_id& id, std::weak_ptr<const void> asker,
+                        answer<std::monostate> done) const {
+  if (!admit(service_, done))
+    return;
+  const auto came = [done](const expected<void, file_problem>& how) {
+    done(how.map([] { return std::monostate{}; }));
+  };
+  post(service_->network,
+       wait_order{
+         id.hash, std::nullopt, true, std::move(asker), {service_->links.caller, came}, UINT32_MAX, true});
 }
 
 void files::transfers(std::function<void(downloads)> done) const {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The HTTP routes of the block exchange.
 #include "actors/blocks/exchange_interface.hpp"
-#include "actors/runtime/served_file.hpp"
+#include "actors/store/upkeep_interface.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
 
@@ -23,6 +23,7 @@ json::object object_of(const file_status& of) {
           {"tree", to_hex(of.about.tree)},
           {"parts", of.parts_all()},
           {"stored", of.parts},
+          {"pinned", of.is_pinned},
           {"expires_ms", of.expires_ms > 0 ? json::value(of.expires_ms) : json::value(nullptr)}};
 }
 
@@ -62,20 +63,32 @@ std::string files_json(const file_list& all, const downloads& running) {
                                       {"downloads", std::move(transfers)}});
 }
 
-/// `%` and what may not stand in a header becomes %xx (RFC 8187).
+/// In `filename*`, `%` and what may not stand in a header becomes %xx (RFC 8187). Some clients only read
+/// `filename`, which has `_` for all that they may take for something else (RFC 6266, appendix D).
 std::string attachment(const std::string& name) {
+  std::string plain;
   std::string encoded;
-  for (const char each : name)
-    if (std::isalnum(static_cast<unsigned char>(each)) != 0 || each == '.' || each == '-' || each == '_')
+  for (const char each : name) {
+    const auto byte = static_cast<unsigned char>(each);
+    const bool is_harmless =
+      byte >= ' ' && byte < 0x7f && std::string_view{"\"\\%/;"}.find(each) == std::string_view::npos;
+    if (is_harmless || (byte & 0xc0) != 0x80) // one for each character of UTF-8
+      plain += is_harmless ? each : '_';
+    if (std::isalnum(byte) != 0 || each == '.' || each == '-' || each == '_')
       encoded += each;
     else
-      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(each));
-  return name.empty() ? "attachment" : "attachment; filename*=UTF-8''" + encoded;
+      encoded += fmt::format("%{:02X}", byte);
+  }
+  if (plain.starts_with('.')) // a stranger must not choose the name of a hidden file
+    plain.front() = '_';
+  return name.empty() ? "attachment"
+                      : fmt::format("attachment; filename=\"{}\"; filename*=UTF-8''{}", plain, encoded);
 }
 
 http_response content_of(const files& of, const content_id& id, const manifest& about) {
-  auto answer = served_file(
-    id.text(), {about.size, [of, id](std::uint64_t first, std::uint64_t) { return of.read(id, first); }});
+  auto answer = served_file(id.text(), {about.size, [of, id](std::uint64_t first, std::uint64_t size) {
+                                          return of.read(id, first, size);
+                                        }});
   if (!about.type.empty())
     answer.content_type = about.type;
   answer.headers.emplace_back("Content-Disposition", attachment(about.name));
@@ -96,6 +109,17 @@ void put(const files& of, const http_request& asked, std::string name, const htt
          }));
 }
 
+/// Answers when the download has begun or is queued. The list of files shows how far it is.
+void fetch_file(const files& of, const content_id& id, const http_reply& reply) {
+  const auto once = std::make_shared<sure_answer<http_response>>(reply, http_error(503, job_was_lost));
+  const auto answer = [once](http_response response) { once->end(std::move(response)); };
+  of.fetch(id, [answer](const expected<manifest, file_problem>& about) {
+    if (!about && about.error().status == 503)
+      answer_done(answer)(about);
+  });
+  of.transfers([answer](const downloads&) { answer({202, "application/json", "{}"}); }); // after a refusal
+}
+
 /// Makes a handler of requests whose path has an address in its second segment.
 template <class Serve>
 http_handler with_address(Serve serve) {
@@ -103,7 +127,10 @@ http_handler with_address(Serve serve) {
     const auto id = parse_content_id(address_in_path(asked.path));
     if (!id || id->kind != content::manifest)
       return reply(http_error(400, "this is not the address of a file, which begins with zDv"));
-    serve(*id, reply);
+    if constexpr (std::is_invocable_v<Serve, content_id, http_reply>)
+      serve(*id, reply);
+    else
+      serve(*id, asked, reply);
   };
 }
 
@@ -126,23 +153,51 @@ std::vector<api_route> file_routes(const files& of) {
   const auto remove = [of](const content_id& id, const http_reply& reply) {
     of.remove(id, answer_done(reply));
   };
-  const auto fetch = [of](const content_id& id, const http_reply& reply) {
-    of.fetch(id, [](const auto&) {}); // the list of files shows how far it is
-    reply({202, "application/json", "{}"});
-  };
+  const auto fetch = [of](const content_id& id, const http_reply& reply) { fetch_file(of, id, reply); };
   const auto post = [of](const http_request& asked, const http_reply& reply) {
     put(of, asked, std::string{asked.parameter("name")}, reply);
   };
   const auto put_named = [of](const http_request& asked, const http_reply& reply) { // for `curl -T FILE URL/`
     put(of, asked, asked.has_parameter("name") ? std::string{asked.parameter("name")} : asked.name, reply);
   };
-  return {{"", list},
-          {.path = "", .serve = post, .method = "POST", .parameters = {"name"}},
-          {.path = "/*", .serve = put_named, .method = "PUT", .parameters = {"name"}},
-          {"/*", with_address(get)},
-          {"/*", with_address(fetch), "POST"},
-          {"/*", with_address(remove), "DELETE"},
-          {"/*/status", with_address(status)}};
+  const auto timers = of.service()->links.caller;
+  const auto pin = [of, timers](const content_id& id, const http_request& asked, const http_reply& reply) {
+    const auto waits = switch_in(asked, "wait", reply);
+    if (waits && *waits)
+      of.pin(id, job::start(timers, reply).outcome([](const auto&) { return "{}"; }));
+    else if (waits)
+      of.find(id, or_refuse(reply, [of, id, reply](const manifest&) {
+                of.pin(id, [](const auto&) {}); // the list of files shows how far it is
+                reply({202, "application/json", "{}"});
+              }));
+  };
+  const auto unpin = [of](const content_id& id, const http_reply& reply) {
+    of.unpin(id, answer_done(reply));
+  };
+  const auto check = [of, timers](const content_id& id, const http_reply& reply) {
+    const auto report = job::start(timers, reply);
+    of.check_peers(id, report.client(), [report](const expected<std::monostate, file_problem>& got) {
+      if (!got && got.error().status != 404) // that says nothing about the other nodes
+        return report.outcome([](auto) { return ""; })(got);
+      store::availability(report)(got ? expected<void, explained>{}
+                                      : unexpected(explained{got.error().text}));
+    });
+  };
+  std::vector<api_route> routes{
+    {"", list},
+    {.path = "", .serve = post, .method = "POST", .parameters = {"name"}},
+    {.path = "/*", .serve = put_named, .method = "PUT", .parameters = {"name"}},
+    {"/*", with_address(get)},
+    {"/*", with_address(fetch), "POST"},
+    {"/*", with_address(remove), "DELETE"},
+    {"/*/status", with_address(status)},
+    {.path = "/*/pin", .serve = with_address(pin), .method = "POST", .parameters = {"wait"}},
+    {"/*/pin", with_address(unpin), "DELETE"},
+    {"/*/check", with_address(check), "POST"}};
+  for (const auto* name : {"/gc", "/check"}) // a file may have the name of a route
+    routes.push_back({.path = name, .serve = put_named, .method = "PUT", .parameters = {"name"}});
+  store::add_upkeep_routes(routes, of, timers);
+  return routes;
 }
 
 } // namespace troupe::blocks

@@ -44,6 +44,11 @@ std::size_t level_of(std::uint64_t leaves) {
   return std::min(part_level, tree_depth(leaves));
 }
 
+/// By how many bytes the quota is exceeded once `coming` more are stored.
+std::uint64_t excess(const value_store& values, std::uint64_t coming) {
+  return std::max(values.used() + coming, values.quota()) - values.quota();
+}
+
 } // namespace
 
 const char* describe(blocks_errc code) {
@@ -93,16 +98,21 @@ expected<void, blocks_errc> file_writer::add(const new_part& next) {
     return unexpected(blocks_errc::too_long);
   if (size_ % part_size != 0 || next.content_.empty() || next.content_.size() > part_size)
     return unexpected(blocks_errc::wrong_size);
+  if (added_ > in_->quota())
+    return unexpected(blocks_errc::quota_exceeded);
   const auto number = static_cast<std::uint32_t>(size_ / part_size);
+  const auto used = in_->used();
   return checked(in_->put(place_, number, {}, values_of(next.content_, next.blocks_), store::writer::owner))
     .map([&] {
       size_ += next.content_.size();
+      added_ += in_->used() - std::min(used, in_->used());
       leaves_.insert(leaves_.end(), next.blocks_.begin(), next.blocks_.end());
     });
 }
 
-expected<content_id, blocks_errc> file_writer::finish(const std::string& name, const std::string& type,
-                                                      std::uint64_t expires_ms) {
+expected<content_id, blocks_errc>
+file_writer::finish(const std::string& name, const std::string& type, std::uint64_t expires_ms,
+                    const std::function<expected<void, blocks_errc>(const digest& file)>& make_room) {
   if (size_ == 0)
     return unexpected(blocks_errc::wrong_size);
   if (mended_utf8(name).size() > name_size_max || mended_utf8(type).size() > name_size_max)
@@ -114,8 +124,8 @@ expected<content_id, blocks_errc> file_writer::finish(const std::string& name, c
   const auto before = checked(in_->find(id.hash));
   if (!before)
     return unexpected(before.error());
-  if (in_->used() > in_->quota() && !*before)
-    return unexpected(blocks_errc::quota_exceeded);
+  if (const auto room = make_room && added_ > 0 ? make_room(id.hash) : expected<void, blocks_errc>{}; !room)
+    return unexpected(room.error());
   // The blocks are stored. Now the parts get their proofs.
   expected<void, blocks_errc> done;
   for (std::size_t first = 0; done && first < leaves.size(); first += part_blocks) {
@@ -137,7 +147,12 @@ expected<content_id, blocks_errc> file_writer::finish(const std::string& name, c
   return id;
 }
 
-expected<void, blocks_errc> library::begin_upload(const store::upload_ticket& upload) {
+expected<void, blocks_errc> library::begin_upload(const store::upload_ticket& upload, std::uint64_t size) {
+  // If deleting is not enough, the upload may still succeed, as some of its blocks may be stored already.
+  if (const auto needed = size + size / 128, room = in_->room(store::writer::owner); needed > room)
+    if (const auto done = make_room(needed - room, excess(*in_, size), {});
+        !done && done.error() != blocks_errc::quota_exceeded)
+      return done;
   uploads_.begin(upload, {in_, sha256(as_bytes("upload " + std::to_string(++last_upload_)))});
   return {};
 }
@@ -154,7 +169,125 @@ expected<content_id, blocks_errc> library::finish_upload(const store::upload_tic
                                                          const std::string& name, const std::string& type) {
   auto* const writer = uploads_.find(upload);
   uploads_.end(upload);
-  return writer ? writer->finish(name, type, 0) : unexpected(blocks_errc::restarted);
+  std::uint64_t of_others = 0; // these may still fail
+  uploads_.each([&](const file_writer& other) { of_others += &other == writer ? 0 : other.added(); });
+  const auto over = excess(*in_, 0) - std::min(excess(*in_, 0), of_others);
+  const auto free_enough = [&](const digest& spared) { return make_room(over, 0, spared); };
+  return writer ? writer->finish(name, type, 0, free_enough) : unexpected(blocks_errc::restarted);
+}
+
+// ---- space
+
+/// Those that expire first are first.
+expected<std::vector<digest>, blocks_errc> library::cached_files() {
+  return checked(in_->collections()).map([](auto all) {
+    std::ranges::stable_sort(all, {}, &value_store::collection_entry::expires_ms);
+    std::vector<digest> files;
+    for (const auto& collection : all)
+      if (collection.expires_ms > 0)
+        files.push_back(collection.id);
+    return files;
+  });
+}
+
+/// Deletes cached files, but nothing unless that could free both `bytes` and `possible`.
+expected<void, blocks_errc> library::make_room(std::uint64_t bytes, std::uint64_t possible,
+                                               const digest& but) {
+  auto files = bytes + possible > 0 ? cached_files() : std::vector<digest>{};
+  if (!files)
+    return unexpected(files.error());
+  std::erase(*files, but);
+  auto count = in_->count_to_free(*files, std::max(bytes, possible)).and_then([&](auto) {
+    return in_->count_to_free(*files, bytes);
+  });
+  for (std::size_t i = 0; count && i < *count; ++i)
+    if (const auto done = in_->remove((*files)[i]); !done)
+      count = unexpected(done.error());
+  return checked(count.map([](auto) {}));
+}
+
+expected<void, blocks_errc> library::pin(const content_id& id) {
+  return status(id).and_then([&](const file_status& known) {
+    const auto missing =
+      std::min(known.about.size, std::uint64_t{known.parts_all() - known.parts} * part_size);
+    const auto lacks_on_disk = missing - std::min(missing, in_->room(store::writer::peer));
+    return make_room(missing > 0 ? std::max(excess(*in_, missing), lacks_on_disk) : 0, 0, id.hash)
+      .and_then([&] { return checked(in_->declare({id.hash, 0, encode(known.about)})); })
+      .and_then([&] { return sync(); });
+  });
+}
+
+expected<void, blocks_errc> library::unpin(const content_id& id, std::uint64_t expires_ms) {
+  return find(id).and_then([&](const file& known) {
+    const auto changed = known.expires_ms == 0 ? in_->declare({id.hash, expires_ms, encode(known.about)})
+                                               : expected<void, store::store_errc>{};
+    return checked(changed).and_then([&] { return sync(); });
+  });
+}
+
+expected<std::uint64_t, blocks_errc> library::collect_garbage() {
+  const auto before = in_->used();
+  const auto files = cached_files();
+  auto done = files.map([](const auto&) {});
+  for (std::size_t i = 0; done && i < files->size(); ++i)
+    done = checked(in_->remove((*files)[i]));
+  return done.and_then([&] { return sync(); }).map([&] { return before - in_->used(); });
+}
+
+expected<bool, blocks_errc> library::free_space(bool thoroughly) {
+  return checked(in_->compact(thoroughly || in_->room(store::writer::peer) == 0));
+}
+
+// ---- damage
+
+/// So that the part can be added again. Returns the error for its reader.
+blocks_errc library::drop_damaged(const digest& manifest_hash, std::uint32_t number) {
+  damaged_.emplace_back(manifest_hash, number);
+  const auto dropped = in_->drop(manifest_hash, number);
+  return dropped ? blocks_errc::damaged_block : failure(dropped.error());
+}
+
+/// Returns whether the part is stored. Fails with damaged_block if it is dropped.
+expected<bool, blocks_errc> library::verify(const file_status& known, std::uint32_t number) {
+  auto part = read(known.id, number);
+  if (!part)
+    return part.error() == blocks_errc::missing_part || part.error() == blocks_errc::unknown_file
+             ? expected<bool, blocks_errc>{false}
+             : unexpected(part.error());
+  if (!check_part(known.about, number, *std::move(part)))
+    return unexpected(drop_damaged(known.id.hash, number));
+  return true;
+}
+
+expected<store::check_report, blocks_errc> library::check_some(store::check_report report) {
+  if (report.next == decltype(report.next){} || checking_.empty()) { // checks at the same time share the list
+    const auto all = list();
+    if (!all)
+      return unexpected(all.error());
+    checking_ = all->files;
+    report.total = 0;
+    for (const auto& known : checking_)
+      report.total += known.parts;
+  }
+  const auto hash_of = [](const file_status& known) { return known.id.hash; };
+  auto at = std::ranges::lower_bound(checking_, report.next.first, {}, hash_of);
+  auto number = at != checking_.end() && at->id.hash == report.next.first ? report.next.second : 0;
+  if (at != checking_.end() && number >= at->parts_all()) {
+    ++at;
+    number = 0;
+  }
+  report.is_complete = at == checking_.end();
+  if (report.is_complete) {
+    checking_ = {};
+    return report;
+  }
+  report.next = {at->id.hash, number + 1};
+  const auto is_stored = verify(*at, static_cast<std::uint32_t>(number));
+  if (!is_stored && is_stored.error() != blocks_errc::damaged_block)
+    return unexpected(is_stored.error());
+  report.checked += is_stored.value_or(true) ? 1U : 0U;
+  report.damaged += is_stored ? 0U : 1U;
+  return report;
 }
 
 // ---- files of others
@@ -198,7 +331,8 @@ expected<file_holding, blocks_errc> library::holding(const digest& manifest_hash
 expected<file_status, blocks_errc> library::status(const content_id& id) {
   return find(id).and_then([&](const file& known) {
     return checked(in_->parts_of(id.hash)).map([&](const auto& parts) {
-      return file_status{id, known.about, known.expires_ms, static_cast<std::uint32_t>(parts.size())};
+      return file_status{id, known.about, known.expires_ms == never ? 0 : known.expires_ms,
+                         static_cast<std::uint32_t>(parts.size()), known.expires_ms == 0};
     });
   });
 }
@@ -233,9 +367,7 @@ expected<file_part, blocks_errc> library::read(const content_id& id, std::uint64
   // The last block is stored without its padding, perhaps as a block of another file.
   auto data = in_->read_all(keys, block_size);
   if (!data && data.error() == store::store_errc::record_damaged) {
-    static_cast<void>(
-      in_->drop(id.hash, static_cast<std::uint32_t>(number))); // so that it can be added again
-    return unexpected(blocks_errc::damaged_block);
+    return unexpected(drop_damaged(id.hash, static_cast<std::uint32_t>(number)));
   }
   if (!data)
     return unexpected(failure(data.error()));
@@ -244,7 +376,9 @@ expected<file_part, blocks_errc> library::read(const content_id& id, std::uint64
 }
 
 expected<void, blocks_errc> library::remove(const content_id& id) {
-  return find(id).and_then([&](const auto&) { return checked(in_->remove(id.hash)); });
+  return find(id).and_then([&](const auto&) { return checked(in_->remove(id.hash)); }).and_then([&] {
+    return sync();
+  });
 }
 
 expected<void, blocks_errc> library::sync() {

@@ -3,6 +3,7 @@
 // are stored in parts of 1 MiB, each with the proof that it belongs to the file. Blocking. Single-threaded.
 #pragma once
 
+#include "actors/store/check_report.hpp"
 #include "actors/store/segments/value_store.hpp"
 #include "actors/store/upload_table.hpp"
 #include "messages/codec/blocks_codec.hpp"
@@ -80,6 +81,7 @@ struct file_status {
   manifest about;
   std::uint64_t expires_ms = 0; ///< since 1970; 0: never
   std::uint32_t parts = 0;      ///< that are stored
+  bool is_pinned = true;        ///< it was put or pinned here. Otherwise it is only cached
 
   std::uint32_t parts_all() const { return parts_in(about); }
 };
@@ -105,20 +107,25 @@ public:
 
   expected<void, blocks_errc> add(const new_part& next);
   /// Returns the file's address when it is durable. After an error, there is no new file.
-  expected<content_id, blocks_errc> finish(const std::string& name, const std::string& type,
-                                           std::uint64_t expires_ms);
+  expected<content_id, blocks_errc>
+  finish(const std::string& name, const std::string& type, std::uint64_t expires_ms,
+         const std::function<expected<void, blocks_errc>(const digest& file)>& make_room = nullptr);
+  std::uint64_t added() const { return added_; } ///< bytes that the store did not have before
 
 private:
   std::shared_ptr<store::value_store> in_; // null after finish()
   digest place_;                           // the collection of its parts until the address is known
   std::vector<digest> leaves_;
   std::uint64_t size_ = 0;
+  std::uint64_t added_ = 0;
 };
 
 /// Most methods are orders of its actor (actors/store/orders_interface.hpp).
 class library {
 public:
   static constexpr const char* actor_name = "files";
+  /// When a cached file expires that has no time limit.
+  static constexpr std::uint64_t never = ~std::uint64_t{0};
   struct file {
     manifest about;
     std::uint64_t expires_ms; ///< since 1970; 0: never
@@ -131,7 +138,8 @@ public:
   // ---- new files
   /// After an error, an upload is undone. Its parts are not declared to the store, so if the node ends before
   /// it is finished, they are deleted when it starts again.
-  expected<void, blocks_errc> begin_upload(const store::upload_ticket& upload);
+  /// Cached files give way to it when it is finished, or at once if the disk has no room for `size` bytes.
+  expected<void, blocks_errc> begin_upload(const store::upload_ticket& upload, std::uint64_t size = 0);
   expected<void, blocks_errc> add_to_upload(const store::upload_ticket& upload, const new_part& next);
   expected<content_id, blocks_errc> finish_upload(const store::upload_ticket& upload, const std::string& name,
                                                   const std::string& type);
@@ -151,6 +159,18 @@ public:
 
   /// Fails if the file is unknown.
   expected<void, blocks_errc> remove(const content_id& id);
+  /// Keeps a known file for ever, and makes room for its missing parts.
+  expected<void, blocks_errc> pin(const content_id& id);
+  /// From now on, the file is only cached.
+  expected<void, blocks_errc> unpin(const content_id& id, std::uint64_t expires_ms);
+  /// Deletes the files that are only cached. Returns their bytes.
+  expected<std::uint64_t, blocks_errc> collect_garbage();
+  /// Returns whether there may be more to free. It is always thorough if the disk is nearly full.
+  expected<bool, blocks_errc> free_space(bool thoroughly);
+  /// Verifies the next part, and drops it if it is damaged.
+  expected<store::check_report, blocks_errc> check_some(store::check_report report);
+  /// The parts that were dropped as damaged since the last call.
+  std::vector<std::pair<digest, std::uint32_t>> take_damaged() { return std::exchange(damaged_, {}); }
   expected<void, blocks_errc> sync();
   void settle() {
     uploads_.sweep([](const file_writer&) {});
@@ -160,9 +180,16 @@ public:
   std::string broken_invariant();
 
 private:
+  blocks_errc drop_damaged(const digest& manifest_hash, std::uint32_t number);
+  expected<bool, blocks_errc> verify(const file_status& known, std::uint32_t number);
+  expected<std::vector<digest>, blocks_errc> cached_files();
+  expected<void, blocks_errc> make_room(std::uint64_t bytes, std::uint64_t possible, const digest& but);
+
   std::shared_ptr<store::value_store> in_;
   store::upload_table<file_writer> uploads_;
   std::uint64_t last_upload_;
+  std::vector<std::pair<digest, std::uint32_t>> damaged_;
+  std::vector<file_status> checking_; // by their hashes, while a check runs
 };
 
 } // namespace troupe::blocks

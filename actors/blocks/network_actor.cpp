@@ -6,10 +6,14 @@
 
 #include <fmt/format.h>
 
+#include <deque>
+#include <set>
+
 namespace troupe::blocks {
 namespace {
 
 constexpr std::size_t downloads_max = 16;      // at the same time
+constexpr std::size_t queued_max = 4'096;      // orders that wait for their turn
 constexpr std::chrono::hours offered_every{1}; // also notices files that were deleted, or have expired
 constexpr std::chrono::minutes offered_again_after{1}; // if the store has failed
 constexpr const char* protection = "files";    // the mark of peers that had a file which is being downloaded
@@ -26,6 +30,8 @@ struct network_state {
   service_pointer service;
   std::optional<peer::lane_children<context_handle>> children;
   std::map<digest, std::string> keys; ///< of the downloads
+  std::set<digest> probes;            ///< downloads that store nothing
+  std::deque<wait_order> queued;      ///< the oldest first
   known_providers known;
   std::uint64_t started = 0;
   static inline const char* name = "blocks";
@@ -51,19 +57,31 @@ struct network_state {
     post(children->of(credit.peer), context_input{peer_context::credit{credit.bytes}});
   }
 
-  void take(const wait_order& order) {
-    if (!keys.contains(order.file)) {
-      if (keys.size() >= downloads_max || downloaded(prefix_of(order.file)))
-        return order.done(unexpected(
-          file_problem{503, "too many files are being downloaded: try again when one of them is complete"}));
-      start(order.file);
-    }
-    post(download_of(order.file), order);
+  /// Whether the order can join a download now, or start one.
+  bool has_turn(const wait_order& order) const {
+    if (keys.contains(order.file))
+      return probes.contains(order.file) == order.is_probe;
+    return keys.size() < downloads_max && !downloaded(prefix_of(order.file));
   }
-  void start(const digest& file) {
+  void take(const wait_order& order) {
+    if (has_turn(order)) {
+      if (!keys.contains(order.file))
+        start(order.file, order.is_probe);
+      return post(download_of(order.file), order);
+    }
+    if (queued.size() >= queued_max)
+      return order.done(unexpected(
+        file_problem{503, "too many files are being downloaded: try again when some are complete"}));
+    queued.push_back(order);
+    for (const auto& [file, key] : keys) // some may have no readers any more
+      post(download_of(file), look_at_readers{});
+  }
+  void start(const digest& file, bool is_probe) {
+    if (is_probe)
+      probes.insert(file);
     const auto key = fmt::format("{}-{}", to_hex(byte_view{file}.first(4)), ++started);
-    const auto begin = [this, file](caf::actor_system& system, const node_context& context) {
-      auto actor = spawn_download(system, context, file, download_owner{self}, service);
+    const auto begin = [this, file, is_probe](caf::actor_system& system, const node_context& context) {
+      auto actor = spawn_download(system, context, file, is_probe, download_owner{self}, service);
       for (const auto& [peer, child] :
            children->peers()) // here, as one that has crashed starts again without any
         post(actor, download_input{download::peer_came{peer}});
@@ -78,6 +96,13 @@ struct network_state {
       static_cast<void>(children->remove(gone.mapped()));
     downloads_changed();
     offer(over.file);
+    probes.erase(over.file);
+    std::erase_if(queued, [&](const wait_order& order) {
+      const bool is_due = order.reader.expired() || has_turn(order);
+      if (is_due && !order.reader.expired())
+        take(order);
+      return is_due;
+    });
   }
   /// Stays connected to peers that had one of the files before.
   void downloads_changed() const {
@@ -94,10 +119,12 @@ struct network_state {
       if (!found || !found->about || found->parts.size() < parts_in(*found->about))
         return; // after an error, the next offer of all files has it
       post(service->providers, overlay::providers::offer{{file}, false});
-      post(download_of(file), download_input{*found}); // somebody may have put it here meanwhile
+      if (!probes.contains(file))
+        post(download_of(file), download_input{*found}); // somebody may have put it here meanwhile
     });
   }
-  /// Tells them which files it has. If it cannot find that out, the earlier announcements stay.
+  /// Tells them which files it has, and completes pinned ones. If it cannot find that out, the earlier
+  /// announcements stay.
   void take(offer_all) {
     store::ask<&library::list>(service->store, {}, asker{self}, [this](const auto& all) {
       send_after(self, handle<takes<offer_all>>{self}, all ? offered_every : offered_again_after,
@@ -109,6 +136,8 @@ struct network_state {
       for (const auto& file : all->files)
         if (file.parts == file.parts_all())
           complete.files.push_back(file.id.hash);
+        else if (file.is_pinned)
+          repair(service, file.id.hash, std::nullopt);
       post(service->providers, std::move(complete));
     });
   }
@@ -184,6 +213,20 @@ network_inside::behavior_type network_actor(network_pointer self, node_context c
 }
 
 } // namespace
+
+void repair(const service_pointer& service, const digest& file, std::optional<std::uint32_t> number) {
+  const auto reader = std::make_shared<const int>(0);
+  const auto log = [context = service->links.context, file,
+                    reader](const expected<void, file_problem>& done) {
+    if (!done)
+      context.line(
+        log_level::warn,
+        fmt::format("{} lacks parts: {}", content_id{content::manifest, file}.text(), done.error().text));
+  };
+  post(service->network,
+       wait_order{
+         file, number, !number, reader, {service->links.caller, log}, number.value_or(~std::uint32_t{0})});
+}
 
 void add_network(const std::shared_ptr<running>& service, service_parts& parts) {
   const auto address =

@@ -10,13 +10,27 @@ void pending_parts::set(std::uint32_t number, state to) {
   stored_ = stored_ + (to == state::stored ? 1 : 0) - (now == state::stored ? 1 : 0);
   now = to;
   begin_ = std::min(begin_, number);
-  while (begin_ < size() && parts_[begin_].now == state::stored)
+  skip_unneeded();
+}
+
+void pending_parts::want(part_ranges ranges) {
+  wanted_ = std::move(ranges);
+  begin_ = size();
+  for (const auto& range : wanted_)
+    begin_ = std::min(begin_, range.first);
+  skip_unneeded();
+}
+
+void pending_parts::skip_unneeded() {
+  while (begin_ < size() && (parts_[begin_].now == state::stored || !contains(wanted_, begin_)))
     ++begin_;
 }
 
 std::optional<std::uint32_t> pending_parts::choose(const std::vector<bool>& has,
                                                    std::optional<std::uint32_t> first) {
-  const auto fits = [&](std::uint32_t number) { return parts_[number].now == state::missing && has[number]; };
+  const auto fits = [&](std::uint32_t number) {
+    return parts_[number].now == state::missing && has[number] && contains(wanted_, number);
+  };
   if (first && *first < size() && fits(*first))
     return first;
   std::vector<std::uint32_t> rarest;

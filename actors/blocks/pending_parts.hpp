@@ -3,6 +3,7 @@
 // Pure.
 #pragma once
 
+#include "messages/codec/blocks_codec.hpp"
 #include "messages/types/random_stream.hpp"
 
 #include <cstdint>
@@ -27,6 +28,10 @@ public:
   std::uint32_t stored() const { return stored_; }
   bool complete() const { return stored_ == size(); }
 
+  /// From now on, only these parts are chosen. At first, all are.
+  void want(part_ranges ranges);
+  bool lacks_wanted() const { return begin_ < size(); }
+
   /// One more peer has the part, or one less.
   void count_holder(std::uint32_t number, bool more) {
     auto& holders = parts_[number].holders;
@@ -37,13 +42,16 @@ public:
   std::optional<std::uint32_t> choose(const std::vector<bool>& has, std::optional<std::uint32_t> first);
 
 private:
+  void skip_unneeded();
+
   struct part {
     state now = state::missing;
     std::int16_t holders = 0;
   };
   std::vector<part> parts_;
   std::uint32_t stored_ = 0;
-  std::uint32_t begin_ = 0; ///< all parts before it are stored
+  std::uint32_t begin_ = 0; ///< all parts before it are stored, or not wanted
+  part_ranges wanted_{{0, ~std::uint32_t{0}}};
   random_stream rng_;
 };
 

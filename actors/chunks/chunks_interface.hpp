@@ -36,6 +36,10 @@ public:
   /// that are responsible for them: see store_state::only_here. A light node answers when a full one has the
   /// file. `whole_body` makes a body of a text.
   void put(std::shared_ptr<http_body> content, answer<digest> done) const;
+  /// Answers with the number of copies when so many connected peers have each chunk of a file that was put
+  /// here. 0: two, or one if only one full node is connected. Fails when there are too few, or they make no
+  /// progress.
+  void await_copies(const digest& file, std::size_t copies, answer<std::size_t> done) const;
   /// Finds a file, and answers with its size. The status is 404 if no connected node has found it.
   void find(const digest& file, answer<std::uint64_t> done) const;
   /// The content from byte `first` on. Every chunk is checked. `size`: how many bytes are needed. More may
@@ -55,6 +59,17 @@ public:
   void remove(const digest& file, answer<std::monostate> done) const;
   void status(answer<store_state> done) const;
   void streams(answer<sync_state> done) const;
+  /// The files that were put or pinned here: all, or only this one.
+  void list(const std::optional<digest>& only, answer<std::vector<kept_file>> done) const;
+  /// Deletes chunks of unpinned files, and those that have moved on to other nodes. `all`: also those that
+  /// this node holds for others, even if they have no other copy. Answers with their bytes when the disk has
+  /// the space back.
+  void collect_garbage(bool all, answer<std::uint64_t> done) const;
+  /// Reads and verifies all chunks, while `goes_on` is null or returns true. Peers send damaged ones again.
+  void check(std::function<bool(const store::check_report&)> goes_on, answer<store::check_report> done) const;
+  /// The content as other nodes deliver it now. What this node has is neither used nor changed.
+  std::shared_ptr<http_body> read_from_peers(const digest& file) const;
+  const service_pointer& service() const { return service_; } ///< internal
 
 private:
   void pin(const digest& file, bool only_if_listed, answer<std::uint64_t> done) const;

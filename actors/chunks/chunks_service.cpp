@@ -11,7 +11,7 @@ std::vector<metric> metrics_of(const chunk_counters& from) {
           counter("sent_total", "chunks that were sent to peers on streams", from.sent),
           counter("offered_total", "chunks that peers have offered", from.offered),
           counter("retrieved_total", "single chunks that were requested from other nodes", from.retrieved),
-          counter("not_found_total", "chunks that a user wanted, and no node had", from.not_found),
+          counter("not_found_total", "chunks that a user wanted, and no node has sent", from.not_found),
           counter("forwarded_total", "requests of peers for chunks that are not here", from.forwarded),
           counter("refused_total", "messages of peers that broke a rule", from.refused),
           counter("damaged_total", "chunks that were found damaged on the disk", from.damaged),

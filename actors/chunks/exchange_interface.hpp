@@ -27,7 +27,9 @@ using store_actor =
                      &chunk_store::save_progress, &chunk_store::set_depth, &chunk_store::set_copies,
                      &chunk_store::begin_upload, &chunk_store::add_to_upload, &chunk_store::finish_upload,
                      &chunk_store::release, &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin,
-                     &chunk_store::end_pin, &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe>;
+                     &chunk_store::end_pin, &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe,
+                     &chunk_store::kept_files, &chunk_store::last_numbers, &chunk_store::check_some,
+                     &chunk_store::collect_garbage, &chunk_store::free_space>;
 
 // ---- retrieval
 
@@ -37,22 +39,26 @@ struct want_chunk {
   duration within;      ///< without progress
   std::uint64_t reader; ///< for retrieval::leave; 0: none
   reply_promise<found_chunk> done;
+  bool is_probe = false; ///< it must come from another node, and is not kept
 };
 using retrieval_handle =
   handle<takes<want_chunk>, takes<retrieval::leave>, takes<retrieval::offered>, takes<moved>>;
 
 // ---- streams
 
-/// A user has stored a file here. A light node answers when a full one has the file, or none takes it.
-struct file_stored {
+/// A user waits until other nodes have a file. The answer is their number.
+struct want_copies {
   digest address;
   std::uint64_t size; ///< bytes
-  reply_promise<expected<digest, chunk_problem>> done;
+  /// Nothing: as many as a put needs, which is one on a light node, and none on a full one.
+  std::optional<std::size_t> copies;
+  bin_numbers last = {}; ///< see handover::file
+  reply_promise<expected<std::size_t, chunk_problem>> done = {};
 };
 struct get_sync_state {
   reply_promise<expected<sync_state, chunk_problem>> done;
 };
-using streams_handle = handle<takes<store_summary>, takes<file_stored>, takes<outlet>, takes<get_sync_state>,
+using streams_handle = handle<takes<store_summary>, takes<want_copies>, takes<outlet>, takes<get_sync_state>,
                               takes<handover::progress>>;
 
 struct deliveries_came {
@@ -134,7 +140,7 @@ using server_handle = handle<takes<server_input>, takes<upstream::serve>, takes<
 server_handle spawn_server(caf::actor_system& system, const node_context& context, const peer_id& peer,
                            const service_pointer& service);
 
-using syncer_handle = stream_taker::extend<takes<downstream::permit>>;
+using syncer_handle = stream_taker::extend<takes<downstream::permit>, takes<syncer::reassured>>;
 using syncer_owner = handle<takes<downstream::report>>;
 syncer_handle spawn_syncer(caf::actor_system& system, const node_context& context,
                            const downstream::plan& plan, const syncer_owner& owner,

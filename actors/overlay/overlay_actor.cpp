@@ -103,7 +103,10 @@ void hive_wiring::operator()(hive::save order) const {
 
 void hive_wiring::operator()(const hive::changed&) const {
   const auto& table = self->state.core->machine().table();
-  with.counters->connected = table.connected_count();
+  // Users who see that the node is connected must not be told that nobody has their file.
+  if (with.counters->connected.exchange(table.connected_count()) == 0 && table.connected_count() > 0)
+    for (const auto& watcher : *with.watchers)
+      send(self, watcher, view_answer{self->state.core->snapshot()});
   with.counters->known = table.known_count();
   if (with.counters->depth.exchange(table.depth()) != table.depth())
     send(self, with.files, providers::resized{});

@@ -37,7 +37,12 @@ inline std::optional<http_response> refused_upload(const http_request& asked) {
 template <class Then>
 auto or_refuse(http_reply reply, Then then) {
   return [reply = std::move(reply), then = std::move(then)](const auto& result) {
-    result ? then(*result) : reply(http_error(result.error().status, result.error().text));
+    if (result)
+      return then(*result);
+    auto refusal = http_error(result.error().status, result.error().text);
+    if (refusal.status == 503) // the node is busy, or a part of it restarts
+      refusal.headers.emplace_back("Retry-After", "1");
+    reply(std::move(refusal));
   };
 }
 /// The same, and the answer to a value is the JSON that `to_json` makes of it.
@@ -47,6 +52,15 @@ auto answer_with(const http_reply& reply, ToJson to_json) {
 }
 inline auto answer_done(const http_reply& reply) {
   return answer_with(reply, [](const auto&) { return "{}"; });
+}
+
+/// False if the parameter is missing. Nothing, after an answer, if it is neither true nor false.
+inline std::optional<bool> switch_in(const http_request& asked, const std::string& name,
+                                     const http_reply& reply) {
+  const auto value = asked.has_parameter(name) ? typed::parse_switch(asked.parameter(name)) : false;
+  if (!value)
+    reply(http_error(400, "write " + name + "=true or " + name + "=false"));
+  return value;
 }
 
 /// What stands for `*` in a path such as /api/v1/SERVICE/*/pin, as an id.

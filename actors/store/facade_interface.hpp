@@ -3,6 +3,7 @@
 // `links`, `store`, and the text `absent` for a node that runs without it.
 #pragma once
 
+#include "actors/store/check_report.hpp"
 #include "actors/store/orders_interface.hpp"
 #include "actors/store/upload_table.hpp"
 #include "messages/types/http.hpp"
@@ -32,11 +33,38 @@ void ask_for_user(const Service& service, arguments_of<Method> arguments,
 template <auto Method, class Service, class T, class Problem>
 void ask_for_user(const Service& service, arguments_of<Method> arguments,
                   std::function<void(expected<T, Problem>)> done) {
-  ask_for_user<Method>(service, std::move(arguments), std::move(done), [](const auto& user, auto result) {
-    if constexpr (std::is_same_v<T, std::monostate>)
-      user(T{});
-    else
-      user(*std::move(result));
+  ask_for_user<Method>(service, std::move(arguments), std::move(done),
+                       [](const auto& user, [[maybe_unused]] auto result) {
+                         if constexpr (std::is_same_v<T, std::monostate>)
+                           user(T{});
+                         else
+                           user(*std::move(result));
+                       });
+}
+
+/// Repeats the order `Method`, which frees some space on the disk, until there is no more. Other orders get
+/// their turn in between.
+template <auto Method, class Service, class T, class Problem>
+void free_space(const Service& service, bool thoroughly, std::function<void(expected<T, Problem>)> done,
+                T result) {
+  ask<Method>(service->store, {thoroughly}, service->links.caller, [=](const auto& has_more) {
+    if (!has_more)
+      return done(unexpected(Problem::of(has_more.error())));
+    *has_more ? free_space<Method>(service, thoroughly, done, result) : done(result);
+  });
+}
+
+/// Repeats the order `Method`, which verifies a part of the store, while `goes_on` returns true.
+template <auto Method, class Service, class Problem>
+void check_store(const Service& service, const check_report& so_far,
+                 std::function<bool(const check_report&)> goes_on,
+                 std::function<void(expected<check_report, Problem>)> done) {
+  ask<Method>(service->store, {so_far}, service->links.caller, [=](const auto& report) {
+    if (!report)
+      return done(unexpected(Problem::of(report.error())));
+    report->is_complete || (goes_on && !goes_on(*report))
+      ? done(*report)
+      : check_store<Method>(service, *report, goes_on, done);
   });
 }
 

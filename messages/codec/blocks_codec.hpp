@@ -46,7 +46,8 @@ part_ranges ranges_of(const std::vector<std::uint32_t>& numbers);
 /// How many parts these are.
 std::uint64_t count_of(const part_ranges& ranges);
 inline bool contains(const part_ranges& ranges, std::uint32_t number) {
-  return std::ranges::any_of(ranges, [&](const auto& range) { return number - range.first < range.count; });
+  return std::ranges::any_of(
+    ranges, [&](const auto& range) { return number >= range.first && number - range.first < range.count; });
 }
 
 enum class refusal : std::uint8_t {

@@ -133,7 +133,8 @@ private:
       auto& body = parser.get().body();
       body = {piece.data(), piece.size(), true};
       failed = await([&](auto done) {
-        http::async_read(socket_, buffer, parser, [done](error_code result, std::size_t) { done(result); });
+        http::async_read_some(socket_, buffer, parser,
+                              [done](error_code result, std::size_t) { done(result); });
       });
       const auto got = std::string_view{piece}.substr(0, piece.size() - body.size);
       if (passes && !got.empty())

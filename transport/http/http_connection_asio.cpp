@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace troupe::transport {
@@ -34,9 +35,19 @@ std::string_view view(beast::string_view text) {
 /// The body of a request, as the handler sees it.
 class request_body final : public http_body {
 public:
-  request_body(std::shared_ptr<http_core> core, std::weak_ptr<http_connection> from, std::uint64_t number)
-    : core_(std::move(core)), from_(std::move(from)), number_(number) {}
+  request_body(std::shared_ptr<http_core> core, std::weak_ptr<http_connection> from, std::uint64_t number,
+               const http_request& asked)
+    : core_(std::move(core)), from_(std::move(from)), number_(number) {
+    // Clients that send a file in chunks can announce its size in the second one.
+    for (const auto* field : {"content-length", "x-expected-entity-length"}) {
+      const auto text = asked.header(field);
+      if (std::uint64_t size = 0;
+          !size_ && std::from_chars(text.data(), text.data() + text.size(), size).ec == std::errc{})
+        size_ = size;
+    }
+  }
 
+  std::optional<std::uint64_t> known_size() const override { return size_; }
   void next(http_connection::take_piece take) override {
     const auto gone = unexpected(explained{"the connection was closed"});
     const auto posted = core_->post([from = from_, number = number_, take, gone] {
@@ -57,6 +68,7 @@ private:
   const std::shared_ptr<http_core> core_;
   const std::weak_ptr<http_connection> from_;
   const std::uint64_t number_;
+  std::optional<std::uint64_t> size_;
 };
 
 } // namespace
@@ -109,9 +121,11 @@ void http_connection::late() {
   if (phase_ != phase::answering)
     return close();
   if (take_)
-    refuse(408, "the body came too slowly");
-  else
-    refuse(503, "no answer in time; try again later");
+    return refuse(408, "the body came too slowly");
+  auto busy = http_error(503, "no answer in time; try again later");
+  if (asked_.method == "GET" || asked_.method == "HEAD") // other requests may still have their effect
+    busy.headers.emplace_back("Retry-After", "1");
+  respond(std::move(busy), false);
 }
 
 // ---- requests
@@ -187,7 +201,7 @@ void http_connection::call_handler(bool with_body) {
   const auto number = ++number_;
   auto asked = asked_;
   if (with_body)
-    asked.body = std::make_shared<request_body>(core_, weak_from_this(), number);
+    asked.body = std::make_shared<request_body>(core_, weak_from_this(), number, asked);
   const auto reply = [core = core_, weak = weak_from_this(), number](http_response response) {
     core->post([weak, number, response = std::move(response)]() mutable {
       // The answer is dropped if the time is up or the connection is closed.

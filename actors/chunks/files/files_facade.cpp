@@ -36,11 +36,14 @@ public:
 private:
   void begin() override {
     if (!pinned_)
-      order<&chunk_store::begin_upload>({ticket_, store::writer::owner});
+      order<&chunk_store::begin_upload>({ticket_, store::writer::owner, body_->known_size().value_or(0)});
     size_ > 0 ? skip(*pinned_, size_) : read();
   }
   chunk_problem unreadable(explained why) const override {
-    return {pinned_ ? 404u : 400u, std::move(why.text)};
+    using enum fetch_errc; // the errors of a body are only texts
+    const bool is_passing = std::ranges::any_of(std::array{too_late, busy, restarted},
+                                                [&](auto code) { return why.text == describe(code); });
+    return {!pinned_ ? 400u : is_passing ? 503u : 404u, std::move(why.text)};
   }
 
   /// Gets the intermediate chunks above the first batch, which have the addresses of those before it.
@@ -104,8 +107,20 @@ std::atomic<std::uint64_t> last_reader{0};
 /// otherwise chunk by chunk.
 class file_content final : public http_body, public std::enable_shared_from_this<file_content> {
 public:
-  file_content(service_pointer service, const digest& file, std::uint64_t first, std::uint64_t end)
-    : service_(std::move(service)), rest_{++last_reader, file, first, end} {}
+  file_content(service_pointer service, const digest& file, std::uint64_t first, std::uint64_t end,
+               bool is_probe = false)
+    : service_(std::move(service)), rest_{++last_reader, file, first, end} {
+    const auto from_peers = [others = service_, reader = rest_.reader](const auto& chunks, const auto& each) {
+      for (std::size_t place = 0; place < chunks.size(); ++place)
+        post(others->retrieval, want_chunk{chunks[place],
+                                           file_chunk_limit,
+                                           reader,
+                                           {others->links.caller, std::bind_front(each, place)},
+                                           true});
+    };
+    if (is_probe)
+      reader_ = std::make_shared<file_reader>(from_peers, file, first, end);
+  }
   ~file_content() override {
     if (service_)
       reader_ ? post(service_->retrieval, retrieval::leave{rest_.reader})
@@ -145,14 +160,37 @@ private:
   std::shared_ptr<file_reader> reader_; // null: the file comes as a stream
 };
 
+/// `found`: the copies of the file with the numbers in `wanted`, once they were waited for. The numbers are
+/// then read again, as the file may have been put again, removed or damaged meanwhile.
+void await_numbers(const service_pointer& service, want_copies wanted, std::optional<std::size_t> found,
+                   const files::answer<std::size_t>& done) {
+  store::ask<&chunk_store::last_numbers>(
+    service->store, {wanted.address}, service->links.caller, [=](const auto& last) {
+      if (!last)
+        return done(
+          unexpected(last.error() == store::store_errc::record_damaged
+                       ? chunk_problem{500, "a chunk of the file is damaged on the disk: put it again"}
+                       : chunk_problem::of(last.error())));
+      if (found && *last == wanted.last)
+        return done(*found);
+      auto next = wanted;
+      next.last = *last;
+      auto order = next;
+      order.done = {service->links.caller, [=](const auto& copies) {
+                      copies ? await_numbers(service, next, *copies, done) : done(copies);
+                    }};
+      post(service->streams, std::move(order));
+    });
+}
+
 } // namespace
 
 chunk_problem chunk_problem::of(store::store_errc why) {
   using enum store::store_errc;
   if (why == quota_exceeded)
-    return {507,
-            "the space for chunks is used up (free some with `troupe rm ADDRESS` for a file that was put or "
-            "pinned here, or raise chunks.quota_mb; without --data it is at most 1 GiB)"};
+    return {507, "the space for chunks is used up (free some with `troupe gc`, or with `troupe rm ADDRESS` "
+                 "for a file that was put or "
+                 "pinned here, or raise chunks.quota_mb; without --data it is at most 1 GiB)"};
   return {why == no_space ? 507u : why == restarted ? 503u : 500u, describe(why)};
 }
 
@@ -160,9 +198,7 @@ chunk_source running::source(const asker& by, duration within, std::uint64_t rea
   return [=, here = store, others = retrieval, known = filter](const std::vector<digest>& chunks,
                                                                const auto& each) {
     const auto ask_others = [=](std::size_t place, const digest& chunk) {
-      post(others, want_chunk{chunk, within, reader, {by, [each, place](found_chunk found) {
-                                                        each(place, std::move(found));
-                                                      }}});
+      post(others, want_chunk{chunk, within, reader, {by, std::bind_front(each, place)}});
     };
     std::vector<std::size_t> places;
     std::vector<digest> stored;
@@ -192,10 +228,25 @@ void files::put(std::shared_ptr<http_body> content, answer<digest> done) const {
   if (!admit(service_, done))
     return;
   const auto stored = [service = service_, done](const file_upload::outcome& file) {
-    file ? post(service->streams, file_stored{file->address, file->size, {service->links.caller, done}})
+    file ? post(service->streams, want_copies{file->address,
+                                              file->size,
+                                              {},
+                                              {},
+                                              {service->links.caller,
+                                               [done, file](const auto& copies) {
+                                                 done(copies.map([&](auto) { return file->address; }));
+                                               }}})
          : done(unexpected(file.error()));
   };
   std::make_shared<file_upload>(service_, std::move(content), stored)->start();
+}
+
+void files::await_copies(const digest& file, std::size_t copies, answer<std::size_t> done) const {
+  if (!admit(service_, done))
+    return;
+  find(file, [service = service_, file, copies, done](const expected<std::uint64_t, chunk_problem>& size) {
+    size ? await_numbers(service, {file, *size, copies}, std::nullopt, done) : done(unexpected(size.error()));
+  });
 }
 
 void files::find(const digest& file, answer<std::uint64_t> done) const {
@@ -240,15 +291,39 @@ void files::unpin(const digest& file, answer<std::monostate> done) const {
 }
 
 void files::remove(const digest& file, answer<std::monostate> done) const {
-  ask_for_user<&chunk_store::remove>(service_, {file}, std::move(done), [](const auto& user, auto was_kept) {
-    *was_kept ? user(std::monostate{})
-              : user(unexpected(chunk_problem{
-                  404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
-  });
+  ask_for_user<&chunk_store::remove>(
+    service_, {file}, std::move(done), [service = service_](const auto& user, auto was_kept) {
+      // The user does not wait for this. If it fails, the store tries again, and logs why.
+      store::free_space<&chunk_store::free_space>(service, false, answer<int>{[](const auto&) {}}, 0);
+      *was_kept ? user(std::monostate{})
+                : user(unexpected(chunk_problem{
+                    404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
+    });
 }
 
 void files::status(answer<store_state> done) const {
   ask_for_user<&chunk_store::status>(service_, {}, std::move(done));
+}
+
+void files::list(const std::optional<digest>& only, answer<std::vector<kept_file>> done) const {
+  ask_for_user<&chunk_store::kept_files>(service_, {only}, std::move(done));
+}
+
+void files::collect_garbage(bool all, answer<std::uint64_t> done) const {
+  ask_for_user<&chunk_store::collect_garbage>(
+    service_, {all}, std::move(done), [service = service_](const auto& user, auto freed) {
+      store::free_space<&chunk_store::free_space>(service, true, user, *freed);
+    });
+}
+
+void files::check(std::function<bool(const store::check_report&)> goes_on,
+                  answer<store::check_report> done) const {
+  if (admit(service_, done))
+    store::check_store<&chunk_store::check_some>(service_, {}, std::move(goes_on), done);
+}
+
+std::shared_ptr<http_body> files::read_from_peers(const digest& file) const {
+  return std::make_shared<file_content>(service_, file, 0, ~std::uint64_t{0}, true);
 }
 
 void files::streams(answer<sync_state> done) const {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What users see of the chunks: HTTP routes and console commands.
 #include "actors/chunks/exchange_interface.hpp"
-#include "actors/runtime/served_file.hpp"
+#include "actors/store/upkeep_interface.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/typed_text.hpp"
@@ -9,10 +9,14 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <charconv>
+
 namespace troupe::chunks {
 namespace {
 
 namespace json = boost::json;
+
+constexpr std::size_t copies_max = 32;
 
 std::string state_json(const store_state& stored, const sync_state& now) {
   json::array pinned;
@@ -70,22 +74,102 @@ void ask_state(const files& of, std::string (*describe)(const store_state&, cons
   });
 }
 
+/// 0 if the parameter is missing. Nothing, after an answer, if it is not a valid number.
+std::optional<std::size_t> copies_in(const http_request& asked, const http_reply& reply) {
+  const auto text = typed::trimmed(asked.parameter("copies"));
+  std::size_t copies = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), copies);
+  if (!asked.has_parameter("copies") ||
+      (error == std::errc{} && end == text.data() + text.size() && copies <= copies_max))
+    return copies;
+  reply(http_error(400, fmt::format("copies must be a number from 0 to {}", copies_max)));
+  return std::nullopt;
+}
+
 void put_file(const files& of, const http_request& asked, const http_reply& reply) {
   if (auto why = refused_upload(asked))
     return reply(*std::move(why));
-  const auto pin = asked.has_parameter("pin") ? typed::parse_switch(asked.parameter("pin")) : false;
-  if (!pin)
-    return reply(http_error(400, "write pin=true or pin=false"));
+  const auto pins = switch_in(asked, "pin", reply);
+  const auto copies = pins ? copies_in(asked, reply) : std::nullopt;
+  if (!copies)
+    return;
   const auto body = asked.body ? asked.body : whole_body("");
   body->allow(UINT64_MAX);
-  of.put(body, or_refuse(reply, [of, pins = *pin, reply](const digest& file) {
-           const auto told = fmt::format(R"({{"address":"{}"}})", to_hex(file));
-           pins ? of.pin(file, answer_with(reply, [told](auto) { return std::string{told}; }))
-                : reply(json_response(told));
-         }));
+  of.put(body, [=](const expected<digest, chunk_problem>& file) {
+    if (!file) // without Retry-After: a light node has tried for long enough
+      return reply(http_error(file.error().status, file.error().text));
+    const auto tell = [reply, address = to_hex(*file)](const auto& how) {
+      json::object answer{{"address", address}}; // the file is stored in any case
+      if (!how)
+        answer["error"] = how.error().text;
+      reply({how ? 200 : how.error().status, "application/json", json::serialize(answer) + "\n"});
+    };
+    const auto spread = [=](const expected<std::uint64_t, chunk_problem>& pinned) {
+      pinned && *copies > 0 ? of.await_copies(*file, *copies, tell) : tell(pinned);
+    };
+    *pins ? of.pin(*file, spread) : spread(0);
+  });
 }
 
-void get_file(const files& of, const digest& file, const http_reply& reply) {
+json::object file_json(const kept_file& file) {
+  return {{"address", to_hex(file.address)},
+          {"size", file.size ? json::value(*file.size) : json::value(nullptr)},
+          {"pinned", file.is_pinned},
+          {"complete", file.is_complete},
+          {"only_here", file.only_here}};
+}
+
+void list_files(const files& of, const http_reply& reply) {
+  of.status(or_refuse(reply, [of, reply](const store_state& stored) {
+    of.list(std::nullopt,
+            answer_with(reply, [used = stored.used, quota = stored.quota](const std::vector<kept_file>& all) {
+              json::array listed;
+              for (const auto& file : all)
+                listed.push_back(file_json(file));
+              return json::serialize(
+                json::object{{"files", std::move(listed)}, {"used", used}, {"quota", quota}});
+            }));
+  }));
+}
+
+void describe_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
+  of.list(file, or_refuse(reply, [reply](const std::vector<kept_file>& found) {
+            reply(found.empty() ? http_error(404, "the file was not put or pinned on this node (`troupe "
+                                                  "check ADDRESS` tells whether other nodes have it)")
+                                : json_response(json::serialize(file_json(found.front()))));
+          }));
+}
+
+void await_copies(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
+  const auto copies = copies_in(asked, reply);
+  if (!copies)
+    return;
+  const auto tell_left = [of, file](const job::reporter& report) {
+    of.list(file, [report](const auto& found) {
+      if (found && !found->empty() && found->front().only_here > 0)
+        report.progress(fmt::format(R"({{"left":{}}})", found->front().only_here));
+    });
+  };
+  const auto report = job::start(of.service()->links.caller, reply, tell_left);
+  of.await_copies(file, *copies,
+                  report.outcome([](std::size_t found) { return fmt::format(R"({{"copies":{}}})", found); }));
+}
+
+/// Reads the rest of the content while the client waits.
+void drain(const std::shared_ptr<http_body>& content, std::uint64_t size, const job::reporter& report) {
+  content->next([=](const expected<std::string, explained>& piece) {
+    if (!piece || piece->empty())
+      store::availability(report)(piece.map([](const auto&) {}));
+    else if (report.progress(fmt::format(R"({{"checked":{}}})", size + piece->size())))
+      drain(content, size + piece->size(), report);
+  });
+}
+
+void check_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
+  drain(of.read_from_peers(file), 0, job::start(of.service()->links.caller, reply));
+}
+
+void get_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
   of.find(file, or_refuse(reply, [of, file, reply](std::uint64_t size) {
             auto answer =
               served_file(to_hex(file),
@@ -95,28 +179,35 @@ void get_file(const files& of, const digest& file, const http_reply& reply) {
           }));
 }
 
-/// Answers when the file is found. A large one needs more time than a request may take.
-void pin_file(const files& of, const digest& file, const http_reply& reply) {
-  of.find(file, or_refuse(reply, [of, file, reply](std::uint64_t) {
+/// Without `wait`, it answers when the file is found.
+void pin_file(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
+  const auto waits = switch_in(asked, "wait", reply);
+  if (!waits)
+    return;
+  of.find(file, or_refuse(reply, [=](std::uint64_t) {
+            if (*waits)
+              return of.pin(file,
+                            job::start(of.service()->links.caller, reply).outcome([](auto) { return "{}"; }));
             of.pin(file, [](const auto&) {}); // the list of pinned files shows it
             reply({202, "application/json", "{}"});
           }));
 }
 
 template <void (files::*Change)(const digest&, files::answer<std::monostate>) const>
-void change_file(const files& of, const digest& file, const http_reply& reply) {
+void change_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
   (of.*Change)(file, answer_done(reply));
 }
 
 /// Makes a handler of requests whose path has an address in its second segment.
-http_handler with_file(const files& of, void (*serve)(const files&, const digest&, const http_reply&)) {
+http_handler with_file(const files& of,
+                       void (*serve)(const files&, const digest&, const http_request&, const http_reply&)) {
   return [of, serve](const http_request& asked, const http_reply& reply) {
     const auto address = from_hex(address_in_path(asked.path));
     digest file{};
     if (!address || address->size() != file.size())
       return reply(http_error(400, "the address of a file has 64 hexadecimal digits"));
     std::ranges::copy(*address, file.begin());
-    serve(of, file, reply);
+    serve(of, file, asked, reply);
   };
 }
 
@@ -128,14 +219,23 @@ std::vector<api_route> chunk_routes(const files& of) {
   };
   const auto put = [of](const http_request& asked, const http_reply& reply) { put_file(of, asked, reply); };
   // A name is allowed, as for other files, but those in the overlay do not keep it.
-  const std::vector<std::string> parameters{"pin", "name"};
-  return {{"", state},
-          {.path = "", .serve = put, .method = "POST", .parameters = parameters},
-          {.path = "/*", .serve = put, .method = "PUT", .parameters = parameters}, // for `curl -T FILE URL/`
-          {"/*", with_file(of, get_file)},
-          {"/*", with_file(of, change_file<&files::remove>), "DELETE"},
-          {"/*/pin", with_file(of, pin_file), "POST"},
-          {"/*/pin", with_file(of, change_file<&files::unpin>), "DELETE"}};
+  const std::vector<std::string> parameters{"pin", "copies", "name"};
+  std::vector<api_route> routes{
+    {"", state},
+    {"/files", [of](const http_request&, const http_reply& reply) { list_files(of, reply); }},
+    {.path = "", .serve = put, .method = "POST", .parameters = parameters},
+    {.path = "/*", .serve = put, .method = "PUT", .parameters = parameters}, // for `curl -T FILE URL/`
+    {"/*", with_file(of, get_file)},
+    {"/*", with_file(of, change_file<&files::remove>), "DELETE"},
+    {"/*/status", with_file(of, describe_file)},
+    {"/*/check", with_file(of, check_file), "POST"},
+    {.path = "/*/copies", .serve = with_file(of, await_copies), .method = "POST", .parameters = {"copies"}},
+    {.path = "/*/pin", .serve = with_file(of, pin_file), .method = "POST", .parameters = {"wait"}},
+    {"/*/pin", with_file(of, change_file<&files::unpin>), "DELETE"}};
+  for (const auto* name : {"/files", "/gc", "/check"}) // a file may have the name of a route
+    routes.push_back({.path = name, .serve = put, .method = "PUT", .parameters = parameters});
+  store::add_upkeep_routes(routes, of, of.service()->links.caller);
+  return routes;
 }
 
 std::vector<console_command> chunk_commands(const files& of) {

@@ -62,7 +62,7 @@ void fetch::handle(const answered& what, time_point now) {
     return;
   const auto& asked = answer.mapped();
   if (what.chunk) {
-    effects_.push(measured{now - asked.since});
+    effects_.push(measured{now - asked.since, asked.to});
     for (const auto& [who, one] : waiters_)
       effects_.push(found{who, *what.chunk});
     waiters_.clear();
@@ -71,6 +71,15 @@ void fetch::handle(const answered& what, time_point now) {
   if (asked.proximity != has_chunk)
     ++refusals_;
   ask_again_at_ = now;
+  go_on(now);
+}
+
+void fetch::handle(const progress& news, time_point now) {
+  if (std::ranges::none_of(open_, [&](const auto& open) { return open.second.to == news.by; }))
+    return;
+  ask_again_at_ = std::max(ask_again_at_, now + progress_within / 2);
+  for (auto& [who, waiter] : waiters_)
+    waiter.until = std::max(waiter.until, now + progress_within);
   go_on(now);
 }
 

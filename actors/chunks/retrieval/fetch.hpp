@@ -29,6 +29,9 @@ public:
   /// A fetch that has found nothing stays for this time, and says so to other nodes at once.
   static constexpr duration remembered = std::chrono::seconds{1};
 
+  /// After `progress`, those who wait get at least this time, and no other node is asked for half of it.
+  static constexpr duration progress_within = std::chrono::seconds{8};
+
   // ---- inputs
   struct wait {
     std::uint64_t who; ///< chosen by the caller, unique in this fetch
@@ -48,6 +51,11 @@ public:
   struct answered {
     std::uint64_t id;
     std::optional<bytes> chunk; ///< nothing: not found
+  };
+  /// The peer has just sent a chunk that was requested before this one, or with it. So if it is asked, its
+  /// answer may only wait behind others on a slow link.
+  struct progress {
+    peer_id by;
   };
   /// The peer has sent a false chunk, or has left. Also the answer to a request that could not be sent.
   struct failed {
@@ -80,6 +88,7 @@ public:
   /// shorter.
   struct measured {
     duration latency;
+    peer_id by = {};
   };
   using effect = std::variant<arm, cancel, request, cancelled, found, missed, over, measured>;
 
@@ -93,6 +102,7 @@ public:
   void handle(const leave& what, time_point now);
   void handle(const offered& what, time_point now);
   void handle(const answered& what, time_point now);
+  void handle(const progress& news, time_point now);
   void handle(const failed& what, time_point now);
   void handle(const moved& what, time_point now);
   void expire(timer_id timer, time_point now);

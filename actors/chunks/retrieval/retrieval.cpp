@@ -11,9 +11,9 @@ namespace troupe::chunks {
 // ---- those who wait
 
 void retrieval::handle(const want& order, time_point now) {
-  if (const auto known = recent_.find(order.chunk); known != recent_.end())
+  if (const auto known = recent_.find(order.chunk); known != recent_.end() && !order.is_probe)
     return effects_.push(answer{order.id, known->second});
-  add(order.chunk, {{}, order.within, order.id, order.reader}, now);
+  add(order.chunk, {{}, order.within, order.id, order.reader, order.is_probe}, now);
 }
 
 void retrieval::add(const digest& chunk, waiter who, time_point now) {
@@ -80,7 +80,7 @@ bool retrieval::handle(const looked_up& found, time_point now) {
     return false;
   const auto* const origin = around_->place_of(peer);
   const fetch::wait how{0, {}, origin ? std::optional{*origin} : std::nullopt, request->hops()};
-  add(address_in(*request), {how, forwarded_within, 0, 0, request_key{peer, request->id()}}, now);
+  add(address_in(*request), {how, forwarded_within, 0, 0, false, request_key{peer, request->id()}}, now);
   return true;
 }
 
@@ -106,6 +106,7 @@ void retrieval::look_for(const digest& chunk) {
 retrieval::plan retrieval::handle(const starting& next, time_point now) {
   auto& open = fetches_.at(next.chunk);
   by_id_.erase(std::exchange(open.first_id, next_id_ += fetch::asked_max));
+  open.started_at = now;
   by_id_.emplace(open.first_id, next.chunk);
   plan first{fetch{next.chunk, around_, times_.patience(), open.first_id}, {}};
   for (const auto& key : waiting_for(next.chunk)) {
@@ -137,14 +138,34 @@ std::string retrieval::fetch_of(std::uint64_t request) const {
   return after == by_id_.begin() ? std::string{} : fetches_.at(std::prev(after)->second).key;
 }
 
-void retrieval::handle(const report& told, time_point) {
+void retrieval::handle(const report& told, time_point now) {
   std::visit(overloaded{[&](const fetch::found& found) { end_wait({told.chunk, found.who}, found.chunk); },
                         [&](const fetch::missed& missed) {
                           end_wait({told.chunk, missed.who}, unexpected(missed.why));
                         },
-                        [&](const fetch::measured& measured) { times_.add(measured.latency); },
+                        [&](const fetch::measured& measured) { note_answer(told.chunk, measured, now); },
                         [&](const fetch::over& over) { end_fetch(told.chunk, over.chunk); }},
              told.news);
+}
+
+/// A transfer only fails when it makes no progress. Each fetch has a limited number of earlier ones, so a
+/// peer cannot keep it waiting for ever.
+void retrieval::note_answer(const digest& chunk, const fetch::measured& timing, time_point now) {
+  constexpr std::chrono::milliseconds slow{200};
+  constexpr std::chrono::seconds together{1}; // fetches that start within this time may ask in any order
+  times_.add(timing.latency);
+  const auto open = fetches_.find(chunk);
+  if (open == fetches_.end())
+    return;
+  open->second.is_kept =
+    std::ranges::any_of(waiting_for(chunk), [&](const auto& key) { return !waiters_.at(key).is_probe; });
+  if (timing.latency < slow)
+    return;
+  std::erase_if(progress_told_, [&](const auto& told) { return now - told.second >= together; });
+  if (progress_told_.emplace(timing.by, now).second)
+    for (const auto& [address, later] : fetches_)
+      if (later.started_at + together >= open->second.started_at)
+        tell(address, fetch::progress{timing.by});
 }
 
 /// Those who still wait have come when the fetch was already over.
@@ -157,11 +178,11 @@ void retrieval::end_fetch(const digest& address, const std::optional<bytes>& chu
   if (chunk) {
     for (const auto& who : waiting_for(address))
       end_wait(who, *chunk);
-    if (recent_.emplace(address, *chunk).second)
+    if (gone.mapped().is_kept && recent_.emplace(address, *chunk).second)
       recent_order_.push_back(address);
     for (; recent_order_.size() > recent_max; recent_order_.pop_front())
       recent_.erase(recent_order_.front());
-    effects_.push(retrieved{address, *chunk, is_responsible(*around_, address)});
+    effects_.push(retrieved{address, *chunk, gone.mapped().is_kept && is_responsible(*around_, address)});
   }
   look_for(address);
   for (; !queued_.empty() && fetches_.size() < fetches_max; queued_.pop_front())

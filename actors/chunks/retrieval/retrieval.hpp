@@ -25,6 +25,7 @@ public:
     digest chunk;
     duration within;          ///< without progress
     std::uint64_t reader = 0; ///< for `leave`
+    bool is_probe = false;    ///< the chunk must come from another node now, and is not kept
   };
   /// Cancels what this reader has wanted. The answers are errors.
   struct leave {
@@ -61,7 +62,7 @@ public:
   };
   struct tell_fetch {
     std::string key;
-    std::variant<fetch::wait, fetch::leave, fetch::offered, moved> input;
+    std::variant<fetch::wait, fetch::leave, fetch::offered, fetch::progress, moved> input;
   };
   struct answer {
     std::uint64_t id;
@@ -109,11 +110,14 @@ private:
     duration within;
     std::uint64_t user = 0; ///< the id of the answer
     std::uint64_t reader = 0;
+    bool is_probe = false;
     std::optional<request_key> request = {}; ///< if a peer waits
   };
   struct open_fetch {
     std::string key;
     std::uint64_t first_id = 0; ///< of its requests; 0: it has not started yet
+    time_point started_at = {};
+    bool is_kept = false; ///< somebody wants the chunk who does not only probe
   };
 
   void add(const digest& chunk, waiter who, time_point now);
@@ -121,6 +125,7 @@ private:
   void tell(const digest& chunk, decltype(tell_fetch::input) input);
   std::vector<waiter_key> waiting_for(const digest& chunk) const;
   void end_wait(const waiter_key& who, found_chunk chunk);
+  void note_answer(const digest& chunk, const fetch::measured& timing, time_point now);
   void end_fetch(const digest& address, const std::optional<bytes>& chunk);
 
   std::shared_ptr<const surroundings> around_ = std::make_shared<surroundings>();
@@ -132,6 +137,7 @@ private:
   std::map<request_key, waiter_key> requests_;
   std::map<digest, bytes> recent_;
   std::deque<digest> recent_order_;
+  std::map<peer_id, time_point> progress_told_;
   std::uint64_t last_waiter_ = 0;
   std::uint64_t next_id_ = 0;
   effect_queue<effect> effects_;

@@ -151,7 +151,8 @@ retrieval_inside::behavior_type retrieval_actor(retrieval_pointer self, node_con
     },
     [&state](const want_chunk& order) {
       state.users.emplace(++state.last_user, order.done);
-      state.core->feed(retrieval::want{state.last_user, order.chunk, order.within, order.reader});
+      state.core->feed(
+        retrieval::want{state.last_user, order.chunk, order.within, order.reader, order.is_probe});
     },
     [&core](const retrieval::leave& reader) { core.feed(reader); },
     [&core](const retrieval::offered& offer) { core.feed(offer); },

@@ -3,7 +3,7 @@
 
 #include "actors/overlay/address.hpp"
 #include "messages/codec/chunks_codec.hpp"
-#include "messages/codec/packed.hpp"
+#include "messages/coding/file_tree.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -14,7 +14,6 @@ namespace {
 using store::store_errc;
 using store::writer;
 
-constexpr std::uint64_t reserved_ahead = 65'536; // numbers; the disk syncs once for so many chunks of a bin
 constexpr auto all_chunks = group_table::all_chunks;
 
 /// Stops at the first error.
@@ -38,11 +37,10 @@ store_result<std::shared_ptr<chunk_store>> chunk_store::open(std::shared_ptr<sto
   const std::shared_ptr<chunk_store> opened{new chunk_store{values, self, std::move(filter)}};
   const auto before = values->size();
   auto done = values->remove_undeclared().and_then([&] { return opened->load(); }); // interrupted uploads
-  if (done && (opened->epoch_ == 0 || !complete)) {
-    opened->epoch_ += random | 1; // differs from the one before
-    done = opened->note_loss().and_then([&] { return opened->groups_.check_pins(true); });
+  if (done && (opened->ledger_.epoch() == 0 || !complete)) {
+    done = opened->ledger_.renew_epoch(random).and_then([&] { return opened->groups_.check_pins(true); });
   } else if (done && values->size() < before) {
-    done = opened->note_loss();
+    done = opened->ledger_.note_loss();
   }
   if (!done && done.error() != store_errc::no_space) // the owner needs the node to free space
     return unexpected(done.error());
@@ -54,37 +52,14 @@ store_result<> chunk_store::load() {
   if (!collections)
     return unexpected(collections.error());
   groups_.load(*collections);
-  for (const auto& [id, expires, content] : *collections) {
-    unpacker fields{content};
-    if (id[0] == state_kind) {
-      epoch_ = fields.u64();
-      for (auto* numbers : {&reserved_, &losses_})
-        std::ranges::generate(*numbers, [&] { return fields.u64(); });
-      depth_ = std::min<std::size_t>(fields.u64(), bins - 1);
-    } else if (id[0] == progress_kind) {
+  for (const auto& [id, expires, content] : *collections)
+    if (id[0] == state_kind)
+      ledger_.load(content);
+    else if (id[0] == progress_kind)
       progress_.load(id);
-    }
-  }
-  newest_ = reserved_;
-  for (const auto& [at, group] : groups_.all()) // the state may be lost
-    newest_[at.first] = std::max(newest_[at.first], group.last);
+  for (const auto& [at, group] : groups_.all())
+    ledger_.note_number(at.first, group.last);
   return values_->each_key([this](const digest& address) { filter_->add(address); });
-}
-
-store_result<> chunk_store::save() {
-  packer fields;
-  fields.u64(epoch_);
-  for (const auto* numbers : {&reserved_, &losses_})
-    for (const auto number : *numbers)
-      fields.u64(number);
-  fields.u64(depth_);
-  return values_->declare({{state_kind}, 0, fields.take()});
-}
-
-/// No earlier progress counts any more, so peers offer everything again.
-store_result<> chunk_store::note_loss() {
-  losses_.back() = std::ranges::max(losses_) + 1; // the node is always responsible for this bin
-  return save();
 }
 
 // ---- reading
@@ -104,7 +79,7 @@ store_result<std::vector<bytes>> chunk_store::read(const std::vector<digest>& ad
 
 store_result<listed_chunks> chunk_store::list(std::size_t bin, std::uint64_t first, std::uint64_t last,
                                               std::size_t count) {
-  const auto newest = newest_.at(bin);
+  const auto newest = ledger_.newest().at(bin);
   first = std::max<std::uint64_t>(first == 0 && last == 0 ? newest : first, 1);
   return groups_.list(bin, first, last == 0 ? newest : std::min(last, newest), count)
     .map([&](listed_chunks found) {
@@ -115,38 +90,44 @@ store_result<listed_chunks> chunk_store::list(std::size_t bin, std::uint64_t fir
 }
 
 store_result<store_state> chunk_store::status() {
-  store_state state{values_->size(), values_->used(), values_->quota(), deleted_, 0, {}};
-  for (std::size_t bin = 0; bin < bins; ++bin) {
-    const auto begin = groups_.all().lower_bound({bin, 0});
-    for (auto at = groups_.all().lower_bound({bin + 1, 0});
-         at != begin && (--at)->second.last > copied_[bin];)
-      if (at->second.use != role::spare)
-        state.only_here += at->second.last - std::max(copied_[bin], at->first.second - 1);
-  }
-  state.only_here = std::min(state.only_here, state.chunks); // a chunk can have several numbers
+  const auto only_here =
+    std::min(groups_.count_above(copied_), values_->size()); // a chunk can have several numbers
+  store_state state{values_->size(), values_->used(), values_->quota(), deleted_, only_here, {}};
   for (const auto& [root, pin] : groups_.pins())
     state.pinned.push_back({root, pin.chunks == all_chunks, !pin.upload.expired()});
   return state;
 }
 
+store_result<std::vector<kept_file>> chunk_store::kept_files(const std::optional<digest>& only) {
+  std::set<digest> addresses;
+  const auto take_keys = [&](const auto& map) {
+    for (auto at = only ? map.find(*only) : map.begin(); at != map.end() && (!only || at->first == *only);
+         ++at)
+      addresses.insert(at->first);
+  };
+  take_keys(groups_.by_file());
+  take_keys(groups_.pins());
+  std::vector<kept_file> files;
+  return for_all(addresses,
+                 [&](const digest& file) {
+                   return read({file}).map([&](const std::vector<bytes>& root) {
+                     const auto size = checked_span(root.front());
+                     const auto pin = groups_.pins().find(file);
+                     const bool is_pinned = pin != groups_.pins().end();
+                     files.push_back({file, size ? std::optional{*size} : std::nullopt, is_pinned,
+                                      !is_pinned || pin->second.chunks == all_chunks,
+                                      groups_.count_above(copied_, file)});
+                   });
+                 })
+    .map([&] { return std::move(files); });
+}
+
 store_summary chunk_store::summary() const {
-  const auto losses = std::ranges::max(std::span{losses_}.subspan(depth_));
-  return {epoch_, newest_, depth_, losses, values_->forgotten(), values_->quota()};
+  return {ledger_.epoch(),      ledger_.newest(), ledger_.depth(), ledger_.latest_loss(ledger_.depth()),
+          values_->forgotten(), values_->quota()};
 }
 
 // ---- adding
-
-/// Returns the first one. Peers remember numbers, so these are never used again, even after a power cut.
-store_result<std::uint64_t> chunk_store::take_numbers(std::size_t bin, std::size_t count) {
-  if (const auto before = reserved_[bin]; newest_[bin] + count > before) {
-    reserved_[bin] = newest_[bin] + count + reserved_ahead;
-    if (const auto done = save().and_then([&] { return sync(); }); !done) {
-      reserved_[bin] = before;
-      return unexpected(done.error());
-    }
-  }
-  return std::exchange(newest_[bin], newest_[bin] + count) + 1;
-}
 
 /// Lists chunks in new groups, and stores the data that is missing. The groups of an upload only take a
 /// number for their id, and are not declared yet: if the node ends, they are deleted when it starts again.
@@ -164,7 +145,7 @@ store_result<> chunk_store::add(std::span<const store::value_store::value> chunk
     for (std::span rest{by_bin[bin]}; !rest.empty();) {
       const auto some = rest.first(std::min(rest.size(), group_table::chunks_max));
       rest = rest.subspan(some.size());
-      const auto first = take_numbers(bin, upload ? 1 : some.size());
+      const auto first = ledger_.take_numbers(bin, upload ? 1 : some.size());
       if (!first)
         return unexpected(first.error());
       const auto id = group_table::id_for({bin, *first});
@@ -174,7 +155,7 @@ store_result<> chunk_store::add(std::span<const store::value_store::value> chunk
         upload->groups.emplace_back(id, some.size());
         upload->bytes += values_->used() - std::min(used, values_->used());
       } else if (done) {
-        done = groups_.save({bin, *first}, {id, newest_[bin], use, file});
+        done = groups_.save({bin, *first}, {id, ledger_.newest()[bin], use, file});
       }
       if (!done) {
         values_->discard(id);
@@ -208,8 +189,8 @@ store_result<std::vector<bool>> chunk_store::find_missing(const std::vector<dige
       rely_on(addresses[i]);
   }
   auto done = upload ? add_to_upload(upload, found) : store_result<>{};
-  if (done && found.chunks.size() < addresses.size())
-    done = make_room(excess(chunk_data_max), writer::peer);
+  if (done && found.chunks.size() < addresses.size()) // before the peer sends them
+    done = make_room(lack_for_peer(chunk_data_max), writer::peer);
   return done.map([&] { return std::move(missing); });
 }
 
@@ -225,7 +206,7 @@ store_result<> chunk_store::put(const chunk_batch& batch) {
   }
   if (missing.empty())
     return {};
-  return make_room(excess(size), writer::peer).and_then([&] {
+  return make_room(lack_for_peer(size), writer::peer).and_then([&] {
     return add(missing, role::held, {}, nullptr);
   });
 }
@@ -234,14 +215,13 @@ store_result<stream_progress> chunk_store::find_progress(const digest& stream, s
   return progress_.find(stream).map([&, losses = summary().losses](const auto& found) {
     return found && found->epoch == epoch && found->losses >= losses
              ? *found
-             : stream_progress{epoch, std::ranges::max(losses_)};
+             : stream_progress{epoch, ledger_.latest_loss()};
   });
 }
 
 store_result<> chunk_store::set_depth(std::size_t depth, bool serves) {
   serves_ = serves;
-  const auto before = std::exchange(depth_, std::min(depth, bins - 1));
-  return depth_ == before ? store_result<>{} : save();
+  return ledger_.set_depth(depth);
 }
 
 store_result<> chunk_store::set_copies(const bin_numbers& copied, const bin_numbers& safe) {
@@ -252,7 +232,12 @@ store_result<> chunk_store::set_copies(const bin_numbers& copied, const bin_numb
 
 // ---- uploads
 
-store_result<> chunk_store::begin_upload(const ticket& upload, writer by) {
+store_result<> chunk_store::begin_upload(const ticket& upload, writer by, std::uint64_t size) {
+  // If deleting is not enough, the upload may still succeed, as some of its chunks may be stored already.
+  if (const auto needed = size + size / 16, room = values_->room(by); needed > room)
+    if (const auto done = make_room(needed - room, by, excess(size));
+        !done && done.error() != store_errc::quota_exceeded)
+      return done;
   open_upload begun{by}; // it may outlast the others, and be the last to have a chunk that a peer relies on
   uploads_.each([&](const open_upload& other) { begun.is_relied_on |= other.is_relied_on; });
   uploads_.begin(upload, begun);
@@ -271,9 +256,10 @@ store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batc
     unfinished_->add(chunk.key); // also if it is stored, as its other groups may be deleted meanwhile
   }
   // The owner's upload may exceed the quota until it is finished.
-  auto done = make_room(open->by == writer::peer && size > 0 ? excess(size) : 0, writer::peer).and_then([&] {
-    return add(batch.chunks, role::own, {}, open);
-  });
+  auto done =
+    make_room(open->by == writer::peer && size > 0 ? lack_for_peer(size) : 0, writer::peer).and_then([&] {
+      return add(batch.chunks, role::own, {}, open);
+    });
   if (done && open->bytes > values_->quota())
     done = unexpected(store_errc::quota_exceeded);
   if (!done)
@@ -298,8 +284,8 @@ store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
   std::vector<place> published;
   const auto number = [&](const std::pair<digest, std::size_t>& staged) {
     const std::size_t bin = staged.first[1];
-    return take_numbers(bin, staged.second).and_then([&](std::uint64_t first) {
-      const auto saved = groups_.save({bin, first}, {staged.first, newest_[bin], role::own, file});
+    return ledger_.take_numbers(bin, staged.second).and_then([&](std::uint64_t first) {
+      const auto saved = groups_.save({bin, first}, {staged.first, ledger_.newest()[bin], role::own, file});
       return saved.map([&] { published.emplace_back(bin, first); });
     });
   };
@@ -307,6 +293,8 @@ store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
   // What cannot be removed stays in the list of files, so nothing is lost. settle() deletes the rest.
   const auto removed =
     for_all(done ? earlier : published, [&](const place& at) { return groups_.remove(at); });
+  if (!done && upload.is_relied_on) // as in settle()
+    static_cast<void>(ledger_.note_loss());
   if (done || !removed)
     upload.groups.erase(upload.groups.begin(), upload.groups.begin() + std::ssize(published));
   upload.bytes = 0;
@@ -325,7 +313,8 @@ store_result<bool> chunk_store::remove(const digest& file) {
   std::vector<place> held, unneeded;
   if (known != groups_.by_file().end())
     for (const auto& at : known->second) // peers would send those again that belong here
-      (serves_ && at.first >= depth_ && groups_.all().at(at).last <= copied_[at.first] ? held : unneeded)
+      (serves_ && at.first >= ledger_.depth() && groups_.all().at(at).last <= copied_[at.first] ? held
+                                                                                                : unneeded)
         .push_back(at);
   return groups_.drop_pin(file)
     .and_then([&] { return delete_groups(unneeded); })
@@ -342,16 +331,21 @@ std::uint64_t chunk_store::excess(std::uint64_t coming) {
   return std::max(values_->used() + coming, values_->quota()) - values_->quota();
 }
 
+/// The same, or by how many a peer would go into the reserve of the disk, if that is more.
+std::uint64_t chunk_store::lack_for_peer(std::uint64_t coming) {
+  return std::max(excess(coming), coming - std::min(coming, values_->room(writer::peer)));
+}
+
 /// Whether a group belongs on other nodes, and has got there. They are closer to its chunks than this node,
 /// so they never rely on this one in turn.
 bool chunk_store::is_passed_on(const place& at) const {
-  return at.first < depth_ && groups_.all().at(at).last <= safe_[at.first];
+  return at.first < ledger_.depth() && groups_.all().at(at).last <= safe_[at.first];
 }
 
-/// Frees so many bytes, and a tenth of the quota if that is possible, too. If it cannot, it deletes nothing.
-/// Chunks that belong on this node only give way to its owner, or neighbours that are all full would delete
-/// the same ones.
-store_result<> chunk_store::make_room(std::uint64_t bytes, writer by) {
+/// Frees so many bytes, and a tenth of the store if it can. It deletes nothing unless it could free both
+/// `bytes` and `possible`. Chunks that belong on this node only give way to its owner, or neighbours that are
+/// all full would delete the same ones.
+store_result<> chunk_store::make_room(std::uint64_t bytes, writer by, std::uint64_t possible) {
   if (bytes == 0)
     return {};
   std::vector<std::tuple<std::size_t, std::uint64_t, place>> ranked; // the farthest first, then the oldest
@@ -360,7 +354,7 @@ store_result<> chunk_store::make_room(std::uint64_t bytes, writer by) {
       ranked.emplace_back(0, group.age, at);
     else if (group.use != role::pinned &&
              (by == writer::owner ? group.last <= safe_[at.first] : is_passed_on(at)))
-      ranked.emplace_back(1 + std::min(at.first, depth_), group.age, at);
+      ranked.emplace_back(1 + std::min(at.first, ledger_.depth()), group.age, at);
   std::ranges::sort(ranked);
   std::vector<place> places;
   std::vector<digest> ids;
@@ -368,9 +362,10 @@ store_result<> chunk_store::make_room(std::uint64_t bytes, writer by) {
     places.push_back(at);
     ids.push_back(groups_.all().at(at).id);
   }
-  auto count = values_->count_to_free(ids, bytes + values_->quota() / 10);
-  if (!count)
-    count = values_->count_to_free(ids, bytes);
+  auto count = values_->count_to_free(ids, std::max(bytes, possible));
+  if (count)
+    count =
+      values_->count_to_free(ids, bytes + std::min(values_->used(), values_->quota()) / 10).value_or(*count);
   const auto before = values_->size();
   const auto done =
     count.and_then([&](std::size_t first) { return delete_groups(std::span{places}.first(first)); });
@@ -382,10 +377,10 @@ store_result<> chunk_store::make_room(std::uint64_t bytes, writer by) {
 store_result<> chunk_store::delete_groups(std::span<const place> places) {
   if (places.empty())
     return {};
-  const auto loss = std::ranges::max(losses_) + 1;
+  std::bitset<bins> losing;
   for (const auto& at : places)
-    losses_[is_passed_on(at) ? at.first : bins - 1] = loss;
-  return save().and_then(
+    losing.set(is_passed_on(at) ? at.first : bins - 1);
+  return ledger_.note_loss(losing).and_then(
     [&] { return for_all(places, [&](const place& at) { return groups_.remove(at); }); });
 }
 
@@ -442,11 +437,15 @@ store_result<> chunk_store::unpin(const digest& root) {
 
 // ---- upkeep
 
-store_result<> chunk_store::sync() {
-  const auto done = values_->sync(store::sync_scope::log);
-  if (!done && done.error() == store_errc::record_damaged)
-    return note_loss().and_then([&] { return done; });
-  return done;
+store_result<std::uint64_t> chunk_store::collect_garbage(bool all) {
+  std::vector<place> garbage;
+  for (const auto& [at, group] : groups_.all())
+    if (group.use == role::spare || (group.use == role::held && (all || !serves_ || is_passed_on(at))))
+      garbage.push_back(at);
+  const auto before = values_->used();
+  return delete_groups(garbage).and_then([&] { return sync(); }).map([&] {
+    return before - values_->used();
+  });
 }
 
 void chunk_store::settle() {
@@ -461,7 +460,7 @@ void chunk_store::settle() {
   if (uploads_.empty())
     unfinished_.reset();
   if (has_lost) // peers hear of it even if it cannot be saved; tidy() reports a disk that has failed
-    static_cast<void>(note_loss().and_then([&] { return groups_.check_pins(); }));
+    static_cast<void>(ledger_.note_loss().and_then([&] { return groups_.check_pins(); }));
 }
 
 store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
@@ -469,7 +468,7 @@ store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
   const auto done =
     values_
       ->expire(wall_ms) // what could not be discarded before
-      .and_then([&](auto) { return values_->size() < before ? note_loss() : store_result<>{}; })
+      .and_then([&](auto) { return values_->size() < before ? ledger_.note_loss() : store_result<>{}; })
       .and_then([&] { return groups_.check_pins(); })
       .and_then([&] { return sync(); })
       .and_then([&] { return values_->sync(); });
@@ -480,7 +479,7 @@ store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
 std::string chunk_store::broken_invariant() {
   for (const auto& [at, group] : groups_.all()) {
     const auto declared = values_->find(group.id);
-    if (at.second > group.last || group.last > newest_[at.first])
+    if (at.second > group.last || group.last > ledger_.newest()[at.first])
       return "a group has numbers that were never given out";
     if (declared && !*declared)
       return "a group is not declared to the value store";

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/chunks/store/address_filter.hpp"
+#include "actors/chunks/store/bin_ledger.hpp"
 #include "actors/chunks/store/progress_table.hpp"
 #include "actors/store/upload_table.hpp"
 
@@ -30,6 +31,14 @@ struct store_summary {
   friend bool operator==(const store_summary&, const store_summary&) = default;
 };
 struct store_state;
+/// A file that was put or pinned here.
+struct kept_file {
+  digest address;
+  std::optional<std::uint64_t> size; ///< nothing: its first chunk is not here
+  bool is_pinned;
+  bool is_complete;        ///< false: a pin still lacks chunks
+  std::uint64_t only_here; ///< about how many of its chunks no connected peer has
+};
 
 class chunk_store {
 public:
@@ -59,6 +68,12 @@ public:
   store_result<listed_chunks> list(std::size_t bin, std::uint64_t first, std::uint64_t last,
                                    std::size_t count);
   store_result<store_state> status();
+  /// All files that were put or pinned here, or only this one if it is among them.
+  store_result<std::vector<kept_file>> kept_files(const std::optional<digest>& only);
+  store_result<bin_numbers> last_numbers(const digest& file) { return groups_.last_numbers(file); }
+  store_result<store::check_report> check_some(const store::check_report& so_far) {
+    return groups_.check_some(so_far);
+  }
   store_summary summary() const;
   store_result<store_summary> describe() { return summary(); }
 
@@ -81,7 +96,8 @@ public:
 
   // ---- uploads. Peers hear of their chunks, and room is made for them, only when they are finished. After
   // an error, an upload is undone
-  store_result<> begin_upload(const ticket& upload, store::writer by);
+  /// Only if the disk has no room for `size` bytes, and deleting is enough, room is made at once. 0: unknown.
+  store_result<> begin_upload(const ticket& upload, store::writer by, std::uint64_t size = 0);
   store_result<> add_to_upload(const ticket& upload, const chunk_batch& batch);
   /// Makes the file durable. It is kept until peers have it. Its chunks get new numbers, even if they were
   /// here.
@@ -105,7 +121,14 @@ public:
   store_result<> unpin(const digest& root);
 
   // ---- upkeep
-  store_result<> sync();
+  /// Deletes the chunks that nobody needs here. `all`: also those that it holds for others. Returns their
+  /// bytes.
+  store_result<std::uint64_t> collect_garbage(bool all);
+  /// Returns whether there may be more to free. It is always thorough if the disk is nearly full.
+  store_result<bool> free_space(bool thoroughly) {
+    return values_->compact(thoroughly || values_->room(store::writer::peer) == 0);
+  }
+  store_result<> sync() { return ledger_.sync(); }
   void settle();
   store_result<bool> tidy(std::uint64_t wall_ms);
   std::string broken_invariant();
@@ -125,34 +148,26 @@ private:
     : values_(std::move(values)), filter_(std::move(filter)), self_(self) {}
 
   store_result<> load();
-  store_result<> save();
-  store_result<> note_loss();
-  store_result<std::uint64_t> take_numbers(std::size_t bin, std::size_t count);
   store_result<> add(std::span<const store::value_store::value> chunks, role use, const digest& file,
                      open_upload* upload);
   void rely_on(const digest& address);
   store_result<> publish(open_upload& upload, const digest& file);
   std::uint64_t excess(std::uint64_t coming);
+  std::uint64_t lack_for_peer(std::uint64_t coming);
   bool is_passed_on(const place& at) const;
-  store_result<> make_room(std::uint64_t bytes, store::writer by);
+  store_result<> make_room(std::uint64_t bytes, store::writer by, std::uint64_t possible = 0);
   store_result<> delete_groups(std::span<const place> places);
   store_result<bool> give_up_pin(const digest& root, store::store_errc why);
 
   std::shared_ptr<store::value_store> values_;
   std::shared_ptr<address_filter> filter_;
   digest self_;
+  bin_ledger ledger_{*values_};
   group_table groups_{*values_};
   progress_table progress_{*values_};
   store::upload_table<open_upload> uploads_;
   std::optional<address_filter> unfinished_; // the chunks of open uploads
-  // Saved in the state:
-  std::uint64_t epoch_ = 0;
-  bin_numbers reserved_{}; // numbers up to these are never used again after a restart
-  bin_numbers
-    losses_{}; // when chunks were last deleted from each bin; each loss is one later than all before
-  std::size_t depth_ = 0;
-
-  bin_numbers newest_{}, copied_{}, safe_{};
+  bin_numbers copied_{}, safe_{};
   bool serves_ = true;
   std::uint64_t deleted_ = 0;
   std::uint64_t damage_told_ = 0; // value_store::forgotten() when a loss was noted for it

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/chunks/store/group_table.hpp"
 
+#include "messages/codec/chunks_codec.hpp"
 #include "messages/codec/packed.hpp"
+#include "messages/coding/file_tree.hpp"
 
 #include <algorithm>
 
@@ -128,6 +130,65 @@ std::vector<group_table::place> group_table::of_file(const digest& file, role us
     std::ranges::copy_if(known->second, std::back_inserter(places),
                          [&](const place& at) { return groups_.at(at).use == use; });
   return places;
+}
+
+std::uint64_t group_table::count_above(const bin_numbers& copied,
+                                       const std::optional<digest>& only_of) const {
+  std::uint64_t count = 0;
+  const auto add = [&](const place& at, const group& which) {
+    if (which.use != role::spare && which.last > copied[at.first])
+      count += which.last - std::max(copied[at.first], at.second - 1);
+  };
+  if (only_of) {
+    const auto own = of_file(*only_of, role::own); // if the file is pinned, too, it has each chunk twice
+    for (const auto& at : own.empty() ? of_file(*only_of, role::pinned) : own)
+      add(at, groups_.at(at));
+    return count;
+  }
+  for (std::size_t bin = 0; bin < bin_count; ++bin) {
+    const auto begin = groups_.lower_bound({bin, 0});
+    for (auto at = groups_.lower_bound({bin + 1, 0}); at != begin && (--at)->second.last > copied[bin];)
+      add(at->first, at->second);
+  }
+  return count;
+}
+
+store_result<bin_numbers> group_table::last_numbers(const digest& file) {
+  bin_numbers last{};
+  for (const auto& at : of_file(file, role::own)) {
+    last[at.first] = groups_.at(at).last;
+    if (values_.forgotten() == 0)
+      continue;
+    const auto list = values_.part(groups_.at(at).id, 0);
+    if (!list || !*list || !values_.has_all_of(**list))
+      return unexpected(list ? store::store_errc::record_damaged : list.error());
+  }
+  return last;
+}
+
+store_result<store::check_report> group_table::check_some(store::check_report report) {
+  const auto at = groups_.lower_bound({report.next.first[0], report.next.second});
+  report.total = values_.size() + report.damaged;
+  report.is_complete = at == groups_.end();
+  const auto list = report.is_complete ? std::vector<digest>{} : chunks_of(at->second);
+  if (!list)
+    return unexpected(list.error());
+  if (!report.is_complete)
+    report.next = {{static_cast<std::uint8_t>(at->first.first)}, at->first.second + 1};
+  for (const auto& address : *list) {
+    const auto chunk = values_.read_all({&address, 1}, chunk_data_max);
+    if (!chunk && chunk.error() != store::store_errc::record_damaged)
+      return unexpected(chunk.error());
+    ++report.checked;
+    if (chunk && checked_span(*chunk) && address_of_chunk(*chunk) == address)
+      continue;
+    const auto known = values_.forgotten(); // a chunk that is in several groups counts once
+    if (const auto done = values_.forget(address); !done)
+      return unexpected(done.error());
+    report.damaged += values_.forgotten() - known;
+  }
+  report.checked = std::min(report.checked, report.total);
+  return report;
 }
 
 store_result<> group_table::save_pin(const digest& root, std::uint64_t chunks) {

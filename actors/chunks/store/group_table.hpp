@@ -5,6 +5,7 @@
 // Single-threaded.
 #pragma once
 
+#include "actors/store/check_report.hpp"
 #include "actors/store/segments/value_store.hpp"
 
 #include <array>
@@ -73,6 +74,12 @@ public:
   std::vector<place> of_file(const digest& file, role use) const;
   const std::map<place, group>& all() const { return groups_; }
   const std::map<digest, std::set<place>>& by_file() const { return files_; }
+  /// About how many chunks of these groups have numbers above `copied`.
+  std::uint64_t count_above(const bin_numbers& copied, const std::optional<digest>& only_of = {}) const;
+  /// The highest number of the file in each bin. Fails with record_damaged if it has lost a chunk.
+  store_result<bin_numbers> last_numbers(const digest& file);
+  /// Reads the chunks of the next group, and forgets those that are damaged.
+  store_result<store::check_report> check_some(store::check_report report);
 
   const std::map<digest, pin>& pins() const { return pins_; }
   store_result<> save_pin(const digest& root, std::uint64_t chunks);

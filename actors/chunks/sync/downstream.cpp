@@ -12,6 +12,7 @@ namespace {
 
 constexpr timer_id synced_timer{1};
 constexpr timer_id flush_timer{2};
+constexpr timer_id absent_timer{3};
 constexpr std::chrono::seconds synced_told_after{1};
 
 } // namespace
@@ -53,6 +54,8 @@ void downstream::handle(const lane_changed& lane, time_point now) {
   auto& from = peers_[lane.peer];
   from.is_open = lane.is_open;
   from.heard_at = now;
+  if (!lane.is_open && !from.streams.empty()) // an unfinished file takes space until its peer is forgotten
+    effects_.push(arm{absent_timer, invites_kept});
   for (auto& [name, one] : from.streams)
     stop(lane.peer, from, one); // what they have sent may be lost
   if (lane.is_open) {
@@ -71,7 +74,7 @@ void downstream::handle(const lane_changed& lane, time_point now) {
 std::optional<quit_reason> downstream::objection(const publisher& from, const stream_name& name,
                                                  std::uint64_t last) const {
   if (!file_of(name))
-    return bin_of(name) ? std::nullopt : std::optional{quit_reason::unknown_stream};
+    return bin_of(name) && syncs_ ? std::nullopt : std::optional{quit_reason::unknown_stream};
   if (around_->is_light || !syncs_)
     return quit_reason::unknown_stream;
   if (store_.quota > 0 && last > store_.quota / 2 / chunk_size)
@@ -162,6 +165,16 @@ void downstream::handle(const paused& syncer, time_point) {
   count();
 }
 
+void downstream::handle(const delivering& from, time_point now) {
+  const auto known = peers_.find(from.peer);
+  if (known == peers_.end() || now - known->second.reassured_at < syncer::chunk_within / 4)
+    return;
+  known->second.reassured_at = now;
+  for (const auto& [name, one] : known->second.streams)
+    if (one.first_id != 0)
+      effects_.push(reassure{one.key});
+}
+
 std::string downstream::syncer_of(const peer_id& peer, std::uint32_t id) const {
   if (const auto from = peers_.find(peer); from != peers_.end())
     for (const auto& [name, one] : from->second.streams)
@@ -230,8 +243,10 @@ void downstream::handle(const flushed& answer, time_point) {
   effects_.push(arm{flush_timer, answer.is_durable ? flushed_every : flushed_again_after});
 }
 
-void downstream::expire(timer_id timer, time_point) {
-  if (timer == flush_timer) {
+void downstream::expire(timer_id timer, time_point now) {
+  if (timer == absent_timer) {
+    handle(moved{around_}, now);
+  } else if (timer == flush_timer) {
     is_flushing_ = false;
     flush_soon();
   } else if (std::exchange(told_synced_, is_synced_) != is_synced_) {
@@ -250,7 +265,8 @@ void downstream::count() {
 sync_state downstream::snapshot() const {
   sync_state state{{}, {}, !around_->full.empty(), around_->is_light};
   for (const auto& [peer, from] : peers_) {
-    state.peers.emplace(peer, from.is_synced);
+    if (from.is_open)
+      state.peers.emplace(peer, from.is_synced);
     for (const auto& [name, one] : from.streams)
       if (const auto bin = bin_of(name); bin && !one.key.empty()) {
         state.streams.push_back({peer, *bin, one.now});

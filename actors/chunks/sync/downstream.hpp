@@ -59,6 +59,10 @@ public:
     std::uint32_t first_id;
     std::variant<syncer::send, syncer::check, syncer::release, syncer::view, over> news;
   };
+  /// Chunks of the peer have come.
+  struct delivering {
+    peer_id peer;
+  };
   /// The answer to `flush`.
   struct flushed {
     bool is_durable;
@@ -77,13 +81,17 @@ public:
     std::string key;
     syncer::check chunks;
   };
+  /// See syncer::reassured.
+  struct reassure {
+    std::string key;
+  };
   /// Make what is stored durable.
   struct flush {};
   /// The snapshot is another one now.
   struct changed {
     std::uint64_t lag;
   };
-  using effect = std::variant<arm, outlet, start_syncer, stop_syncer, permit, flush, changed>;
+  using effect = std::variant<arm, outlet, start_syncer, stop_syncer, permit, reassure, flush, changed>;
 
   /// `syncs`: false if no stream is to be taken. `is_restart`: an earlier run has lost the invites of peers.
   downstream(bool syncs, bool is_restart) : syncs_(syncs), is_restart_(is_restart) {}
@@ -98,6 +106,7 @@ public:
   plan handle(const starting& syncer, time_point now);
   void handle(const paused& syncer, time_point now);
   void handle(const report& told, time_point now);
+  void handle(const delivering& from, time_point now);
   void handle(const flushed& answer, time_point now);
   void expire(timer_id timer, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
@@ -120,6 +129,7 @@ private:
     bool was_open = false;
     bool is_synced = false;
     time_point heard_at = {}; ///< the latest invite, or change of the lane
+    time_point reassured_at = {};
     std::map<stream_name, stream> streams = {};
     std::vector<std::uint32_t> left = {}; ///< subscriptions that could not be ended, as the lane was closed
     std::vector<chunk_ptr> refusals = {}; ///< wait for the lane; at most files_from_peer_max

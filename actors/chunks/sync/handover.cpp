@@ -14,48 +14,53 @@ constexpr std::chrono::seconds looked_every{1};
 
 std::string describe(handover::outcome why) {
   using enum handover::outcome;
-  return std::string{"no full node has taken the file: "} +
+  return std::string{"too few full nodes have taken the file: "} +
          (why == no_room    ? "those that are connected have no room for it (connect to one with more space)"
           : why == refused  ? "those that are connected take no files (connect to others)"
-          : why == alone    ? "none is connected (check the connections of this light node)"
+          : why == alone    ? "none is connected (check the connections of this node)"
+          : why == too_few  ? "fewer are connected than copies are wanted (connect to more)"
           : why == too_many ? "too many others are being stored (try again later)"
                             : "those that are connected are busy, or do not answer (try again later)");
 }
 
-void handover::handle(const file& what, time_point now) {
+void handover::handle(const file& wanted, time_point now) {
   if (files_.size() >= files_max)
-    return effects_.push(over{what.id, outcome::too_many});
-  files_.emplace(what.id, transfer{what.address});
+    return effects_.push(over{wanted.id, outcome::too_many});
+  files_.emplace(wanted.id, transfer{wanted, now});
   go_on(now);
 }
 
-void handover::handle(const progress& what, time_point now) {
-  for (auto& [id, one] : files_)
-    if (one.to == what.by)
-      one.heard_at = now;
-  const auto is_stored = [&](const auto& item) {
-    // Others may say anything.
-    return item.second.file == what.stored && item.second.invited.contains(what.by);
-  };
-  for (auto at = files_.begin(); (at = std::find_if(at, files_.end(), is_stored)) != files_.end();) {
-    effects_.push(over{at->first, outcome::safe});
-    at = files_.erase(at);
+void handover::handle(const progress& news, time_point now) {
+  for (auto& [id, sent] : files_) {
+    const auto known = sent.peers.find(news.by);
+    if (known == sent.peers.end())
+      continue;
+    auto& peer = known->second;
+    if (news.stored == sent.wanted.address && peer.invited_as > 0) // others may say anything
+      peer.at = receiver::phase::complete;
+    else if (peer.at != receiver::phase::busy)
+      peer.until = now + patience;
   }
-  if (what.stored)
-    go_on(now);
+  go_on(now);
 }
 
-void handover::handle(const refused& what, time_point now) {
-  const bool is_final = what.why == quit_reason::no_room || what.why == quit_reason::unknown_stream;
-  for (auto& [id, one] : files_) {
-    if (one.file != what.file || !one.invited.contains(what.by))
+void handover::handle(const refused& refusal, time_point now) {
+  const bool is_final = refusal.why == quit_reason::no_room || refusal.why == quit_reason::unknown_stream;
+  for (auto& [id, sent] : files_) {
+    const auto known = sent.peers.find(refusal.by);
+    if (known == sent.peers.end() ||
+        (refusal.file && (refusal.file != sent.wanted.address || known->second.invited_as == 0)))
       continue;
-    if (is_final)
-      one.refused_by.insert(what.by);
-    one.lacks_room |= what.why == quit_reason::no_room;
-    if (one.to == what.by) // the next one is invited at once, or soon. Further refusals do not delay that
-      one.heard_at =
-        std::min(*one.heard_at, now - patience + (is_final ? duration::zero() : asked_again_after));
+    auto& peer = known->second;
+    sent.lacks_room |= refusal.why == quit_reason::no_room;
+    if (!refusal.file) {
+      peer.gets_bins = false;
+    } else if (is_final) {
+      peer.at = receiver::phase::refused;
+    } else if (peer.at == receiver::phase::invited) { // further refusals do not delay the next invitation
+      peer.at = receiver::phase::busy;
+      peer.until = std::min(peer.until, now + asked_again_after);
+    }
   }
   go_on(now);
 }
@@ -66,15 +71,14 @@ void handover::handle(const moved& to, time_point now) {
 }
 
 void handover::go_on(time_point now) {
-  if (!around_)
-    return;
-  std::size_t begun = 0;
-  for (auto at = files_.begin(); at != files_.end() && begun < streams_max;) {
-    if (const auto end = look_at(at->first, at->second, now)) {
-      effects_.push(over{at->first, *end});
+  std::size_t streams = 0;
+  for (auto at = files_.begin(); around_ && at != files_.end();) {
+    auto& sent = at->second;
+    if (const auto end = look_at(sent, streams < streams_max || sent.invitations > 0, now)) {
+      effects_.push(over{at->first, *end, fewest_holders(sent, false, now).size()});
       at = files_.erase(at);
     } else {
-      ++begun;
+      streams += sent.invitations > 0 ? 1 : 0;
       ++at;
     }
   }
@@ -82,40 +86,76 @@ void handover::go_on(time_point now) {
     effects_.push(arm{handover_timer, looked_every});
 }
 
-/// Those that were not invited yet come first, then others than the latest one.
-std::optional<peer_id> handover::next_for(const transfer& one) const {
-  auto known = one.refused_by;
-  if (one.to)
-    known.insert(*one.to);
-  std::optional<peer_id> next;
-  for (const auto* without : {&one.invited, &std::as_const(known), &one.refused_by})
-    if (!next)
-      next = next_hop(*around_, one.file, std::nullopt, *without);
-  return next;
+std::set<peer_id> handover::holders(const transfer& of, std::size_t bin, bool or_getting,
+                                    time_point now) const {
+  using enum receiver::phase;
+  const auto last = of.wanted.last[bin];
+  std::set<peer_id> found;
+  for (const auto& [id, peer] : of.peers) {
+    const auto* const subscriber =
+      last > 0 && subscribers_ && subscribers_->contains(id) ? &subscribers_->at(id) : nullptr;
+    const bool gets_bin = subscriber && subscriber->invited[bin] && peer.gets_bins;
+    const bool is_getting = now < peer.until && (gets_bin || peer.at == invited || peer.at == busy);
+    if (around_->place_of(id) && (peer.at == complete || (subscriber && subscriber->stored[bin] >= last) ||
+                                  (or_getting && is_getting)))
+      found.insert(id);
+  }
+  return found;
 }
 
-/// Invites another node if it is time. Returns how the transfer has ended, if it has.
-std::optional<handover::outcome> handover::look_at(std::uint64_t id, transfer& one, time_point now) {
-  if (!around_->is_light)
-    return outcome::safe; // peers get the chunks anyway
-  if (!one.heard_at)
-    one.heard_at = now;
-  const auto silent = now - *one.heard_at;
-  if (one.to && around_->place_of(*one.to) && silent < patience)
-    return std::nullopt;
-  const auto next = next_for(one);
-  if (!next && !one.refused_by.empty())
-    return one.lacks_room ? outcome::no_room : outcome::refused;
-  if (!next && silent >= alone_max)
-    return outcome::alone;
-  if (next && one.invitations == invitations_max)
-    return outcome::no_answer;
-  one.to = next;
-  if (next) {
-    ++one.invitations;
-    one.invited.insert(*next);
-    one.heard_at = now;
-    effects_.push(invite{*next, id, one.file});
+std::set<peer_id> handover::fewest_holders(const transfer& of, bool or_getting, time_point now) const {
+  std::optional<std::set<peer_id>> fewest;
+  for (std::size_t bin = 0; bin < bin_count; ++bin)
+    if (of.wanted.last[bin] > 0)
+      if (auto found = holders(of, bin, or_getting, now); !fewest || found.size() < fewest->size())
+        fewest = std::move(found);
+  return fewest ? *fewest : holders(of, 0, or_getting, now);
+}
+
+/// The closest peer that was not invited yet, or else the one whose invitation is the oldest. A full node
+/// only invites again those that were busy: it keeps the file, and the bins go on.
+std::optional<peer_id> handover::next_for(const transfer& of, std::set<peer_id> without) const {
+  std::optional<peer_id> again;
+  for (const auto& [id, peer] : of.peers) {
+    if (peer.invited_as == 0 || !without.insert(id).second || !around_->place_of(id))
+      continue;
+    const bool may_repeat =
+      peer.at == receiver::phase::busy || (around_->is_light && peer.at == receiver::phase::failed);
+    if (may_repeat && (!again || peer.invited_as < of.peers.at(*again).invited_as))
+      again = id;
+  }
+  const auto fresh = next_hop(*around_, of.wanted.address, std::nullopt, without);
+  return fresh ? fresh : again;
+}
+
+/// Invites more peers if it is time. Returns how the transfer has ended, if it has.
+std::optional<handover::outcome> handover::look_at(transfer& sent, bool may_invite, time_point now) {
+  const auto connected = around_->full.size();
+  const auto copies = sent.wanted.copies > 0 ? sent.wanted.copies
+                                             : std::clamp<std::size_t>(connected, 1, upstream::safe_copies);
+  for (const auto& neighbour : around_->full)
+    sent.peers.try_emplace(neighbour.who, receiver{.until = now + patience});
+  for (auto& [id, peer] : sent.peers)
+    if (peer.at == receiver::phase::invited && (now >= peer.until || !around_->place_of(id)))
+      peer.at = receiver::phase::failed;
+  if (fewest_holders(sent, false, now).size() >= copies)
+    return outcome::safe;
+  if (connected == 0)
+    return around_->is_light && now - sent.since < alone_max ? std::nullopt : std::optional{outcome::alone};
+  sent.since = now;
+  if (connected < copies)
+    return outcome::too_few;
+  for (auto enough = fewest_holders(sent, true, now); may_invite && enough.size() < copies;
+       enough = fewest_holders(sent, true, now)) {
+    const auto next = next_for(sent, enough);
+    const auto has_refused = [](const auto& entry) { return entry.second.at == receiver::phase::refused; };
+    if (!next && std::ranges::any_of(sent.peers, has_refused))
+      return sent.lacks_room ? outcome::no_room : outcome::refused;
+    if (!next || sent.invitations >= invitations_max * copies)
+      return outcome::no_answer;
+    auto& peer = sent.peers.at(*next);
+    peer = {receiver::phase::invited, now + patience, peer.gets_bins, ++sent.invitations};
+    effects_.push(invite{*next, sent.wanted.id, sent.wanted.address});
   }
   return std::nullopt;
 }

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Gives the files that a light node stores to a full one, as nobody gets chunks from a light node otherwise
-// (docs/protocols/chunks.md). It invites the closest full node to the stream of the file, and another one if
-// that one leaves, refuses it or is slow. Pure; streams_actor connects it to the network.
+// Waits until enough peers have a file that was put here (docs/protocols/chunks.md). Peers that get the bins
+// of a full node have it when they have confirmed its numbers. If these are too few, and always on a light
+// node, the closest other ones are invited to the stream of the file. Pure; streams_actor runs it.
 #pragma once
 
-#include "actors/chunks/surroundings.hpp"
-#include "actors/runtime/machine.hpp"
-#include "messages/codec/chunks_codec.hpp"
+#include "actors/chunks/sync/upstream.hpp"
 
 #include <map>
 #include <variant>
@@ -17,18 +15,19 @@ class handover {
 public:
   static constexpr std::size_t files_max = 1'024;
   static constexpr std::size_t streams_max = 4;                   ///< files that are sent at the same time
-  static constexpr duration patience = std::chrono::seconds{20};  ///< without news of a node that was invited
-  static constexpr duration alone_max = std::chrono::seconds{60}; ///< without a full node to invite
-  static constexpr std::size_t invitations_max = 8;               ///< for each file
+  static constexpr duration patience = std::chrono::seconds{20};  ///< without news of a peer
+  static constexpr duration alone_max = std::chrono::seconds{60}; ///< of a light node without a full one
+  static constexpr std::size_t invitations_max = 8;               ///< for each copy of a file
   static constexpr duration asked_again_after = std::chrono::seconds{5}; ///< if a node was only busy
 
   /// How it went with a file.
   enum class outcome : std::uint8_t {
-    safe = 1,  ///< a full node has it, or this node is one
-    no_room,   ///< all connected full nodes have refused it, one of them because it has no room
+    safe = 1,  ///< enough peers have it
+    no_room,   ///< too many have refused it, one of them because it has no room
     refused,   ///< likewise, for other reasons
-    no_answer, ///< no full node has taken it in time
+    no_answer, ///< too few have taken it in time
     alone,     ///< no full node is connected
+    too_few,   ///< fewer are connected than copies are wanted
     too_many,  ///< other files wait already
   };
 
@@ -36,15 +35,18 @@ public:
   struct file {
     std::uint64_t id; ///< chosen by the caller; comes back in `over`
     digest address;
+    std::size_t copies = 1; ///< 0: upstream::safe_copies, or one if only one full node is connected
+    bin_numbers last = {};  ///< its highest number in each bin. All 0: the bins do not help
   };
+  /// The peer has taken more bytes, or has confirmed more of a bin.
   struct progress {
-    peer_id by;                        ///< has asked for more chunks of a file
-    std::optional<digest> stored = {}; ///< this file; it needs nothing more
+    peer_id by;
+    std::optional<digest> stored = {}; ///< it has all of this file
   };
   /// The answer to an invitation, or the end of a transfer.
   struct refused {
     peer_id by;
-    digest file;
+    std::optional<digest> file; ///< nothing: a bin
     quit_reason why;
   };
 
@@ -57,13 +59,17 @@ public:
   struct over {
     std::uint64_t id;
     outcome how;
+    std::size_t copies = 0; ///< of the chunk that has the fewest
   };
   using effect = std::variant<arm, cancel, invite, over>;
 
+  /// `subscribers`: those of `upstream`, which must outlive this object. Null: there are none.
+  explicit handover(const std::map<peer_id, upstream::subscriber>* subscribers = nullptr)
+    : subscribers_(subscribers) {}
   void start(time_point) {}
-  void handle(const file& what, time_point now);
-  void handle(const progress& what, time_point now);
-  void handle(const refused& what, time_point now);
+  void handle(const file& wanted, time_point now);
+  void handle(const progress& news, time_point now);
+  void handle(const refused& refusal, time_point now);
   /// `to`: only with full nodes that can get messages now.
   void handle(const moved& to, time_point now);
   void expire(timer_id, time_point now) { go_on(now); }
@@ -71,27 +77,35 @@ public:
   std::monostate snapshot() const { return {}; }
 
 private:
-  struct transfer {
-    digest file;
-    std::optional<peer_id> to = {}; ///< the latest one that was invited
-    std::set<peer_id> invited = {};
-    std::set<peer_id> refused_by = {}; ///< for good
-    bool lacks_room = false;           ///< one of these nodes
-    std::size_t invitations = 0;
-    std::optional<time_point> heard_at =
-      {}; ///< the latest news or invitation; nothing: its turn has not come
+  /// What a peer does with one file.
+  struct receiver {
+    enum class phase : std::uint8_t { uninvited, invited, busy, failed, refused, complete };
+    phase at = phase::uninvited;
+    time_point until;           ///< it counts as silent from then on
+    bool gets_bins = true;      ///< false: it has refused one
+    std::size_t invited_as = 0; ///< the number of its latest invitation
   };
-
+  struct transfer {
+    file wanted;
+    time_point since; ///< when a full node was last connected
+    std::map<peer_id, receiver> peers = {};
+    std::size_t invitations = 0;
+    bool lacks_room = false; ///< a peer
+  };
+  /// The peers that have a bin of the file, or also those that are getting it.
+  std::set<peer_id> holders(const transfer& of, std::size_t bin, bool or_getting, time_point now) const;
+  std::set<peer_id> fewest_holders(const transfer& of, bool or_getting, time_point now) const;
+  std::optional<peer_id> next_for(const transfer& of, std::set<peer_id> without) const;
+  std::optional<outcome> look_at(transfer& file, bool may_invite, time_point now);
   void go_on(time_point now);
-  std::optional<outcome> look_at(std::uint64_t id, transfer& one, time_point now);
-  std::optional<peer_id> next_for(const transfer& one) const;
 
+  const std::map<peer_id, upstream::subscriber>* subscribers_;
   std::shared_ptr<const surroundings> around_; // null: not known yet
   std::map<std::uint64_t, transfer> files_;
   effect_queue<effect> effects_;
 };
 
-/// For the user of a light node whose file no full one has taken.
+/// Why a file has too few copies, for the user.
 std::string describe(handover::outcome why);
 
 } // namespace troupe::chunks

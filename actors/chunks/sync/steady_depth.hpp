@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The neighbourhood depth by which a node exchanges and keeps chunks (docs/protocols/chunks.md). Right after
-// a start, the overlay reports too low a depth, as the node is not connected to all of its neighbours yet. If
-// the node acted on it, it would forget which chunks it has got, and offer peers chunks that they should not
-// have. So a lower depth only counts after some time. Pure.
+// The neighbourhood depth by which a node exchanges and keeps chunks (docs/protocols/chunks.md). When a
+// neighbour leaves, the lower depth counts at once, so that its chunks get new copies. But after a start or a
+// time without peers, the overlay reports too low a depth, as the node is not connected to all of its
+// neighbours yet. If the node acted on it, it would offer peers chunks that they should not have. So then a
+// lower depth only counts after some time. Pure.
 #pragma once
 
 #include "messages/types/time.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <utility>
 
 namespace troupe::chunks {
 
@@ -25,8 +28,13 @@ public:
     if (seen != seen_)
       since_ = now;
     seen_ = seen;
-    if (seen && (*seen > value_ || now - since_ >= settled_after))
-      value_ = *seen;
+    if (now - lowered_at_ >= settled_after)
+      before_ = value_;
+    if (!seen) // if all peers have left within a moment, it was this node that has lost its connection
+      value_ = std::max(value_, before_);
+    is_reached_ = seen && (is_reached_ || *seen >= value_ || now - since_ >= settled_after);
+    if (is_reached_ && *seen < std::exchange(value_, *seen))
+      lowered_at_ = now;
   }
   std::size_t value() const { return value_; }
   /// When a lower depth will count. Update it again then, also if nothing changes.
@@ -37,6 +45,9 @@ public:
 private:
   std::size_t value_;
   std::optional<std::size_t> seen_;
+  bool is_reached_ = false; // the node has had all of its neighbours, or has waited for them
+  std::size_t before_ = 0;  // the value before it was lowered lately
+  time_point lowered_at_{};
   time_point since_; // when it was first seen
 };
 

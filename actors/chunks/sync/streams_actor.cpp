@@ -30,9 +30,11 @@ struct streams_state {
   shell_of<upstream> up;
   shell_of<downstream> down;
   shell_of<handover> giving;
-  std::map<std::uint64_t, file_stored> files; ///< of `giving`, by id
+  std::map<std::uint64_t, want_copies> files; ///< of `giving`, by id
   std::uint64_t last_file = 0;
   bool is_light = false;
+  bool is_placed = false;         ///< the overlay has told whether this is a light node
+  std::vector<want_copies> early; ///< that have come before that
   static inline const char* name = "streams";
   streams_state() = default;
 
@@ -48,6 +50,7 @@ struct streams_state {
   void operator()(outlet order) const { to_server(order.to, stream_server::say{std::move(order.frames)}); }
   void operator()(const moved& to) {
     is_light = to.now->is_light;
+    is_placed = true;
     store::tell<&chunk_store::set_depth>(service->store, {to.now->depth, service->syncs && !is_light});
     post(service->retrieval, to);
     down->feed(to);
@@ -56,6 +59,8 @@ struct streams_state {
     if (is_light)
       post(service->downloads, moved{to.now});
     giving->feed(moved{to.now});
+    for (const auto& file : std::exchange(early, {}))
+      take(file);
   }
   void operator()(const upstream::serve& order) const { post(children->of(order.peer), order); }
   void operator()(const upstream::grown& bins) const {
@@ -77,6 +82,9 @@ struct streams_state {
   void operator()(downstream::permit order) const {
     const auto syncer = caf::actor_cast<syncer_handle>(children->find(order.key));
     post(syncer, std::move(order));
+  }
+  void operator()(const downstream::reassure& order) const {
+    post(caf::actor_cast<syncer_handle>(children->find(order.key)), syncer::reassured{});
   }
   void operator()(downstream::flush) {
     store::ask<&chunk_store::sync>(service->store, {}, asker{self}, [this](const auto& done) {
@@ -102,7 +110,7 @@ struct streams_state {
         chunk_problem{order.how == handover::outcome::no_room ? 507u : 503u, describe(order.how)}));
     if (is_light) // no peer gets its bins, so none would say that it has the chunks
       store::tell<&chunk_store::release>(service->store, {file.address});
-    file.done(file.address);
+    file.done(order.copies);
   }
 
   /// StreamSubscribe, StreamWanted and StreamUnsubscribe. If the lane is not open yet, an invite will follow.
@@ -110,7 +118,10 @@ struct streams_state {
   void take(const from_peer<Table>& request) const {
     to_server(request.peer, request.message);
   }
-  void take(const from_peer<wire::StreamStored>& stored) { up->feed(stored); }
+  void take(const from_peer<wire::StreamStored>& stored) {
+    up->feed(stored);
+    giving->feed(handover::progress{stored.peer});
+  }
   void take(const from_peer<wire::StreamInvite>& invite) { down->feed(invite); }
   void take(const from_peer<wire::StreamQuit>& quit) const {
     post(taker_of(quit.peer, quit.message->id()), quit);
@@ -121,8 +132,8 @@ struct streams_state {
     taker ? post(taker, offer) : (*this)(outlet{offer.peer, unsubscribe_frame(offer.message->id())});
   }
   void take(const from_peer<wire::StreamRefused>& refusal) {
-    if (const auto file = file_of(stream_in(*refusal.message)))
-      giving->feed(handover::refused{refusal.peer, *file, static_cast<quit_reason>(refusal.message->why())});
+    const quit_reason why{refusal.message->why()};
+    giving->feed(handover::refused{refusal.peer, file_of(stream_in(*refusal.message)), why});
   }
   void take(const from_peer<wire::ChunksSynced>& told) {
     down->feed(told);
@@ -136,7 +147,8 @@ struct streams_state {
     if (service->accepts(how.from, *message))
       take(from_peer<Table>{how.from, message});
   }
-  void receive(const peer::received& how, const batch<wire::StreamDelivery>& all) const {
+  void receive(const peer::received& how, const batch<wire::StreamDelivery>& all) {
+    down->feed(downstream::delivering{how.from});
     peer::each_run(
       all, [](const auto& delivery) { return delivery.id() & ~1u; },
       [&](auto id, auto first, auto end) {
@@ -147,9 +159,22 @@ struct streams_state {
     const bool has_changed = children->take(credit);
     to_server(credit.peer, stream_server::credit{credit.bytes});
     if (!has_changed)
-      return;
+      return giving->feed(handover::progress{credit.peer}); // it has taken some bytes
     down->feed(lane_changed{credit.peer, credit.bytes > 0});
     up->feed(lane_changed{credit.peer, credit.bytes > 0});
+  }
+  void take(const want_copies& file) {
+    if (!is_placed && service->syncs && early.size() < handover::files_max)
+      return early.push_back(file);
+    if (!is_placed && service->syncs)
+      return file.done(unexpected(chunk_problem{503, describe(handover::outcome::too_many)}));
+    if (!file.copies && (!service->syncs || !is_light))
+      return file.done(0);
+    if (!service->syncs)
+      return file.done(
+        unexpected(chunk_problem{409, "this node gives no chunks to others (set chunks.sync = true)"}));
+    files.emplace(++last_file, file);
+    giving->feed(handover::file{last_file, file.address, file.copies.value_or(1), file.last});
   }
   void take(const store_summary& summary) {
     up->feed(summary);
@@ -181,8 +206,8 @@ streams_inside::behavior_type streams_actor(streams_pointer self, node_context c
   state.up.emplace(self, context, ticket_desk{}, upstream{service->syncs}, std::ref(state));
   state.down.emplace(self, context, ticket_desk{}, downstream{service->syncs, is_restart}, std::ref(state))
     .start();
-  state.giving.emplace(self, context, ticket_desk{}, handover{}, std::ref(state));
-  state(upstream::copies{}); // the peers that an earlier run has counted on may be gone
+  state.giving.emplace(self, context, ticket_desk{}, handover{&state.up->machine().snapshot()},
+                       std::ref(state));
   store::ask<&chunk_store::describe>(service->store, {}, asker{self}, [&state](const auto& summary) {
     summary ? state.take(*summary) : void();
   });
@@ -191,13 +216,7 @@ streams_inside::behavior_type streams_actor(streams_pointer self, node_context c
     stream_messages,
     [&state](const peer::received& how, const auto& message) { state.receive(how, message); },
     [&state](const store_summary& summary) { state.take(summary); },
-    [&state](const file_stored& file) {
-      if (!state.service->syncs)
-        return file.done(file.address); // it is to stay here
-      state.files.emplace(++state.last_file, file);
-      state.giving->feed(handover::file{state.last_file, file.address});
-    },
-    [&state](const outlet& order) { state(order); },
+    [&state](const want_copies& file) { state.take(file); }, [&state](const outlet& order) { state(order); },
     [&state](const get_sync_state& order) { order.done(state.down->snapshot()); },
     [&state](const handover::progress& progress) { state.giving->feed(progress); },
     [&state](const peer::lane_credit& credit) { state.take(credit); },

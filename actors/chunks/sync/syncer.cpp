@@ -249,6 +249,13 @@ void syncer::watch(subscription& on, time_point now) {
     effects_.push(arm{on.timer, on.heard_at + chunk_within - now});
 }
 
+void syncer::handle(reassured, time_point now) {
+  for (auto& on : subscriptions_) {
+    on.heard_at = now;
+    on.pauses = 0;
+  }
+}
+
 void syncer::expire(timer_id timer, time_point now) {
   if (timer == progress_timer) {
     is_saved_lately_ = false;

@@ -70,6 +70,10 @@ public:
     std::size_t count;
   };
 
+  /// Chunks of the peer's other streams are coming. They share the link, so this one may only wait for its
+  /// turn.
+  struct reassured {};
+
   // ---- effects
   struct send {
     chunk_ptr what;
@@ -108,6 +112,7 @@ public:
   /// Returns whether the chunk should be stored. If not, the stream is over.
   bool handle(const delivered& what, time_point now);
   void handle(const stored& what, time_point now);
+  void handle(reassured, time_point now);
   void expire(timer_id timer, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
 

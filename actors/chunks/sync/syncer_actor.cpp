@@ -148,7 +148,7 @@ syncer_inside::behavior_type syncer_actor(syncer_pointer self, node_context cont
   state.service = service;
   if (const auto address = file_of(plan.options.stream)) {
     state.file.emplace(*address, plan.options.last);
-    state.ask_store<&chunk_store::begin_upload>({plan.upload, store::writer::peer},
+    state.ask_store<&chunk_store::begin_upload>({plan.upload, store::writer::peer, 0},
                                                 [&state, context](auto) { state.begin(context, {}); });
   } else {
     state.ask_store<&chunk_store::find_progress>(
@@ -167,6 +167,7 @@ syncer_inside::behavior_type syncer_actor(syncer_pointer self, node_context cont
                                                             syncer::checked{id, *std::move(missing)});
                                                         });
           },
+          [&state](syncer::reassured news) { state.feed(news); },
           [&state](timer_fired fired) { state.core->wake(fired); },
           resumes};
 }

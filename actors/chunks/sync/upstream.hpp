@@ -74,7 +74,7 @@ private:
   steady_depth depth_;
   std::shared_ptr<const surroundings> around_ = std::make_shared<surroundings>();
   std::map<peer_id, subscriber> peers_;
-  bin_set grown_; // since that was told
+  bin_set grown_;                // since that was told
   std::optional<copies> copies_; // as told last; at first, the store may have those of an earlier run
   effect_queue<effect> effects_;
 };

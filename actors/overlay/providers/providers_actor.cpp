@@ -121,18 +121,18 @@ providers_inside::behavior_type providers_actor(providers_pointer self, node_con
 
 providers_handle add_providers(service_parts& to, const service_links& links, const overlay_handle& nodes,
                                bool stores, const std::shared_ptr<overlay_counters>& counters) {
-  const auto address = spawn_proxy<providers_lane>(*links.system, links.context.named("providers-address"));
+  const auto proxy = spawn_proxy<providers_lane>(*links.system, links.context.named("providers-address"));
   to.lanes.push_back(
     {.protocol = providers_protocol,
      .frame_max = 32u << 10,
      .sink =
        peer::deliver_to<flat<wire::OverlayProvide>, flat<wire::OverlaySeek>, flat<wire::OverlayProviders>>(
-         address)});
-  const providers_setup setup{links, {links.self, stores}, address, nodes, counters};
-  to.children.push_back(make_child({"providers"}, address, [setup](auto& on, const auto& as) {
+         proxy)});
+  const providers_setup setup{links, {links.self, stores}, proxy, nodes, counters};
+  to.children.push_back(make_child({"providers"}, proxy, [setup](auto& on, const auto& as) {
     return spawn(on, as, providers_actor, setup);
   }));
-  return address;
+  return proxy;
 }
 
 } // namespace troupe::overlay
