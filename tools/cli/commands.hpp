@@ -74,15 +74,23 @@ struct file_options : api_options {
   std::string type;
   bool in_overlay = false;
   bool pin = false; ///< only in the overlay
+  std::optional<unsigned> copies; ///< peers to wait for, in the overlay; empty: the node chooses
+  bool only_hash = false;
   // for get
   std::uint64_t offset = 0;            ///< bytes
   std::optional<std::uint64_t> length; ///< bytes; empty: up to the end
+  // for gc
+  bool all = false;
 };
 int run_put(const file_options& options);
 int run_get(const file_options& options);
 int run_ls(const file_options& options);
 int run_stat(const file_options& options);
 int run_rm(const file_options& options);
+int run_pin(const file_options& options);
+int run_unpin(const file_options& options);
+int run_gc(const file_options& options);
+int run_check(const file_options& options);
 
 struct localnet_options {
   std::string folder = "localnet"; ///< for keys, data and logs of its nodes

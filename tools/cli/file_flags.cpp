@@ -5,9 +5,47 @@
 
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <memory>
 
 namespace troupe::cli {
+namespace {
+
+constexpr unsigned copies_max = 32; // a node refuses more
+
+/// The type becomes a header of the request.
+std::string refuse_controls(const std::string& value) {
+  const auto is_control = [](unsigned char letter) {
+    return (letter < ' ' && letter != '\t') || letter == 0x7f;
+  };
+  return std::ranges::any_of(value, is_control) ? "cannot have control characters" : std::string{};
+}
+
+void add_put_options(CLI::App& put, file_options& to) {
+  put.add_option("file", to.file, "default or -: standard input")->type_name("FILE");
+  auto* const name = put.add_option("--name", to.name, "another name for the file")->type_name("NAME");
+  auto* const type = put.add_option("--type", to.type, "its MIME type, such as text/plain")
+                       ->type_name("TYPE")
+                       ->check(refuse_controls);
+  auto* const overlay =
+    put
+      .add_flag("--overlay", to.in_overlay,
+                "let the nodes of the overlay store it: it stays when this node is gone, and has no name")
+      ->excludes(name)
+      ->excludes(type);
+  put.add_flag("--pin", to.pin, "always keep a copy on this node, too")->needs(overlay);
+  put
+    .add_option(
+      "--copies", to.copies,
+      "wait until so many other nodes have each chunk; 0: do not wait. Default: 2, or 1 if only one "
+      "full node is connected")
+    ->type_name("N")
+    ->check(CLI::Range(0u, copies_max))
+    ->needs(overlay);
+  put.add_flag("--only-hash", to.only_hash, "only print the address: store nothing, and ask no node");
+}
+
+} // namespace
 
 void add_api_options(CLI::App& command, api_options& to) {
   command.add_option("--api", to.api, "address of the node's HTTP API")
@@ -38,18 +76,7 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
       ->check(refuse_path);
   };
   const auto put = add("put", "store a file on a running node, and print its address", run_put);
-  put.first->add_option("file", put.second->file, "default or -: standard input")->type_name("FILE");
-  auto* const name =
-    put.first->add_option("--name", put.second->name, "another name for the file")->type_name("NAME");
-  auto* const type =
-    put.first->add_option("--type", put.second->type, "its MIME type, such as text/plain")->type_name("TYPE");
-  auto* const overlay =
-    put.first
-      ->add_flag("--overlay", put.second->in_overlay,
-                 "let the nodes of the overlay store it: it stays when this node is gone, and has no name")
-      ->excludes(name)
-      ->excludes(type);
-  put.first->add_flag("--pin", put.second->pin, "always keep a copy on this node, too")->needs(overlay);
+  add_put_options(*put.first, *put.second);
   const auto get = add("get", "get a file from a running node, which downloads it if necessary", run_get);
   const auto* const any_address = "zDv.., or 64 hexadecimal digits if it was put into the overlay";
   add_address(get, any_address);
@@ -60,10 +87,28 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
                  "write to this file, or into this folder; -: standard output. Default: the file's own name, "
                  "or standard output if that is piped and --json is not given")
     ->type_name("FILE");
-  add("ls", "list the files of a running node, and its downloads", run_ls);
-  add_address(add("stat", "tell what a running node has of a file", run_stat),
-              "its address, which begins with zDv");
+  add("ls", "list the files of a running node with their pins and expiry, and its downloads", run_ls);
+  add_address(add("stat", "tell what a running node has of a file, and how long it keeps it", run_stat),
+              any_address);
   add_address(add("rm", "delete a file from a running node", run_rm), any_address);
+  add_address(add("pin", "let a running node get a whole file, and keep it", run_pin), any_address);
+  add_address(
+    add("unpin", "take the pin off a file, so that a running node may delete it for room", run_unpin),
+    any_address);
+  const auto gc =
+    add("gc", "delete what a running node has only cached, and free the space on its disk", run_gc);
+  gc.first->add_flag("--all", gc.second->all,
+                     "also delete the chunks that it holds for others, even if no other node has them: their "
+                     "files can be lost");
+  const auto check =
+    add("check", "verify what a running node has stored, or that other nodes can deliver a file", run_check);
+  check.first
+    ->add_option(
+      "address", check.second->cid,
+      "get this file from other nodes, and leave the node's own copy alone. Default: read and verify "
+      "all that the node has stored")
+    ->type_name("ADDRESS")
+    ->check(refuse_path);
 }
 
 } // namespace troupe::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The command lines of `troupe put`, `get`, `ls`, `stat` and `rm`.
+// The command lines of `troupe put`, `get`, `ls`, `stat`, `rm`, `pin`, `unpin`, `gc` and `check`.
 #pragma once
 
 #include <functional>

@@ -2,10 +2,10 @@
 // `troupe get`: a file or a part of it, through a running node. Goes on with an interrupted download.
 #include "actors/store/posix_file.hpp"
 #include "messages/codec/hex.hpp"
-#include "messages/codec/manifest.hpp"
-#include "messages/coding/block_tree.hpp"
-#include "messages/coding/file_tree.hpp"
+#include "messages/codec/utf8.hpp"
 #include "tools/cli/commands.hpp"
+#include "tools/cli/content_root.hpp"
+#include "tools/cli/file_access.hpp"
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/open_file.hpp"
 #include "tools/cli/progress_line.hpp"
@@ -25,6 +25,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -57,22 +58,20 @@ std::uint64_t size_in(const http_response& answer) {
 }
 
 expected<remote_file, explained> find_file(const file_options& options) {
-  const auto digits = from_hex(options.cid);
-  const bool in_overlay = digits && digits->size() == sizeof(digest);
-  if (!in_overlay && !options.cid.starts_with("zDv"))
-    return unexpected(no_address(options.cid));
-  const auto address = in_overlay ? to_hex(*digits) : options.cid;
-  remote_file made{address, in_overlay, (in_overlay ? "/chunks/" : "/blocks/") + address, address};
+  const auto at = place_of(options.cid);
+  if (!at)
+    return unexpected(at.error());
+  remote_file made{at->address, at->in_overlay, at->path, at->address};
   // The answer has no content, which may need a long time. With HEAD, a refusal would have no text, either.
   http_request first{"GET", made.path};
   first.headers = {{"If-None-Match", "*"}};
-  const auto found = transfer(options, first, find_limit);
+  const auto found = transfer_patiently(options, first, find_limit);
   if (!found)
     return unexpected(found.error());
   if (found->status != 304)
-    return unexpected(explained{in_overlay ? chunks_refusal(options, *found) : refusal(*found)});
-  if (in_overlay) {
-    const auto head = transfer(options, {"HEAD", made.path}, find_limit);
+    return unexpected(explained{refusal_at(options, made.path, *found)});
+  if (made.in_overlay) {
+    const auto head = transfer_patiently(options, {"HEAD", made.path}, find_limit);
     if (!head)
       return unexpected(head.error());
     if (head->status != 200)
@@ -102,7 +101,7 @@ struct target {
   fs::path partial = {}; ///< renamed at the end; empty: the target is no regular file
   open_file to = {};
   std::uint64_t size = 0;          ///< bytes that are there
-  std::optional<mode_t> mode = {}; ///< of the file that is replaced; empty: there is none
+  std::optional<file_access> old = {}; ///< of the file that is replaced; empty: there is none
   bool has_reader = true;          ///< false: a pipe that nobody reads any more
 };
 
@@ -199,16 +198,18 @@ expected<target, explained> open_target(const file_options& options, const remot
     return made.to ? expected<target, explained>{std::move(made)} : cannot_write(made.name);
   }
   if (is_there)
-    made.mode = known.st_mode & 0777;
+    made.old = access_of(made.name);
   const fs::path last{made.name};
   made.partial =
     last.parent_path() / fmt::format("{}.{}.part", last.filename().string().substr(0, 200),
                                      is_whole ? about.address.substr(about.address.size() - 8) : "range");
-  // It must be writable to go on later, even if the file that it replaces is not.
-  auto partial = open_alone(made.partial.string(), made.mode.value_or(0666) | 0600);
+  // In place of another file it is private until it is complete, as it does not have that one's group yet.
+  auto partial = open_alone(made.partial.string(), made.old ? 0600 : 0666);
   if (!partial)
     return unexpected(partial.error());
   made.to = *std::move(partial);
+  if (made.old)
+    ::fchmod(made.to.get(), 0600); // an earlier get may have made it before there was a file to replace
   if ((!is_whole && ::ftruncate(made.to.get(), 0) != 0) || ::fstat(made.to.get(), &known) != 0)
     return cannot_write(made.partial);
   made.size = static_cast<std::uint64_t>(known.st_size);
@@ -241,13 +242,13 @@ expected<void, explained> download(const file_options& options, const remote_fil
       {"Range", fmt::format("bytes={}-{}", part.first + before, part.first + part.size - 1)}};
     bool is_full = false; // the target cannot be written
     const auto answer =
-      transfer(options, request, data_limit,
-               [&](const http_response&, std::string_view piece) -> expected<void, explained> {
-                 shown.add(piece.size());
-                 const auto written = write_to(into, piece);
-                 is_full = !written;
-                 return written;
-               });
+      transfer_patiently(options, request, data_limit,
+                         [&](const http_response&, std::string_view piece) -> expected<void, explained> {
+                           shown.add(piece.size());
+                           const auto written = write_to(into, piece);
+                           is_full = !written;
+                           return written;
+                         });
     if (is_full)
       return unexpected(answer.error());
     const auto why = answer ? refusal(*answer) : answer.error().text;
@@ -269,21 +270,43 @@ expected<void, explained> download(const file_options& options, const remote_fil
 
 /// Whether the file has this address. What an earlier `get` has left may have been changed.
 bool is_intact(const target& what, const remote_file& about) {
-  std::vector<digest> leaves;
-  chunks::file_splitter chunks{[](const digest&, const bytes&) {}};
-  std::string block(blocks::block_size, '\0');
-  for (std::uint64_t at = 0; at < what.size; at += block.size()) {
-    const auto got = ::pread(what.to.get(), block.data(), block.size(), static_cast<off_t>(at));
+  content_root root{about.in_overlay};
+  std::string piece(std::size_t{1} << 16, '\0');
+  for (std::uint64_t at = 0; at < what.size;) {
+    const auto got = ::pread(what.to.get(), piece.data(), piece.size(), static_cast<off_t>(at));
     if (got <= 0)
       return false;
-    const auto data = as_bytes(std::string_view{block}.substr(0, static_cast<std::size_t>(got)));
-    if (about.in_overlay)
-      chunks.add(data);
-    else
-      leaves.push_back(blocks::hash_block(data));
+    root.add(as_bytes(std::string_view{piece}.substr(0, static_cast<std::size_t>(got))));
+    at += static_cast<std::uint64_t>(got);
   }
-  const auto root = about.in_overlay ? chunks.finish() : blocks::block_tree{std::move(leaves)}.root();
-  return to_hex(root) == about.root;
+  return to_hex(root.finish()) == about.root;
+}
+
+/// Copies the complete content into the old file, which so keeps all that decides who may use it. Unlike
+/// renaming, this can stop halfway, so the partial file stays until the end.
+expected<void, explained> write_over(const target& made) {
+  const open_file old{::open(made.name.c_str(), O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)};
+  const auto failure = [&made](const char* what) {
+    const auto* const why = std::strerror(errno);
+    return unexpected(explained{
+      fmt::format("{} {}: {} (the content is in {})", made.name, what, why, made.partial.string())});
+  };
+  if (!old)
+    return failure(
+      "is unchanged, as a new file cannot get its owner, group and permissions, and it cannot be "
+      "written");
+  const auto size = static_cast<off_t>(made.size);
+  if (size > 0 && ::fallocate(old.get(), FALLOC_FL_KEEP_SIZE, 0, size) != 0 &&
+      (errno == ENOSPC || errno == EDQUOT))
+    return failure("is unchanged");
+  for (off_t at = 0; at < size;)
+    if (::sendfile(old.get(), made.to.get(), &at, static_cast<std::size_t>(size - at)) <= 0)
+      return failure("is only partly written");
+  if (::ftruncate(old.get(), size) != 0 || (::fsync(old.get()) != 0 && errno != EINVAL))
+    return failure("is only partly written");
+  std::error_code ignored;
+  fs::remove(made.partial, ignored);
+  return {};
 }
 
 /// Gives a complete file its name.
@@ -297,14 +320,23 @@ expected<void, explained> finish(const remote_file& about, const wanted_part& pa
     return unexpected(
       explained{made.partial.string() + " was damaged, and is removed now (run the same command again)"});
   }
-  if (!made.mode && fs::exists(made.name, failed))
+  if (!made.old && fs::exists(made.name, failed))
     return unexpected(explained{fmt::format("{} was made by somebody else meanwhile: the content is in {}",
                                             made.name, made.partial.string())});
-  if (made.mode)
-    ::fchmod(made.to.get(), *made.mode); // only fails where files have no modes
+  shown.say("writing it to the disk");
+  if (made.old) {
+    // A download can take long, so the old file is looked at again.
+    const auto given = give_access(made.to.get(), access_of(made.name).value_or(*made.old));
+    if (!given.is_same)
+      return write_over(made);
+    for (const auto& name : given.lost) {
+      shown.end();
+      complain(
+        fmt::format("get: {} loses its attribute {}, which cannot be copied", made.name, printable(name)));
+    }
+  }
   // Otherwise a crash could leave an empty file in place of the old one. Network file systems also report a
   // full disk only now.
-  shown.say("writing it to the disk");
   if (::fsync(made.to.get()) != 0 && errno != EINVAL) { // EINVAL: the file system cannot do it
     const auto error = cannot_write(made.partial);
     fs::remove(made.partial, failed); // it may read well, although the disk has something else

@@ -164,26 +164,21 @@ void print(const std::vector<local_node>& all, bool as_json) {
     std::cout << json::serialize(json::object{{"nodes", list}}) << '\n';
 }
 
-int fail(const std::string& why) {
-  complain("localnet: " + why);
-  return exit_failed;
-}
-
 } // namespace
 
 int run_localnet_up(const localnet_options& options) {
   if (options.folder.empty())
-    return fail("--folder needs a name");
+    return fail("localnet", "--folder needs a name");
   const fs::path folder = fs::absolute(options.folder);
   if (fs::exists(list_of(options)))
-    return fail(fmt::format("{} has a network (end it with: troupe localnet down --folder {})",
-                            options.folder, options.folder));
+    return fail("localnet", fmt::format("{} has a network (end it with: troupe localnet down --folder {})",
+                                        options.folder, options.folder));
   if (fs::exists(folder))
-    return fail(options.folder + " exists, and is no network (choose another --folder)");
+    return fail("localnet", options.folder + " exists, and is no network (choose another --folder)");
   std::error_code failed;
   fs::create_directories(folder, failed);
   if (failed)
-    return fail(fmt::format("{} cannot be created: {}", options.folder, failed.message()));
+    return fail("localnet", fmt::format("{} cannot be created: {}", options.folder, failed.message()));
   std::vector<local_node> all;
   auto ready = write_list(options, all); // so that `down` knows the folder
   if (ready)
@@ -195,7 +190,7 @@ int run_localnet_up(const localnet_options& options) {
   if (!ready) {
     for (const auto& one : all)
       end_process(one.process, local_stop_limit);
-    return fail(ready.error().text);
+    return fail("localnet", ready.error().text);
   }
   print(all, options.json);
   if (!options.json)
@@ -207,7 +202,7 @@ int run_localnet_up(const localnet_options& options) {
 int run_localnet_status(const localnet_options& options) {
   const auto all = read_list(options);
   if (!all)
-    return fail(all.error().text);
+    return fail("localnet", all.error().text);
   print(*all, options.json);
   const bool whole = std::ranges::all_of(*all, [](const auto& one) { return is_running(one.process); });
   return whole ? exit_ok : exit_partial;
@@ -216,7 +211,7 @@ int run_localnet_status(const localnet_options& options) {
 int run_localnet_down(const localnet_options& options) {
   const auto all = read_list(options);
   if (!all)
-    return fail(all.error().text);
+    return fail("localnet", all.error().text);
   const auto running = std::ranges::count_if(*all, [](const auto& one) { return is_running(one.process); });
   for (const auto& one : *all)
     end_process(one.process, local_stop_limit);

@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/cli/node_api.hpp"
 
+#include "messages/codec/hex.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/crypto/sha256.hpp"
 #include "tools/cli/commands.hpp"
+#include "tools/cli/progress_line.hpp"
+#include "tools/process/pause.hpp"
 #include "transport/http/http_client.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iostream>
 
 namespace troupe::cli {
@@ -15,27 +21,38 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::chrono::seconds answer_limit{30}; // a large export takes some seconds
-
 } // namespace
 
 std::string refusal(const http_response& answer) {
   boost::system::error_code failed;
   const auto read = json::parse(answer.body, failed);
   const auto* told = failed || !read.is_object() ? nullptr : read.get_object().if_contains("error");
-  return told && told->is_string() ? std::string{told->get_string()}
+  return told && told->is_string() ? text_in(read.get_object(), "error")
                                    : fmt::format("the node answered with status {}", answer.status);
 }
 
-std::string chunks_refusal(const api_options& options, const http_response& answer) {
-  if (answer.status == 404) // a file is unknown, or the route is
-    if (const auto state = transfer(options, {"GET", "/chunks"}, answer_limit); state && state->status == 404)
-      return "the node runs without chunks (set its chunks.enabled and overlay.enabled, or use another node)";
+std::string refusal_at(const api_options& options, const std::string& path, const http_response& answer) {
+  // With 404 a file is unknown, or the route is.
+  if (answer.status == 404 && path.starts_with("/chunks") && runs_without_chunks(options))
+    return "the node runs without chunks (set its chunks.enabled and overlay.enabled, or use another node)";
   return refusal(answer);
 }
 
-explained no_address(const std::string& text) {
-  return {text + " is no address: it begins with zDv, or has 64 hexadecimal digits"};
+bool runs_without_chunks(const api_options& options) {
+  const auto state = transfer(options, {"GET", "/chunks"}, answer_limit);
+  return state && state->status == 404;
+}
+
+explained unreadable_answer() {
+  return {"cannot read the answer (is that the API of a troupe node of this version?)"};
+}
+
+expected<file_place, explained> place_of(const std::string& address) {
+  if (const auto digits = from_hex(address); digits && digits->size() == sizeof(digest))
+    return file_place{to_hex(*digits), true, "/chunks/" + to_hex(*digits)};
+  if (address.starts_with("zDv"))
+    return file_place{address, false, "/blocks/" + address};
+  return unexpected(explained{address + " is no address: it begins with zDv, or has 64 hexadecimal digits"});
 }
 
 expected<http_response, explained> transfer(const api_options& options, http_request request,
@@ -51,16 +68,47 @@ expected<http_response, explained> transfer(const api_options& options, http_req
   return answer;
 }
 
+std::optional<std::chrono::seconds> retry_after(const http_response& answer) {
+  const auto field = std::ranges::find(answer.headers, "retry-after", &http_fields::value_type::first);
+  if ((answer.status != 429 && answer.status != 503) || field == answer.headers.end())
+    return std::nullopt;
+  const auto asked = typed::parse_number(field->second);
+  if (!asked)
+    return std::nullopt;
+  constexpr std::uint64_t day = 86'400; // keeps sums of times from overflowing
+  return std::chrono::seconds{static_cast<std::int64_t>(std::clamp<std::uint64_t>(*asked, 1, day))};
+}
+
+expected<http_response, explained>
+repeat_while_busy(const api_options& options,
+                  const std::function<expected<http_response, explained>()>& ask) {
+  auto answer = ask();
+  const auto until = std::chrono::steady_clock::now() + busy_limit;
+  for (;; answer = ask()) {
+    const auto wait = answer ? retry_after(*answer) : std::nullopt;
+    if (!wait || std::chrono::steady_clock::now() + *wait > until)
+      return answer;
+    progress_line shown{options.json ? "" : "the node is busy", 0};
+    shown.show(fmt::format("trying again in {} s", wait->count()));
+    pause(*wait);
+  }
+}
+
+expected<http_response, explained> transfer_patiently(const api_options& options, const http_request& request,
+                                                      std::chrono::milliseconds within,
+                                                      const transport::http_sink& take) {
+  return repeat_while_busy(options, [&] { return transfer(options, request, within, take); });
+}
+
 expected<std::string, explained> ask_node(const api_options& options, const std::string& method,
                                           const std::string& path, http_fields query) {
   http_request request{method, path};
   request.query = std::move(query);
-  const auto answer = transfer(options, std::move(request), answer_limit);
+  const auto answer = transfer_patiently(options, request, answer_limit);
   if (!answer)
     return unexpected(answer.error());
   if (answer->status != 200)
-    return unexpected(
-      explained{path.starts_with("/chunks") ? chunks_refusal(options, *answer) : refusal(*answer)});
+    return unexpected(explained{refusal_at(options, path, *answer)});
   return answer->body;
 }
 
@@ -77,8 +125,7 @@ int print_answer(const std::string& command, const expected<std::string, explain
   try {
     print(json::parse(*body).as_object());
   } catch (const std::exception&) { // a field is missing or of another type
-    complain(command + ": cannot read the answer (is that the API of a troupe node of this version?)");
-    return exit_failed;
+    return fail(command, unreadable_answer().text);
   }
   return exit_ok;
 }
@@ -86,6 +133,13 @@ int print_answer(const std::string& command, const expected<std::string, explain
 std::string text_in(const json::object& from, std::string_view name) {
   const auto& text = from.at(name).as_string();
   return printable({text.data(), text.size()});
+}
+
+std::optional<std::uint64_t> number_in(const json::object& from, std::string_view name) {
+  const auto* const field = from.if_contains(name);
+  boost::system::error_code failed;
+  const auto number = field ? field->to_number<std::uint64_t>(failed) : 0;
+  return field && !failed ? std::optional{number} : std::nullopt;
 }
 
 } // namespace troupe::cli

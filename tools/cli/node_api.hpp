@@ -8,7 +8,10 @@
 
 #include <boost/json/object.hpp>
 
+#include <chrono>
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 namespace troupe::cli {
@@ -19,23 +22,45 @@ struct api_options {
   bool json = false;
 };
 
+constexpr std::chrono::seconds answer_limit{30}; // a large export takes some seconds
+/// How long one request is repeated while the node is busy. A script must not hang for ever.
+constexpr std::chrono::seconds busy_limit{120};
+
 /// Returns the body of the answer to a request for /api/v1 and `path`. The error is one line and says what to
-/// do.
+/// do. Waits for a busy node.
 expected<std::string, explained> ask_node(const api_options& options, const std::string& method,
                                           const std::string& path, http_fields query = {});
 
-/// The same with the whole request, whose path is that below /api/v1, and the answer itself, whatever its
-/// status. `within` and `take` are those of http_fetch.
+/// Sends the whole request once, whose path is that below /api/v1, and returns the answer itself, whatever
+/// its status. `within` and `take` are those of http_fetch.
 expected<http_response, explained> transfer(const api_options& options, http_request request,
                                             std::chrono::milliseconds within,
                                             const transport::http_sink& take = nullptr);
+/// The same, but waits for a busy node. The request must not have a body.
+expected<http_response, explained> transfer_patiently(const api_options& options, const http_request& request,
+                                                      std::chrono::milliseconds within,
+                                                      const transport::http_sink& take = nullptr);
+/// How long to wait, if the answer says that the node is busy: 429 or 503 with Retry-After in seconds.
+std::optional<std::chrono::seconds> retry_after(const http_response& answer);
+/// Calls `ask` again after each such answer, within busy_limit. Returns the last answer.
+expected<http_response, explained>
+repeat_while_busy(const api_options& options, const std::function<expected<http_response, explained>()>& ask);
+
 /// The node's own words, or else the status.
 std::string refusal(const http_response& answer);
-/// The same for a request below /chunks, a route that some nodes do not have.
-std::string chunks_refusal(const api_options& options, const http_response& answer);
+/// The same for a request for `path`. It also knows that some nodes have no routes below /chunks.
+std::string refusal_at(const api_options& options, const std::string& path, const http_response& answer);
+bool runs_without_chunks(const api_options& options);
+/// For an answer in which a field is missing or of another type.
+explained unreadable_answer();
 
-/// For an argument that is not the address of a file.
-explained no_address(const std::string& text);
+struct file_place {
+  std::string address;
+  bool in_overlay;  ///< otherwise it is a file of the block exchange
+  std::string path; ///< below /api/v1
+};
+/// Fails if the argument is not the address of a file.
+expected<file_place, explained> place_of(const std::string& address);
 
 /// Prints the answer with `print`, or as it is with --json. Errors begin with `command`. Returns the exit
 /// code.
@@ -44,5 +69,7 @@ int print_answer(const std::string& command, const expected<std::string, explain
 
 /// A text for people. Control characters are replaced, as it may come from a stranger.
 std::string text_in(const boost::json::object& from, std::string_view name);
+/// Nothing if the field is missing, null or no count.
+std::optional<std::uint64_t> number_in(const boost::json::object& from, std::string_view name);
 
 } // namespace troupe::cli

@@ -48,6 +48,13 @@ void progress_line::say(const std::string& text) {
   std::cerr << fmt::format("\r\033[K{} {}: {}", title_, size_text(skipped_ + done_), text) << std::flush;
 }
 
+void progress_line::show(const std::string& text) {
+  if (title_.empty())
+    return;
+  is_shown_ = true;
+  std::cerr << fmt::format("\r\033[K{}: {}", title_, text) << std::flush;
+}
+
 void progress_line::end() {
   if (is_shown_)
     std::cerr << "\r\033[K" << std::flush;

@@ -24,6 +24,8 @@ public:
   void skip(std::uint64_t bytes) { skipped_ += bytes; }
   /// Shows a text until the next progress.
   void say(const std::string& text);
+  /// The same without the number of bytes.
+  void show(const std::string& text);
   /// Removes the line.
   void end();
 

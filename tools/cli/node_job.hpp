@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Lets a node do a job, which is a request that may take long, and waits for its end.
+#pragma once
+
+#include "tools/cli/job_answer.hpp"
+#include "tools/cli/node_api.hpp"
+
+namespace troupe::cli {
+
+/// `path` is that below /api/v1. `watch` gets each line of progress.
+job_result run_job(const api_options& options, const std::string& path, http_fields query = {},
+                   job_watcher watch = nullptr);
+
+} // namespace troupe::cli

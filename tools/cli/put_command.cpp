@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `troupe put`: stores a file through a running node, or only computes its address.
+#include "messages/codec/hex.hpp"
+#include "messages/codec/manifest.hpp"
+#include "messages/codec/typed_text.hpp"
+#include "messages/codec/utf8.hpp"
+#include "tools/cli/commands.hpp"
+#include "tools/cli/content_root.hpp"
+#include "tools/cli/interruption.hpp"
+#include "tools/cli/node_job.hpp"
+#include "tools/cli/progress_line.hpp"
+#include "tools/cli/put_source.hpp"
+
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <iostream>
+#include <utility>
+
+#include <unistd.h>
+
+namespace troupe::cli {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::chrono::hours put_limit{24}; // a light node only answers when a full one has the file
+
+// ---- without a node
+
+/// The manifest that a node makes, without its tree and size. These are the rules of its route for uploads.
+expected<blocks::manifest, explained> manifest_for(const std::string& name, std::string type) {
+  type.erase(type.find_last_not_of(" \t") + 1); // as HTTP does with a header
+  type.erase(0, type.find_first_not_of(" \t"));
+  if (type.find('\t') != std::string::npos) // the flag takes no other control character
+    return unexpected(explained{"the type of a file cannot have control characters"});
+  if (typed::lower_case(type).starts_with("multipart/form-data"))
+    return unexpected(explained{"a form cannot be stored (choose another --type)"});
+  if (type.starts_with("application/x-www-form-urlencoded") || type == "application/octet-stream")
+    type.clear();
+  blocks::manifest made{.name = mended_utf8(name), .type = mended_utf8(type)};
+  if (made.name.size() > blocks::name_size_max || made.type.size() > blocks::name_size_max)
+    return unexpected(
+      explained{fmt::format("the name or the type is too long (at most {} bytes)", blocks::name_size_max)});
+  return made;
+}
+
+/// Returns what a node would answer.
+expected<std::string, explained> hash_only(const file_options& options, const std::string& name,
+                                           put_source& from) {
+  auto about = options.in_overlay ? blocks::manifest{} : manifest_for(name, options.type);
+  if (!about)
+    return unexpected(about.error());
+  progress_line shown{options.json ? "" : "put", from.size()};
+  content_root root{options.in_overlay};
+  for (;;) {
+    const auto piece = from.next();
+    if (!piece)
+      return unexpected(piece.error());
+    if (piece->empty())
+      break;
+    root.add(as_bytes(*piece));
+    shown.add(piece->size());
+  }
+  if (options.in_overlay)
+    return json::serialize(json::object{{"address", to_hex(root.finish())}});
+  about->size = from.taken();
+  if (about->size == 0)
+    return unexpected(explained{"an empty file cannot be stored"});
+  if (about->size > blocks::file_size_max)
+    return unexpected(explained{"the file is larger than " + size_text(blocks::file_size_max)});
+  about->tree = root.finish();
+  return json::serialize(json::object{{"cid", blocks::id_of(*about).text()}});
+}
+
+// ---- through a node
+
+class file_body final : public http_body {
+public:
+  /// `then`: what happens when the node has got all of it.
+  file_body(put_source& from, progress_line& shown, std::string then)
+    : from_(from), shown_(shown), then_(std::move(then)) {}
+  void next(taker take) override {
+    auto piece = from_.next();
+    if (piece && piece->empty())
+      shown_.say(then_);
+    else if (piece)
+      shown_.add(piece->size());
+    take(std::move(piece));
+  }
+
+private:
+  put_source& from_;
+  progress_line& shown_;
+  const std::string then_;
+};
+
+/// What the node does before it answers an upload. On a light node, this can take as long as the upload.
+std::string last_step(const file_options& options) {
+  if (options.in_overlay)
+    if (const auto overlay = ask_node(options, "GET", "/overlay");
+        overlay && json::parse(*overlay).at("role") == "light")
+      return "waiting for a full node to store the file";
+  return "waiting for the node to store the file";
+}
+
+/// Returns the answer of the node.
+expected<std::string, explained> send_file(const file_options& options, const std::string& name,
+                                           put_source& from) {
+  http_request request{"POST", options.in_overlay ? "/chunks" : "/blocks"};
+  if (!options.in_overlay) // there, files have no names
+    request.query = {{"name", name}};
+  else if (options.pin)
+    request.query = {{"pin", "true"}};
+  if (!options.type.empty())
+    request.headers = {{"Content-Type", options.type}};
+  if (from.size() > 0) // a node with a full disk only deletes other data if it knows that the file then fits
+    request.headers.emplace_back("X-Expected-Entity-Length", std::to_string(from.size()));
+  const interruption told{
+    [] { return "put: interrupted before the file was stored (run the same command again)"; }};
+  const auto then = last_step(options);
+  const auto answer = repeat_while_busy(options, [&]() -> expected<http_response, explained> {
+    progress_line shown{options.json ? "" : "put", from.size()};
+    auto whole = request;
+    whole.body = std::make_shared<file_body>(from, shown, then);
+    auto got = transfer(options, std::move(whole), put_limit);
+    if (got && retry_after(*got) && !from.rewind())
+      return unexpected(
+        explained{refusal(*got) + " (a pipe cannot be read twice: run the same command again)"});
+    return got;
+  });
+  if (!answer)
+    return unexpected(answer.error());
+  if (answer->status != 200)
+    return unexpected(explained{refusal_at(options, request.path, *answer)});
+  return answer->body;
+}
+
+/// Waits until other nodes have the file, so that the user may stop this one. Returns the exit code.
+int await_copies(const file_options& options, const std::string& address, std::uint64_t size) {
+  const interruption told{
+    [] { return "put: interrupted: the node goes on giving the file to others (do not stop it yet)"; }};
+  progress_line shown{options.json ? "" : "put", size};
+  shown.skip(size);
+  shown.say("waiting for other nodes to copy the file");
+  http_fields query;
+  if (options.copies)
+    query = {{"copies", std::to_string(*options.copies)}};
+  const auto done = run_job(options, "/chunks/" + address + "/copies", query, [&](const json::object& now) {
+    if (const auto left = number_in(now, "left"))
+      shown.say(fmt::format("other nodes still need {} chunks", *left));
+  });
+  shown.end();
+  if (done)
+    return exit_ok;
+  complain(fmt::format("put: the file is stored, but lacks copies: {} (do not stop the node: keep it running "
+                       "and connected, and run the same command again to wait for them)",
+                       done.error().text));
+  return exit_partial;
+}
+
+} // namespace
+
+int run_put(const file_options& options) {
+  if (options.file.empty() && ::isatty(STDIN_FILENO) != 0)
+    return usage_error("put", "name a file, or pipe something into it");
+  const std::filesystem::path file{options.file == "-" ? "" : options.file};
+  auto from = put_source::open(file.string());
+  if (!from)
+    return fail("put", from.error().text);
+  const auto name = options.name.empty() ? file.filename().string() : options.name;
+  const auto answer = options.only_hash ? hash_only(options, name, *from) : send_file(options, name, *from);
+  std::string address;
+  const auto code = print_answer("put", answer, false, [&](const json::object& told) {
+    address = text_in(told, options.in_overlay ? "address" : "cid");
+    std::cout << (options.json ? json::serialize(told) : address) << '\n';
+  });
+  std::cout.flush(); // the user needs the address, whatever happens now
+  const bool waits = code == exit_ok && options.in_overlay && !options.only_hash && options.copies != 0u;
+  return waits ? await_copies(options, address, from->taken()) : code;
+}
+
+} // namespace troupe::cli

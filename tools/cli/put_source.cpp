@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "tools/cli/put_source.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace troupe::cli {
+namespace {
+
+constexpr std::size_t read_at_once = 1u << 20;
+
+} // namespace
+
+expected<put_source, explained> put_source::open(const std::string& name) {
+  put_source made;
+  made.from_ = open_file{name.empty() ? STDIN_FILENO : ::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
+  const auto shown = name.empty() ? "standard input" : name;
+  if (!made.from_ || ::fstat(made.from_.get(), &made.known_) != 0)
+    return unexpected(explained{fmt::format("{} cannot be read: {}", shown, std::strerror(errno))});
+  if (S_ISDIR(made.known_.st_mode))
+    return unexpected(explained{shown + " is a folder: put its files one by one, or as an archive"});
+  made.start_ = ::lseek(made.from_.get(), 0, SEEK_CUR);
+  return made;
+}
+
+expected<std::string, explained> put_source::next() {
+  auto piece = taken_ == 0 && !first_.empty() ? first_ : read_piece();
+  if (!piece)
+    return piece;
+  if (taken_ == 0 && !S_ISREG(known_.st_mode))
+    first_ = *piece;
+  taken_ += piece->size();
+  return piece;
+}
+
+bool put_source::rewind() {
+  if (S_ISREG(known_.st_mode)) {
+    if (::lseek(from_.get(), start_, SEEK_SET) < 0)
+      return false;
+    has_ended_ = false;
+  } else if (taken_ > first_.size()) {
+    return false;
+  }
+  taken_ = 0;
+  return true;
+}
+
+std::uint64_t put_source::size() const {
+  return S_ISREG(known_.st_mode) ? static_cast<std::uint64_t>(known_.st_size) : 0;
+}
+
+expected<std::string, explained> put_source::read_piece() {
+  std::string piece(read_at_once, '\0');
+  std::size_t filled = 0;
+  while (filled < piece.size() && !has_ended_) { // a pipe gives less at once
+    const auto got = ::read(from_.get(), piece.data() + filled, piece.size() - filled);
+    if (got < 0 && errno == EINTR)
+      continue;
+    if (got < 0)
+      return unexpected(explained{std::string{"cannot be read: "} + std::strerror(errno)});
+    if (got == 0 && has_changed()) // what was read may be half old and half new
+      return unexpected(explained{"the file was changed meanwhile (try again when it is complete)"});
+    has_ended_ = got == 0;
+    filled += static_cast<std::size_t>(got);
+  }
+  piece.resize(filled);
+  return piece;
+}
+
+/// Only regular files have a size and a time that tell it.
+bool put_source::has_changed() const {
+  struct stat now{};
+  return S_ISREG(known_.st_mode) &&
+         (::fstat(from_.get(), &now) != 0 || now.st_size != known_.st_size ||
+          now.st_mtim.tv_sec != known_.st_mtim.tv_sec || now.st_mtim.tv_nsec != known_.st_mtim.tv_nsec);
+}
+
+} // namespace troupe::cli
