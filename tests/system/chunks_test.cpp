@@ -136,7 +136,7 @@ TEST_CASE("chunks: pins, empty files and wrong addresses", "[system][chunks]") {
   }
   CHECK(node.ask({"rm", address + "0"}).output.find("64 hexadecimal digits") != std::string::npos);
   CHECK(node.ask({"get", address, "--offset", "6"}).code == 1);
-  CHECK(node.ask({"stat", address}).output.starts_with("troupe: stat: files in the overlay are spread"));
+  CHECK_THAT(node.ask({"stat", address}).output, Catch::Contains("pinned  yes\n"));
   CHECK(node.ask({"rm", "0x" + address}).code == 0);
   CHECK_FALSE(node.has_pinned(address));
   CHECK(node.ask({"rm", address}).output.starts_with("troupe: rm: this node does not keep the file"));
@@ -160,13 +160,26 @@ TEST_CASE("chunks: ranges and versions over HTTP", "[system][chunks]") {
   CHECK(node.fetch("GET", "/api/v1/chunks/nonsense").status == 400);
 }
 
+TEST_CASE("chunks: a file is found as soon as the node says that it is connected", "[system][chunks]") {
+  const temporary_directory scratch;
+  const fs::path at{scratch.path()};
+  std::ofstream{at / "settings"} << "[chunks]\nsync = false\n";
+  const std::vector<std::string> flags{"--config", at / "settings"};
+  const chunk_node holder{at / "1", "", "/ip4/127.0.0.1/tcp/0", flags};
+  const auto address = holder.put({"--copies", "0"}, "hello");
+  const chunk_node reader{at / "2", holder.address(), "/ip4/127.0.0.1/tcp/0", flags};
+  REQUIRE(soon(
+    [&] { return boost::json::parse(reader.fetch("GET", "/api/v1/overlay").body).at("connected") == 1; }));
+  CHECK(reader.fetch("GET", "/api/v1/chunks/" + address).body == "hello");
+}
+
 TEST_CASE("chunks: put warns when no other node has the file", "[system][chunks]") {
   const temporary_directory scratch;
   const chunk_node node{fs::path{scratch.path()} / "1", ""};
   const auto done = node.ask({"put", "--overlay"}, "hello");
   CHECK(done.code == 3);
   CHECK(done.output.find('\n') == 64); // the address comes first
-  CHECK(done.output.find("1 chunks are only on this node") != std::string::npos);
+  CHECK_THAT(done.output, Catch::Contains("lacks copies") && Catch::Contains("none is connected"));
   CHECK(node.state().at("only_here").to_number<std::uint64_t>() == 1);
 }
 

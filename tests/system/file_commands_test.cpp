@@ -3,22 +3,20 @@
 #include "actors/runtime/served_file.hpp"
 #include "tests/support/skip.hpp"
 #include "tests/system/api_node.hpp"
+#include "tests/system/shown_by.hpp"
 #include "transport/http/http_server.hpp"
 
 #include <csignal>
 #include <functional>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <thread>
 
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
-#include <pty.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 namespace file_commands_test {
@@ -68,34 +66,16 @@ private:
   std::unique_ptr<http_server> server_;
 };
 
-/// The API of a light node that takes files for the overlay. It calls `asked_for_copies` when `put` asks how
-/// many chunks are only there.
-std::unique_ptr<http_server> overlay_node(int only_here, const std::function<void()>& asked_for_copies) {
-  const auto serve = [only_here, asked_for_copies](const http_request& asked, const http_reply& reply) {
+/// The API of a light node that takes files for the overlay. `copy` answers when `put` waits for copies.
+std::unique_ptr<http_server> overlay_node(const std::function<void(const http_reply&)>& copy) {
+  const auto serve = [copy](const http_request& asked, const http_reply& reply) {
     if (asked.path.ends_with("/overlay"))
       return reply(json_response(R"({"role":"light"})"));
-    if (asked.method == "POST")
-      return read_whole(asked, [reply](const auto&) { reply(json_response(R"({"address":"0965"})")); });
-    reply(json_response(R"({"peers":[{}],"only_here":)" + std::to_string(only_here) + "}"));
-    asked_for_copies();
+    if (asked.path.ends_with("/copies"))
+      return copy(reply);
+    read_whole(asked, [reply](const auto&) { reply(json_response(R"({"address":"0965"})")); });
   };
   return http_server::listen("127.0.0.1", 0, serve).value();
-}
-
-/// Runs a command on a pseudo-terminal, and returns its output.
-std::string shown_by(const std::vector<std::string>& arguments) {
-  int terminal = -1;
-  const auto process = ::forkpty(&terminal, nullptr, nullptr, nullptr);
-  REQUIRE(process >= 0);
-  if (process == 0)
-    exec_program(arguments, {}, STDIN_FILENO, STDOUT_FILENO);
-  std::string shown;
-  char part[4096];
-  for (ssize_t count = 0; (count = ::read(terminal, part, sizeof part)) > 0;)
-    shown.append(part, static_cast<std::size_t>(count));
-  ::close(terminal);
-  ::waitpid(process, nullptr, 0);
-  return shown;
 }
 
 } // namespace
@@ -266,7 +246,7 @@ TEST_CASE("put: says on a terminal that a full node has to store the file", "[sy
   const temporary_directory scratch;
   const auto file = scratch.path() + "/file";
   std::ofstream{file} << "hello";
-  const auto node = overlay_node(0, [] {});
+  const auto node = overlay_node([](const http_reply& reply) { reply(json_response(R"({"result":{}})")); });
   const auto shown =
     shown_by({TROUPE_BINARY, "put", "--overlay", file, "--api", "127.0.0.1:" + std::to_string(node->port())});
   INFO(shown);
@@ -275,8 +255,10 @@ TEST_CASE("put: says on a terminal that a full node has to store the file", "[sy
 
 TEST_CASE("put: Ctrl-C while others copy the file says that the node is still needed", "[system][files]") {
   std::promise<void> counted;
-  std::once_flag once;
-  const auto node = overlay_node(3, [&] { std::call_once(once, [&] { counted.set_value(); }); });
+  const auto node = overlay_node([&](const http_reply& reply) {
+    reply({.stream = std::make_shared<slow_body>([] { return false; })});
+    counted.set_value();
+  });
   child_process put{
     {TROUPE_BINARY, "put", "--overlay", "--api", "127.0.0.1:" + std::to_string(node->port())}};
   put.write("hello");

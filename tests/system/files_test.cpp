@@ -82,9 +82,9 @@ TEST_CASE("files: ls tells running downloads from interrupted ones", "[system][f
         return true;
     return false;
   };
-  CHECK(lists("  0%  film\n")); // soon, as the node notices that nobody needs the file
+  CHECK(lists("  0%  film  [expires ")); // soon, as the node notices that nobody needs the file
   REQUIRE(second.fetch("POST", "/" + cid).status == 202);
-  CHECK(lists("  0%  film (downloading)\n"));
+  CHECK(lists("  0%  film (downloading)  [expires "));
   const std::string unknown = "zDvZRwzm1ePSzKSXt57D5YxHwcSDmsCyYN65wW4HT7fuX9HrzFXy";
   REQUIRE(second.fetch("POST", "/" + unknown).status == 202);
   CHECK(lists(unknown + "  (looking for a peer that has it)\n"));
@@ -152,22 +152,6 @@ TEST_CASE("files: ranges, versions and errors over HTTP", "[system][files]") {
   CHECK(node.fetch("GET", "/" + unknown).status == 404);
   CHECK(node.fetch("DELETE", "/" + unknown).status == 404);
   CHECK(node.ask({"put"}, "").code == 1); // an empty file
-}
-
-TEST_CASE("files: a node downloads 16 files at once, and no two that begin alike", "[system][files]") {
-  const temporary_directory scratch;
-  const file_node node{scratch.path(), ""};
-  const auto cid = [](std::uint8_t first, std::uint8_t last) {
-    digest made{first};
-    made.back() = last;
-    return '/' + blocks::content_id{blocks::content::manifest, made}.text();
-  };
-  const auto refusal_of = [&](const std::string& path) { return node.fetch("GET", path).body; };
-  node.fetch("POST", cid(0, 0)); // nobody has it, so the download takes some seconds
-  CHECK_THAT(refusal_of(cid(0, 1)), Catch::Contains("begins alike"));
-  for (std::uint8_t i = 1; i < 16; ++i)
-    node.fetch("POST", cid(i, 0));
-  CHECK_THAT(refusal_of(cid(16, 0)), Catch::Contains("too many files"));
 }
 
 /// Kills nodes while a file is on its way, and starts them again.

@@ -174,8 +174,9 @@ TEST_CASE("http server: each step of a request has a time limit", "[system][http
   unanswered.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
   REQUIRE(silent.receive().empty());
   REQUIRE(slow.receive().empty());
-  REQUIRE(slow_body.receive().starts_with("HTTP/1.1 503"));
-  REQUIRE(unanswered.receive().starts_with("HTTP/1.1 503"));
+  // Only a request without an effect may simply be repeated.
+  CHECK_THAT(slow_body.receive(), Catch::StartsWith("HTTP/1.1 503") && !Catch::Contains("Retry-After"));
+  CHECK_THAT(unanswered.receive(), Catch::StartsWith("HTTP/1.1 503") && Catch::Contains("Retry-After: 1"));
 }
 
 TEST_CASE("http server: a connection above the limit replaces the one idle for longest", "[system][http]") {

@@ -14,6 +14,8 @@ namespace {
 using disk_call = test::faulty_storage::call;
 using found_file = expected<manifest, file_problem>;
 
+constexpr std::size_t downloads_max = 16;
+
 unsigned status_of(const auto& result) {
   return result ? 200 : result.error().status;
 }
@@ -118,6 +120,23 @@ TEST_CASE("files: a reader that goes away ends its download", "[actor][blocks]")
   CHECK(now.answer_to<downloads>([&](auto done) { now.users().transfers(done); }).empty());
 }
 
+TEST_CASE("files: downloads whose addresses begin alike take turns", "[actor][blocks]") {
+  scene now;
+  now.open_lane();
+  content_id alike{content::manifest, {1}};
+  auto first = now.users().read(alike);
+  alike.hash.back() = 1;
+  const auto second = now.users().read(alike);
+  for (const auto& reader : {first, second})
+    reader->next([](const auto&) {});
+  CHECK(now.got<wire::BlocksWant>().size() == 1); // a piece only names the first 8 bytes
+  first = nullptr;
+  now.on.pass(500ms);
+  const auto wants = now.got<wire::BlocksWant>();
+  REQUIRE_FALSE(wants.empty());
+  CHECK(file_in(*wants.back()) == alike.hash);
+}
+
 TEST_CASE("files: only so many can wait for one download", "[actor][blocks]") {
   constexpr std::size_t waiting_max = 8'192;
   std::map<unsigned, std::size_t> answers; // by status
@@ -128,6 +147,88 @@ TEST_CASE("files: only so many can wait for one download", "[actor][blocks]") {
   CHECK(answers == std::map<unsigned, std::size_t>{{503, 1}});
   now.on.pass(1min);
   CHECK(answers[404] == waiting_max);
+}
+
+TEST_CASE("files: a download waits for its turn, and is then done", "[actor][blocks]") {
+  std::optional<found_file> told;
+  scene now;
+  remote_file file{"text"};
+  now.open_lane();
+  std::vector<std::shared_ptr<http_body>> readers;
+  for (std::uint8_t i = 0; i < downloads_max; ++i)
+    readers.emplace_back(now.users().read({content::manifest, {i}}))->next([](const auto&) {});
+  CHECK(now.got<wire::BlocksWant>().size() == downloads_max);
+  now.users().fetch(file.id, scene::keep_in(told));
+  CHECK(now.got<wire::BlocksWant>().empty());
+  readers.pop_back();
+  now.on.pass(500ms);
+  now.say(file.have());
+  REQUIRE(now.got<wire::BlocksGet>().size() == 1);
+  send_part(now, file, 0);
+  CHECK(told.value().value() == file.about);
+}
+
+TEST_CASE("files: only so many can wait for their turn", "[actor][blocks]") {
+  constexpr std::size_t queued_max = 4'096;
+  std::map<unsigned, std::size_t> answers; // by status
+  scene now;
+  for (std::size_t i = 0; i < downloads_max + queued_max; ++i)
+    now.users().fetch({content::manifest, {static_cast<std::uint8_t>(std::min(i, 2 * downloads_max))}},
+                      [&](const auto& how) { ++answers[status_of(how)]; });
+  now.on.run();
+  CHECK(answers.empty());
+  const auto refused = now.serve("GET", "/*", "/" + content_id{content::manifest, {99}}.text());
+  CHECK(refused.status == 503);
+  CHECK(refused.headers == http_fields{{"Retry-After", "1"}});
+  now.on.pass(1min);
+  CHECK(answers == std::map<unsigned, std::size_t>{{404, downloads_max + queued_max}});
+}
+
+TEST_CASE("files: a range fetches only its own parts", "[actor][blocks]") {
+  std::optional<expected<std::string, explained>> piece;
+  scene now;
+  const auto text = random_text(3 * part_size + 1);
+  remote_file file{text};
+  now.open_lane();
+  const auto reader = now.users().read(file.id, 2 * part_size - 5, 10);
+  reader->next(scene::keep_in(piece));
+  now.on.run();
+  now.say(file.have());
+  std::vector<std::uint32_t> sent;
+  for (int round = 0; round < 4; ++round)
+    for (const auto& get : now.got<wire::BlocksGet>())
+      for (const auto& range : ranges_in(get->parts()))
+        for (auto number = range.first; number < range.first + range.count; ++number)
+          send_part(now, file, sent.emplace_back(number));
+  now.on.pass(1s);
+  CHECK(now.got<wire::BlocksGet>().empty());
+  CHECK(sent == std::vector<std::uint32_t>{1, 2});
+  CHECK((piece.value().value() + now.read(reader).value()).substr(0, 10) ==
+        text.substr(2 * part_size - 5, 10));
+}
+
+TEST_CASE("files: a reader that comes just when a download ends gets the file", "[actor][blocks]") {
+  const auto steps = GENERATE(range(0, 10));
+  INFO("after " << steps << " steps");
+  std::optional<found_file> told;
+  scene now;
+  remote_file file{"text"};
+  now.open_lane();
+  auto reader = now.users().read(file.id);
+  reader->next([](const auto&) {});
+  now.on.run();
+  reader = nullptr;
+  // The download is about to notice that.
+  dynamic_cast<caf::scheduler::test_coordinator&>(now.on.system().scheduler()).clock().advance_time(500ms);
+  for (int i = 0; i < steps; ++i)
+    now.on.run_one();
+  now.users().fetch(file.id, scene::keep_in(told));
+  now.on.run();
+  REQUIRE_FALSE(told.has_value());
+  now.say(file.have());
+  now.on.run();
+  send_part(now, file, 0);
+  CHECK(told.value().value() == file.about);
 }
 
 // ---- routes
@@ -148,6 +249,9 @@ TEST_CASE("files: the routes tell how much of a file is stored, whatever its nam
   CHECK(told.at("parts") == 2);
   CHECK(told.at("stored") == 1);
   CHECK(told.at("expires_ms").is_null());
+  CHECK_THAT(now.serve("GET", "/*", path).headers,
+             Catch::VectorContains(http_fields::value_type{
+               "Content-Disposition", R"(attachment; filename="a___"; filename*=UTF-8''a%22%EF%BF%BD%0A)"}));
 }
 
 TEST_CASE("files: the routes list downloads, also those whose manifest is not known yet", "[actor][blocks]") {
@@ -169,6 +273,16 @@ TEST_CASE("files: the routes list downloads, also those whose manifest is not kn
   CHECK(by_address.at(file.id.text()).at("parts") == 2);
   CHECK(by_address.at(file.id.text()).at("peers").at(0).at("sent") == 1);
   CHECK_FALSE(by_address.at(unknown.text()).contains("parts"));
+}
+
+TEST_CASE("files: the routes check the store, and collect what was unpinned", "[actor][blocks]") {
+  scene now;
+  const auto path = "/" + now.put("text").value().text();
+  CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":1,"damaged":0}})");
+  CHECK(now.outcome_of("/gc", "/gc") == R"({"result":{"freed":0}})");
+  CHECK(now.serve("DELETE", "/*/pin", path + "/pin").status == 200);
+  CHECK(now.outcome_of("/gc", "/gc") == R"({"result":{"freed":4}})");
+  CHECK(now.list().files.empty());
 }
 
 // ---- callbacks and restarts

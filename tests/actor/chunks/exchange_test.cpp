@@ -239,10 +239,10 @@ TEST_CASE("chunk exchange: with a lower depth, streams look again for what was d
   if (deletes)
     now.add({3}, bytes(4'000)); // takes the place of those that belong on other nodes
   now.meet(5);
-  now.meet(0);
   CHECK(now.got<wire::StreamSubscribe>().empty());
-  now.on.pass(steady_depth::settled_after);
+  now.meet(0);
   CHECK(now.got<wire::StreamSubscribe>().size() == (deletes ? 2 : 0));
+  now.on.pass(steady_depth::settled_after);
   CHECK(confirmed(now) == (deletes ? 0 : 1));
 }
 

@@ -181,6 +181,46 @@ TEST_CASE("chunk files: a node without others can delete what was put on it", "[
   CHECK(now.put(random_text(150'000)));
 }
 
+TEST_CASE("chunk files: copies count when the peer has confirmed the latest put", "[actor][chunks]") {
+  std::optional<expected<std::size_t, chunk_problem>> told;
+  scene now;
+  const auto file = now.put("text").value();
+  CHECK(status_of(now.ask<std::size_t>([&](auto done) { now.users().await_copies(file, 0, done); })) == 503);
+  now.open_lane();
+  now.meet();
+  const auto confirm = [&now](const bin_numbers& last) {
+    for (std::size_t bin = 0; bin < bin_count; ++bin)
+      now.say(stored_frame(stream_of_bin(bin), last[bin]));
+    now.on.run();
+  };
+  now.users().await_copies(file, 0, scene::keep_in(told));
+  now.on.run();
+  const auto first = now.stored().summary().newest;
+  REQUIRE(now.put("text"));
+  confirm(first);
+  CHECK_FALSE(told.has_value());
+  confirm(now.stored().summary().newest);
+  CHECK(told.value().value() == 1);
+}
+
+TEST_CASE("chunk files: a check finds a damaged chunk, and a put repairs it", "[actor][chunks]") {
+  scene now;
+  const auto text = random_text(3 * chunk_size);
+  const auto file = now.put(text).value();
+  CHECK(now.stored().kept_files(file).value().at(0).size == text.size());
+  CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":4,"damaged":0}})");
+  const auto segment = now.memory->list().value().front();
+  const auto log = now.memory->read(segment).value();
+  const auto place = std::ranges::search(log, as_bytes(text).first(32));
+  REQUIRE_FALSE(place.empty());
+  now.memory->flip(segment, static_cast<std::size_t>(place.begin() - log.begin()), 3);
+  CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":4,"damaged":1}})");
+  CHECK(status_of(now.ask<std::size_t>([&](auto done) { now.users().await_copies(file, 1, done); })) == 500);
+  REQUIRE(now.put(text));
+  CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":4,"damaged":0}})");
+  CHECK(now.read(now.users().read(file)).value() == text);
+}
+
 TEST_CASE("chunk files: the routes", "[actor][chunks]") {
   scene now;
   now.meet();

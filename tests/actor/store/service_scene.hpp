@@ -49,7 +49,7 @@ public:
   void start(const service_links& links) {
     for (auto& one : parts.children)
       one.start = [runs = runs_, key = one.spec.key, begin = one.start](auto& system, const auto& context) {
-        const auto actor = begin(system, context);
+        auto actor = begin(system, context);
         (*runs)[key].push_back(actor->address());
         return actor;
       };
@@ -145,6 +145,15 @@ public:
         if (one.method == method && one.path == route)
           one.serve(asked, reply);
     });
+  }
+  /// The last line of a job that needs no time.
+  std::string outcome_of(const std::string& route, const std::string& path) {
+    const auto answer = serve("POST", route, path);
+    REQUIRE(answer.stream);
+    auto lines = read(answer.stream).value();
+    REQUIRE(lines.ends_with('\n'));
+    lines.pop_back();
+    return lines.substr(lines.rfind('\n') + 1);
   }
 
   test::stage on;

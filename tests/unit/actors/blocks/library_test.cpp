@@ -21,8 +21,9 @@ struct place {
   std::shared_ptr<store::value_store> values;
   library files;
 
-  explicit place(std::uint64_t quota = 1u << 30)
-    : values(store::value_store::open(disk, std::make_shared<store::memory_record_store>(), {.quota = quota})
+  explicit place(std::uint64_t quota = 1u << 30, std::function<store::disk_space()> free_space = nullptr)
+    : values(store::value_store::open(disk, std::make_shared<store::memory_record_store>(),
+                                      {.quota = quota, .free_space = std::move(free_space)})
                .value()
                .store),
       files(values) {}
@@ -282,6 +283,84 @@ TEST_CASE("library: a file that is put here while it is downloaded does not expi
   const auto id = on.add(content_of(100)).value();
   REQUIRE(on.files.add_manifest(on.files.find(id).value().about, 5'000));
   CHECK(on.files.find(id).value().expires_ms == 0);
+}
+
+/// Adds a file of 1,000,000 bytes that is only cached.
+content_id add_cached(place& to, std::uint32_t seed, std::uint64_t expires_ms = library::never) {
+  const auto id = to.add(content_of(1'000'000, seed)).value();
+  REQUIRE(to.files.unpin(id, expires_ms));
+  return id;
+}
+
+TEST_CASE("library: only files that are not pinned are garbage, or expire", "[unit][blocks]") {
+  place on;
+  const auto own = on.add(content_of(1'000)).value();
+  const auto pinned = add_cached(on, 2, 5'000);
+  const auto expiring = add_cached(on, 3, 5'000);
+  const auto cached = add_cached(on, 4);
+  CHECK_FALSE(on.files.status(cached).value().is_pinned);
+  CHECK(on.files.status(cached).value().expires_ms == 0);
+  REQUIRE(on.files.pin(pinned));
+  REQUIRE(on.files.tidy(6'000));
+  CHECK_FALSE(on.files.find(expiring));
+  CHECK(on.files.collect_garbage().value() == 1'000'000);
+  CHECK(on.files.pin(cached).error() == blocks_errc::unknown_file);
+  CHECK(on.whole(own));
+  CHECK(on.whole(pinned));
+}
+
+TEST_CASE("library: cached files give way to an upload, but only if it then fits", "[unit][blocks]") {
+  place on{3'500'000};
+  const auto own = on.add(content_of(1'000'000)).value();
+  const auto later = add_cached(on, 2, 9'000);
+  const auto sooner = add_cached(on, 3, 5'000);
+  CHECK(on.add(content_of(3'000'000, 4)).error() == blocks_errc::quota_exceeded);
+  CHECK(on.files.list().value().files.size() == 3);
+  CHECK(on.add(content_of(1'000'000, 5)));
+  CHECK_FALSE(on.files.find(sooner));
+  CHECK(on.whole(later));
+  CHECK(on.whole(own));
+}
+
+TEST_CASE("library: a full disk only makes room for an upload that then fits", "[unit][blocks]") {
+  place on{1u << 30, [] { return store::disk_space{50'000'000, 50'000'000}; }};
+  const auto cached = add_cached(on, 1);
+  const auto room = on.values->room(store::writer::owner);
+  REQUIRE(on.files.begin_upload(store::make_upload_ticket(), room + 1'000'000));
+  CHECK(on.files.find(cached));
+  REQUIRE(on.files.begin_upload(store::make_upload_ticket(), room + 1));
+  CHECK_FALSE(on.files.find(cached));
+}
+
+TEST_CASE("library: cached files give way to a pin, but only if it then fits", "[unit][blocks]") {
+  const bool fits = GENERATE(true, false);
+  place from;
+  place to{2'000'000};
+  const auto cached = add_cached(to, 2);
+  const auto id = from.add(content_of(fits ? 1'500'000 : 2'500'000)).value();
+  REQUIRE(to.files.add_manifest(from.files.find(id).value().about, 5'000));
+  CHECK(to.files.pin(id).has_value() == fits);
+  CHECK(to.files.status(id).value().is_pinned == fits);
+  CHECK(to.files.find(cached).has_value() == !fits);
+}
+
+TEST_CASE("library: a check reads all parts, and drops those that are damaged", "[unit][blocks]") {
+  place on;
+  const auto check = [&on] {
+    store::check_report report;
+    for (int steps = 0; steps < 10 && !report.is_complete; ++steps)
+      report = on.files.check_some(report).value();
+    CHECK(report.is_complete);
+    return std::array{report.checked, report.damaged, report.total};
+  };
+  using counts = std::array<std::uint64_t, 3>;
+  CHECK(check() == counts{0, 0, 0});
+  const auto id = on.add(content_of(part_size + 1)).value();
+  REQUIRE(on.add(content_of(100, 2)));
+  on.disk->flip(on.disk->list().value().front(), 50'000, 3);
+  CHECK(check() == counts{3, 1, 3});
+  CHECK(on.files.take_damaged() == std::vector<std::pair<digest, std::uint32_t>>{{id.hash, 0}});
+  CHECK(check() == counts{2, 0, 2});
 }
 
 } // namespace library_test

@@ -401,4 +401,59 @@ TEST_CASE("chunk store: groups that 01d6d71 has written keep their roles", "[uni
   CHECK(on->broken_invariant().empty());
 }
 
+TEST_CASE("chunk store: lists the files that were put or pinned here", "[unit][chunks]") {
+  machine on;
+  REQUIRE(put(*on.now, several(0, 0, 5)));
+  REQUIRE(upload(*on.now, digest{1}, several(1, 10, 4)));
+  REQUIRE(pin(*on.now, digest{2}, 0, several(2, 20, 3)));
+  const auto all = on->kept_files(std::nullopt).value();
+  REQUIRE(all.size() == 2);
+  CHECK((all[0].address == digest{1} && !all[0].is_pinned && all[0].is_complete));
+  CHECK(all[0].only_here == 4);
+  CHECK((all[1].address == digest{2} && all[1].is_pinned && !all[1].is_complete));
+  CHECK_FALSE(all[1].size.has_value());
+  CHECK(on->last_numbers(digest{1}).value() == bin_numbers{0, on.newest()[1]});
+  on.spread();
+  const auto one = on->kept_files(digest{1}).value();
+  REQUIRE(one.size() == 1);
+  CHECK(one[0].only_here == 0);
+  CHECK(on->kept_files(digest{3}).value().empty());
+}
+
+TEST_CASE("chunk store: garbage is what was unpinned, or has moved on to other nodes", "[unit][chunks]") {
+  machine on;
+  const auto own = several(0, 0, 2);
+  const auto pinned = several(0, 10, 3);
+  REQUIRE(on->set_depth(2, true));
+  REQUIRE(upload(*on.now, digest{1}, own));
+  REQUIRE(pin(*on.now, digest{2}, 0, pinned));
+  REQUIRE(pin(*on.now, digest{3}, 0, several(0, 20, 4)));
+  REQUIRE(put(*on.now, several(1, 30, 5)));
+  REQUIRE(put(*on.now, several(2, 40, 6))); // these belong here
+  CHECK(on->collect_garbage(false).value() == 0);
+  REQUIRE(on->unpin(digest{3}));
+  CHECK(on->collect_garbage(false).value() == 4 * chunk_size);
+  on.spread();
+  CHECK(on->collect_garbage(false).value() == 5 * chunk_size);
+  CHECK(on->collect_garbage(true).value() == 6 * chunk_size);
+  CHECK(on->broken_invariant().empty());
+  on.open();
+  CHECK(has_all(on, own));
+  CHECK(has_all(on, pinned));
+}
+
+TEST_CASE("chunk store: a full disk only makes room for an upload that then fits", "[unit][chunks]") {
+  machine on;
+  on.how.quota = 100'000'000;
+  on.how.free_space = [] { return store::disk_space{50'000'000, 50'000'000}; };
+  on.open();
+  on.only_cache();
+  REQUIRE(put(*on.now, several(0, 0, 10)));
+  const auto fits = on.values.store->room(store::writer::owner) / 17 * 16; // records need the rest
+  REQUIRE(on->begin_upload(store::make_upload_ticket(), store::writer::owner, fits + 20 * chunk_size));
+  CHECK(on.state().chunks == 10);
+  REQUIRE(on->begin_upload(store::make_upload_ticket(), store::writer::owner, fits + 5 * chunk_size));
+  CHECK(on.state().chunks == 0);
+}
+
 } // namespace chunk_store_test

@@ -126,7 +126,7 @@ struct trial {
   }
 
   void check() {
-    REQUIRE(on->broken_invariant() == std::string{});
+    REQUIRE_THAT(on->broken_invariant(), Catch::Equals(""));
     if (std::exchange(losses, on.losses()) != on.losses())
       confirmed.clear();
     auto kept = held;

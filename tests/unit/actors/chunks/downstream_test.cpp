@@ -181,7 +181,7 @@ TEST_CASE("downstream: files are refused if they are too large, too many, or not
   scene alone{false};
   alone.invite(1, stream_of_file({}));
   alone.invite(1, bin);
-  CHECK(alone.refused() == reasons{quit_reason::unknown_stream});
+  CHECK(alone.refused() == reasons{quit_reason::unknown_stream, quit_reason::unknown_stream});
   CHECK(alone.take<downstream::start_syncer>().empty());
 }
 
@@ -202,6 +202,18 @@ TEST_CASE("downstream: the upload of a file outlives a run, but not its stream",
   CHECK(std::exchange(again.plan.upload, nullptr) == upload.lock());
   on.report(again, downstream::over{quit_reason::failed});
   CHECK(on.refused() == reasons{quit_reason::failed});
+  CHECK(upload.expired());
+}
+
+TEST_CASE("downstream: the upload of a peer that stays away is undone", "[unit][chunks]") {
+  scene on;
+  on.give(lane_changed{chunk_peer(9), true}); // a light node
+  const std::weak_ptr upload = on.subscribe(9, stream_of_file({})).plan.upload;
+  on.give(lane_changed{chunk_peer(9), false});
+  CHECK_FALSE(on.machine.snapshot().peers.contains(chunk_peer(9)));
+  on.pass(downstream::invites_kept - 1s);
+  CHECK_FALSE(upload.expired());
+  on.pass(1s);
   CHECK(upload.expired());
 }
 
@@ -226,6 +238,20 @@ TEST_CASE("downstream: after a restart, each peer is asked once for new invites"
   on.give(lane_changed{chunk_peer(1), false});
   on.give(lane_changed{chunk_peer(1), true});
   CHECK_FALSE(test::messages_in<wire::ChunksSynced>(on.take<outlet>()).at(0).forgot);
+}
+
+TEST_CASE("downstream: chunks of a peer reassure its syncers, but not too often", "[unit][chunks]") {
+  scene on;
+  const auto first = on.subscribe(1);
+  on.subscribe(2);
+  on.give(downstream::delivering{chunk_peer(1)});
+  on.give(downstream::delivering{chunk_peer(1)});
+  const auto told = on.take<downstream::reassure>();
+  REQUIRE(told.size() == 1);
+  CHECK(told[0].key == first.key);
+  on.pass(syncer::chunk_within / 2);
+  on.give(downstream::delivering{chunk_peer(1)});
+  CHECK(on.take<downstream::reassure>().size() == 1);
 }
 
 } // namespace downstream_test

@@ -230,6 +230,28 @@ TEST_CASE("fetch: another node is asked if the first one is slow, whose answer s
   CHECK(on.cancelled == numbers{7});
 }
 
+TEST_CASE("fetch: it waits for a slow peer as long as that sends other chunks", "[chunks]") {
+  fetching on{{5, 7, 9}};
+  on.user(1, 1s);
+  for (int i = 0; i < 20; ++i) {
+    on.give(fetch::progress{peer(9)});
+    on.wait(fetch::progress_within / 2 - 1ms);
+  }
+  CHECK(on.asked() == numbers{9});
+  CHECK(on.missed.empty());
+  on.wait(fetch::progress_within / 2 + 1ms);
+  CHECK(on.asked() == numbers{7, 5});
+  CHECK(on.missed.at(1) == fetch_errc::too_late);
+}
+
+TEST_CASE("fetch: the progress of a peer that is not asked gives no more time", "[chunks]") {
+  fetching on{{9}};
+  on.user(1, 1s);
+  on.give(fetch::progress{peer(7)});
+  on.wait(1s);
+  CHECK(on.missed.at(1) == fetch_errc::too_late);
+}
+
 TEST_CASE("fetch: the next node is asked at once after a failure", "[chunks]") {
   fetching on{{5, 7, 9}};
   on.user(1);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// To which full nodes a light node gives its files, and when it gives up.
+// To which full nodes a node gives its files, which copies count, and when it gives up.
 #include "actors/chunks/sync/handover.hpp"
 
 #include "actors/runtime/timer_table.hpp"
@@ -21,11 +21,13 @@ peer_id peer(std::uint8_t number) {
 const digest file{};
 
 struct giving {
-  handover machine;
+  std::map<peer_id, upstream::subscriber> subscribers;
+  handover machine{&subscribers};
   time_point now{1h};
   timer_table timers;
   std::vector<peer_id> invited = {};
   std::map<std::uint64_t, outcome> ended = {};
+  std::size_t copies = 0; ///< of the file that has ended last
 
   template <class Input>
   void give(const Input& what) {
@@ -38,6 +40,12 @@ struct giving {
     for (const auto one : full)
       around.full.push_back({peer(one), {one}});
     give(moved{std::make_shared<const surroundings>(around)});
+  }
+  /// The peer gets this bin, and has confirmed it up to `last`.
+  void confirm(std::uint8_t by, std::size_t bin, std::uint64_t last) {
+    subscribers[peer(by)].invited.set(bin);
+    subscribers[peer(by)].stored.at(bin) = last;
+    give(handover::progress{peer(by)});
   }
   void pass(duration span) {
     for (const auto end = now + span; now < end;) {
@@ -55,19 +63,88 @@ struct giving {
   void operator()(const arm& what) { timers.arm(what.timer, now + what.after); }
   void operator()(const cancel&) {}
   void operator()(const handover::invite& what) { invited.push_back(what.to); }
-  void operator()(const handover::over& what) { ended.emplace(what.id, what.how); }
+  void operator()(const handover::over& what) {
+    ended.emplace(what.id, what.how);
+    copies = what.copies;
+  }
 };
 
 using ends = std::map<std::uint64_t, outcome>;
 
-TEST_CASE("handover: a full node keeps its files", "[unit][chunks]") {
+TEST_CASE("handover: a full node says at once that too few peers are connected", "[unit][chunks]") {
   giving on;
   on.give(handover::file{1, file});
   CHECK(on.ended.empty()); // it does not know yet what it is
-  on.connect({1}, false);
-  on.give(handover::file{2, file});
-  CHECK(on.ended == ends{{1, outcome::safe}, {2, outcome::safe}});
+  on.connect({}, false);
+  on.connect({1, 2}, false);
+  on.give(handover::file{2, file, 3});
+  CHECK(on.ended == ends{{1, outcome::alone}, {2, outcome::too_few}});
   CHECK(on.invited.empty());
+}
+
+TEST_CASE("handover: two copies are the default, or one if there is only one peer", "[unit][chunks]") {
+  giving on;
+  on.connect({1}, false);
+  on.give(handover::file{1, file, 0});
+  on.give(handover::progress{peer(1), file});
+  CHECK(on.ended == ends{{1, outcome::safe}});
+  CHECK(on.copies == 1);
+  on.connect({1, 2, 3}, false);
+  on.give(handover::file{2, file, 0});
+  CHECK(on.invited == std::vector{peer(1), peer(1), peer(2)});
+  on.give(handover::progress{peer(1), file});
+  CHECK(on.ended.size() == 1);
+  on.give(handover::progress{peer(2), file});
+  CHECK(on.ended.at(2) == outcome::safe);
+  CHECK(on.copies == 2);
+}
+
+TEST_CASE("handover: the copy of a peer that has left does not count", "[unit][chunks]") {
+  giving on;
+  on.connect({1, 2, 3}, false);
+  on.give(handover::file{1, file, 2});
+  on.give(handover::progress{peer(1), file});
+  on.connect({2, 3}, false);
+  on.give(handover::progress{peer(2), file});
+  CHECK(on.ended.empty());
+  CHECK(on.invited == std::vector{peer(1), peer(2), peer(3)});
+  on.give(handover::progress{peer(3), file});
+  CHECK(on.ended == ends{{1, outcome::safe}});
+}
+
+TEST_CASE("handover: peers that get the bins have a file when they confirm its numbers", "[unit][chunks]") {
+  giving on;
+  on.connect({1, 2, 3}, false);
+  on.confirm(1, 0, 10);
+  on.confirm(2, 0, 10);
+  on.confirm(2, 1, 20);
+  on.confirm(3, 1, 0);
+  on.give(handover::file{1, file, 2, {10, 20}});
+  for (std::uint64_t last = 15; last < 20; ++last) { // a slow link
+    on.pass(handover::patience - 1s);
+    on.confirm(3, 1, last);
+  }
+  CHECK(on.ended.empty());
+  on.confirm(3, 1, 20);
+  CHECK(on.ended == ends{{1, outcome::safe}});
+  CHECK(on.copies == 2);
+  CHECK(on.invited.empty());
+}
+
+TEST_CASE("handover: another peer gets the file if one refuses a bin or is silent", "[unit][chunks]") {
+  const bool refuses = GENERATE(true, false);
+  giving on;
+  on.connect({1, 2}, false);
+  on.confirm(2, 0, 9);
+  on.give(handover::file{1, file, 1, {10}});
+  CHECK(on.invited.empty());
+  refuses ? on.give(handover::refused{peer(2), std::nullopt, quit_reason::no_room})
+          : on.pass(handover::patience + 1s);
+  CHECK(on.invited == std::vector{peer(1)});
+  on.pass(3 * handover::patience);
+  CHECK(on.invited == std::vector{peer(1), peer(2)}); // each only once
+  CHECK(on.ended == ends{{1, outcome::no_answer}});
+  CHECK(on.copies == 0);
 }
 
 TEST_CASE("handover: the closest full node gets a file", "[unit][chunks]") {

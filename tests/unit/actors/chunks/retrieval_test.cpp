@@ -60,6 +60,7 @@ TEST_CASE("retrieval: all who wait for a chunk share one fetch", "[unit][chunks]
   on.answer_look_ups();
   CHECK(on.started() == 1);
   CHECK(on.take<retrieval::tell_fetch>().size() == 2);
+  on.report(1, fetch::measured{1ms, asker});
   on.report(1, fetch::found{first.who, content});
   on.report(1, fetch::over{content});
   const auto got = on.take<retrieval::answer>();
@@ -156,6 +157,7 @@ TEST_CASE("retrieval: the latest chunks are answered from memory", "[unit][chunk
   scene on;
   for (std::uint64_t i = 0; i <= retrieval::recent_max; ++i) {
     on.want(i);
+    on.report(i, fetch::measured{1ms, asker});
     on.report(i, fetch::over{content});
   }
   on.started();
@@ -166,6 +168,18 @@ TEST_CASE("retrieval: the latest chunks are answered from memory", "[unit][chunk
   CHECK(on.answered() == answers{{9, true}});
   on.want(0);
   CHECK(on.started() == 1);
+}
+
+TEST_CASE("retrieval: a probe always asks other nodes, and keeps nothing", "[unit][chunks]") {
+  scene on;
+  for (const bool is_probe : {true, false, true}) {
+    on.give(retrieval::want{++on.last_id, chunk_at(1), 5s, 0, is_probe});
+    REQUIRE(on.started() == 1);
+    on.report(1, fetch::measured{1ms, asker});
+    on.report(1, fetch::over{content});
+    CHECK(on.take<retrieval::answer>().at(0).chunk.value() == content);
+    CHECK(on.take<retrieval::retrieved>().at(0).belongs_here == !is_probe);
+  }
 }
 
 TEST_CASE("retrieval: a request is answered from the store, or forwarded until it is cancelled",
@@ -199,6 +213,23 @@ TEST_CASE("retrieval: only so many requests of a peer are forwarded", "[unit][ch
   on.answer_look_ups();
   CHECK(on.machine.snapshot() == retrieval::requests_max);
   CHECK(on.answered() == answers{{retrieval::requests_max, false}});
+}
+
+TEST_CASE("retrieval: a slow answer is progress for the fetches that are not much older", "[unit][chunks]") {
+  scene on;
+  for (std::uint64_t chunk = 1; chunk <= 3; ++chunk) {
+    on.want(chunk);
+    on.start(chunk);
+    on.now += 2s;
+  }
+  const auto oldest = on.take<retrieval::start_fetch>().at(0).key;
+  on.report(2, fetch::measured{3s, asker});
+  const auto told = on.take<retrieval::tell_fetch>();
+  CHECK(told.size() == 2);
+  for (const auto& order : told) {
+    CHECK(order.key != oldest);
+    CHECK(std::get<fetch::progress>(order.input).by == asker);
+  }
 }
 
 } // namespace retrieval_test

@@ -391,4 +391,17 @@ TEST_CASE("syncer: gives up a peer that never sends what it offers", "[unit][chu
   CHECK(silent.released.size() == 1);
 }
 
+TEST_CASE("syncer: waits as long as other streams of the peer use the link", "[unit][chunks]") {
+  syncing on;
+  on.offer(live, 1, 1, {true});
+  for (int i = 0; i < 20; ++i) {
+    on.pass(syncer::chunk_within - 1s);
+    on.give(syncer::reassured{});
+  }
+  CHECK(on.unsubscribed.empty());
+  CHECK_FALSE(on.refused);
+  on.pass(syncer::chunk_within + 1s);
+  CHECK(on.unsubscribed == std::vector{live});
+}
+
 } // namespace syncer_test

@@ -21,7 +21,7 @@ struct scene : test::machine_probe<upstream> {
   explicit scene(const std::vector<std::size_t>& peers, bool syncs = true) : machine_probe{upstream{syncs}} {
     give(store);
     give(test::surroundings_with(2, peers));
-    for (std::uint8_t i = 1; i <= peers.size(); ++i)
+    for (std::uint8_t i = 1; i <= static_cast<std::uint8_t>(peers.size()); ++i)
       give(lane_changed{chunk_peer(i), true});
   }
   void stored(std::uint8_t by, std::uint64_t last, std::size_t bin = 3) {
@@ -131,12 +131,22 @@ TEST_CASE("upstream: growth is told together", "[unit][chunks]") {
   CHECK(told[0].bins == bin_set{0b1001});
 }
 
-TEST_CASE("upstream: a lower depth counts after some time", "[unit][chunks]") {
-  scene on{{2}};
+TEST_CASE("upstream: a lower depth counts at once when a neighbour leaves", "[unit][chunks]") {
+  scene on{{2, 3}};
   on.invited();
+  on.give(lane_changed{chunk_peer(2), false});
+  on.give(test::surroundings_with(0, {2}));
+  CHECK(on.take<moved>().back().now->depth == 0);
+  CHECK(on.invited() == bins{0});
+}
+
+TEST_CASE("upstream: after a time without peers, a lower depth counts later", "[unit][chunks]") {
+  scene on{{}};
+  on.give(lane_changed{chunk_peer(1), true});
   on.give(test::surroundings_with(0, {2}));
   on.pass(steady_depth::settled_after - 1ms);
   CHECK(on.take<moved>().back().now->depth == 2);
+  CHECK(on.invited() == bins{3});
   on.pass(1ms);
   CHECK(on.take<moved>().back().now->depth == 0);
   CHECK(on.invited() == bins{0});
