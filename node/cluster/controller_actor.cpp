@@ -46,9 +46,9 @@ struct controller_state {
   void answer(std::uint64_t which, const flat<wire::ClusterAnswer>& how);
   /// Empty: no worker has this address.
   std::string worker_at(const caf::actor_addr& address) const {
-    for (const auto& [name, one] : workers)
+    for (const auto& [worker, one] : workers)
       if (one.at.address() == address)
-        return name;
+        return worker;
     return {};
   }
 };
@@ -119,8 +119,8 @@ void controller_state::order(self_pointer self, const worker_order& what) {
     ending |= what.what == kind::end;
     flatbuffers::FlatBufferBuilder b;
     const auto quit = finished(b, wire::CreateClusterQuit(b, what.what == kind::kill));
-    for (const auto& [name, one] : workers)
-      if (all || what.worker == name)
+    for (const auto& [worker, one] : workers)
+      if (all || what.worker == worker)
         send(self, one.at, quit);
   }
   what.done({});

@@ -111,7 +111,7 @@ public:
   bool is_drained(const std::string& worker) const { return is_.drained.contains(worker); }
 
 private:
-  struct worker {
+  struct known_worker {
     std::string host;
     bool present = true;
     std::string gone_why = {};
@@ -130,7 +130,7 @@ private:
   options is_;
   bool settled_ = false;
   std::map<std::string, node_view> nodes_;
-  std::map<std::string, worker> workers_;
+  std::map<std::string, known_worker> workers_;
   effect_queue<effect> effects_;
 };
 

@@ -85,13 +85,13 @@ expected<void, explained> worker_processes::start_worker(const options& with) {
   auto link = std::make_unique<link_proxy>(controller_->port());
   if (link->port() == 0)
     return unexpected(explained{"no port of 127.0.0.1 can be listened on (are too many files open?)"});
-  process_options options;
-  options.ends_with_parent = true;
+  process_options how;
+  how.ends_with_parent = true;
   const auto log = with.print_log ? std::string{"/dev/stderr"} : fmt::format("{}/{}.log", folder_, name);
   const auto keeper =
     start_in_background({fs::read_symlink("/proc/self/exe").string(), "cluster", "worker", "--folder",
                          folder_, "--join", fmt::format("{}:{}", loopback, link->port()), "--name", name},
-                        options, log);
+                        how, log);
   if (keeper.pid <= 0)
     return unexpected(explained{fmt::format("{} cannot be started", name)});
   workers_.push_back({name, std::move(link), keeper});

@@ -54,7 +54,7 @@ public:
   std::vector<std::set<std::size_t>> users_of_data() const;
 
 private:
-  struct worker {
+  struct started_worker {
     std::string name;
     std::unique_ptr<link_proxy> link;
     background_process keeper;
@@ -70,7 +70,7 @@ private:
   runtime controller_runtime_{0, troupe::cluster::configure};
   runtime client_runtime_{1, troupe::cluster::configure};
   std::unique_ptr<troupe::cluster::controller> controller_;
-  std::vector<worker> workers_;
+  std::vector<started_worker> workers_;
   std::unique_ptr<troupe::cluster::client> client_;
 };
 
