@@ -13,8 +13,14 @@ namespace json = boost::json;
 
 namespace {
 
+// A run fails if nothing is delivered in this time. Under a sanitizer, one batch takes up to 1.5 s.
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+constexpr const char* run_seconds = "2";
+#else
+constexpr const char* run_seconds = "0.3";
+#endif
 const std::vector<std::string> short_bench{TROUPE_BINARY, "bench", "brb",       "--members", "4",
-                                           "--samples",   "1",     "--seconds", "0.3"};
+                                           "--samples",   "1",     "--seconds", run_seconds};
 
 finished_process bench_run(std::vector<std::string> more, process_options options = {}) {
   auto command = short_bench;
