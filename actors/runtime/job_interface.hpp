@@ -16,7 +16,7 @@ public:
   /// The server ends an answer that is silent for 10 s, so an empty line follows after this time.
   static constexpr duration silent_max = std::chrono::seconds{1};
 
-  /// What the work holds. It does not keep the job alive, so the work notices when the client has left.
+  /// The running task reports through this weak reference, so it notices if the client leaves.
   class reporter {
   public:
     explicit reporter(std::weak_ptr<job> to) : job_(std::move(to)) {}

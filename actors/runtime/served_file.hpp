@@ -63,7 +63,7 @@ inline std::optional<bool> switch_in(const http_request& asked, const std::strin
   return value;
 }
 
-/// What stands for `*` in a path such as /api/v1/SERVICE/*/pin, as an id.
+/// Returns ADDRESS from a path such as /api/v1/SERVICE/ADDRESS/pin.
 inline std::string address_in_path(std::string_view path) {
   path.remove_prefix(path.find('/', std::string_view{"/api/v1/"}.size()) + 1);
   return std::string{typed::canonical_id(path.substr(0, path.find('/')))};

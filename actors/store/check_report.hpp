@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How far a store has come with reading and verifying all that it has.
+// The progress and result of `troupe check`, which reads and verifies all data in a store.
 #pragma once
 
 #include "messages/crypto/sha256.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the classes for embedders of both file services share: orders for a user, and uploads. `Service` has
-// `links`, `store`, and the text `absent` for a node that runs without it.
+// Code that blocks::files and chunks::files share: it passes the calls of users to the store, and runs
+// uploads. `Service` needs `links`, `store`, and `absent`, the error text for a node without the service.
 #pragma once
 
 #include "actors/store/check_report.hpp"

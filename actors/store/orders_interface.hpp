@@ -143,7 +143,7 @@ private:
   void log(const std::string& error) const {
     context_->line(log_level::error, "the store has failed: " + error);
   }
-  /// Only in the laboratory, as it reads the whole index.
+  /// Checks the store's invariants. That reads the whole index, so it is only done in the laboratory.
   void check(Store& store) const {
     const auto broken = context_->spawns && !is_in_order_ ? store.broken_invariant() : std::string{};
     if (!broken.empty())

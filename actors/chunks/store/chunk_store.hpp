@@ -21,8 +21,8 @@ struct chunk_batch {
 struct store_summary {
   /// Different for each store, and after damage. Numbers of another epoch mean nothing here.
   std::uint64_t epoch = 0;
-  /// The latest number in each bin; 0: none yet. It is up to 65,536 larger after a restart, so that no number
-  /// is used again if the latest chunks were lost in a power cut.
+  /// The highest chunk number in each bin, or 0 if there is none yet. A restart skips up to 65,536 numbers,
+  /// so that those of chunks lost in a power cut are not used again.
   bin_numbers newest{};
   std::size_t depth = 0;     ///< as it was set last, also before a restart
   std::uint64_t losses = 0;  ///< grows when chunks are gone that peers may expect to be here

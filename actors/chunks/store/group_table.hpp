@@ -56,7 +56,7 @@ public:
 
   explicit group_table(store::value_store& values) : values_(values) {}
 
-  /// Different for each number that the store gives out.
+  /// Makes the id of a group's collection from its bin and a number. No two places have the same id.
   static digest id_for(const place& number);
   /// Takes the groups and pins among the collections.
   void load(const std::vector<store::value_store::collection_entry>& collections);
@@ -67,7 +67,7 @@ public:
 
   /// Empty if the list of the group is damaged.
   store_result<std::vector<digest>> chunks_of(const group& which);
-  /// Up to `count` chunks of a bin, with numbers from `first` to `last`.
+  /// Lists at most `count` chunks of a bin whose numbers are from `first` to `last`.
   store_result<listed_chunks> list(std::size_t bin, std::uint64_t first, std::uint64_t last,
                                    std::size_t count);
   /// The groups of a file that have this role.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Decides which peers get the chunks of which bins, invites them, and counts what they have stored
-// (docs/protocols/chunks.md). A stream_server for each peer does the sending. Pure; streams_actor runs it.
+// (docs/protocols/chunks.md). Each peer's stream_server sends the chunks. Pure; streams_actor runs it.
 #pragma once
 
 #include "actors/chunks/store/chunk_store.hpp"

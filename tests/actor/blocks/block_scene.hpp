@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The real actors of the block exchange, on a disk in memory. The test is the peer and the overlay.
+// Runs the real actors of the block exchange with storage in memory. The test plays the peer and the overlay.
 #pragma once
 
 #include "actors/blocks/exchange_interface.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The lines that a client gets while a long job runs.
+// Tests the JSON lines with progress and result that an HTTP client gets from a long job.
 #include "actors/runtime/job_interface.hpp"
 #include "tests/actor/store/service_scene.hpp"
 

@@ -13,7 +13,7 @@ namespace json = boost::json;
 
 namespace {
 
-// A run fails if nothing is delivered in this time. Under a sanitizer, one batch takes up to 1.5 s.
+// The length of each run. It must allow for one delivery, which takes up to 1.5 s under a sanitizer.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 constexpr const char* run_seconds = "2";
 #else
