@@ -48,3 +48,9 @@ troupe_mutation(totality_dropped SOURCE actors/agreement/sync/totality.cpp
 troupe_mutation(unheeded_import SOURCE actors/agreement/sync/lock_import.cpp
   FIND "one.header.sequence == header.sequence && one.header != header" REPLACE "header.sequence == 0"
   SCENARIO joiners-without-locks CHECK agreement SEEDS 10)
+troupe_mutation(unrepaired_damage SOURCE actors/chunks/store/chunk_store.cpp
+  FIND "values_->forgotten() != damage_told_" REPLACE "false"
+  SCENARIO uploads-damage CHECK acknowledged-readable SEEDS 20)
+troupe_mutation(acknowledged_too_early SOURCE actors/chunks/sync/handover.cpp
+  FIND "if (fewest_holders(sent, false, now).size() >= copies)" REPLACE "if (fewest_holders(sent, true, now).size() >= copies)"
+  SCENARIO uploads-slow-links CHECK acknowledged-readable SEEDS 20)

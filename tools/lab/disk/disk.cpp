@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/disk/disk.hpp"
 
+#include "actors/store/segments/value_log.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -78,6 +80,34 @@ void disk::flip_checkpoint(std::uint64_t drawn) {
   if (!keys.empty())
     records_.flip(keys[drawn % keys.size()], static_cast<std::size_t>(drawn / 64),
                   static_cast<unsigned>(drawn / 8 % 8));
+}
+
+std::size_t disk::flip_values(std::uint32_t share, random_stream& rng) {
+  const std::scoped_lock lock{guard_};
+  std::size_t count = 0;
+  for (const auto& name : platter_.list().value_or(std::vector<std::string>{})) {
+    const auto content = platter_.read(name).value_or(bytes{});
+    for (std::size_t at = store::value_log::empty_size; at < content.size();) {
+      const auto rest = byte_view{content}.subspan(at);
+      const auto head = store::decode_head(rest);
+      const auto head_size = head ? store::record_head::size + head->description_size : 0;
+      const bool is_whole = head && head_size + head->data_size <= rest.size();
+      const auto record = is_whole ? store::decode_record(rest.first(head_size)) : std::nullopt;
+      if (!record)
+        break; // an interrupted write ends the segment
+      at += head_size;
+      if (const auto* part = std::get_if<store::part_record>(&*record))
+        for (const auto& value : part->entries) {
+          if (value.size > 0 && rng.chance(share)) {
+            const auto bit = rng.below(value.size * 8);
+            platter_.flip(name, at + bit / 8, static_cast<unsigned>(bit % 8));
+            ++count;
+          }
+          at += value.size;
+        }
+    }
+  }
+  return count;
 }
 
 void disk::lose() {

@@ -6,6 +6,7 @@
 
 #include "actors/store/memory_record_store.hpp"
 #include "actors/store/memory_storage.hpp"
+#include "messages/types/random_stream.hpp"
 
 #include <atomic>
 #include <map>
@@ -35,6 +36,9 @@ public:
   bool flip(std::uint64_t drawn);
   /// Flips one bit of a record of the stored checkpoint, if there is any.
   void flip_checkpoint(std::uint64_t drawn);
+  /// Flips one bit in each of so many millionths of the values, if this is the disk of a value store. Returns
+  /// how many it has hit, deleted ones included.
+  std::size_t flip_values(std::uint32_t share, random_stream& rng);
   /// Deletes everything.
   void lose();
   /// Further disks with the same faults, by name, for the files and chunks of users. Their content is large,

@@ -160,6 +160,11 @@ std::optional<nemesis::deed> nemesis::on_disk(const fault_spec& spec, node_index
     else
       nodes.flip_bit(victim, rng().next());
     return deed{subject, nullptr};
+  case fault_kind::damage_chunks: {
+    const auto count =
+      storage.files("chunks")->flip_values(static_cast<std::uint32_t>(spec.amount * 1e6), rng());
+    return deed{subject + ", " + std::to_string(count) + " chunks", nullptr};
+  }
   case fault_kind::no_space:
     if (record) {
       faults.refuse = true;

@@ -55,6 +55,7 @@ enum class fault_kind : std::uint8_t {
   // disk; level: byte or record
   torn_write,
   bit_flip,
+  damage_chunks, ///< changes a bit in a share (`amount`) of the stored chunks; it has no level
   no_space,
   sync_fails,
   // actors
@@ -77,7 +78,7 @@ struct fault_spec {
   std::vector<node_index> nodes;
   std::string style;                       ///< one of rule_of(kind).styles; the default is the first
   fault_level level = fault_level::byte;   ///< for disk faults
-  double amount = 0.5;                     ///< for slow and skew
+  double amount = 0.5;                     ///< for slow, skew and damage-chunks
   duration offset{};                       ///< for jump
   duration away = std::chrono::seconds{1}; ///< for churn
   std::uint32_t nth = 0;                   ///< for throw; 0 = drawn from the seed

@@ -44,6 +44,7 @@ const fault_rule& rule_of(fault_kind which) {
     {.repeats = false, .lasts = true, .away = true},         // churn
     {.level = true},                                         // torn-write
     {.level = true},                                         // bit-flip
+    {.amount_min = 0.01, .amount_max = 1},                   // damage-chunks
     {.lasts = true, .level = true},                          // no-space
     {.lasts = true, .level = true},                          // sync-fails
     {.nth = true},                                           // throw

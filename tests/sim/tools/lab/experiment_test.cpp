@@ -112,6 +112,7 @@ TEST_CASE("experiment: every kind of fault happens and is reported", "[sim][lab]
     {"jump", "at = \"1s\"\noffset = \"1h\""},
     {"churn", "at = \"200ms\"\nlasts = \"500ms\"\naway = \"200ms\""},
     {"torn-write", "at = \"1s\""},
+    {"damage-chunks", "at = \"1s\""},
     {"no-space", "at = \"1s\"\nlasts = \"500ms\""},
     {"sync-fails", "at = \"1s\"\nlasts = \"500ms\""},
     {"throw", "at = \"1s\"\nnth = 1"},

@@ -5,6 +5,7 @@
 #include "actors/runtime/shell/send.hpp"
 #include "messages/codec/frame_writer.hpp"
 #include "messages/coding/chunk_tree.hpp"
+#include "messages/coding/crc32c.hpp"
 #include "tools/lab/cluster/node_life.hpp"
 #include "tools/lab/services/chunks/chunks.hpp"
 
@@ -15,9 +16,15 @@
 namespace troupe::lab {
 namespace {
 
-enum class chunk_lie : std::uint8_t { no_answers, false_chunks, endless_streams, no_deliveries };
-constexpr std::array<std::string_view, 4> chunk_lies{"withhold-chunks", "false-chunks", "endless-streams",
-                                                     "withhold-streams"};
+enum class chunk_lie : std::uint8_t {
+  no_answers,
+  false_chunks,
+  endless_streams,
+  no_deliveries,
+  false_confirmations
+};
+constexpr std::array<std::string_view, 5> chunk_lies{"withhold-chunks", "false-chunks", "endless-streams",
+                                                     "withhold-streams", "false-confirmations"};
 
 /// A chunk of the right size that nobody has asked for.
 bytes invented_chunk(std::uint64_t number) {
@@ -92,7 +99,34 @@ struct chunk_liar {
     say(to, chunks::streams_protocol, chunks::offered_frame(id, first, first, first + 1'000'000, hashes));
   }
 
+  /// Subscribes in place of the service. The id of a bin's subscription is one more than the bin.
+  void subscribe(const peer_id& to, const chunks::stream_name& stream) const {
+    const auto bin = chunks::bin_of(stream);
+    const auto id = static_cast<std::uint32_t>(bin ? *bin + 1 : crc32c(stream.key) | 1u << 31);
+    say(to, chunks::streams_protocol, chunks::unsubscribe_frame(id)); // it may have been invited before
+    say(to, chunks::streams_protocol, chunks::subscribe_frame(id, stream, 1, bin ? 0 : 1));
+  }
+  /// Wants no chunk, and says that it has all. For a file, the end of the subscription says that.
+  void confirm(const peer_id& to, const wire::StreamOffered& what) const {
+    const bool is_bin = what.id() <= chunks::bin_count;
+    say(to, chunks::streams_protocol, chunks::wanted_frame(what.id(), {}, what.last() + 1, 0, is_bin));
+    if (is_bin)
+      say(to, chunks::streams_protocol,
+          chunks::stored_frame(chunks::stream_of_bin(what.id() - 1), what.newest()));
+  }
+  bool pretends_to_store(const peer_id& from, const frame_run& run, const frame_run::item& item) const {
+    const auto invite = message_in<wire::StreamInvite>(run, item);
+    const auto offered = message_in<wire::StreamOffered>(run, item);
+    if (invite)
+      subscribe(from, chunks::stream_in(*invite));
+    if (offered)
+      confirm(from, *offered);
+    return invite || offered;
+  }
+
   bool takes(const peer_id& from, const frame_run& run, const frame_run::item& item) const {
+    if (how == chunk_lie::false_confirmations)
+      return pretends_to_store(from, run, item);
     if (const auto request = message_in<wire::ChunkRequest>(run, item))
       return asked(from, *request);
     if (const auto subscription = message_in<wire::StreamSubscribe>(run, item))

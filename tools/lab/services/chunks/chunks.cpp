@@ -3,6 +3,7 @@
 
 #include "messages/codec/chunks_codec.hpp"
 #include "tools/lab/check/check.hpp"
+#include "tools/lab/services/chunks/uploads.hpp"
 
 namespace troupe::lab {
 namespace {
@@ -51,12 +52,14 @@ public:
 
 void add_chunks(service_tables& to) {
   to.workloads.push_back(chunks_kind());
+  to.workloads.push_back(uploads_kind());
   to.checks.insert(to.checks.end(),
                    {
                      {"chunks-synced", "each chunk ends on all correct nodes that should store it, in time",
                       new_check<synced_check>, false},
                      {"chunks-readable", "each correct node can read files from their chunks",
                       new_check<readable_check>, false},
+                     acknowledged_kind(),
                    });
   to.actors.insert(to.actors.end(), {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch",
                                      "streams", "syncer", "downloads"});
