@@ -377,7 +377,7 @@ expected<file_part, blocks_errc> library::read(const content_id& id, std::uint64
 
 expected<void, blocks_errc> library::remove(const content_id& id) {
   return find(id).and_then([&](const auto&) { return checked(in_->remove(id.hash)); }).and_then([&] {
-    return sync();
+    return checked(in_->sync(store::sync_scope::log)); // a full disk may have no room for the index
   });
 }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/store/segments/disk_reserve.hpp"
 
+#include "actors/store/posix_file.hpp"
+
+#include <fcntl.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <bit>
@@ -29,6 +33,16 @@ std::function<disk_space()> free_space_of(std::filesystem::path folder) {
       return disk_space{huge_disk, huge_disk};
     const std::uint64_t block = facts.f_frsize;
     return disk_space{facts.f_bavail * block, facts.f_blocks * block};
+  };
+}
+
+hole_puncher holes_in(std::filesystem::path folder) {
+  return [folder = std::move(folder)](const std::string& name, std::uint64_t offset, std::uint64_t size) {
+    // Some file systems only let others use the space after a sync.
+    if (const auto file = open_file(folder / name, O_WRONLY);
+        file && ::fallocate(file->get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                            static_cast<off_t>(offset), static_cast<off_t>(size)) == 0)
+      static_cast<void>(::fsync(file->get()));
   };
 }
 

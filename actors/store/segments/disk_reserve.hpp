@@ -23,6 +23,10 @@ struct disk_space {
 /// Asks the system about the disk that has this folder. A disk that does not tell counts as huge.
 std::function<disk_space()> free_space_of(std::filesystem::path folder);
 
+/// Gives the space of some bytes of a file back to the disk. They read as zeros then. It may do nothing.
+using hole_puncher = std::function<void(const std::string& file, std::uint64_t offset, std::uint64_t size)>;
+hole_puncher holes_in(std::filesystem::path folder);
+
 class disk_reserve {
 public:
   /// The ballast is a file in `on`. Without `free_space` there is neither a reserve nor a ballast.

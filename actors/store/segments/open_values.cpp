@@ -46,6 +46,7 @@ expected<value_store::opened, explained> open_values(const fs::path& folder, std
     index = *std::move(opened);
     log = std::make_shared<folder_storage>(folder / "log");
     how.free_space = free_space_of(folder);
+    how.punch_hole = holes_in(folder / "log");
   }
   auto opened = value_store::open(log, index, how);
   if (!opened)

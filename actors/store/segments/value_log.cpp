@@ -44,6 +44,10 @@ std::set<std::size_t> damaged_in(const value_record& what, byte_view data) {
 
 } // namespace
 
+std::string value_log::file_of(std::uint32_t segment) {
+  return name_of(segment);
+}
+
 value_log::value_log(std::shared_ptr<storage> on, std::size_t segment_size)
   : on_(std::move(on)), segment_size_(segment_size) {}
 
@@ -140,9 +144,12 @@ expected<void, store_errc> value_log::begin_segment() {
 }
 
 expected<value_log::found, store_errc> value_log::append(value_record what, std::span<const byte_view> data) {
-  if (end_.offset > segment_size_ || is_torn_)
-    if (const auto begun = begin_segment(); !begun)
+  if (end_.offset > segment_size_ || is_torn_) {
+    // On a full disk, a record without data may still fit into the last block of the segment.
+    const auto begun = begin_segment();
+    if (!begun && (begun.error() != store_errc::no_space || is_torn_ || !data.empty()))
       return unexpected(begun.error());
+  }
   std::uint32_t size = 0;
   for (const auto one : data)
     size += static_cast<std::uint32_t>(one.size());
@@ -227,6 +234,13 @@ expected<std::optional<part_record>, store_errc> value_log::read_part(log_place 
 std::uint64_t value_log::size_of(std::uint32_t segment) const {
   const auto entry = sizes_.find(segment);
   return entry == sizes_.end() ? 0 : entry->second;
+}
+
+std::uint64_t value_log::largest_size() const {
+  std::uint64_t largest = 0;
+  for (const auto& [segment, size] : sizes_)
+    largest = std::max(largest, size);
+  return largest;
 }
 
 void value_log::set_size(std::uint32_t segment, std::uint64_t size) {

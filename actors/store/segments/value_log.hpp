@@ -33,6 +33,8 @@ public:
 
   static constexpr std::uint64_t empty_size = 8; ///< bytes of a segment without records
 
+  static std::string file_of(std::uint32_t segment);
+
   /// A new segment begins when the last one is longer than `segment_size`.
   value_log(std::shared_ptr<storage> on, std::size_t segment_size);
 
@@ -65,6 +67,7 @@ public:
   std::uint64_t size() const { return size_; } ///< bytes of all segments
   /// Bytes; 0 if there is no such segment.
   std::uint64_t size_of(std::uint32_t segment) const;
+  std::uint64_t largest_size() const; ///< bytes of the longest segment
 
 private:
   expected<log_place, store_errc> scan(log_place from, const visitor& visit);

@@ -10,6 +10,7 @@ namespace troupe::store {
 namespace {
 
 constexpr std::size_t unsynced_index_max = 4u << 20; // bytes; the record store must not sync before the log
+constexpr std::uint64_t index_change_size = 64u << 10; // bytes that a small change of the index may take
 constexpr log_place loss_reported{0, 1}; // of a missing value, so that only one start counts it as damage
 
 bool is_data_only(const part_record& what) {
@@ -320,7 +321,38 @@ value_store::result value_store::remove(const digest& collection) {
   const auto parts = index_.parts_of(collection);
   if (!known || !parts)
     return unexpected(known ? parts.error() : known.error());
+  // A store of an earlier release may have no ballast, and segments that are too large to be copied.
+  if (is_.punch_hole && !parts->empty() && !reserve_.can_lend(log_.largest_size() + index_change_size))
+    if (const auto done = punch_out(collection, *parts); !done)
+      return done;
   return *known || !parts->empty() ? append(removal_record{collection}, {}) : result{};
+}
+
+/// Gives the disk the space of the values that only these parts contain. That needs no room, unlike the
+/// record of a removal. If that record does not follow, the values count as damaged.
+value_store::result value_store::punch_out(const digest& collection,
+                                           const std::vector<std::uint32_t>& numbers) {
+  std::map<digest, std::uint32_t> references;
+  std::map<log_place, std::uint64_t> sizes;
+  for (const auto number : numbers) {
+    const auto found = part(collection, number);
+    if (!found)
+      return unexpected(found.error());
+    for (std::size_t i = 0; *found && i < (*found)->entries.size(); ++i) {
+      const auto& key = (*found)->entries[i].key;
+      const auto known = index_.find_value(key).value_or(std::nullopt);
+      if (known && ++references[key] == known->references && known->at.segment > 0)
+        sizes.emplace(known->at, known->size);
+    }
+  }
+  for (auto next = sizes.begin(); next != sizes.end();) {
+    const auto first = next->first;
+    auto end = first; // neighbours go together, as the disk only frees whole blocks
+    for (; next != sizes.end() && next->first == end; ++next)
+      end.offset += next->second;
+    is_.punch_hole(value_log::file_of(first.segment), first.offset, end.offset - first.offset);
+  }
+  return {};
 }
 
 void value_store::discard(const digest& collection) {

@@ -24,6 +24,8 @@ public:
     bool keeps_damaged = false;
     /// What the disk has left, such as free_space_of(folder). Null: it has no limit.
     std::function<disk_space()> free_space = nullptr;
+    /// For the segments, such as holes_in(folder). Null: only compaction frees space.
+    hole_puncher punch_hole = nullptr;
   };
   struct value {
     digest key;
@@ -59,7 +61,7 @@ public:
   /// happen before the store is opened again, the parts that contain it count as damaged.
   expected<void, store_errc> forget(const digest& key);
   /// Deletes a collection with all its parts. Does nothing if there is none. Also works on a full disk.
-  /// The disk gets the space back from compact().
+  /// The disk gets the space back from compact(), or at once if it has no room for that.
   expected<void, store_errc> remove(const digest& collection);
   /// Likewise. If that fails, expire() tries again, unless the collection is declared before.
   void discard(const digest& collection);
@@ -123,6 +125,7 @@ private:
   result apply(const part_record& what, const value_log::found& in);
   result release(const digest& collection, std::uint32_t number, const part_record& part);
   result remove_all(const digest& collection);
+  result punch_out(const digest& collection, const std::vector<std::uint32_t>& numbers);
   /// Syncs the log before the index, as the index must not refer to lost data. Unlike sync(), it does not
   /// repair what an earlier failure may have lost.
   result flush();

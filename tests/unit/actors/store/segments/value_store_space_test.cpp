@@ -253,6 +253,47 @@ TEST_CASE("value store: it opens on a full disk without a ballast", "[unit][stor
   CHECK(check_all(*on.store) == 31);
 }
 
+TEST_CASE("value store: a store of an earlier release frees space on a full disk", "[unit][store]") {
+  machine on;
+  const auto measure = std::exchange(on.how.free_space, nullptr); // no ballast, and one large segment
+  REQUIRE(on.disk->remove(".ballast"));
+  on.open();
+  REQUIRE(put(*on.store, 1, 0, {1'000, 1'001, 1'001, 1'002, 1'003}));
+  on.add(1, 30);
+  REQUIRE(put(*on.store, 2, 0, {1'002, 1'004}));
+  const auto used = on.store->used();
+  std::uint64_t freed = 0;
+  on.how.free_space = measure;
+  on.how.punch_hole = [&](const std::string& file, std::uint64_t offset, std::uint64_t size) {
+    for (auto at = offset; at < offset + size; ++at)
+      on.disk->flip(file, at, 0);
+    on.disk->others -= size;
+    freed += size;
+  };
+  on.disk->fill();
+  on.open();
+  REQUIRE(on.store->remove(id(1)));
+  REQUIRE(on.store->sync());
+  CHECK(freed == used - on.store->used());
+  CHECK(check_all(*on.store) == 1);
+  on.lose_index();
+  CHECK(check_all(*on.store) == 1);
+}
+
+TEST_CASE("disk reserve: a hole gives its space back, and leaves the rest of the file", "[unit][store]") {
+  const test::scratch_folder folder;
+  folder_storage disk{folder.path()};
+  constexpr std::size_t size = 1u << 20;
+  bytes content(size, 1);
+  REQUIRE(disk.create("file", content));
+  holes_in(folder.path())("file", 10, size - 20);
+  std::fill(content.begin() + 10, content.end() - 10, 0);
+  CHECK((disk.read("file").value() == content));
+  struct stat facts{};
+  REQUIRE(::stat((folder.path() / "file").c_str(), &facts) == 0);
+  CHECK(facts.st_blocks * 512 < facts.st_size / 2);
+}
+
 TEST_CASE("value store: a copy that cannot fit is not begun", "[unit][store]") {
   machine on;
   const auto measure = std::exchange(on.how.free_space, nullptr); // so that there is one large segment
