@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/store/data_directory.hpp"
 
+#include "actors/store/directory_format.hpp"
 #include "actors/store/folder_storage.hpp"
 #include "actors/store/key_file.hpp"
 #include "actors/store/lmdb_record_store.hpp"
@@ -23,7 +24,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view format_prefix = "troupe data ";
-constexpr unsigned format_version = 1;
+constexpr unsigned format_version = 1; // of a new directory
+constexpr unsigned format_version_max = format_with_chunk_roles;
 constexpr std::size_t format_file_max = 64;   // bytes
 constexpr std::size_t purpose_file_max = 128; // bytes
 
@@ -58,10 +60,10 @@ expected<condition, explained> look_at(const fs::path& path) {
     const auto [stopped, failed] = std::from_chars(digits, end, version);
     if (!text.starts_with(format_prefix) || failed != std::errc{} || std::string_view{stopped, end} != "\n")
       return refused(path, "its format file is not troupe's (choose another directory)");
-    if (version > format_version)
+    if (version > format_version_max)
       return refused(path, fmt::format("it has format {}, this troupe knows {} (use the newer troupe)",
-                                       version, format_version));
-    if (version != format_version)
+                                       version, format_version_max));
+    if (version < format_version)
       return refused(path, fmt::format("it has the unknown format {}", version));
     return condition::made;
   }
@@ -165,6 +167,24 @@ expected<void, explained> check_access(const fs::path& path) {
 }
 
 } // namespace
+
+expected<void, explained> raise_format(const data_directory& directory, unsigned version) {
+  static_assert(format_version_max < 10, "only one byte changes, so a crash leaves the old or the new line");
+  const auto name = directory.path() / "format";
+  const auto line = fmt::format("{}{}\n", format_prefix, version);
+  const auto before = read_file(name, format_file_max);
+  if (!before)
+    return failed_at(directory.path(), "its format file cannot be read", before.error());
+  if (as_text(*before) >= line)
+    return {};
+  const auto file = open_file(name, O_WRONLY);
+  int failed = file ? write_all(file->get(), as_bytes(line)) : file.error();
+  if (!failed && ::fsync(file->get()) != 0)
+    failed = errno;
+  if (failed)
+    return failed_at(directory.path(), "its format file cannot be written", failed);
+  return {};
+}
 
 data_directory::data_directory(fs::path path, unique_fd lock, key_pair identity)
   : path_(std::move(path)), lock_(std::move(lock)), identity_(std::move(identity)) {}

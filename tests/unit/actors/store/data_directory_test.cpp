@@ -3,6 +3,7 @@
 // does not belong to the node.
 #include "actors/store/data_directory.hpp"
 
+#include "actors/store/directory_format.hpp"
 #include "actors/store/key_file.hpp"
 #include "tests/support/scratch_folder.hpp"
 
@@ -126,11 +127,20 @@ TEST_CASE("data directory: files of others are not changed", "[unit][store]") {
   at.refuses("so it is not troupe's");
 }
 
+TEST_CASE("data directory: its format can be raised, and is never lowered", "[unit][store]") {
+  scene at;
+  at.make();
+  for (const auto version : {format_with_chunk_roles, format_with_chunk_roles, 1u}) {
+    REQUIRE(raise_format(data_directory::open(at.path).value(), version));
+    CHECK(at.text("format") == "troupe data 2\n");
+  }
+}
+
 TEST_CASE("data directory: an unknown format is refused", "[unit][store]") {
   scene at;
   at.make();
   const auto [line, why] = GENERATE(table<std::string, std::string>({
-    {"troupe data 2\n", "it has format 2, this troupe knows 1"},
+    {"troupe data 3\n", "it has format 3, this troupe knows 2"},
     {"troupe data 0\n", "unknown format 0"},
     {"troupe data 1", "not troupe's"},
     {"troupe data 1\nmore\n", "not troupe's"},
