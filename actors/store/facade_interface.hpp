@@ -95,6 +95,8 @@ protected:
   /// The next piece of the body; an empty one is the end.
   virtual void take(byte_view piece) = 0;
   virtual Problem unreadable(explained why) const { return {400, std::move(why.text)}; }
+  /// Whether the store could not make room before the upload, as the user has not told its size.
+  virtual bool lacks_size() const { return !body_->known_size(); }
 
   /// An error ends the upload. Otherwise `then` gets the result.
   template <auto Method>
@@ -106,7 +108,7 @@ protected:
                   if (!ticket_)
                     return;
                   if (!result)
-                    return end(unexpected(Problem::of(result.error())));
+                    return end(unexpected(refused(result.error())));
                   if (then)
                     then(std::move(result));
                   if (std::exchange(is_paused_, false))
@@ -138,6 +140,16 @@ protected:
   std::shared_ptr<http_body> body_;
 
 private:
+  template <class Errc>
+  Problem refused(Errc why) const {
+    auto problem = Problem::of(why);
+    if (why == Errc::no_space && lacks_size())
+      problem.text +=
+        " (run `troupe gc` first, or put a file instead of a pipe: cached data only gives way to "
+        "an upload whose size is known)";
+    return problem;
+  }
+
   const Handle store_;
   const asker on_;
   const reply_promise<outcome> done_;

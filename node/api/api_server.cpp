@@ -139,6 +139,7 @@ public:
     });
   }
   void allow(std::uint64_t bytes_max) override { of_->allow(bytes_max); }
+  std::optional<std::uint64_t> known_size() const override { return of_->known_size(); }
 
 private:
   std::shared_ptr<http_body> of_;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Services that an embedding program brings: settings, a route, and a public protocol.
 #include "actors/peer/stream.hpp"
+#include "node/api/api_server.hpp"
 #include "node/node.hpp"
+#include "transport/http/http_client.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -77,6 +79,23 @@ TEST_CASE("services: an embedder's own one has settings, a route and a protocol"
                      std::make_unique<peer::stream_handler>(events, peer::stream_rules{}));
   CHECK(ended.get_future().get() == transport::transport_errc::none);
   CHECK(heard == "good day");
+}
+
+TEST_CASE("services: a route learns the announced size of an upload", "[system][services]") {
+  runtime threads;
+  const auto host = node::start(threads, {}).value();
+  const auto tell_size = [](const http_request& asked, const http_reply& reply) {
+    read_whole(asked, [reply, size = asked.body->known_size().value_or(0)](const auto&) {
+      reply({200, "text/plain", std::to_string(size)});
+    });
+  };
+  const auto api = api_server::start(threads, {host.get()},
+                                     {.address = "127.0.0.1:0", .routes = {{"/size", tell_size, "POST"}}})
+                     .value();
+  const auto at =
+    transport::parse_http_address(api->url().substr(std::string_view{"http://"}.size())).value();
+  const http_request upload{"POST", "/size", {}, {{"X-Expected-Entity-Length", "4"}}, whole_body("text")};
+  CHECK(transport::http_fetch(at, upload, std::chrono::seconds{30}).value().body == "4");
 }
 
 TEST_CASE("services: a node with wrong ones does not start and says why", "[system][services]") {
