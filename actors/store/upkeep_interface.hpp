@@ -29,13 +29,17 @@ void add_upkeep_routes(std::vector<api_route>& routes, const Files& of, const ca
     const auto all = switch_in(asked, "all", reply);
     if (!all)
       return;
+    constexpr bool holds_for_others = !requires(const Files& store) { store.collect_garbage(nullptr); };
+    if (*all && !holds_for_others)
+      return reply(
+        http_error(400, "all=true is only for chunks, as the node holds no other files for others"));
     const auto done = job::start(timers, reply).outcome([](std::uint64_t freed) {
       return fmt::format(R"({{"freed":{}}})", freed);
     });
-    if constexpr (requires { of.collect_garbage(done); })
-      of.collect_garbage(done); // it holds nothing for others
-    else
+    if constexpr (holds_for_others)
       of.collect_garbage(*all, done);
+    else
+      of.collect_garbage(done);
   };
   const auto check = [of, timers](const http_request&, const http_reply& reply) {
     const auto report = job::start(timers, reply);

@@ -26,7 +26,7 @@ const std::string address(64, 'a');
 const std::string cid = "zDvZRwzm1ePSzKSXt57D5YxHwcSDmsCyYN65wW4HT7fuX9HrzFXy";
 const std::string copies_route = "POST /chunks/" + address + "/copies";
 
-/// Answers each request, such as "POST /blocks/gc?all=true", with the next of its answers. The last one is
+/// Answers each request, such as "POST /chunks/gc?all=true", with the next of its answers. The last one is
 /// repeated, and other requests get 404.
 class mock_node {
 public:
@@ -166,7 +166,7 @@ TEST_CASE("gc: runs in both stores, also if one fails or is off", "[system][file
   const mock_node node{{{"GET /chunks", {json_response("{}")}},
                         {"POST /blocks/gc", {result(R"({"freed":2048})")}},
                         {"POST /chunks/gc", {result(R"({"freed":5})")}},
-                        {"POST /blocks/gc?all=true", {job({R"({"error":"bad disk"})"})}},
+                        {"POST /blocks/gc", {job({R"({"error":"bad disk"})"})}},
                         {"POST /chunks/gc?all=true", {result(R"({"freed":7})")}}}};
   CHECK(node.ask({"gc"}).output == "blocks: 2.0 KiB freed\noverlay: 5 B freed\n");
   CHECK(node.ask({"gc", "--json"}).output == R"({"blocks":{"freed":2048},"overlay":{"freed":5},"freed":2053})"

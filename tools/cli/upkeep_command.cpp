@@ -26,7 +26,7 @@ struct file_store {
 /// A command that runs one job in each store.
 struct upkeep {
   std::string command; ///< also the end of the path
-  http_fields query;
+  http_fields chunks_query; ///< only for the store of chunks
   const char* doing;
   std::vector<const char*> counts; ///< that each result has
 };
@@ -43,7 +43,8 @@ const std::array<file_store, 2> file_stores{
 job_result run_in_store(const file_options& options, const upkeep& what, const file_store& in) {
   progress_line shown{options.json ? "" : fmt::format("{} {}", what.command, in.name), 0};
   shown.show(what.doing);
-  auto done = run_job(options, in.path + "/" + what.command, what.query, [&](const json::object& now) {
+  const auto query = in.path == "/chunks" ? what.chunks_query : http_fields{};
+  auto done = run_job(options, in.path + "/" + what.command, query, [&](const json::object& now) {
     if (const auto checked = number_in(now, "checked"), total = number_in(now, "total"); checked && total)
       shown.show(fmt::format("{} of {} {}", *checked, *total, in.unit));
   });
