@@ -18,6 +18,7 @@ using downloads = std::vector<download::report>;
 struct file_problem {
   unsigned status;  ///< of HTTP
   std::string text; ///< one line for the user
+  bool has_stalled = false; ///< the status is 503, as peers that may have the file do not send it
   static file_problem of(blocks_errc why);
 };
 

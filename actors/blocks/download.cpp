@@ -12,10 +12,6 @@ using state = pending_parts::state;
 
 constexpr timer_id tick{1};
 constexpr duration tick_every = std::chrono::milliseconds{100};
-constexpr std::size_t latencies_max = 20;
-// A peer whose parts come so soon gets more requests, and one that takes longer gets fewer.
-constexpr duration quick = std::chrono::milliseconds{200};
-constexpr duration slow = std::chrono::seconds{1};
 constexpr std::uint32_t ban_cost = 100;
 constexpr std::uint32_t unrequested_cost = 20;
 
@@ -25,12 +21,6 @@ duration patience_with(const std::deque<duration>& latencies) {
   std::vector<duration> sorted{latencies.begin(), latencies.end()};
   std::ranges::sort(sorted);
   return std::clamp(4 * sorted[sorted.size() * 95 / 100], download::silent_min, download::silent_max);
-}
-
-void add_latency(std::deque<duration>& to, duration latest) {
-  to.push_back(latest);
-  if (to.size() > latencies_max)
-    to.pop_front();
 }
 
 std::vector<std::uint32_t> numbers_in(const auto& requests) {
@@ -69,7 +59,7 @@ void download::handle(const found& what, time_point now) {
 
 void download::handle(const needed& what, time_point now) {
   if (!std::exchange(with_.at_once, true) || (pending_ && in_flight_ == 0 && !pending_->lacks_wanted()))
-    progress_at_ = part_at_ = now; // the time in which nothing was needed does not count
+    progress_at_ = now; // the time in which nothing was needed does not count
   wanted_ = what.ranges;
   if (pending_)
     pending_->want(wanted_);
@@ -85,7 +75,8 @@ void download::handle(const stored& what, time_point now) {
   if (what.how) {
     pending_->set(what.number, state::stored);
     take_back(what.number); // others may have been asked for it, too
-    progress_at_ = part_at_ = now;
+    progress_at_ = now;
+    unproven_pieces_ = 0;
     effects_.push(progress{what.number});
     if (pending_->complete())
       return end({});
@@ -103,12 +94,12 @@ void download::handle(const stored& what, time_point now) {
   }
 }
 
-void download::end(expected<void, explained> how, std::optional<blocks_errc> cause) {
+void download::end(expected<void, explained> how, std::optional<blocks_errc> cause, bool has_stalled) {
   if (std::exchange(ended_, true))
     return;
   for (const auto& [who, at] : sources_)
     effects_.push(send{who, cancel_frame(with_.file)});
-  effects_.push(ended{std::move(how), cause});
+  effects_.push(ended{std::move(how), cause, has_stalled});
 }
 
 // ---- peers
@@ -138,6 +129,17 @@ void download::handle(const peer_went& who, time_point now) {
   request_parts(now);
 }
 
+void download::handle(const peer_busy& who, time_point now) {
+  const auto from = sources_.find(who.peer);
+  if (from == sources_.end())
+    return;
+  auto& at = from->second;
+  if (at.due_since)
+    at.pace = std::max(at.pace, now - *std::exchange(at.due_since, now));
+  if (at.due_since || !at.has_answered)
+    progress_at_ = now;
+}
+
 void download::ban(const peer_id& who, std::string why, time_point now) {
   effects_.push(punish{who, std::move(why), ban_cost});
   handle(peer_went{who}, now);
@@ -147,6 +149,7 @@ void download::handle(const from_peer<wire::BlocksHave>& have, time_point now) {
   const auto from = sources_.find(have.peer);
   if (ended_ || !loaded_ || from == sources_.end())
     return;
+  from->second.has_answered = true;
   if (const auto about = about_ ? std::nullopt : manifest_in(*have.message)) {
     set_manifest(*about);
     progress_at_ = now;
@@ -175,6 +178,8 @@ void download::handle(const from_peer<wire::BlocksRefusal>& refused, time_point 
   const auto ranges = ranges_in(refused.message->parts());
   std::erase_if(numbers, [&](std::uint32_t number) { return !contains(ranges, number); });
   give_up(at, numbers);
+  if (at.waiting.empty() && !at.coming)
+    at.due_since.reset();
   if (refusal{refused.message->why()} == refusal::missing) {
     for (const auto number : numbers)
       set_has(at, number, false);
@@ -192,7 +197,7 @@ std::vector<std::pair<const peer_id, download::source>*> download::free_sources(
   std::vector<std::pair<const peer_id, source>*> made;
   for (auto& one : sources_)
     if (!one.second.has.empty() && one.second.waiting.size() < one.second.window &&
-        one.second.rests_until <= now)
+        one.second.rests_until <= now && !one.second.is_late())
       made.push_back(&one);
   std::ranges::stable_sort(made, {}, [](const auto* one) {
     return static_cast<double>(one->second.waiting.size()) / static_cast<double>(one->second.window);
@@ -204,12 +209,13 @@ void download::request_parts(time_point now) {
   if (!pending_ || ended_ || !with_.at_once)
     return;
   std::map<peer_id, std::vector<std::uint32_t>> chosen;
+  const auto late = late_parts();
   for (bool any = true; any;) {
     any = false;
     for (auto* const one : free_sources(now)) {
       auto& [who, at] = *one;
-      const auto number =
-        in_flight_ < in_flight_max ? pending_->choose(at.has, needed_) : std::optional<std::uint32_t>{};
+      const auto number = in_flight_ + late < in_flight_max ? pending_->choose(at.has, needed_)
+                                                            : std::optional<std::uint32_t>{};
       if (!number)
         continue;
       any = true;
@@ -232,6 +238,7 @@ void download::add_request(source& at, std::uint32_t number, time_point now) {
   pending_->set(number, state::requested);
   if (at.waiting.empty())
     at.heard_at = at.got_at = now;
+  at.due_since = at.due_since.value_or(now);
   at.waiting.push_back({number, now});
 }
 
@@ -263,11 +270,11 @@ void download::handle(const piece_came& what, time_point now) {
   auto& at = from->second;
   const auto piece = bytes_in(what.piece.data());
   const auto& name = *what.piece.name();
-  if (piece.size() == piece_size) { // not if it only pretends to send
-    at.heard_at = now;
-    if (now - part_at_ < slow_part_within)
-      progress_at_ = now;
-  }
+  if (piece.size() == piece_size) // not if it only pretends to send
+    note_piece(at, name.offset(), now);
+  else if (name.offset() + piece.size() == part_size && std::exchange(at.last_offset, std::nullopt) &&
+           unproven_pieces_ < unproven_pieces_max) // the short end of a part, even of one that is not needed
+    progress_at_ = now;
   if (name.offset() == 0 && !begin_part(what, at, now))
     return;
   if (!at.coming || name.number() != at.coming->number || name.offset() != at.coming->what.data.size()) {
@@ -283,6 +290,17 @@ void download::handle(const piece_came& what, time_point now) {
     finish_part(what.from, at, now);
 }
 
+void download::note_piece(source& at, std::uint32_t offset, time_point now) {
+  at.heard_at = now;
+  at.pace = now - std::exchange(at.due_since, now).value_or(now);
+  const bool is_repeated = std::exchange(at.last_offset, offset) == offset;
+  if (is_repeated || unproven_pieces_ >= unproven_pieces_max)
+    return;
+  ++unproven_pieces_;
+  ++pieces_;
+  progress_at_ = now;
+}
+
 /// Returns false if the part is not needed.
 bool download::begin_part(const piece_came& what, source& at, time_point now) {
   at.coming.reset();
@@ -294,30 +312,42 @@ bool download::begin_part(const piece_came& what, source& at, time_point now) {
     }
     --at.surplus;
     const auto known = pending_->of(number);
-    const bool is_useful = known != state::stored && known != state::storing && at.waiting.size() < at.window;
+    const bool is_missing = known != state::stored && known != state::storing;
+    const bool is_useful = is_missing && at.waiting.size() < at.window;
     // Others need not send it now. But a peer that was silent several times may never complete it.
     if (is_useful && at.silences <= 1)
       take_back(number);
-    if (!is_useful || in_flight_ >= in_flight_max) {
+    const auto late = late_parts();
+    const bool may_be_late =
+      is_missing && late < late_max && bytes_in(what.piece.data()).size() == piece_size;
+    if ((!is_useful && !may_be_late) || in_flight_ + late >= in_flight_max) {
       effects_.push(duplicate{size_of_part(*about_, number)});
       return false;
     }
-    // It is as good as a requested one. It comes before those.
-    add_request(at, number, now);
-    std::rotate(at.waiting.begin(), at.waiting.end() - 1, at.waiting.end());
+    if (is_useful) { // it is as good as a requested one, and comes before those
+      add_request(at, number, now);
+      std::rotate(at.waiting.begin(), at.waiting.end() - 1, at.waiting.end());
+    }
   }
-  at.coming = {number, {{}, path_in(bytes_in(what.piece.path()))}};
+  at.coming = {number, {{}, path_in(bytes_in(what.piece.path()))}, now};
   at.coming->what.data.reserve(size_of_part(*about_, number));
   return true;
 }
 
 void download::finish_part(const peer_id& from, source& at, time_point now) {
   auto part = *std::exchange(at.coming, std::nullopt);
+  if (!at.awaits(part.number)) { // a late one
+    ++in_flight_;
+    at.waiting.push_front({part.number, part.begun_at});
+  }
   // What was requested earlier would have come before, so it is lost.
   while (at.waiting.front().number != part.number)
     give_up(at, {at.waiting.front().number});
-  learn_speed(at, at.waiting.front().at, now);
+  at.learn_speed(at.waiting.front().at, now);
   at.waiting.pop_front();
+  at.last_offset.reset();
+  if (at.waiting.empty())
+    at.due_since.reset();
   if (const auto known = pending_->of(part.number); known == state::stored || known == state::storing) {
     --in_flight_;
     effects_.push(duplicate{part.what.data.size()});
@@ -329,39 +359,58 @@ void download::finish_part(const peer_id& from, source& at, time_point now) {
   request_parts(now);
 }
 
-void download::learn_speed(source& at, time_point requested, time_point now) {
-  at.silences = 0;
-  at.got_at = now;
-  add_latency(at.latencies, now - requested);
-  if (now - requested < std::clamp(2 * *std::ranges::min_element(at.latencies), quick, slow / 2))
-    at.window = std::min(at.window + 1, window_max);
-  else if (now - requested > slow)
-    at.window = std::max<std::size_t>(at.window - 1, 1);
-}
-
 // ---- time
 
 bool download::others_have(const peer_id& but, std::uint32_t number, time_point now) const {
   return std::ranges::any_of(sources_, [&](const auto& one) {
-    return one.first != but && one.second.offers(number) && one.second.rests_until <= now;
+    return one.first != but && one.second.offers(number) && one.second.rests_until <= now &&
+           !one.second.is_late();
   });
 }
 
 void download::check_silence(const peer_id& who, source& at, time_point now) {
+  const bool is_lost = now - std::max(at.heard_at, at.due_since.value_or(at.heard_at)) >=
+                       std::max(lost_after, std::min<duration>(3 * at.pace, with_.progress_within));
+  if (is_lost && at.is_late())
+    at.coming.reset();
   if (at.waiting.empty() ||
       (now - at.heard_at < patience_with(at.latencies) && now - at.got_at < part_within))
     return;
-  const bool is_lost = now - at.heard_at >= lost_after;
   auto moved = numbers_in(at.waiting);
   std::erase_if(moved, [&](std::uint32_t number) { return !is_lost && !others_have(who, number, now); });
   if (moved.empty())
     return;
   // The peer may only be slow. Then it gets more time from now on.
-  add_latency(at.latencies, now - at.waiting.front().at);
+  at.add_latency(now - at.waiting.front().at);
+  // It may also go on with a part that it has begun. Otherwise slow peers would interrupt each other for
+  // ever.
+  const bool goes_on = !is_lost && at.coming && at.coming->what.data.size() >= piece_size &&
+                       (at.is_late() || late_parts() < late_max);
+  auto begun = goes_on ? std::exchange(at.coming, std::nullopt) : std::nullopt;
   take_back(who, at, std::move(moved));
+  if (goes_on)
+    at.coming = std::move(begun);
   at.window = 1;
   at.heard_at = at.got_at = now;
   at.rests_until = now + std::min(rest_max, rest_min * (1u << std::min(at.silences++, 5u)));
+}
+
+/// Ends the download, as nothing has come for too long.
+void download::give_up_waiting() {
+  const bool has_stalled = std::ranges::any_of(sources_, [&](const auto& one) {
+    const auto& at = one.second;
+    return !at.has_answered || !at.waiting.empty() ||
+           (pending_ && !at.has.empty() && pending_->choose(at.has, needed_));
+  });
+  const auto* const why = has_stalled        ? "a connected peer has not told whether it has this file"
+                          : sources_.empty() ? "the file is not here, and no peer is connected"
+                                             : "no connected peer has this file";
+  auto text =
+    about_ ? fmt::format(
+               "no connected peer sends the missing parts ({} of {} are stored): try again later to go on",
+               pending_->stored(), pending_->size())
+           : fmt::format("{} (start a node that has it, or connect to one, and try again)", why);
+  end(unexpected(explained{std::move(text)}), {}, has_stalled);
 }
 
 void download::expire(timer_id, time_point now) {
@@ -375,15 +424,9 @@ void download::expire(timer_id, time_point now) {
         (at.has.empty() || std::ranges::count(at.has, false) > 0))
       ask(who, at, now);
   }
-  if (!about_ && !searching_ && now - progress_at_ >= with_.found_within)
-    return end(
-      unexpected(explained{fmt::format("{} (start a node that has it, or connect to one, and try again)",
-                                       sources_.empty() ? "the file is not here, and no peer is connected"
-                                                        : "no connected peer has this file")}));
-  if (about_ && now - progress_at_ >= with_.progress_within)
-    return end(unexpected(explained{
-      fmt::format("no connected peer sends the missing parts ({} of {} are stored): try again later to go on",
-                  pending_->stored(), pending_->size())}));
+  if (about_ ? now - progress_at_ >= with_.progress_within
+             : !searching_ && now - progress_at_ >= with_.found_within)
+    return give_up_waiting();
   search_others(now);
   request_parts(now);
 }

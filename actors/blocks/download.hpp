@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/blocks/library.hpp"
+#include "actors/blocks/part_source.hpp"
 #include "actors/blocks/pending_parts.hpp"
 #include "actors/runtime/machine.hpp"
 
@@ -19,16 +20,19 @@ public:
   static constexpr std::size_t sources_max = 1'024; ///< as many as a node is connected to
   /// Parts that are requested or being stored: the memory of a download in MiB.
   static constexpr std::size_t in_flight_max = 24;
-  static constexpr std::size_t window_max = 16; ///< parts requested from one peer
+  static constexpr std::size_t window_max = part_source::window_max; ///< parts requested from one peer
   /// A peer that sends nothing for 4 times its 95th percentile of latency, within these limits, is silent.
   static constexpr duration silent_min = std::chrono::milliseconds{250};
   static constexpr duration silent_max = std::chrono::milliseconds{1'900};
   /// A peer that sends, but completes no part for so long, is replaced if others have its parts.
   static constexpr duration part_within = std::chrono::seconds{10};
-  /// Pieces count as progress, as a slow peer needs more than a minute for a part. But if no part is
-  /// completed for so long, they no longer do.
-  static constexpr duration slow_part_within = std::chrono::minutes{2};
-  /// Requests that nobody else can answer are repeated after this time, as they may be lost.
+  /// Pieces count as progress, as a slow peer needs minutes for a part. But only so many do until the next
+  /// part is stored, as nobody knows before whether they are of use.
+  static constexpr std::size_t unproven_pieces_max = in_flight_max * (part_size / piece_size + 1);
+  /// Parts that a slow peer may go on with, although others have been asked for them.
+  static constexpr std::size_t late_max = 8;
+  /// Requests that nobody else can answer are repeated after this time, as they may be lost. On a slow link,
+  /// it is the time of 3 pieces.
   static constexpr duration lost_after = std::chrono::seconds{5};
   /// Idle peers that lack parts are asked again, as an answer may be lost.
   static constexpr duration ask_again_after = std::chrono::seconds{2};
@@ -62,6 +66,10 @@ public:
   struct piece_came {
     peer_id from;
     const wire::BlocksPiece& piece; ///< only read by handle()
+  };
+  /// Another download has got a piece from this peer. What this one waits for may be behind it on the link.
+  struct peer_busy {
+    peer_id peer;
   };
   struct stored {
     peer_id from;
@@ -114,6 +122,7 @@ public:
   struct ended {
     expected<void, explained> how;
     std::optional<blocks_errc> cause = {}; ///< if the store has failed
+    bool has_stalled = false;              ///< a peer has what is needed, or has not told whether it has
   };
   using effect = std::variant<arm, send, add_manifest, add_part, punish, progress, duplicate, search, ended>;
 
@@ -133,7 +142,7 @@ public:
   explicit download(options with) : with_(std::move(with)) {}
 
   void start(time_point now) {
-    progress_at_ = part_at_ = now;
+    progress_at_ = now;
     search_at_ = now + searched_after;
   }
   void handle(const found& what, time_point now);
@@ -142,6 +151,7 @@ public:
   void handle(const from_peer<wire::BlocksHave>& have, time_point now);
   void handle(const from_peer<wire::BlocksRefusal>& refused, time_point now);
   void handle(const piece_came& what, time_point now);
+  void handle(const peer_busy& who, time_point now);
   void handle(const stored& what, time_point now);
   void handle(const needed& what, time_point now);
   void handle(const searched& how, time_point now) {
@@ -165,37 +175,12 @@ public:
     return pending_ && number < pending_->size() && pending_->of(number) == pending_parts::state::stored;
   }
   bool complete() const { return pending_ && pending_->complete(); }
+  /// How many pieces have counted as progress.
+  std::uint64_t pieces() const { return pieces_; }
 
 private:
-  struct request {
-    std::uint32_t number;
-    time_point at;
-  };
-  struct arrival {
-    std::uint32_t number;
-    file_part what; ///< what has come of it
-  };
-  struct source {
-    std::vector<bool> has;       ///< empty: nothing
-    std::deque<request> waiting; ///< requested; the peer answers in this order
-    /// So many parts may come although nothing waits for them. Their requests were given up, or made by an
-    /// earlier download of the file.
-    std::size_t surplus = window_max;
-    std::size_t window = 2;         ///< how many may wait
-    std::deque<duration> latencies; ///< of the latest parts
-    time_point heard_at{};
-    time_point got_at{}; ///< the last whole part, or the first request after a pause
-    time_point asked_at{};
-    time_point rests_until{};
-    std::uint32_t silences = 0; ///< in a row
-    std::uint32_t got = 0;
-    std::optional<arrival> coming = {}; ///< one of those that wait
-
-    bool offers(std::uint32_t number) const { return number < has.size() && has[number]; }
-    bool awaits(std::uint32_t number) const {
-      return std::ranges::find(waiting, number, &request::number) != waiting.end();
-    }
-  };
+  using source = part_source;
+  using request = source::request;
 
   void set_manifest(const manifest& about);
   void ask(const peer_id& who, source& at, time_point now);
@@ -217,9 +202,13 @@ private:
     effects_.push(search{});
   }
   void add_request(source& at, std::uint32_t number, time_point now);
+  std::size_t late_parts() const {
+    return static_cast<std::size_t>(
+      std::ranges::count_if(sources_, [](const auto& one) { return one.second.is_late(); }));
+  }
+  void note_piece(source& at, std::uint32_t offset, time_point now);
   bool begin_part(const piece_came& what, source& at, time_point now);
   void finish_part(const peer_id& from, source& at, time_point now);
-  void learn_speed(source& at, time_point requested, time_point now);
   void give_up(source& at, const std::vector<std::uint32_t>& numbers);
   void take_back(const peer_id& who, source& at, std::vector<std::uint32_t> numbers);
   /// Cancels the request at all peers, except those that are sending the part already.
@@ -234,7 +223,8 @@ private:
   void check_silence(const peer_id& who, source& at, time_point now);
   bool others_have(const peer_id& but, std::uint32_t number, time_point now) const;
   void ban(const peer_id& who, std::string why, time_point now);
-  void end(expected<void, explained> how, std::optional<blocks_errc> cause = {});
+  void give_up_waiting();
+  void end(expected<void, explained> how, std::optional<blocks_errc> cause = {}, bool has_stalled = false);
 
   options with_;
   bool loaded_ = false;
@@ -246,7 +236,8 @@ private:
   std::map<peer_id, source> sources_;
   std::size_t in_flight_ = 0; // requested or being stored
   time_point progress_at_{};
-  time_point part_at_{};   // when the last part was stored
+  std::uint64_t pieces_ = 0;
+  std::size_t unproven_pieces_ = 0; // since the last part was stored
   time_point search_at_{}; // if nothing comes until then
   bool searching_ = false;
   bool has_found_ = false; // other nodes

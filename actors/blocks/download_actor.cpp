@@ -11,6 +11,7 @@ namespace {
 constexpr std::chrono::seconds found_within{5};
 constexpr std::chrono::seconds progress_within{30};
 constexpr std::chrono::milliseconds look_at_readers_every{500};
+constexpr std::chrono::seconds link_use_told_every{1};
 constexpr std::chrono::seconds search_limit{20}; // longer than any search takes
 constexpr std::size_t waiting_max = 8'192;       // orders
 
@@ -29,6 +30,7 @@ struct download_state {
   bool is_probe = false;
   std::optional<file_problem> result; ///< once it is over: for those who wait for something that is not here
   bool lacks_manifest = false;        ///< it is known, but the store does not have it
+  time_point link_use_told_at{};
   std::optional<shell<download, download_inside, std::reference_wrapper<download_state>>> core;
   static inline const char* name = "download";
   download_state() = default;
@@ -76,7 +78,8 @@ struct download_state {
     answer();
   }
   void operator()(const download::ended& end) {
-    result = end.cause ? file_problem::of(*end.cause) : file_problem{404, ""};
+    result = end.cause ? file_problem::of(*end.cause)
+                       : file_problem{end.has_stalled ? 503u : 404u, "", end.has_stalled};
     result->text = end.how ? "the file has no such part" : end.how.error().text;
     service->failed += end.how ? 0 : 1;
     // Not after each part, as nothing is lost that cannot be downloaded again.
@@ -85,6 +88,16 @@ struct download_state {
     post(owner, download_over{file});
   }
 
+  void take(const pieces_came& came) {
+    const auto before = core->machine().pieces();
+    for (auto i = came.first; i < came.end; ++i)
+      core->feed_from(came.how.from, download::piece_came{came.how.from, came.all.root(i)});
+    const auto now = core->context().clock->now();
+    if (core->machine().pieces() == before || now < link_use_told_at + link_use_told_every)
+      return;
+    link_use_told_at = now;
+    post(owner, link_in_use{file, came.how.from});
+  }
   void take(const wait_order& order) {
     if (result) // its owner knows that by now, and starts another download
       return post(service->network, order);
@@ -153,10 +166,7 @@ download_inside::behavior_type download_actor(download_pointer self, node_contex
   return {[&core](const download_input& came) {
             std::visit([&](const auto& input) { core.feed(input); }, came.input);
           },
-          [&core](const pieces_came& came) {
-            for (auto i = came.first; i < came.end; ++i)
-              core.feed_from(came.how.from, download::piece_came{came.how.from, came.all.root(i)});
-          },
+          [&state](const pieces_came& came) { state.take(came); },
           [&state](const wait_order& order) { state.take(order); },
           [&core](const get_report& order) { order.done(core.snapshot()); },
           [&core](timer_fired fired) { core.wake(fired); },

@@ -58,8 +58,10 @@ struct running {
   }
 };
 
-/// Gets a part, or all of a file, although no user waits for it. A failure is logged.
-void repair(const service_pointer& service, const digest& file, std::optional<std::uint32_t> number);
+/// Gets a part, or all of a file, although no user waits for it. A failure is logged. `then` runs on the
+/// node's caller in any case.
+void repair(const service_pointer& service, const digest& file, std::optional<std::uint32_t> number,
+            std::function<void()> then = nullptr);
 
 /// Adds the actors to `parts`, with their lane, and completes `service` with their addresses.
 void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::home<library>> files,
@@ -85,8 +87,8 @@ struct pieces_came {
   std::size_t end;
 };
 struct download_input {
-  std::variant<download::found, download::peer_came, download::peer_went, from_peer<wire::BlocksHave>,
-               from_peer<wire::BlocksRefusal>, download::searched>
+  std::variant<download::found, download::peer_came, download::peer_went, download::peer_busy,
+               from_peer<wire::BlocksHave>, from_peer<wire::BlocksRefusal>, download::searched>
     input;
 };
 struct get_report {
@@ -101,7 +103,12 @@ using download_handle = handle<takes<look_at_readers>, takes<download_input>, ta
 struct download_over {
   digest file;
 };
-using download_owner = handle<takes<download::send>, takes<download_over>>;
+/// A download makes progress with pieces of this peer.
+struct link_in_use {
+  digest file;
+  peer_id peer;
+};
+using download_owner = handle<takes<download::send>, takes<download_over>, takes<link_in_use>>;
 download_handle spawn_download(caf::actor_system& system, const node_context& context, const digest& file,
                                bool is_probe, const download_owner& owner, const service_pointer& service);
 

@@ -3,6 +3,7 @@
 // the actor `uploads`. So neither of them can stop the store.
 #include "actors/blocks/exchange_interface.hpp"
 #include "actors/store/facade_interface.hpp"
+#include "messages/types/fetched_body.hpp"
 
 #include <algorithm>
 
@@ -45,7 +46,7 @@ private:
 };
 
 /// Reads a file from the store, and waits for parts that are missing.
-class file_reader final : public http_body, public std::enable_shared_from_this<file_reader> {
+class file_reader final : public fetched_body, public std::enable_shared_from_this<file_reader> {
 public:
   file_reader(service_pointer service, const content_id& id, std::uint64_t first, std::uint64_t end)
     : service_(std::move(service)), id_(id), at_(first), end_(end) {}
@@ -54,6 +55,7 @@ public:
     service_ ? read(guarded(service_->links.context, std::move(take)), true)
              : take(unexpected(explained{running::absent}));
   }
+  bool is_worth_retrying() const override { return is_worth_retrying_; }
 
 private:
   // The download ends with this object, so nothing that waits may keep it alive.
@@ -72,16 +74,20 @@ private:
     at_ += data.size();
     take(std::string{as_text(data)});
   }
+  void fail(const file_problem& why, const taker& take) {
+    is_worth_retrying_ = why.status == 503;
+    take(unexpected(explained{why.text}));
+  }
   void wait(blocks_errc why, const taker& take, bool may_wait) {
     using enum blocks_errc;
     if (why == beyond_end)
       return take(std::string{});
     if (!may_wait ||
         (why != missing_part && why != unknown_file && why != damaged_block)) // which is dropped now
-      return take(unexpected(explained{describe(why)}));
+      return fail({file_problem::of(why).status, describe(why)}, take);
     const auto came = [weak = weak_from_this(), take](const expected<void, file_problem>& how) {
       if (const auto self = weak.lock())
-        how ? self->read(take, false) : take(unexpected(explained{how.error().text}));
+        how ? self->read(take, false) : self->fail(how.error(), take);
     };
     post(service_->network,
          wait_order{id_.hash,
@@ -96,6 +102,7 @@ private:
   const content_id id_;
   std::uint64_t at_;
   const std::uint64_t end_;
+  bool is_worth_retrying_ = false;
 };
 
 } // namespace

@@ -177,7 +177,8 @@ std::vector<api_route> file_routes(const files& of) {
   const auto check = [of, timers](const content_id& id, const http_reply& reply) {
     const auto report = job::start(timers, reply);
     of.check_peers(id, report.client(), [report](const expected<std::monostate, file_problem>& got) {
-      if (!got && got.error().status != 404) // that says nothing about the other nodes
+      if (!got && got.error().status != 404 &&
+          !got.error().has_stalled) // that says nothing about the other nodes
         return report.outcome([](auto) { return ""; })(got);
       store::availability(report)(got ? expected<void, explained>{}
                                       : unexpected(explained{got.error().text}));

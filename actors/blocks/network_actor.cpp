@@ -17,12 +17,20 @@ constexpr std::size_t queued_max = 4'096;      // orders that wait for their tur
 constexpr std::chrono::hours offered_every{1}; // also notices files that were deleted, or have expired
 constexpr std::chrono::minutes offered_again_after{1}; // if the store has failed
 constexpr const char* protection = "files";    // the mark of peers that had a file which is being downloaded
+// Each try to complete pinned files asks other nodes, so the pauses grow.
+constexpr std::chrono::seconds pins_pause_min{10};
+constexpr std::chrono::minutes pins_pause_max{10};
 
 struct offer_all {};
+/// One after the other, so that they leave room for the downloads of users.
+struct complete_pins {
+  std::optional<digest> after; ///< empty: a new round begins
+};
 using exchange_address =
   peer::with_messages<network_handle::extend<takes<peer::lane_credit>>, exchange_messages>;
 using network_inside =
-  with_timers<exchange_address>::extend_with<download_owner>::extend<takes<offer_all>, takes<resume>>;
+  with_timers<exchange_address>::extend_with<download_owner>::extend<takes<offer_all>, takes<complete_pins>,
+                                                                     takes<resume>>;
 using network_pointer = self_ptr<network_inside, struct network_state>;
 
 struct network_state {
@@ -32,6 +40,8 @@ struct network_state {
   std::map<digest, std::string> keys; ///< of the downloads
   std::set<digest> probes;            ///< downloads that store nothing
   std::deque<wait_order> queued;      ///< the oldest first
+  std::set<digest> incomplete_pins;
+  std::optional<duration> pins_pause; ///< empty: no round of complete_pins runs or is planned
   known_providers known;
   std::uint64_t started = 0;
   static inline const char* name = "blocks";
@@ -96,6 +106,7 @@ struct network_state {
       static_cast<void>(children->remove(gone.mapped()));
     downloads_changed();
     offer(over.file);
+    note_if_incomplete_pin(over.file);
     probes.erase(over.file);
     std::erase_if(queued, [&](const wait_order& order) {
       const bool is_due = order.reader.expired() || has_turn(order);
@@ -112,6 +123,50 @@ struct network_state {
       known.find(file, [&](const peer_id& peer) { providers.who.insert(peer); });
     post(service->links.peers, std::move(providers));
   }
+
+  void take(const link_in_use& news) const {
+    for (const auto& [file, key] : keys)
+      if (file != news.file)
+        post(download_of(file), download_input{download::peer_busy{news.peer}});
+  }
+
+  // ---- pinned files that lack parts
+
+  static bool is_incomplete_pin(const expected<file_status, blocks_errc>& file) {
+    return file && file->is_pinned && file->parts < file->parts_all();
+  }
+  void note_if_incomplete_pin(const digest& file) {
+    store::ask<&library::status>(service->store, {{content::manifest, file}}, asker{self},
+                                 [this, file](const auto& stored) {
+                                   if (is_incomplete_pin(stored))
+                                     incomplete_pins.insert(file);
+                                   if (!pins_pause)
+                                     plan_pins();
+                                 });
+  }
+  void plan_pins() {
+    if (incomplete_pins.empty())
+      return pins_pause.reset();
+    pins_pause = pins_pause ? std::min<duration>(2 * *pins_pause, pins_pause_max) : duration{pins_pause_min};
+    send_after(self, handle<takes<complete_pins>>{self}, *pins_pause, complete_pins{});
+  }
+  void take(const complete_pins& round) {
+    const auto next = round.after ? incomplete_pins.upper_bound(*round.after) : incomplete_pins.begin();
+    if (next == incomplete_pins.end())
+      return plan_pins();
+    const auto go_on = [me = handle<takes<complete_pins>>{self}, file = *next] {
+      post(me, complete_pins{file});
+    };
+    store::ask<&library::status>(service->store, {{content::manifest, *next}}, asker{self},
+                                 [this, file = *next, go_on](const auto& stored) {
+                                   if (is_incomplete_pin(stored))
+                                     return repair(service, file, std::nullopt, go_on);
+                                   incomplete_pins.erase(file);
+                                   go_on();
+                                 });
+  }
+
+  // ---- news
 
   /// Tells other nodes that this one has the file, if it is complete.
   void offer(const digest& file) {
@@ -208,20 +263,25 @@ network_inside::behavior_type network_actor(network_pointer self, node_context c
     [&state](const peer::lane_credit& credit) { state.take(credit); },
     [&state](const download::send& order) { state.take(order.to, peer_context::say{order.what}); },
     [&state](const download_over& over) { state.take(over); },
+    [&state](const link_in_use& news) { state.take(news); },
+    [&state](const complete_pins& round) { state.take(round); },
     [&state](const timer_fired& fired) { state.children->wake(fired); },
     [&state](offer_all) { state.take(offer_all{}); }, resumes);
 }
 
 } // namespace
 
-void repair(const service_pointer& service, const digest& file, std::optional<std::uint32_t> number) {
+void repair(const service_pointer& service, const digest& file, std::optional<std::uint32_t> number,
+            std::function<void()> then) {
   const auto reader = std::make_shared<const int>(0);
-  const auto log = [context = service->links.context, file,
-                    reader](const expected<void, file_problem>& done) {
+  const auto log = [context = service->links.context, file, reader,
+                    then = std::move(then)](const expected<void, file_problem>& done) {
     if (!done)
       context.line(
         log_level::warn,
         fmt::format("{} lacks parts: {}", content_id{content::manifest, file}.text(), done.error().text));
+    if (then)
+      then();
   };
   post(service->network,
        wait_order{

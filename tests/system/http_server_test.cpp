@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/http/http_server.hpp"
 
+#include "messages/types/fetched_body.hpp"
 #include "tests/support/skip.hpp"
 #include "tests/system/http_client.hpp"
 
@@ -63,6 +64,46 @@ TEST_CASE("http server: a file that cannot be read is an error with the reason",
   const auto answer = asking.receive();
   CHECK(answer.starts_with("HTTP/1.1 503"));
   CHECK(answer.find("the disk is gone") != answer.npos);
+}
+
+TEST_CASE("http server: waits for a file of other nodes for as long as the client does", "[system][http]") {
+  using namespace std::chrono_literals;
+  struct distant final : fetched_body {
+    void next(taker take) override { asked.set_value(std::move(take)); }
+    bool is_worth_retrying() const override { return true; }
+    std::promise<taker> asked;
+  };
+  auto file = std::make_shared<distant>();
+  const std::weak_ptr watched{file};
+  auto asked = file->asked.get_future();
+  transport::http_limits limits;
+  limits.file_time = 50ms;
+  const auto server = http_server::listen(
+    "127.0.0.1", 0,
+    [&file](const auto&, const http_reply& reply) {
+      http_response answer;
+      answer.file = http_response::content{4, [&file](auto, auto) { return std::move(file); }};
+      reply(std::move(answer));
+    },
+    limits);
+  std::optional<client> asking{std::in_place, (*server)->port()};
+  asking->send("GET /file HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+  const auto take = asked.get();
+  std::this_thread::sleep_for(300ms);
+  SECTION("it comes") {
+    take(std::string{"text"});
+    CHECK_THAT(asking->receive(), Catch::EndsWith("text"));
+  }
+  SECTION("it stalls") {
+    take(unexpected(explained{"nothing comes"}));
+    CHECK_THAT(asking->receive(), Catch::StartsWith("HTTP/1.1 503") && Catch::Contains("Retry-After: 1"));
+  }
+  SECTION("the client leaves") {
+    asking.reset();
+    for (int times = 0; times < 500 && !watched.expired(); ++times)
+      std::this_thread::sleep_for(10ms);
+    CHECK(watched.expired());
+  }
 }
 
 TEST_CASE("http server: a HEAD request is answered like GET, without the body", "[system][http]") {

@@ -37,7 +37,7 @@ namespace json = boost::json;
 
 constexpr int attempts_max = 5;                // in a row without progress
 constexpr std::chrono::seconds find_limit{12}; // a node looks for a file for less than 10 s
-constexpr std::chrono::seconds data_limit{95}; // without any data; a node waits for a part for up to 90 s
+constexpr std::chrono::seconds data_limit{95}; // without any data; then the request is sent again
 
 /// What the node has told about a file.
 struct remote_file {
@@ -241,6 +241,7 @@ expected<void, explained> download(const file_options& options, const remote_fil
     request.headers = {
       {"Range", fmt::format("bytes={}-{}", part.first + before, part.first + part.size - 1)}};
     bool is_full = false; // the target cannot be written
+    const auto asked_at = std::chrono::steady_clock::now();
     const auto answer =
       transfer_patiently(options, request, data_limit,
                          [&](const http_response&, std::string_view piece) -> expected<void, explained> {
@@ -255,7 +256,10 @@ expected<void, explained> download(const file_options& options, const remote_fil
     // The file was found before. A node that has just started again may not have met its peers yet.
     if (answer && answer->status != 206 && answer->status != 404)
       return unexpected(explained{why});
-    attempt = into.size > before ? 0 : attempt + 1;
+    // A node gives up a download that stalls. So if it works and has not done that, a part is on its way.
+    const bool is_slow = !answer && std::chrono::steady_clock::now() - asked_at >= data_limit &&
+                         transfer(options, {"GET", about.path + "/status"}, answer_limit);
+    attempt = into.size > before || is_slow ? 0 : attempt + 1;
     if (attempt == attempts_max)
       return unexpected(explained{
         fmt::format("{} of {} have come, and nothing more: {} (run the same command again to go on)",

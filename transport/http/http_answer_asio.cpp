@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/http/http_answer_asio.hpp"
 
+#include "messages/types/fetched_body.hpp"
+
 #include <boost/beast/core/buffers_range.hpp>
 #include <boost/beast/http/status.hpp>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+
+#include <poll.h>
 
 #include <algorithm>
 #include <ctime>
@@ -136,8 +140,16 @@ void http_answer::ask() {
 void http_answer::await_piece() {
   if (events_)
     wait(core_->limits.comment_time, &http_answer::comment);
+  else if (dynamic_cast<const fetched_body*>(stream_.get()))
+    wait(core_->limits.file_time, &http_answer::await_fetched_piece);
   else // a file may have to be downloaded first
     wait(left_ ? core_->limits.file_time : core_->limits.request_time, &http_answer::abort);
+}
+
+/// Goes on waiting, unless the client has left.
+void http_answer::await_fetched_piece() {
+  pollfd client{socket_->native_handle(), POLLRDHUP, 0};
+  ::poll(&client, 1, 0) > 0 ? abort() : await_piece();
 }
 
 void http_answer::take(expected<std::string, explained> piece) {
@@ -148,7 +160,11 @@ void http_answer::take(expected<std::string, explained> piece) {
   if (!piece && !head_.empty()) { // nothing was sent yet, so the client can be told why
     head_.clear();
     left_.reset();
-    return start(http_error(503, piece.error().text), how_, std::exchange(done_, nullptr));
+    auto refusal = http_error(503, piece.error().text);
+    if (const auto* file = dynamic_cast<const fetched_body*>(stream_.get());
+        file && file->is_worth_retrying())
+      refusal.headers.emplace_back("Retry-After", "1");
+    return start(std::move(refusal), how_, std::exchange(done_, nullptr));
   }
   if (!piece || (left_ && piece->empty()))
     return abort();

@@ -48,6 +48,7 @@ private:
   void write_piece(std::string piece, step then);
   void ask();
   void await_piece();
+  void await_fetched_piece();
   void take(expected<std::string, explained> piece);
   void pause();
   void comment();

@@ -23,7 +23,8 @@ struct http_limits {
   /// send some of it.
   std::chrono::milliseconds request_time{10'000};
   /// Time limit for a piece of an http_response::content, which may have to come from a slow peer, and for
-  /// the client to take some of it.
+  /// the client to take some of it. For a fetched_body, the server only looks whether the client is still
+  /// there.
   std::chrono::milliseconds file_time{90'000};
   /// An upload whose client sends nothing for so long makes room for a new connection.
   std::chrono::milliseconds stalled_time{120'000};

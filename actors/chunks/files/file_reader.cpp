@@ -21,6 +21,7 @@ void file_reader::next(taker take) {
 void file_reader::came(const digest& address, const found_chunk& chunk) {
   if (failed_)
     return;
+  is_worth_retrying_ = !chunk && can_pass(chunk.error());
   if (!chunk)
     failed_ = explained{describe(chunk.error())};
   else if (const auto added = joiner_.add(address, *chunk); !added)

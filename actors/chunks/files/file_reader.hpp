@@ -4,7 +4,7 @@
 
 #include "actors/chunks/retrieval/fetch.hpp"
 #include "messages/coding/file_tree.hpp"
-#include "messages/types/http.hpp"
+#include "messages/types/fetched_body.hpp"
 
 #include <memory>
 
@@ -16,7 +16,7 @@ using found_chunk = expected<bytes, fetch_errc>;
 using chunk_source =
   std::function<void(const std::vector<digest>&, const std::function<void(std::size_t, found_chunk)>&)>;
 
-class file_reader final : public http_body, public std::enable_shared_from_this<file_reader> {
+class file_reader final : public fetched_body, public std::enable_shared_from_this<file_reader> {
 public:
   /// Chunks that are on their way, or wait for the reader. More if the reader is faster than they come.
   static constexpr std::size_t ahead_first = 64;
@@ -29,6 +29,7 @@ public:
     : from_(std::move(from)), joiner_(file, first, end) {}
 
   void next(taker take) override;
+  bool is_worth_retrying() const override { return is_worth_retrying_; }
 
 private:
   std::shared_ptr<taker> waiting();
@@ -42,6 +43,7 @@ private:
   // The open requests own it. If they are lost as the node stops, it must go too, as it may own this object.
   std::weak_ptr<taker> take_;
   std::optional<explained> failed_;
+  bool is_worth_retrying_ = false;
 };
 
 } // namespace troupe::chunks

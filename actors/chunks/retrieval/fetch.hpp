@@ -15,6 +15,10 @@ namespace troupe::chunks {
 
 enum class fetch_errc : std::uint8_t { not_found = 1, too_late, busy, cancelled, restarted };
 const char* describe(fetch_errc code);
+/// Whether the chunk may come if it is requested again.
+inline bool can_pass(fetch_errc code) {
+  return code == fetch_errc::too_late || code == fetch_errc::busy || code == fetch_errc::restarted;
+}
 
 class fetch {
 public:

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The class for embedders, and the routes that use it, with the actors of one node.
+#include "messages/types/fetched_body.hpp"
 #include "tests/actor/blocks/block_scene.hpp"
 
 #include <boost/json.hpp>
@@ -51,6 +52,19 @@ TEST_CASE("files: a full disk gets room again though expired files cannot be del
   now.disk->fail(disk_call::append, store::store_errc::no_space);
   now.on.pass(2min);
   CHECK(now.disk->list().value().size() < before);
+}
+
+TEST_CASE("files: an upload of unknown size is told how to get room on a full disk", "[actor][blocks]") {
+  std::optional<expected<content_id, file_problem>> told;
+  scene now;
+  const auto body = std::make_shared<slow_body>();
+  now.users().put(body, "", "", scene::keep_in(told));
+  now.on.run();
+  now.disk->fail(disk_call::append, store::store_errc::no_space);
+  body->give(random_text(part_size));
+  now.on.run();
+  REQUIRE(status_of(told.value()) == 507);
+  CHECK_THAT(told->error().text, Catch::Contains("troupe gc") && Catch::Contains("instead of a pipe"));
 }
 
 TEST_CASE("files: a disk that has no room for a manifest is reported as full", "[actor][blocks]") {
@@ -184,6 +198,80 @@ TEST_CASE("files: only so many can wait for their turn", "[actor][blocks]") {
   CHECK(answers == std::map<unsigned, std::size_t>{{404, downloads_max + queued_max}});
 }
 
+TEST_CASE("files: a download that stalls is 503, and one of a file that nobody has is 404",
+          "[actor][blocks]") {
+  std::optional<found_file> told;
+  std::optional<expected<std::string, explained>> piece;
+  scene now;
+  const remote_file file{"text"};
+  now.open_lane();
+  now.users().fetch(file.id, scene::keep_in(told));
+  const auto reader = std::dynamic_pointer_cast<fetched_body>(now.users().read(file.id));
+  REQUIRE(reader);
+  reader->next(scene::keep_in(piece));
+  now.on.run();
+  unsigned status = 503;
+  SECTION("the peer does not answer") {}
+  SECTION("the peer does not send what it has") {
+    now.say(file.have());
+  }
+  SECTION("the peer does not know the file") {
+    now.say(have_frame(file.id.hash, {}, {}));
+    status = 404;
+  }
+  SECTION("the peer only has the manifest") {
+    now.say(have_frame(file.id.hash, file.about, {}));
+    status = 404;
+  }
+  now.on.pass(1min);
+  CHECK(status_of(told.value()) == status);
+  CHECK_FALSE(piece.value());
+  CHECK(reader->is_worth_retrying() == (status == 503));
+}
+
+TEST_CASE("files: a download waits while another one uses the slow link", "[actor][blocks]") {
+  std::optional<found_file> first_told, second_told;
+  scene now;
+  remote_file first{random_text(part_size)}, second{"text"};
+  now.open_lane();
+  now.users().fetch(first.id, scene::keep_in(first_told));
+  now.users().fetch(second.id, scene::keep_in(second_told));
+  now.on.run();
+  now.say(first.have());
+  now.say(second.have());
+  for (const auto& piece : first.part(0)) {
+    now.on.pass(10s);
+    now.say(piece);
+  }
+  send_part(now, second, 0);
+  CHECK(status_of(first_told.value()) == 200);
+  CHECK(status_of(second_told.value()) == 200);
+}
+
+TEST_CASE("files: a pin that has failed is tried again, with growing pauses", "[actor][blocks]") {
+  std::optional<found_file> told;
+  scene now;
+  remote_file file{"text"};
+  now.open_lane();
+  now.users().pin(file.id, scene::keep_in(told));
+  now.on.run();
+  now.say(have_frame(file.id.hash, file.about, {}));
+  now.on.pass(20min);
+  REQUIRE_FALSE(told.value());
+  CHECK(now.service->downloads > 4);
+  CHECK(now.service->downloads < 12);
+  const bool stays_pinned = GENERATE(true, false);
+  if (!stays_pinned)
+    REQUIRE(now.ask<std::monostate>([&](auto done) { now.users().unpin(file.id, done); }));
+  for (int times = 0; times < 66; ++times) {
+    now.on.pass(10s);
+    now.say(file.have());
+    now.got<wire::BlocksGet>();
+    send_part(now, file, 0);
+  }
+  CHECK(now.list().files.at(0).parts == (stays_pinned ? 1 : 0));
+}
+
 TEST_CASE("files: a range fetches only its own parts", "[actor][blocks]") {
   std::optional<expected<std::string, explained>> piece;
   scene now;
@@ -281,6 +369,7 @@ TEST_CASE("files: the routes check the store, and collect what was unpinned", "[
   CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":1,"damaged":0}})");
   CHECK(now.outcome_of("/gc", "/gc") == R"({"result":{"freed":0}})");
   CHECK(now.serve("DELETE", "/*/pin", path + "/pin").status == 200);
+  CHECK(now.serve("POST", "/gc", "/gc", {"POST", "", {{"all", "true"}}}).status == 400);
   CHECK(now.outcome_of("/gc", "/gc") == R"({"result":{"freed":4}})");
   CHECK(now.list().files.empty());
 }

@@ -332,6 +332,40 @@ TEST_CASE("download: a peer that needs a minute for a part is slow, but makes pr
   CHECK(file.machine.has(0));
 }
 
+TEST_CASE("download: slow peers complete a file, although they need minutes for a part", "[unit][blocks]") {
+  const auto peers = GENERATE(1u, 2u, 3u);
+  const auto pace = GENERATE(3s, 8s, 25s); // for each piece
+  CAPTURE(peers, pace.count());
+  auto file = fetching::started(5, peers);
+  // What a peer was asked for is on its link at once, and cannot be taken back.
+  std::vector<std::deque<std::pair<std::uint32_t, std::size_t>>> links(peers);
+  for (int round = 0; round < 300 && file.ends == 0; ++round) {
+    file.wait(pace);
+    for (std::size_t i = 0; i < peers; ++i) {
+      for (const auto number : file.asked_of(i))
+        for (std::size_t at = 0; at < size_of_part(file.about, number); at += piece_size)
+          links[i].emplace_back(number, at);
+      if (links[i].empty())
+        continue;
+      const auto [number, at] = links[i].front();
+      links[i].pop_front();
+      file.piece(i, number, at, std::min<std::size_t>(piece_size, size_of_part(file.about, number) - at));
+    }
+    file.store();
+  }
+  CHECK(file.machine.complete());
+  CHECK(file.punished.empty());
+}
+
+TEST_CASE("download: a peer that never completes a part does not keep the download going", "[unit][blocks]") {
+  auto file = fetching::started(2, 1);
+  for (std::size_t times = 0; times < download::unproven_pieces_max + 20; ++times) {
+    file.wait(3s);
+    file.piece(0, 0, times % 2 * piece_size, piece_size);
+  }
+  CHECK(file.ends == 1);
+}
+
 TEST_CASE("download: a peer that begins the same part for ever does not keep the download going",
           "[unit][blocks]") {
   auto file = fetching::started(2, 1);
