@@ -274,7 +274,7 @@ void download::handle(const piece_came& what, time_point now) {
     note_piece(at, name.offset(), now);
   else if (name.offset() + piece.size() == part_size && std::exchange(at.last_offset, std::nullopt) &&
            unproven_pieces_ < unproven_pieces_max) // the short end of a part, even of one that is not needed
-    progress_at_ = now;
+    progress_at_ = at.heard_at = now;
   if (name.offset() == 0 && !begin_part(what, at, now))
     return;
   if (!at.coming || name.number() != at.coming->number || name.offset() != at.coming->what.data.size()) {

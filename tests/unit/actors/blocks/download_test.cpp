@@ -345,11 +345,12 @@ TEST_CASE("download: slow peers complete a file, although they need minutes for 
       for (const auto number : file.asked_of(i))
         for (std::size_t at = 0; at < size_of_part(file.about, number); at += piece_size)
           links[i].emplace_back(number, at);
-      if (links[i].empty())
-        continue;
-      const auto [number, at] = links[i].front();
-      links[i].pop_front();
-      file.piece(i, number, at, std::min<std::size_t>(piece_size, size_of_part(file.about, number) - at));
+      // The few bytes of the last part take no time.
+      for (std::size_t sent = 0; sent <= last_size && !links[i].empty(); links[i].pop_front()) {
+        const auto [number, at] = links[i].front();
+        sent = std::min<std::size_t>(piece_size, size_of_part(file.about, number) - at);
+        file.piece(i, number, at, sent);
+      }
     }
     file.store();
   }
