@@ -163,11 +163,12 @@ TEST_CASE("pin: asks the store that the address belongs to", "[system][files]") 
 }
 
 TEST_CASE("gc: runs in both stores, also if one fails or is off", "[system][files]") {
-  const mock_node node{{{"GET /chunks", {json_response("{}")}},
-                        {"POST /blocks/gc", {result(R"({"freed":2048})")}},
-                        {"POST /chunks/gc", {result(R"({"freed":5})")}},
-                        {"POST /blocks/gc", {job({R"({"error":"bad disk"})"})}},
-                        {"POST /chunks/gc?all=true", {result(R"({"freed":7})")}}}};
+  const mock_node node{
+    {{"GET /chunks", {json_response("{}")}},
+     {"POST /blocks/gc",
+      {result(R"({"freed":2048})"), result(R"({"freed":2048})"), job({R"({"error":"bad disk"})"})}},
+     {"POST /chunks/gc", {result(R"({"freed":5})")}},
+     {"POST /chunks/gc?all=true", {result(R"({"freed":7})")}}}};
   CHECK(node.ask({"gc"}).output == "blocks: 2.0 KiB freed\noverlay: 5 B freed\n");
   CHECK(node.ask({"gc", "--json"}).output == R"({"blocks":{"freed":2048},"overlay":{"freed":5},"freed":2053})"
                                              "\n");
