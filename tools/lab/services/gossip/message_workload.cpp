@@ -18,7 +18,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr duration look_every = 50ms; ///< for nodes that have started or are gone
-/// A node takes part when it has been up for so long, as it has to find its peers first.
+/// A node takes part when it has been up for so long, as it has to find its peers first. After a crash, the
+/// time begins when they have noticed it, as they keep their old links until then.
 constexpr duration settled_after = 2s;
 /// How long messages may take that are still missing when the load ends.
 constexpr duration stragglers_limit = 5s;
@@ -90,6 +91,7 @@ private:
   std::uint64_t first_id_;
   std::uint32_t asked_ = 0;
   std::map<node_index, listener> listeners_;
+  std::map<node_index, duration> noticed_at_; ///< when peers know that the node's last life has ended
   /// Shared, as messages may come after this object is destroyed.
   std::shared_ptr<sent_messages> sent_ = std::make_shared<sent_messages>();
   std::optional<duration> quiet_since_;
@@ -111,12 +113,14 @@ void message_workload::look() {
     const auto known = listeners_.find(i);
     if (life == (known == listeners_.end() ? 0 : known->second.life))
       continue;
-    listeners_.erase(i);
+    if (listeners_.erase(i) > 0)
+      noticed_at_[i] = now() + options_.what->network.detection;
     for (auto& one : *sent_)
       if (!one.arrived.contains(i))
         one.wanted.erase(i);
     if (takes_part)
-      listeners_.emplace(i, listener{life, now(), open_(tree_host{*nodes.life(i)->tree()}, taker_of(i))});
+      listeners_.emplace(i, listener{life, std::max(now(), noticed_at_[i]),
+                                     open_(tree_host{*nodes.life(i)->tree()}, taker_of(i))});
   }
 }
 

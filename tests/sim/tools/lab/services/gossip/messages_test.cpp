@@ -77,4 +77,19 @@ nodes = ["n8"]
   CHECK(count(run).failed > 0);
 }
 
+TEST_CASE("lab messages: a node that is back before its crash is noticed is not ready yet", "[sim][lab]") {
+  const auto run = played("pubsub", R"(
+first = "2200ms"
+every = "50ms"
+
+[[fault]]
+kind = "crash"
+at = "100ms"
+lasts = "50ms"
+nodes = ["n2"]
+)");
+  INFO(coverage_in(run).detail);
+  CHECK(coverage_in(run).passed);
+}
+
 } // namespace lab_messages_test
