@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The service itself: settings, storage and metrics.
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/store/directory_format.hpp"
 #include "actors/store/segments/open_values.hpp"
 
 namespace troupe::chunks {
@@ -25,6 +26,9 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const auto self = overlay::address_of(links.self);
   if (!with.flag("enabled") || overlay == links.services.end() || !self)
     return std::nullopt; // chunks move along the overlay
+  if (state.directory)
+    if (const auto raised = store::raise_format(*state.directory, store::format_with_chunk_roles); !raised)
+      return unexpected(raised.error());
   const auto quota = with.number("quota_mb") << 20;
   const auto filter = std::make_shared<address_filter>(quota / chunk_size);
   const auto chunks = std::make_shared<store::home<chunk_store>>();

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs a node of an earlier release in one group with today's nodes.
+"""Runs a node of an earlier release in one group with today's nodes, and upgrades a directory with its files.
 
 mixed_group_test.py TROUPE COMMIT FOLDER builds the program of COMMIT in FOLDER, unless it is there already, or the
 variable TROUPE_OLD_PROGRAM names it.
@@ -54,6 +54,27 @@ def check_files(sender: Node, receiver: Node) -> None:
     eventually(lambda: expect([receiver.http(path) for path in paths], [content, content]))
 
 
+def check_upgrade(earlier: Path, troupe: Path, folder: Path) -> None:
+    """The largest file has several groups of chunks in a bin. No peer is there to supply what was misread."""
+    files: dict[str, bytes] = {}
+    with Node(earlier, folder) as old:
+        for size in (0, 1, 4_097, 12_000_000):
+            pinned, unpinned = (random.Random(f"{size} {kind}").randbytes(size + kind) for kind in range(2))
+            files |= dict.fromkeys(old.put_files(pinned), pinned)
+            files["/api/v1/chunks/" + old.json("/api/v1/chunks", unpinned)["address"]] = unpinned
+        before = old.json("/api/v1/chunks")
+        old.stop()
+    expect(len(before["pinned"]), 4)
+    with Node(troupe, folder) as new:
+        run(troupe, "gc", "--all", "--api", new.api)
+        after = new.json("/api/v1/chunks")
+        for field in ("pinned", "incomplete", "chunks"):
+            expect(after[field], before[field])
+        for path, content in files.items():
+            expect(new.http(path), content)
+        run(troupe, "check", "--api", new.api)
+
+
 def main() -> None:
     if len(sys.argv) != 4:
         sys.exit(__doc__)
@@ -72,6 +93,7 @@ def main() -> None:
                 join(old, new, founder, 3)
                 founder.wait_until("voting 3")
                 check_agreement([founder, old, new])
+        check_upgrade(earlier, troupe, Path(work, "upgraded"))
 
 
 if __name__ == "__main__":

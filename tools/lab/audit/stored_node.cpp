@@ -82,7 +82,7 @@ expected<stored_node, explained> read_stored_node(const std::string& path) {
   if (!lock)
     return unexpected(lock.error());
   const auto format = store::read_file(at / "format", 64);
-  if (!format || as_text(*format) != "troupe data 1\n")
+  if (!format || (as_text(*format) != "troupe data 1\n" && as_text(*format) != "troupe data 2\n"))
     return unreadable(path, "no data directory of a format that this troupe knows");
   const auto key = store::read_key_file(at / "identity.key");
   if (!key)

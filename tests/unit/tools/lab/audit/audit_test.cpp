@@ -274,6 +274,8 @@ TEST_CASE("audit: a directory that is in use or invalid is refused", "[unit][lab
   REQUIRE(read_stored_node(at.path(0)));
   REQUIRE_THAT(read_stored_node(at.scratch.path().string()).error().text, Contains("no data directory"));
   std::ofstream{at.path(1) + "/format"} << "troupe data 2\n";
+  REQUIRE(read_stored_node(at.path(1)));
+  std::ofstream{at.path(1) + "/format"} << "troupe data 3\n";
   REQUIRE_THAT(read_stored_node(at.path(1)).error().text, Contains("no data directory of a format"));
 }
 
