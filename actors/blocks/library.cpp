@@ -240,7 +240,7 @@ expected<bool, blocks_errc> library::free_space(bool thoroughly) {
 
 // ---- damage
 
-/// So that the part can be added again. Returns the error for its reader.
+/// Deletes a damaged part, so that it can be downloaded again. Returns the error for its reader.
 blocks_errc library::drop_damaged(const digest& manifest_hash, std::uint32_t number) {
   damaged_.emplace_back(manifest_hash, number);
   const auto dropped = in_->drop(manifest_hash, number);
@@ -293,8 +293,9 @@ expected<store::check_report, blocks_errc> library::check_some(store::check_repo
 // ---- files of others
 
 expected<void, blocks_errc> library::add_manifest(const manifest& what, std::uint64_t expires_ms) {
-  if (find(id_of(what))) // somebody has put it here meanwhile, and wants to keep it
-    return {};
+  const auto known = find(id_of(what)); // somebody may have put it here meanwhile, and wants to keep it
+  if (known || known.error() == blocks_errc::store_failed)
+    return known.map([](const auto&) {});
   return checked(in_->declare({id_of(what).hash, expires_ms, encode(what)}));
 }
 

@@ -19,6 +19,7 @@ using service_pointer = std::shared_ptr<const running>;
 struct chunk_problem {
   unsigned status;  ///< of HTTP
   std::string text; ///< one line for the user
+  bool is_final = false; ///< with 503: the node has tried for long enough, and is not just busy
   static chunk_problem of(store::store_errc why);
 };
 

@@ -25,9 +25,10 @@ using store_actor =
   store::store_actor<chunk_store, &chunk_store::read, &chunk_store::list, &chunk_store::status,
                      &chunk_store::find_missing, &chunk_store::put, &chunk_store::find_progress,
                      &chunk_store::save_progress, &chunk_store::set_depth, &chunk_store::set_copies,
-                     &chunk_store::begin_upload, &chunk_store::add_to_upload, &chunk_store::finish_upload,
-                     &chunk_store::release, &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin,
-                     &chunk_store::end_pin, &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe,
+                     &chunk_store::set_withdrawal, &chunk_store::set_counted_on, &chunk_store::begin_upload,
+                     &chunk_store::add_to_upload, &chunk_store::finish_upload, &chunk_store::release,
+                     &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin, &chunk_store::end_pin,
+                     &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe,
                      &chunk_store::kept_files, &chunk_store::last_numbers, &chunk_store::check_some,
                      &chunk_store::collect_garbage, &chunk_store::free_space>;
 
@@ -55,11 +56,15 @@ struct want_copies {
   bin_numbers last = {}; ///< see handover::file
   reply_promise<expected<std::size_t, chunk_problem>> done = {};
 };
+/// A user's file needs the room of chunks that peers count on. The answer comes when they no longer do.
+struct want_withdrawal {
+  reply_promise<expected<withdrawal, chunk_problem>> done;
+};
 struct get_sync_state {
   reply_promise<expected<sync_state, chunk_problem>> done;
 };
-using streams_handle = handle<takes<store_summary>, takes<want_copies>, takes<outlet>, takes<get_sync_state>,
-                              takes<handover::progress>>;
+using streams_handle = handle<takes<store_summary>, takes<want_copies>, takes<want_withdrawal>, takes<outlet>,
+                              takes<get_sync_state>, takes<handover::progress>>;
 
 struct deliveries_came {
   peer::received how; ///< holds the credit of the peer

@@ -10,7 +10,8 @@
 
 namespace troupe::store {
 
-/// Guards the callback. Returns false, after calling it, if the node runs without the service.
+/// Makes the callback run exactly once, and logs its exceptions. Returns false, after calling it, if the node
+/// runs without the service.
 template <class Service, class T, class Problem>
 bool admit(const std::shared_ptr<const Service>& service, std::function<void(expected<T, Problem>)>& done) {
   if (service)

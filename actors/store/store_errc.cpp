@@ -19,6 +19,8 @@ const char* describe(store_errc code) {
     return "the quota of the store is used up";
   case store_errc::restarted:
     return "a part of the node has restarted: try again";
+  case store_errc::relied_on:
+    return "other nodes count on the copies that would have to be deleted: try again";
   }
   return "unknown store error";
 }

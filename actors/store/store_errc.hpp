@@ -15,6 +15,7 @@ enum class store_errc : std::uint8_t {
   record_damaged = 5, ///< the stored data is damaged
   quota_exceeded = 6, ///< the values would take more space than allowed
   restarted = 7,      ///< the actor that owns the store has restarted, and the order is lost
+  relied_on = 8,      ///< room can only be made by deleting copies that peers count on
 };
 
 /// A one-line explanation.

@@ -30,27 +30,46 @@ public:
               std::function<void(outcome)> done, std::optional<digest> pinned = {},
               std::uint64_t first_batch = 0)
     : upload(service->store, service->uploads, std::move(body), {service->links.caller, std::move(done)}),
-      source_(service->source(service->uploads, file_chunk_limit)), pinned_(pinned),
+      service_(service), source_(service->source(service->uploads, file_chunk_limit)), pinned_(pinned),
       size_(first_batch * batch_bytes), chunks_(chunks_before(first_batch)) {}
 
 private:
   void begin() override {
-    if (!pinned_)
-      order<&chunk_store::begin_upload>({ticket_, store::writer::owner, body_->known_size().value_or(0)});
-    size_ > 0 ? skip(*pinned_, size_) : read();
+    if (pinned_)
+      return size_ > 0 ? skip(*pinned_, size_) : read();
+    order_with_room<&chunk_store::begin_upload>(
+      {ticket_, store::writer::owner, body_->known_size().value_or(0)}, [this](auto) { read(); });
+  }
+  /// Like order(). If the store has to delete chunks that peers count on, it repeats the order during a
+  /// withdrawal.
+  template <auto Method>
+  void order_with_room(store::arguments_of<Method> arguments,
+                       std::function<void(store::result_of<Method>)> then) {
+    const auto repeat = [=, this, self = shared_from_this()](expected<withdrawal, chunk_problem> lasts) {
+      if (!ticket_)
+        return;
+      lasts ? order<Method>(arguments, [lasts, then](auto result) { then(result); })
+            : end(unexpected(lasts.error()));
+    };
+    store::ask<Method>(service_->store, arguments, service_->uploads, [=, this](auto result) {
+      if (!ticket_)
+        return;
+      if (!result && result.error() == store::store_errc::relied_on)
+        return post(service_->streams, want_withdrawal{{service_->uploads, repeat}});
+      result ? then(result) : end(unexpected(chunk_problem::of(result.error())));
+    });
   }
   chunk_problem unreadable(explained why) const override {
-    using enum fetch_errc; // the errors of a body are only texts
-    const bool is_passing = std::ranges::any_of(std::array{too_late, busy, restarted},
-                                                [&](auto code) { return why.text == describe(code); });
-    return {!pinned_ ? 400u : is_passing ? 503u : 404u, std::move(why.text)};
+    const auto* const file = dynamic_cast<const fetched_body*>(body_.get());
+    return {!pinned_ ? 400u : file && file->is_worth_retrying() ? 503u : 404u, std::move(why.text)};
   }
+  bool lacks_size() const override { return !pinned_ && upload::lacks_size(); }
 
   /// Gets the intermediate chunks above the first batch, which have the addresses of those before it.
   void skip(const digest& address, std::uint64_t offset) {
     source_({address}, [this, self = shared_from_this(), offset](std::size_t, const found_chunk& chunk) {
       if (!chunk)
-        return end(unexpected(unreadable({describe(chunk.error())})));
+        return end(unexpected(chunk_problem{can_pass(chunk.error()) ? 503u : 404u, describe(chunk.error())}));
       const auto span = checked_span(*chunk);
       if (!span || *span <= offset)
         return end(unexpected(unreadable({describe(span ? tree_errc::beyond_end : span.error())})));
@@ -68,10 +87,10 @@ private:
     store_next();
     const stored_file file{address, size_, chunks_};
     if (pinned_)
-      order<&chunk_store::end_pin>({*pinned_, chunks_},
-                                   [this, file](auto is_pinned) { *is_pinned ? end(file) : was_unpinned(); });
+      order_with_room<&chunk_store::end_pin>(
+        {*pinned_, chunks_}, [this, file](auto is_pinned) { *is_pinned ? end(file) : was_unpinned(); });
     else
-      order<&chunk_store::finish_upload>({ticket_, address}, [this, file](auto) { end(file); });
+      order_with_room<&chunk_store::finish_upload>({ticket_, address}, [this, file](auto) { end(file); });
   }
   void add(const digest& address, bytes chunk) {
     next_.chunks.push_back({address, contents_->emplace_back(std::move(chunk))});
@@ -92,6 +111,7 @@ private:
       chunk_problem{409, "the file was unpinned before all of it was here: pin it again if you need it"}));
   }
 
+  const service_pointer service_;
   const chunk_source source_;
   const std::optional<digest> pinned_;
   std::uint64_t size_;
@@ -105,7 +125,7 @@ std::atomic<std::uint64_t> last_reader{0};
 
 /// The content of a file. It comes as a stream if this is a light node and a full one can send it, and
 /// otherwise chunk by chunk.
-class file_content final : public http_body, public std::enable_shared_from_this<file_content> {
+class file_content final : public fetched_body, public std::enable_shared_from_this<file_content> {
 public:
   file_content(service_pointer service, const digest& file, std::uint64_t first, std::uint64_t end,
                bool is_probe = false)
@@ -138,11 +158,12 @@ public:
     const reply_promise<piece> streamed{service_->links.caller, came};
     reader_ ? streamed(unexpected(explained{})) : post(service_->downloads, read_more{rest_, streamed});
   }
+  bool is_worth_retrying() const override { return reader_ && reader_->is_worth_retrying(); }
 
 private:
   using piece = expected<std::string, explained>;
 
-  /// An error: there is no stream.
+  /// After an error of the stream, reads the rest chunk by chunk.
   void pass_on(piece streamed, const taker& take) {
     if (streamed) {
       rest_.first += streamed->size();
@@ -191,7 +212,7 @@ chunk_problem chunk_problem::of(store::store_errc why) {
     return {507, "the space for chunks is used up (free some with `troupe gc`, or with `troupe rm ADDRESS` "
                  "for a file that was put or "
                  "pinned here, or raise chunks.quota_mb; without --data it is at most 1 GiB)"};
-  return {why == no_space ? 507u : why == restarted ? 503u : 500u, describe(why)};
+  return {why == no_space ? 507u : why == restarted || why == relied_on ? 503u : 500u, describe(why)};
 }
 
 chunk_source running::source(const asker& by, duration within, std::uint64_t reader) const {

@@ -86,6 +86,13 @@ std::optional<std::size_t> copies_in(const http_request& asked, const http_reply
   return std::nullopt;
 }
 
+/// A busy node tells the client to try again.
+http_response with_retry_hint(http_response answer, const chunk_problem& why) {
+  if (why.status == 503 && !why.is_final)
+    answer.headers.emplace_back("Retry-After", "1");
+  return answer;
+}
+
 void put_file(const files& of, const http_request& asked, const http_reply& reply) {
   if (auto why = refused_upload(asked))
     return reply(*std::move(why));
@@ -96,13 +103,15 @@ void put_file(const files& of, const http_request& asked, const http_reply& repl
   const auto body = asked.body ? asked.body : whole_body("");
   body->allow(UINT64_MAX);
   of.put(body, [=](const expected<digest, chunk_problem>& file) {
-    if (!file) // without Retry-After: a light node has tried for long enough
-      return reply(http_error(file.error().status, file.error().text));
+    if (!file)
+      return reply(with_retry_hint(http_error(file.error().status, file.error().text), file.error()));
     const auto tell = [reply, address = to_hex(*file)](const auto& how) {
       json::object answer{{"address", address}}; // the file is stored in any case
       if (!how)
         answer["error"] = how.error().text;
-      reply({how ? 200 : how.error().status, "application/json", json::serialize(answer) + "\n"});
+      const http_response told{how ? 200 : how.error().status, "application/json",
+                               json::serialize(answer) + "\n"};
+      reply(how ? told : with_retry_hint(told, how.error()));
     };
     const auto spread = [=](const expected<std::uint64_t, chunk_problem>& pinned) {
       pinned && *copies > 0 ? of.await_copies(*file, *copies, tell) : tell(pinned);

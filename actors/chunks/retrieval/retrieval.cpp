@@ -168,7 +168,7 @@ void retrieval::note_answer(const digest& chunk, const fetch::measured& timing, 
         tell(address, fetch::progress{timing.by});
 }
 
-/// Those who still wait have come when the fetch was already over.
+/// Waiters that came too late for this fetch get its chunk, or else a new fetch.
 void retrieval::end_fetch(const digest& address, const std::optional<bytes>& chunk) {
   const auto gone = fetches_.extract(address);
   if (!gone)

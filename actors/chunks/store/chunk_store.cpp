@@ -6,7 +6,6 @@
 #include "messages/coding/file_tree.hpp"
 
 #include <algorithm>
-#include <tuple>
 
 namespace troupe::chunks {
 namespace {
@@ -83,7 +82,7 @@ store_result<listed_chunks> chunk_store::list(std::size_t bin, std::uint64_t fir
   first = std::max<std::uint64_t>(first == 0 && last == 0 ? newest : first, 1);
   return groups_.list(bin, first, last == 0 ? newest : std::min(last, newest), count)
     .map([&](listed_chunks found) {
-      // A peer only closes a range with numbers that were given out, so it will never have chunks.
+      // Peers only name an end that was given out already, so an empty range stays empty.
       return listed_chunks{found.addresses, first, found.addresses.empty() && last != 0 ? last : found.last,
                            newest};
     });
@@ -91,8 +90,8 @@ store_result<listed_chunks> chunk_store::list(std::size_t bin, std::uint64_t fir
 
 store_result<store_state> chunk_store::status() {
   const auto only_here =
-    std::min(groups_.count_above(copied_), values_->size()); // a chunk can have several numbers
-  store_state state{values_->size(), values_->used(), values_->quota(), deleted_, only_here, {}};
+    std::min(groups_.count_above(space_.copied()), values_->size()); // a chunk can have several numbers
+  store_state state{values_->size(), values_->used(), values_->quota(), space_.deleted(), only_here, {}};
   for (const auto& [root, pin] : groups_.pins())
     state.pinned.push_back({root, pin.chunks == all_chunks, !pin.upload.expired()});
   return state;
@@ -116,7 +115,7 @@ store_result<std::vector<kept_file>> chunk_store::kept_files(const std::optional
                      const bool is_pinned = pin != groups_.pins().end();
                      files.push_back({file, size ? std::optional{*size} : std::nullopt, is_pinned,
                                       !is_pinned || pin->second.chunks == all_chunks,
-                                      groups_.count_above(copied_, file)});
+                                      groups_.count_above(space_.copied(), file)});
                    });
                  })
     .map([&] { return std::move(files); });
@@ -190,7 +189,7 @@ store_result<std::vector<bool>> chunk_store::find_missing(const std::vector<dige
   }
   auto done = upload ? add_to_upload(upload, found) : store_result<>{};
   if (done && found.chunks.size() < addresses.size()) // before the peer sends them
-    done = make_room(lack_for_peer(chunk_data_max), writer::peer);
+    done = space_.make_room_for_peer(chunk_data_max);
   return done.map([&] { return std::move(missing); });
 }
 
@@ -206,13 +205,15 @@ store_result<> chunk_store::put(const chunk_batch& batch) {
   }
   if (missing.empty())
     return {};
-  return make_room(lack_for_peer(size), writer::peer).and_then([&] {
-    return add(missing, role::held, {}, nullptr);
-  });
+  return space_.make_room_for_peer(size).and_then([&] { return add(missing, role::held, {}, nullptr); });
 }
 
-store_result<stream_progress> chunk_store::find_progress(const digest& stream, std::uint64_t epoch) {
-  return progress_.find(stream).map([&, losses = summary().losses](const auto& found) {
+store_result<stream_progress> chunk_store::find_progress(const digest& stream, std::uint64_t epoch,
+                                                         std::size_t counted_on) {
+  space_.set_counted_on(
+    std::min(space_.counted_on(), counted_on)); // set_counted_on() may still be on its way
+  const auto losses = ledger_.latest_loss(std::min(ledger_.depth(), counted_on));
+  return progress_.find(stream).map([&](const auto& found) {
     return found && found->epoch == epoch && found->losses >= losses
              ? *found
              : stream_progress{epoch, ledger_.latest_loss()};
@@ -220,13 +221,22 @@ store_result<stream_progress> chunk_store::find_progress(const digest& stream, s
 }
 
 store_result<> chunk_store::set_depth(std::size_t depth, bool serves) {
-  serves_ = serves;
+  space_.set_serves(serves);
   return ledger_.set_depth(depth);
 }
 
+store_result<> chunk_store::set_counted_on(std::size_t first_bin) {
+  space_.set_counted_on(first_bin);
+  return {};
+}
+
 store_result<> chunk_store::set_copies(const bin_numbers& copied, const bin_numbers& safe) {
-  copied_ = copied;
-  safe_ = safe;
+  space_.set_copies(copied, safe);
+  return {};
+}
+
+store_result<> chunk_store::set_withdrawal(const withdrawal& current) {
+  space_.set_withdrawal(current);
   return {};
 }
 
@@ -235,10 +245,10 @@ store_result<> chunk_store::set_copies(const bin_numbers& copied, const bin_numb
 store_result<> chunk_store::begin_upload(const ticket& upload, writer by, std::uint64_t size) {
   // If deleting is not enough, the upload may still succeed, as some of its chunks may be stored already.
   if (const auto needed = size + size / 16, room = values_->room(by); needed > room)
-    if (const auto done = make_room(needed - room, by, excess(size));
+    if (const auto done = space_.make_room(needed - room, by, space_.excess(size));
         !done && done.error() != store_errc::quota_exceeded)
       return done;
-  open_upload begun{by}; // it may outlast the others, and be the last to have a chunk that a peer relies on
+  open_upload begun{by}; // inherits is_relied_on, as it may become the only holder of such a chunk
   uploads_.each([&](const open_upload& other) { begun.is_relied_on |= other.is_relied_on; });
   uploads_.begin(upload, begun);
   if (!unfinished_)
@@ -256,10 +266,8 @@ store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batc
     unfinished_->add(chunk.key); // also if it is stored, as its other groups may be deleted meanwhile
   }
   // The owner's upload may exceed the quota until it is finished.
-  auto done =
-    make_room(open->by == writer::peer && size > 0 ? lack_for_peer(size) : 0, writer::peer).and_then([&] {
-      return add(batch.chunks, role::own, {}, open);
-    });
+  auto done = open->by == writer::peer && size > 0 ? space_.make_room_for_peer(size) : store_result<>{};
+  done = done.and_then([&] { return add(batch.chunks, role::own, {}, open); });
   if (done && open->bytes > values_->quota())
     done = unexpected(store_errc::quota_exceeded);
   if (!done)
@@ -267,15 +275,22 @@ store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batc
   return done;
 }
 
+/// By how many bytes the quota is exceeded without the uploads other than `own`, as they may still fail.
+std::uint64_t chunk_store::excess_without(const open_upload* own) {
+  auto excess = space_.excess(0);
+  uploads_.each(
+    [&](const open_upload& other) { excess -= &other == own ? 0 : std::min(excess, other.bytes); });
+  return excess;
+}
+
 store_result<> chunk_store::finish_upload(const ticket& upload, const digest& file) {
   auto* const open = uploads_.find(upload);
   if (!open)
     return unexpected(store_errc::restarted);
-  uploads_.end(upload);
-  std::uint64_t of_others = 0; // these may still fail
-  uploads_.each([&](const open_upload& other) { of_others += &other == open ? 0 : other.bytes; });
-  const auto over = excess(0) - std::min(excess(0), of_others);
-  return make_room(open->bytes > 0 ? over : 0, open->by).and_then([&] { return publish(*open, file); });
+  const auto room = space_.make_room(open->bytes > 0 ? excess_without(open) : 0, open->by);
+  if (room || room.error() != store_errc::relied_on)
+    uploads_.end(upload);
+  return room.and_then([&] { return publish(*open, file); });
 }
 
 /// Gives the groups their numbers. They replace those of an earlier upload of the file.
@@ -303,7 +318,7 @@ store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
 
 store_result<> chunk_store::release(const digest& file) {
   return for_all(groups_.of_file(file, role::own),
-                 [&](const place& at) { return groups_.change_use(at, role::spare); });
+                 [&](const place& at) { return groups_.change_use(at, role::held); });
 }
 
 store_result<bool> chunk_store::remove(const digest& file) {
@@ -312,76 +327,14 @@ store_result<bool> chunk_store::remove(const digest& file) {
     return false;
   std::vector<place> held, unneeded;
   if (known != groups_.by_file().end())
-    for (const auto& at : known->second) // peers would send those again that belong here
-      (serves_ && at.first >= ledger_.depth() && groups_.all().at(at).last <= copied_[at.first] ? held
-                                                                                                : unneeded)
-        .push_back(at);
+    for (const auto& at : known->second)
+      (space_.would_come_back(at) ? held : unneeded).push_back(at);
   return groups_.drop_pin(file)
-    .and_then([&] { return delete_groups(unneeded); })
+    .and_then([&] { return space_.delete_groups(unneeded); })
     .and_then(
       [&] { return for_all(held, [&](const place& at) { return groups_.change_use(at, role::held); }); })
     .and_then([&] { return sync(); })
     .map([] { return true; });
-}
-
-// ---- making room
-
-/// By how many bytes the quota is exceeded once `coming` more are stored.
-std::uint64_t chunk_store::excess(std::uint64_t coming) {
-  return std::max(values_->used() + coming, values_->quota()) - values_->quota();
-}
-
-/// The same, or by how many a peer would go into the reserve of the disk, if that is more.
-std::uint64_t chunk_store::lack_for_peer(std::uint64_t coming) {
-  return std::max(excess(coming), coming - std::min(coming, values_->room(writer::peer)));
-}
-
-/// Whether a group belongs on other nodes, and has got there. They are closer to its chunks than this node,
-/// so they never rely on this one in turn.
-bool chunk_store::is_passed_on(const place& at) const {
-  return at.first < ledger_.depth() && groups_.all().at(at).last <= safe_[at.first];
-}
-
-/// Frees so many bytes, and a tenth of the store if it can. It deletes nothing unless it could free both
-/// `bytes` and `possible`. Chunks that belong on this node only give way to its owner, or neighbours that are
-/// all full would delete the same ones.
-store_result<> chunk_store::make_room(std::uint64_t bytes, writer by, std::uint64_t possible) {
-  if (bytes == 0)
-    return {};
-  std::vector<std::tuple<std::size_t, std::uint64_t, place>> ranked; // the farthest first, then the oldest
-  for (const auto& [at, group] : groups_.all())
-    if (group.use == role::spare || (group.use == role::held && !serves_))
-      ranked.emplace_back(0, group.age, at);
-    else if (group.use != role::pinned &&
-             (by == writer::owner ? group.last <= safe_[at.first] : is_passed_on(at)))
-      ranked.emplace_back(1 + std::min(at.first, ledger_.depth()), group.age, at);
-  std::ranges::sort(ranked);
-  std::vector<place> places;
-  std::vector<digest> ids;
-  for (const auto& [rank, age, at] : ranked) {
-    places.push_back(at);
-    ids.push_back(groups_.all().at(at).id);
-  }
-  auto count = values_->count_to_free(ids, std::max(bytes, possible));
-  if (count)
-    count =
-      values_->count_to_free(ids, bytes + std::min(values_->used(), values_->quota()) / 10).value_or(*count);
-  const auto before = values_->size();
-  const auto done =
-    count.and_then([&](std::size_t first) { return delete_groups(std::span{places}.first(first)); });
-  deleted_ += before - values_->size();
-  return done;
-}
-
-/// First notes the loss, so that no progress claims the chunks after a crash.
-store_result<> chunk_store::delete_groups(std::span<const place> places) {
-  if (places.empty())
-    return {};
-  std::bitset<bins> losing;
-  for (const auto& at : places)
-    losing.set(is_passed_on(at) ? at.first : bins - 1);
-  return ledger_.note_loss(losing).and_then(
-    [&] { return for_all(places, [&](const place& at) { return groups_.remove(at); }); });
 }
 
 // ---- pins
@@ -414,36 +367,42 @@ store_result<bool> chunk_store::end_pin(const digest& root, std::uint64_t count)
     return false;
   if (known->second.chunks == all_chunks)
     return true;
-  if (const auto room = make_room(excess(0), writer::owner); !room)
+  const auto needed = known->second.was_complete ? 0 : excess_without(nullptr); // a repair takes no new room
+  if (const auto room = space_.make_room(needed, writer::owner); !room)
     return give_up_pin(root, room.error());
   return groups_.save_pin(root, all_chunks).and_then([&] { return sync(); }).map([] { return true; });
 }
 
-/// A part of a file that does not fit must not take the space.
+/// Returns the error. If the file does not fit, first unpins it and deletes its pinned chunks. A file that is
+/// being repaired stays, as it may be the last copy.
 store_result<bool> chunk_store::give_up_pin(const digest& root, store_errc why) {
   store_result<> done;
-  if (why == store_errc::quota_exceeded || why == store_errc::no_space)
-    done =
-      groups_.drop_pin(root).and_then([&] { return delete_groups(groups_.of_file(root, role::pinned)); });
+  if ((why == store_errc::quota_exceeded || why == store_errc::no_space) &&
+      !groups_.pins().at(root).was_complete)
+    done = groups_.drop_pin(root).and_then(
+      [&] { return space_.delete_groups(groups_.of_file(root, role::pinned)); });
   return unexpected(done ? why : done.error());
 }
 
+/// The chunks stay until they are safe, as peers may have deleted theirs when this node confirmed them.
 store_result<> chunk_store::unpin(const digest& root) {
-  const auto spare = [&](const place& at) { return groups_.change_use(at, role::spare); };
+  const auto pin = groups_.pins().find(root);
+  auto own = groups_.of_file(root, role::own);
+  const auto use = own.empty() ? role::held : role::own;
+  if (pin == groups_.pins().end() || pin->second.chunks != all_chunks)
+    own.clear(); // otherwise the pinned groups replace them
+  const auto change = [&](const place& at) { return groups_.change_use(at, use); };
   return groups_.drop_pin(root)
-    .and_then([&] { return for_all(groups_.of_file(root, role::pinned), spare); })
+    .and_then([&] { return for_all(groups_.of_file(root, role::pinned), change); })
+    .and_then([&] { return for_all(own, [&](const place& at) { return groups_.remove(at); }); })
     .and_then([&] { return sync(); });
 }
 
 // ---- upkeep
 
 store_result<std::uint64_t> chunk_store::collect_garbage(bool all) {
-  std::vector<place> garbage;
-  for (const auto& [at, group] : groups_.all())
-    if (group.use == role::spare || (group.use == role::held && (all || !serves_ || is_passed_on(at))))
-      garbage.push_back(at);
   const auto before = values_->used();
-  return delete_groups(garbage).and_then([&] { return sync(); }).map([&] {
+  return space_.collect_garbage(all).and_then([&] { return sync(); }).map([&] {
     return before - values_->used();
   });
 }
@@ -467,7 +426,7 @@ store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
   const auto before = values_->size();
   const auto done =
     values_
-      ->expire(wall_ms) // what could not be discarded before
+      ->expire(wall_ms) // deletes what failed uploads have left behind
       .and_then([&](auto) { return values_->size() < before ? ledger_.note_loss() : store_result<>{}; })
       .and_then([&] { return groups_.check_pins(); })
       .and_then([&] { return sync(); })

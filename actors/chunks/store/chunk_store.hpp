@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The chunks of a node, in bins by their proximity to the node's address (docs/protocols/chunks.md). Each
-// chunk has a number in its bin. Numbers only grow, so that peers can ask for what is new. To make room, the
-// store only deletes chunks that nobody needs here, or that peers have. Most methods are orders of its actor
-// (actors/store/orders_interface.hpp). Blocking. Single-threaded.
+// chunk has a number in its bin. Numbers only grow, so that peers can ask for what is new. Most methods
+// are orders of its actor (actors/store/orders_interface.hpp). Blocking. Single-threaded.
 #pragma once
 
 #include "actors/chunks/store/address_filter.hpp"
-#include "actors/chunks/store/bin_ledger.hpp"
+#include "actors/chunks/store/chunk_space.hpp"
 #include "actors/chunks/store/progress_table.hpp"
 #include "actors/store/upload_table.hpp"
 
@@ -84,25 +83,32 @@ public:
   /// Leaves out chunks that are stored already. After an error, some of the others may be stored.
   store_result<> put(const chunk_batch& batch);
   /// What has come of a stream of a peer whose store has this epoch. Nothing counts from before a loss.
-  store_result<stream_progress> find_progress(const digest& stream, std::uint64_t epoch);
+  /// `counted_on`: as in set_counted_on(), for this stream.
+  store_result<stream_progress> find_progress(const digest& stream, std::uint64_t epoch,
+                                              std::size_t counted_on = bins);
   store_result<> save_progress(const digest& stream, const stream_progress& progress) {
     return progress_.save(stream, progress);
   }
   /// The node is responsible for the bins from `depth` on, if it `serves` others at all.
   store_result<> set_depth(std::size_t depth, bool serves);
+  /// It is also responsible for the bins from this one on, as a peer with a lower depth counts on it.
+  store_result<> set_counted_on(std::size_t first_bin);
   /// Up to the numbers `copied`, a connected peer has all chunks of each bin. Up to `safe`, so many have them
   /// that they may be deleted here.
   store_result<> set_copies(const bin_numbers& copied, const bin_numbers& safe);
+  /// While it lasts, the owner's files may replace safe chunks that this node is responsible for. Without
+  /// one, begin_upload(), finish_upload() and end_pin() fail with `relied_on` instead, and can be repeated.
+  store_result<> set_withdrawal(const withdrawal& current);
 
   // ---- uploads. Peers hear of their chunks, and room is made for them, only when they are finished. After
-  // an error, an upload is undone
+  // an error other than `relied_on`, an upload is undone
   /// Only if the disk has no room for `size` bytes, and deleting is enough, room is made at once. 0: unknown.
   store_result<> begin_upload(const ticket& upload, store::writer by, std::uint64_t size = 0);
   store_result<> add_to_upload(const ticket& upload, const chunk_batch& batch);
   /// Makes the file durable. It is kept until peers have it. Its chunks get new numbers, even if they were
   /// here.
   store_result<> finish_upload(const ticket& upload, const digest& file);
-  /// The chunks that were put with this file may be deleted when room is needed.
+  /// The chunks that were put with this file count as chunks of others from now on.
   store_result<> release(const digest& file);
   /// Unpins the file, and deletes its chunks, except for those that the node has to hold for others, or that
   /// other files need. Returns whether the file was put or pinned here.
@@ -113,16 +119,16 @@ public:
   /// chunks are pinned, from the first one on; 0 if all are.
   store_result<std::uint64_t> begin_pin(const digest& root, bool only_if_listed);
   /// Stores chunks, in the order of the file: `first` is how many are before them. Returns false if some of
-  /// those are not pinned, because of an unpin(): then stop. A file that does not fit is removed.
+  /// those are not pinned, because of an unpin(): then stop. A new file that does not fit is removed.
   store_result<bool> pin(const ticket& upload, const digest& root, std::uint64_t first,
                          const chunk_batch& batch);
   /// The file has `count` chunks. Returns false if not all of them are pinned, as above.
   store_result<bool> end_pin(const digest& root, std::uint64_t count);
+  /// Its chunks count as those of others from now on, unless the file was also put here.
   store_result<> unpin(const digest& root);
 
   // ---- upkeep
-  /// Deletes the chunks that nobody needs here. `all`: also those that it holds for others. Returns their
-  /// bytes.
+  /// See chunk_space::collect_garbage. Returns the bytes that it has freed.
   store_result<std::uint64_t> collect_garbage(bool all);
   /// Returns whether there may be more to free. It is always thorough if the disk is nearly full.
   store_result<bool> free_space(bool thoroughly) {
@@ -152,11 +158,7 @@ private:
                      open_upload* upload);
   void rely_on(const digest& address);
   store_result<> publish(open_upload& upload, const digest& file);
-  std::uint64_t excess(std::uint64_t coming);
-  std::uint64_t lack_for_peer(std::uint64_t coming);
-  bool is_passed_on(const place& at) const;
-  store_result<> make_room(std::uint64_t bytes, store::writer by, std::uint64_t possible = 0);
-  store_result<> delete_groups(std::span<const place> places);
+  std::uint64_t excess_without(const open_upload* own);
   store_result<bool> give_up_pin(const digest& root, store::store_errc why);
 
   std::shared_ptr<store::value_store> values_;
@@ -164,12 +166,10 @@ private:
   digest self_;
   bin_ledger ledger_{*values_};
   group_table groups_{*values_};
+  chunk_space space_{*values_, groups_, ledger_};
   progress_table progress_{*values_};
   store::upload_table<open_upload> uploads_;
   std::optional<address_filter> unfinished_; // the chunks of open uploads
-  bin_numbers copied_{}, safe_{};
-  bool serves_ = true;
-  std::uint64_t deleted_ = 0;
   std::uint64_t damage_told_ = 0; // value_store::forgotten() when a loss was noted for it
 };
 

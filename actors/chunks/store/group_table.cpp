@@ -24,12 +24,13 @@ digest group_table::id_for(const place& number) {
 void group_table::load(const std::vector<store::value_store::collection_entry>& collections) {
   bin_numbers counts{}, seen{};
   for (const auto& [id, expires, content] : collections) {
-    if (id[0] == pin_kind) { // they come after the groups, and do not count if some of those were lost
+    if (id[0] == pin_kind) { // pins are listed after groups; a pin that has lost a group starts again
       unpacker fields{content};
       digest root{};
       std::ranges::copy(fields.raw(root.size()), root.begin());
       const auto chunks = fields.u64();
       pins_[root].chunks = of_file(root, role::pinned).size() >= fields.u64() ? chunks : 0;
+      pins_[root].was_complete = chunks == all_chunks || (!fields.done() && fields.u8() != 0);
     }
     if (id[0] != group_kind)
       continue;
@@ -47,12 +48,13 @@ void group_table::load(const std::vector<store::value_store::collection_entry>& 
       found.last = fields.u64();
     if (!fields.done()) {
       at.second = fields.u64();
-      found.use = static_cast<role>(fields.u8());
+      const role use{fields.u8()};
+      found.use = use == role::own || use == role::pinned ? use : role::held;
     }
     remember(at, found);
     ++counts[at.first];
     if (found.use == role::pinned)
-      pins_.try_emplace(found.file); // its record may be lost
+      pins_[found.file].was_complete = true; // unless its record follows and says otherwise
   }
   // The order of groups in different bins is not stored. But all bins grow at the same time.
   added_ = groups_.size() + 1;
@@ -136,7 +138,7 @@ std::uint64_t group_table::count_above(const bin_numbers& copied,
                                        const std::optional<digest>& only_of) const {
   std::uint64_t count = 0;
   const auto add = [&](const place& at, const group& which) {
-    if (which.use != role::spare && which.last > copied[at.first])
+    if (which.last > copied[at.first])
       count += which.last - std::max(copied[at.first], at.second - 1);
   };
   if (only_of) {
@@ -192,9 +194,13 @@ store_result<store::check_report> group_table::check_some(store::check_report re
 }
 
 store_result<> group_table::save_pin(const digest& root, std::uint64_t chunks) {
+  const bool was_complete = chunks == all_chunks || (pins_.contains(root) && pins_.at(root).was_complete);
   packer fields;
-  fields.raw(root).u64(chunks).u64(of_file(root, role::pinned).size());
-  return values_.declare({pin_id(root), 0, fields.take()}).map([&] { pins_[root].chunks = chunks; });
+  fields.raw(root).u64(chunks).u64(of_file(root, role::pinned).size()).u8(was_complete);
+  return values_.declare({pin_id(root), 0, fields.take()}).map([&] {
+    pins_[root].chunks = chunks;
+    pins_[root].was_complete = was_complete;
+  });
 }
 
 store_result<> group_table::drop_pin(const digest& root) {
@@ -206,7 +212,7 @@ store_result<> group_table::check_pins(bool in_any_case) {
   if (checked == pins_checked_ && !in_any_case)
     return {};
   for (const auto& [root, state] : pins_) {
-    if (!state.upload.expired()) { // that upload would take a new start for an unpin
+    if (!state.upload.expired()) { // a running pin would mistake the reset for an unpin
       checked = pins_checked_;
       continue;
     }

@@ -34,10 +34,9 @@ class group_table {
 public:
   static constexpr std::size_t chunks_max = 1'024; ///< in a group
   enum class role : std::uint8_t {
-    held,   ///< for other nodes
-    spare,  ///< nobody needs it here
-    own,    ///< of a file that was put here
-    pinned, ///< of a pinned file
+    held = 0,   ///< for other nodes
+    own = 2,    ///< of a file that was put here
+    pinned = 3, ///< of a pinned file
   };
   using place = std::pair<std::size_t, std::uint64_t>; ///< the bin, and the first number
   struct group {
@@ -52,6 +51,7 @@ public:
   struct pin {
     std::uint64_t chunks = 0;              ///< so many are pinned, from the first one on, or all_chunks
     std::weak_ptr<const void> upload = {}; ///< that adds more
+    bool was_complete = false;             ///< at some time; if it is not now, it has lost chunks
   };
 
   explicit group_table(store::value_store& values) : values_(values) {}

@@ -13,6 +13,7 @@ namespace {
 constexpr timer_id synced_timer{1};
 constexpr timer_id flush_timer{2};
 constexpr timer_id absent_timer{3};
+constexpr timer_id echo_timer{4};
 constexpr std::chrono::seconds synced_told_after{1};
 
 } // namespace
@@ -37,8 +38,11 @@ void downstream::handle(const moved& to, time_point now) {
 
 /// After a loss, peers must not count on what they were told, and the streams begin again.
 void downstream::handle(const store_summary& summary, time_point) {
-  if (std::exchange(store_, summary).losses >= summary.losses)
-    return;
+  if (std::exchange(store_, summary).losses < summary.losses)
+    take_back_confirmations();
+}
+
+void downstream::take_back_confirmations() {
   for (auto& [peer, from] : peers_) {
     for (auto& [name, one] : from.streams)
       if (bin_of(name) && !one.key.empty()) {
@@ -66,6 +70,7 @@ void downstream::handle(const lane_changed& lane, time_point now) {
     for (const auto& refusal : std::exchange(from.refusals, {}))
       effects_.push(outlet{lane.peer, refusal});
   }
+  stop_waiting_for(lane.peer); // no echo is needed: confirmations end with the lane
   start_syncers(lane.peer, from);
   count();
 }
@@ -121,10 +126,14 @@ void downstream::start_syncers(const peer_id& peer, publisher& from) {
 
 // ---- syncers
 
+/// An even number, and never 0.
+std::uint32_t downstream::take_id() {
+  return next_id_ += next_id_ == ~std::uint32_t{1} ? 4 : 2;
+}
+
 downstream::plan downstream::handle(const starting& syncer, time_point) {
   auto& one = peers_.at(syncer.peer).streams.at(syncer.stream);
-  next_id_ += next_id_ == ~std::uint32_t{1} ? 4 : 2; // never 0
-  one.first_id = next_id_;
+  one.first_id = take_id();
   const auto bin = bin_of(syncer.stream);
   syncer::options options{.stream = syncer.stream,
                           .last = one.last,
@@ -135,7 +144,7 @@ downstream::plan downstream::handle(const starting& syncer, time_point) {
     options.fits = [from = one.from, bin](const digest& chunk) {
       return std::min(overlay::proximity(from, chunk), bin_count - 1) == bin;
     };
-  return {syncer.peer, one.epoch, std::move(options), one.upload};
+  return {syncer.peer, one.epoch, std::move(options), one.upload, bin_counted_on(syncer.stream, one)};
 }
 
 /// Otherwise the peer would keep the subscriptions, and it has room for only so many.
@@ -199,7 +208,8 @@ void downstream::handle(const report& told, time_point) {
     count();
   };
   const auto end = [&](const over& how) {
-    if (how.why != quit_reason::complete && (file_of(name) || how.why == quit_reason::no_room))
+    const bool cannot_store = how.why == quit_reason::no_room || how.why == quit_reason::failed;
+    if (how.why != quit_reason::complete && (file_of(name) || cannot_store))
       effects_.push(outlet{told.peer, refused_frame(name, how.why)}); // so the peer looks for another node
     if (how.again)
       return;
@@ -224,9 +234,36 @@ void downstream::release(const claims::owner& subscription) {
 
 // ---- what the peers are told
 
+/// Peers answer the end of an unknown subscription with StreamQuit. That echo comes after all that they have
+/// said before. So of two nodes that withdraw at the same time, at least one hears of it before it deletes.
+void downstream::handle(const withdraw& order, time_point) {
+  withdrawal_ = order.lasts;
+  take_back_confirmations();
+  echo_id_ = take_id();
+  without_echo_.clear();
+  for (const auto& [peer, from] : peers_)
+    if (from.is_open && around_->place_of(peer)) {
+      without_echo_.insert(peer);
+      effects_.push(outlet{peer, unsubscribe_frame(echo_id_)});
+    }
+  without_echo_.empty() ? effects_.push(withdrawn{}) : effects_.push(arm{echo_timer, echo_within});
+}
+
+void downstream::handle(const from_peer<wire::StreamQuit>& quit, time_point) {
+  if (quit.message->id() == echo_id_)
+    stop_waiting_for(quit.peer);
+}
+
+void downstream::stop_waiting_for(const peer_id& peer) {
+  if (without_echo_.erase(peer) > 0 && without_echo_.empty())
+    effects_.push(withdrawn{});
+}
+
 void downstream::flush_soon() {
   if (unflushed_.empty() || std::exchange(is_flushing_, true))
     return;
+  if (!withdrawal_.expired())
+    return effects_.push(arm{flush_timer, flushed_every});
   flushing_ = std::exchange(unflushed_, {});
   effects_.push(flush{});
 }
@@ -234,18 +271,23 @@ void downstream::flush_soon() {
 /// A peer only hears that its chunks are stored when a power cut cannot take them.
 void downstream::handle(const flushed& answer, time_point) {
   for (const auto& [run, stored] : std::exchange(flushing_, {}))
-    if (syncer_of(run.first, run.second).empty())
+    if (syncer_of(run.first, run.second).empty()) {
       continue;
-    else if (answer.is_durable)
+    } else if (answer.is_durable) {
       effects_.push(outlet{run.first, stored_frame(stored.first, stored.second)});
-    else
+    } else { // so a `put` on the peer looks for another node
+      effects_.push(outlet{run.first, refused_frame(stored.first, quit_reason::failed)});
       unflushed_.emplace(run, stored);
+    }
   effects_.push(arm{flush_timer, answer.is_durable ? flushed_every : flushed_again_after});
 }
 
 void downstream::expire(timer_id timer, time_point now) {
   if (timer == absent_timer) {
     handle(moved{around_}, now);
+  } else if (timer == echo_timer) {
+    if (const auto silent = std::exchange(without_echo_, {}); !silent.empty())
+      effects_.push(withdrawn{{silent.begin(), silent.end()}});
   } else if (timer == flush_timer) {
     is_flushing_ = false;
     flush_soon();
@@ -255,7 +297,22 @@ void downstream::expire(timer_id timer, time_point now) {
   }
 }
 
+/// A peer that sends another bin than the one that this node is in takes it for a neighbour. It may delete
+/// its own copies when this node has confirmed them, whatever the depth is here.
+/// Returns the bin of those chunks here, or bin_count.
+std::size_t downstream::bin_counted_on(const stream_name& name, const stream& one) const {
+  const auto bin = bin_of(name);
+  const auto proximity = overlay::proximity(around_->self, one.from);
+  return bin && !one.key.empty() && *bin != proximity ? std::min(*bin, proximity) : bin_count;
+}
+
 void downstream::count() {
+  auto first = bin_count;
+  for (const auto& [peer, from] : peers_)
+    for (const auto& [name, one] : from.streams)
+      first = std::min(first, bin_counted_on(name, one));
+  if (std::exchange(counted_on_, first) != first)
+    effects_.push(counted_on{first});
   const auto state = snapshot();
   effects_.push(changed{state.lag});
   if (std::exchange(is_synced_, state.is_synced) != state.is_synced)

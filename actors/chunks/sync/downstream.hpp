@@ -30,8 +30,13 @@ public:
   static constexpr duration invites_kept = std::chrono::minutes{1}; ///< of a peer that is not connected
   static constexpr duration flushed_every = std::chrono::milliseconds{200}; ///< one sync for all streams
   static constexpr duration flushed_again_after = std::chrono::seconds{10}; ///< if the disk has failed
+  static constexpr duration echo_within = std::chrono::seconds{20};         ///< during a withdrawal
 
-  // ---- inputs: moved, store_summary, lane_changed, StreamInvite, ChunksSynced, and:
+  // ---- inputs: moved, store_summary, lane_changed, StreamInvite, StreamQuit, ChunksSynced, and:
+  /// Take back all confirmations, and give no new ones while `lasts` exists.
+  struct withdraw {
+    std::weak_ptr<const void> lasts;
+  };
   /// The supervisor starts a syncer, for the first time or again. The result is what that run has to do.
   struct starting {
     peer_id peer;
@@ -43,6 +48,7 @@ public:
     syncer::options options;
     store::upload_ticket
       upload; ///< only for a file. It outlives the run, so the next one needs only the rest
+    std::size_t counted_on = bin_count; ///< see chunk_store::find_progress
   };
   /// A syncer has ended, and comes back after a pause.
   struct paused {
@@ -53,7 +59,7 @@ public:
     quit_reason why;
     bool again = false;
   };
-  /// What a syncer says. That of an earlier run means nothing.
+  /// A message from a syncer. It is ignored if the syncer has restarted since.
   struct report {
     peer_id peer;
     std::uint32_t first_id;
@@ -87,11 +93,20 @@ public:
   };
   /// Make what is stored durable.
   struct flush {};
-  /// The snapshot is another one now.
+  /// All peers have answered. If one of them began a withdrawal earlier, this node knows by now.
+  struct withdrawn {
+    std::vector<peer_id> silent; ///< except for these, whose confirmations must not count
+  };
+  /// See chunk_store::set_counted_on.
+  struct counted_on {
+    std::size_t first_bin;
+  };
+  /// The result of snapshot() may have changed.
   struct changed {
     std::uint64_t lag;
   };
-  using effect = std::variant<arm, outlet, start_syncer, stop_syncer, permit, reassure, flush, changed>;
+  using effect = std::variant<arm, outlet, start_syncer, stop_syncer, permit, reassure, flush, withdrawn,
+                              counted_on, changed>;
 
   /// `syncs`: false if no stream is to be taken. `is_restart`: an earlier run has lost the invites of peers.
   downstream(bool syncs, bool is_restart) : syncs_(syncs), is_restart_(is_restart) {}
@@ -103,6 +118,8 @@ public:
   void handle(const from_peer<wire::ChunksSynced>& told, time_point) {
     peers_[told.peer].is_synced = told.message->synced();
   }
+  void handle(const from_peer<wire::StreamQuit>& quit, time_point now);
+  void handle(const withdraw& order, time_point now);
   plan handle(const starting& syncer, time_point now);
   void handle(const paused& syncer, time_point now);
   void handle(const report& told, time_point now);
@@ -143,6 +160,10 @@ private:
   void stop(const peer_id& peer, publisher& from, stream& ended);
   void release(const claims::owner& subscription);
   void flush_soon();
+  void take_back_confirmations();
+  void stop_waiting_for(const peer_id& peer);
+  std::uint32_t take_id();
+  std::size_t bin_counted_on(const stream_name& name, const stream& one) const;
   void count();
 
   bool syncs_;
@@ -152,7 +173,11 @@ private:
   std::map<peer_id, publisher> peers_;
   claims requested_;
   confirmations unflushed_, flushing_;
-  bool is_flushing_ = false; // or pausing after that
+  bool is_flushing_ = false; // also true in the pause between two flushes
+  std::weak_ptr<const void> withdrawal_;
+  std::set<peer_id> without_echo_; // peers that may not have heard of it yet
+  std::uint32_t echo_id_ = 0;
+  std::optional<std::size_t> counted_on_; // as told last
   std::uint64_t started_ = 0;
   std::uint32_t next_id_ = 0;
   bool is_synced_ = false;

@@ -36,7 +36,7 @@ void handover::handle(const progress& news, time_point now) {
     if (known == sent.peers.end())
       continue;
     auto& peer = known->second;
-    if (news.stored == sent.wanted.address && peer.invited_as > 0) // others may say anything
+    if (news.stored == sent.wanted.address && peer.invited_as > 0) // only an invited peer is believed
       peer.at = receiver::phase::complete;
     else if (peer.at != receiver::phase::busy)
       peer.until = now + patience;

@@ -61,7 +61,7 @@ public:
     outcome how;
     std::size_t copies = 0; ///< of the chunk that has the fewest
   };
-  using effect = std::variant<arm, cancel, invite, over>;
+  using effect = std::variant<arm, invite, over>;
 
   /// `subscribers`: those of `upstream`, which must outlive this object. Null: there are none.
   explicit handover(const std::map<peer_id, upstream::subscriber>* subscribers = nullptr)
@@ -90,7 +90,7 @@ private:
     time_point since; ///< when a full node was last connected
     std::map<peer_id, receiver> peers = {};
     std::size_t invitations = 0;
-    bool lacks_room = false; ///< a peer
+    bool lacks_room = false; ///< some peer has refused for lack of room
   };
   /// The peers that have a bin of the file, or also those that are getting it.
   std::set<peer_id> holders(const transfer& of, std::size_t bin, bool or_getting, time_point now) const;

@@ -59,7 +59,7 @@ struct server_state {
       ? get_chunks(chunks_of_file(), order.which, were_read)
       : store::ask<&chunk_store::read>(service->store, {std::move(order.which)}, self, were_read);
   }
-  /// They may be on other nodes.
+  /// Gets a file's chunks from this node or others, and reports that the transfer is alive.
   chunk_source chunks_of_file() const {
     post(service->streams, handover::progress{peer});
     return service->source(self, served_chunk_limit);
@@ -83,7 +83,7 @@ server_inside::behavior_type server_actor(self_ptr<server_inside, server_state> 
           },
           [&state](const upstream::serve& order) {
             state.look_at(std::exchange(state.served, order.bins) & ~order.bins);
-          }, // which ends these
+          }, // ends the subscriptions to bins that are no longer served
           [&state](const upstream::grown& grown) { state.look_at(grown.bins); },
           [&core](timer_fired fired) { core.wake(fired); }, resumes};
 }

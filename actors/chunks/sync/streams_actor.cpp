@@ -34,7 +34,10 @@ struct streams_state {
   std::uint64_t last_file = 0;
   bool is_light = false;
   bool is_placed = false;         ///< the overlay has told whether this is a light node
-  std::vector<want_copies> early; ///< that have come before that
+  std::vector<want_copies> early; ///< requests that wait until is_placed is true
+  std::weak_ptr<const void> current_withdrawal;
+  std::vector<std::pair<withdrawal, want_withdrawal>> withdrawing; ///< one for each upload that waits for it
+  std::vector<peer_id> silent; ///< in that withdrawal; their confirmations may be older than it
   static inline const char* name = "streams";
   streams_state() = default;
 
@@ -94,6 +97,17 @@ struct streams_state {
       down->feed(downstream::flushed{done.has_value()});
     });
   }
+  void operator()(const downstream::withdrawn& news) {
+    silent = news.silent;
+    for (const auto& peer : silent)
+      up->feed(upstream::forgot{peer});
+    store::tell<&chunk_store::set_withdrawal>(service->store, {current_withdrawal.lock()});
+    for (auto& [lasts, order] : std::exchange(withdrawing, {}))
+      order.done(std::move(lasts));
+  }
+  void operator()(const downstream::counted_on& now) const {
+    store::tell<&chunk_store::set_counted_on>(service->store, {now.first_bin});
+  }
   void operator()(const downstream::changed& now) const {
     service->counters.lag = now.lag;
     service->links.news("chunks");
@@ -106,8 +120,9 @@ struct streams_state {
   void operator()(const handover::over& order) {
     const auto file = files.extract(order.id).mapped();
     if (order.how != handover::outcome::safe)
-      return file.done(unexpected(
-        chunk_problem{order.how == handover::outcome::no_room ? 507u : 503u, describe(order.how)}));
+      return file.done(
+        unexpected(chunk_problem{order.how == handover::outcome::no_room ? 507u : 503u, describe(order.how),
+                                 order.how != handover::outcome::too_many}));
     if (is_light) // no peer gets its bins, so none would say that it has the chunks
       store::tell<&chunk_store::release>(service->store, {file.address});
     file.done(order.copies);
@@ -119,11 +134,14 @@ struct streams_state {
     to_server(request.peer, request.message);
   }
   void take(const from_peer<wire::StreamStored>& stored) {
+    if (!current_withdrawal.expired() && std::ranges::count(silent, stored.peer) > 0)
+      return;
     up->feed(stored);
     giving->feed(handover::progress{stored.peer});
   }
   void take(const from_peer<wire::StreamInvite>& invite) { down->feed(invite); }
-  void take(const from_peer<wire::StreamQuit>& quit) const {
+  void take(const from_peer<wire::StreamQuit>& quit) {
+    down->feed(quit);
     post(taker_of(quit.peer, quit.message->id()), quit);
   }
   void take(const from_peer<wire::StreamOffered>& offer) const {
@@ -160,8 +178,8 @@ struct streams_state {
     to_server(credit.peer, stream_server::credit{credit.bytes});
     if (!has_changed)
       return giving->feed(handover::progress{credit.peer}); // it has taken some bytes
+    up->feed(lane_changed{credit.peer, credit.bytes > 0});  // first, as `down` may complete a withdrawal
     down->feed(lane_changed{credit.peer, credit.bytes > 0});
-    up->feed(lane_changed{credit.peer, credit.bytes > 0});
   }
   void take(const want_copies& file) {
     if (!is_placed && service->syncs && early.size() < handover::files_max)
@@ -175,6 +193,14 @@ struct streams_state {
         unexpected(chunk_problem{409, "this node gives no chunks to others (set chunks.sync = true)"}));
     files.emplace(++last_file, file);
     giving->feed(handover::file{last_file, file.address, file.copies.value_or(1), file.last});
+  }
+  /// Uploads share a withdrawal that has begun already.
+  void take(const want_withdrawal& order) {
+    if (const auto lasts = current_withdrawal.lock())
+      return withdrawing.empty() ? order.done(lasts) : withdrawing.push_back({lasts, order});
+    silent.clear();
+    current_withdrawal = withdrawing.emplace_back(std::make_shared<char>(), order).first;
+    down->feed(downstream::withdraw{current_withdrawal});
   }
   void take(const store_summary& summary) {
     up->feed(summary);
@@ -217,6 +243,7 @@ streams_inside::behavior_type streams_actor(streams_pointer self, node_context c
     [&state](const peer::received& how, const auto& message) { state.receive(how, message); },
     [&state](const store_summary& summary) { state.take(summary); },
     [&state](const want_copies& file) { state.take(file); }, [&state](const outlet& order) { state(order); },
+    [&state](const want_withdrawal& order) { state.take(order); },
     [&state](const get_sync_state& order) { order.done(state.down->snapshot()); },
     [&state](const handover::progress& progress) { state.giving->feed(progress); },
     [&state](const peer::lane_credit& credit) { state.take(credit); },

@@ -36,7 +36,7 @@ struct syncer_state {
   void tell(auto news) const {
     post(owner, downstream::report{plan.peer, plan.options.first_id, std::move(news)});
   }
-  void end(quit_reason why, bool may_pass);
+  void end(quit_reason why, bool is_temporary);
   /// An error ends the stream. Otherwise `then` gets the result.
   template <auto Method>
   void ask_store(store::arguments_of<Method> arguments, std::function<void(store::result_of<Method>)> then) {
@@ -132,9 +132,9 @@ struct syncer_state {
 };
 
 /// The peer looks for another node for a file, so only the stream of a bin is tried again.
-void syncer_state::end(quit_reason why, bool may_pass) {
-  tell(downstream::over{why, may_pass && !file});
-  if (may_pass && !file)
+void syncer_state::end(quit_reason why, bool is_temporary) {
+  tell(downstream::over{why, is_temporary && !file});
+  if (is_temporary && !file)
     self->quit();
 }
 
@@ -152,7 +152,7 @@ syncer_inside::behavior_type syncer_actor(syncer_pointer self, node_context cont
                                                 [&state, context](auto) { state.begin(context, {}); });
   } else {
     state.ask_store<&chunk_store::find_progress>(
-      {progress_key(plan.peer, plan.options.stream), plan.epoch},
+      {progress_key(plan.peer, plan.options.stream), plan.epoch, plan.counted_on},
       [&state, context](auto found) { state.begin(context, *found); });
   }
   return {[&state](const from_peer<wire::StreamOffered>& offer) {

@@ -49,6 +49,11 @@ void upstream::move(time_point now) {
   around_ = std::make_shared<const surroundings>(
     surroundings{table_->self, depth_.value(), table_->full, table_->is_light});
   effects_.push(moved{around_});
+  bin_numbers peers_in{};
+  for (const auto& neighbour : around_->full)
+    ++peers_in[std::min(overlay::proximity(around_->self, neighbour.at), bin_count - 1)];
+  for (std::size_t bin = 0; bin < bin_count; ++bin)
+    lone_[bin] = peers_in[bin] == 1;
   for (auto& [peer, to] : peers_)
     invite(peer, to);
   tell_reachable();
@@ -74,8 +79,10 @@ void upstream::handle(const forgot& by, time_point) {
 void upstream::invite(const peer_id& peer, subscriber& to) {
   const auto* const place = around_->place_of(peer);
   const auto before = to.served;
+  const auto proximity = place ? overlay::proximity(around_->self, *place) : 0;
   for (std::size_t bin = 0; bin < bin_count; ++bin)
-    to.served[bin] = place && syncs(bin, overlay::proximity(around_->self, *place), around_->depth);
+    to.served[bin] =
+      place && (syncs(bin, proximity, around_->depth) || (lone_[bin] && proximity >= around_->depth));
   if (to.served != before)
     effects_.push(serve{peer, to.served});
   for (std::size_t bin = 0; bin < bin_count; ++bin) {

@@ -26,7 +26,7 @@ public:
   };
 
   // ---- effects: outlet; moved, with the depth that counts; and:
-  /// The same, but only with the full nodes that can get messages now.
+  /// Like `moved`, but lists only the full nodes whose lane is open.
   struct reachable : moved {};
   /// The peer may get these bins from now on.
   struct serve {
@@ -74,7 +74,8 @@ private:
   steady_depth depth_;
   std::shared_ptr<const surroundings> around_ = std::make_shared<surroundings>();
   std::map<peer_id, subscriber> peers_;
-  bin_set grown_;                // since that was told
+  bin_set lone_;                 // bins with only one peer; neighbours get them, too, in case that peer fails
+  bin_set grown_;                // bins with new chunks that the servers have not heard of
   std::optional<copies> copies_; // as told last; at first, the store may have those of an earlier run
   effect_queue<effect> effects_;
 };

@@ -231,13 +231,13 @@ TEST_CASE("chunk exchange: chunks that come soon after each other share a sync",
 
 TEST_CASE("chunk exchange: with a lower depth, streams look again for what was deleted", "[actor][chunks]") {
   const bool deletes = GENERATE(true, false);
-  scene now{{.quota = 10'000}};
+  scene now{{.quota = 10'000, .self = {0x81}}}; // in bin 0 of the peer, which does not count on it
   deliver(now, begin_stream(now, 4)[1], 1);
-  now.add({0x80}, bytes(4'000));
+  now.add({1}, bytes(4'000));
   now.count_as_safe();
-  now.add({2}, bytes(4'000));
+  now.add({0x82}, bytes(4'000));
   if (deletes)
-    now.add({3}, bytes(4'000)); // takes the place of those that belong on other nodes
+    now.add({0x83}, bytes(4'000)); // takes the place of those that belong on other nodes
   now.meet(5);
   CHECK(now.got<wire::StreamSubscribe>().empty());
   now.meet(0);
@@ -246,15 +246,25 @@ TEST_CASE("chunk exchange: with a lower depth, streams look again for what was d
   CHECK(confirmed(now) == (deletes ? 0 : 1));
 }
 
+TEST_CASE("chunk exchange: a node keeps the bins that a neighbour counts on it for", "[actor][chunks]") {
+  scene now;
+  deliver(now, begin_stream(now, 4)[1], 1); // bin 0 of a peer that is in bin 7
+  now.count_as_safe();
+  CHECK(now.stored().collect_garbage(false).value() == 0);
+  now.give_credit(now.peer, 0);
+  now.count_as_safe();
+  CHECK(now.stored().collect_garbage(false).value() > 0);
+}
+
 TEST_CASE("chunk exchange: what had come does not count if the depth falls while a stream begins",
           "[actor][chunks]") {
   const auto steps = GENERATE(range(0, 6));
-  scene now{{.quota = 10'000}};
+  scene now{{.quota = 10'000, .self = {0x81}}}; // in bin 0 of the peer, which does not count on it
   deliver(now, begin_stream(now, 4)[1], 1);
-  now.add({0x80}, bytes(4'000));
+  now.add({1}, bytes(4'000));
   now.count_as_safe();
-  now.add({2}, bytes(4'000));
-  now.add({3}, bytes(4'000));
+  now.add({0x82}, bytes(4'000));
+  now.add({0x83}, bytes(4'000));
   invite(now);
   for (int i = 0; i < steps; ++i)
     now.on.run_one();
@@ -409,7 +419,13 @@ TEST_CASE("chunk exchange: with two full peers, the word of one does not make an
   CHECK(refused.error().status == 507);
   CHECK(now.has_all(chunks_of(first)));
   claims_all(other.who);
-  CHECK(now.put(second));
+  std::optional<expected<digest, chunk_problem>> accepted;
+  now.users().put(whole_body(second), scene::keep_in(accepted));
+  const auto echo = quit_frame(now.got<wire::StreamUnsubscribe>().at(0)->id(), quit_reason::unsubscribed);
+  now.say(echo);
+  now.say_as(other.who, echo);
+  now.on.run();
+  CHECK(accepted.value());
 }
 
 TEST_CASE("chunk exchange: after a start, the earlier depth counts until the overlay's is steady",

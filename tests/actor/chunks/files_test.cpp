@@ -286,6 +286,34 @@ TEST_CASE("chunk files: a file is not reported as missing if the peer does not a
   CHECK(status_of(told.value()) == 503);
 }
 
+TEST_CASE("chunk files: a pin is 503 if the peer does not answer, or too many wait", "[actor][chunks]") {
+  std::map<unsigned, std::size_t> answers; // by status
+  scene now;
+  now.meet();
+  for (std::size_t i = 0; i < fetch::waiters_max; ++i)
+    now.users().find({0x80}, [](const auto&) {});
+  now.on.run();
+  for (const auto& file : {digest{0x80}, digest{0x81}})
+    now.users().pin(file, [&](const auto& how) { ++answers[status_of(how)]; });
+  now.on.run();
+  CHECK(answers == std::map<unsigned, std::size_t>{{503, 1}});
+  now.on.pass(11s);
+  CHECK(answers == std::map<unsigned, std::size_t>{{503, 2}});
+}
+
+TEST_CASE("chunk files: an upload gets Retry-After if another try can help", "[actor][chunks]") {
+  scene now;
+  const auto lonely = now.serve("POST", "", "", {"POST", "", {{"copies", "1"}}, {}, whole_body("text")});
+  CHECK(lonely.status == 503);
+  CHECK(lonely.headers.empty());
+  const auto tell_changes =
+    std::exchange(now.home->tell_changes, [](chunk_store&) { throw std::runtime_error{"a test"}; });
+  const auto restarted = now.serve("POST", "", "", {"POST", "", {}, {}, whole_body("text")});
+  now.home->tell_changes = tell_changes;
+  CHECK(restarted.status == 503);
+  CHECK(restarted.headers == http_fields{{"Retry-After", "1"}});
+}
+
 TEST_CASE("chunk files: a reader that goes away cancels its requests", "[actor][chunks]") {
   scene now;
   now.meet();

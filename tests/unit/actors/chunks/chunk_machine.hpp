@@ -92,6 +92,7 @@ struct machine {
   std::shared_ptr<store::memory_record_store> records = std::make_shared<store::memory_record_store>();
   store::value_store::opened values = {};
   std::shared_ptr<chunk_store> now = nullptr;
+  chunks::withdrawal withdrawn = std::make_shared<char>(); ///< no peer counts on this store
 
   machine() { open(); }
   void open() {
@@ -100,6 +101,7 @@ struct machine {
     values = store::value_store::open(disk, records, how).value();
     const bool complete = values.lost == 0 && values.damaged == 0;
     now = chunk_store::open(values.store, self, complete, 7).value();
+    REQUIRE(now->set_withdrawal(withdrawn));
   }
   chunk_store* operator->() const { return now.get(); }
 

@@ -56,6 +56,97 @@ TEST_CASE("chunk store: there is no room if all chunks are pinned", "[unit][chun
   CHECK(put(*on.now, {at(5, 500)}));
 }
 
+TEST_CASE("chunk store: an unpinned chunk stays while it is the only copy", "[unit][chunks]") {
+  machine on;
+  const auto pinned = several(0, 0, 60);
+  REQUIRE(pin(*on.now, digest{1}, 0, pinned));
+  REQUIRE(on->end_pin(digest{1}, 60).value());
+  CHECK(on->find_missing(pinned, nullptr).value() == std::vector<bool>(60)); // so a peer deletes its own
+  REQUIRE(on->unpin(digest{1}));
+  CHECK(on->collect_garbage(false).value() == 0);
+  CHECK(upload(*on.now, digest{2}, several(1, 100, 60)).error() == store_errc::quota_exceeded);
+  CHECK(has_all(on, pinned));
+  on.spread();
+  CHECK(upload(*on.now, digest{2}, several(1, 100, 60)));
+}
+
+TEST_CASE("chunk store: a file that was put and pinned is an own one after an unpin", "[unit][chunks]") {
+  machine on;
+  const auto all = several(0, 0, 20);
+  const bool is_complete = GENERATE(true, false);
+  REQUIRE(upload(*on.now, digest{1}, all));
+  REQUIRE(pin(*on.now, digest{1}, 0, {all.begin(), is_complete ? all.end() : all.begin() + 5}));
+  REQUIRE(on->end_pin(digest{1}, 20).value() == is_complete);
+  REQUIRE(on->unpin(digest{1}));
+  CHECK(on->collect_garbage(true).value() == 0);
+  CHECK(has_all(on, all));
+  CHECK((!is_complete || on->kept_files(digest{1}).value().front().only_here == 20));
+  REQUIRE(on->remove(digest{1}).value());
+  CHECK(on.state().chunks == 0);
+}
+
+TEST_CASE("chunk store: chunks that belong here only give way during a withdrawal", "[unit][chunks]") {
+  machine on;
+  const auto held = several(3, 0, 60);
+  const std::size_t depth = GENERATE(0U, 4U);
+  REQUIRE(on->set_depth(depth, true));
+  REQUIRE(put(*on.now, held));
+  on.spread();
+  on.withdrawn = nullptr;
+  const auto ticket = begin_upload(*on.now, several(5, 100, 60));
+  if (depth == 0) {
+    CHECK(on->finish_upload(ticket, digest{1}).error() == store_errc::relied_on);
+    on->settle();
+    CHECK(has_all(on, held));
+    REQUIRE(on->set_withdrawal(on.withdrawn = std::make_shared<char>()));
+  }
+  CHECK(on->finish_upload(ticket, digest{1}));
+  CHECK(has_all(on, several(5, 100, 60)));
+  CHECK_FALSE(has(on, held.front()));
+}
+
+TEST_CASE("chunk store: a bin that a peer counts on is kept, whatever the depth is", "[unit][chunks]") {
+  machine on;
+  REQUIRE(on->set_depth(2, true));
+  REQUIRE(put(*on.now, several(1, 0, 5)));
+  on.spread();
+  REQUIRE(on->set_counted_on(1));
+  CHECK(on->collect_garbage(false).value() == 0);
+  REQUIRE(on->set_counted_on(2));
+  auto progress = on->find_progress(digest{1}, 7).value();
+  progress.done.add({1, 5});
+  REQUIRE(on->save_progress(digest{1}, progress));
+  CHECK(on->collect_garbage(false).value() == 5 * chunk_size);
+  CHECK(on->find_progress(digest{1}, 7).value().done.last() == 5);
+  CHECK(on->find_progress(digest{1}, 7, 1).value().done.last() == 0); // its peer counts on bin 1 again
+}
+
+TEST_CASE("chunk store: a pin that is repaired stays, even if the store is too full", "[unit][chunks]") {
+  machine on;
+  const auto all = several(0, 0, 90);
+  REQUIRE(pin(*on.now, digest{1}, 0, all));
+  REQUIRE(on->end_pin(digest{1}, 90).value());
+  damage(on, all[3]);
+  REQUIRE(on.read(all[3]).empty());
+  on->settle();
+  on.how.quota = 50 * chunk_size;
+  on.open();
+  REQUIRE_FALSE(on.state().pinned.at(0).is_complete);
+  REQUIRE(pin(*on.now, digest{1}, 0, all));
+  CHECK(on->end_pin(digest{1}, 90).value());
+  CHECK(has_all(on, all));
+}
+
+TEST_CASE("chunk store: a pin deletes nothing for an upload that may still fail", "[unit][chunks]") {
+  machine on;
+  REQUIRE(put(*on.now, several(0, 0, 50)));
+  on.spread();
+  const auto ticket = begin_upload(*on.now, several(1, 100, 60));
+  REQUIRE(pin(*on.now, digest{1}, 0, several(2, 200, 10)));
+  CHECK(on->end_pin(digest{1}, 10).value());
+  CHECK(has_all(on, several(0, 0, 50)));
+}
+
 using pins = std::vector<chunk_store::pinned_file>;
 
 TEST_CASE("chunk store: a pin that was interrupted goes on after a restart", "[unit][chunks]") {
@@ -347,6 +438,7 @@ TEST_CASE("chunk store: a released file stays until its room is needed", "[unit]
   REQUIRE(upload(*on.now, digest{1}, several(1, 0, 60)));
   REQUIRE(on->release(digest{1}));
   on.open();
+  on.only_cache();
   CHECK(has_all(on, several(1, 0, 60)));
   CHECK(put(*on.now, several(2, 100, 60)));
 }
@@ -420,7 +512,7 @@ TEST_CASE("chunk store: lists the files that were put or pinned here", "[unit][c
   CHECK(on->kept_files(digest{3}).value().empty());
 }
 
-TEST_CASE("chunk store: garbage is what was unpinned, or has moved on to other nodes", "[unit][chunks]") {
+TEST_CASE("chunk store: garbage is what has moved on to other nodes", "[unit][chunks]") {
   machine on;
   const auto own = several(0, 0, 2);
   const auto pinned = several(0, 10, 3);
@@ -432,9 +524,9 @@ TEST_CASE("chunk store: garbage is what was unpinned, or has moved on to other n
   REQUIRE(put(*on.now, several(2, 40, 6))); // these belong here
   CHECK(on->collect_garbage(false).value() == 0);
   REQUIRE(on->unpin(digest{3}));
-  CHECK(on->collect_garbage(false).value() == 4 * chunk_size);
+  CHECK(on->collect_garbage(false).value() == 0);
   on.spread();
-  CHECK(on->collect_garbage(false).value() == 5 * chunk_size);
+  CHECK(on->collect_garbage(false).value() == (4 + 5) * chunk_size);
   CHECK(on->collect_garbage(true).value() == 6 * chunk_size);
   CHECK(on->broken_invariant().empty());
   on.open();

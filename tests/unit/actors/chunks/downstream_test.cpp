@@ -120,6 +120,75 @@ TEST_CASE("downstream: a loss takes back what was confirmed, and starts the stre
   CHECK(on.take<downstream::flush>().empty());
 }
 
+TEST_CASE("downstream: nothing is confirmed during a withdrawal", "[unit][chunks]") {
+  scene on;
+  on.come_to(on.subscribe(), 10);
+  auto lasts = std::make_shared<char>();
+  on.give(downstream::withdraw{lasts});
+  on.flush();
+  CHECK(on.confirmed() == numbers{0});
+  on.come_to(on.start(), 10);
+  on.pass(1s);
+  CHECK(on.take<downstream::flush>().empty());
+  lasts.reset();
+  on.pass(downstream::flushed_every);
+  on.flush();
+  CHECK(on.confirmed() == numbers{10});
+}
+
+TEST_CASE("downstream: a withdrawal waits for each peer, unless it leaves or is silent", "[unit][chunks]") {
+  scene on;
+  const auto lasts = std::make_shared<char>();
+  on.give(downstream::withdraw{lasts});
+  const auto id = test::messages_in<wire::StreamUnsubscribe>(on.take<outlet>()).at(1).id;
+  const auto echo = [&](std::uint8_t from, std::uint32_t of) {
+    on.give(from_peer<wire::StreamQuit>{chunk_peer(from), quit_message{of, quit_reason::unsubscribed}});
+  };
+  echo(1, id);
+  echo(2, id - 2);
+  CHECK(on.take<downstream::withdrawn>().empty());
+  std::vector<peer_id> silent;
+  SECTION("it answers") {
+    echo(2, id);
+  }
+  SECTION("it leaves") {
+    on.give(lane_changed{chunk_peer(2), false});
+  }
+  SECTION("it is silent") {
+    on.pass(downstream::echo_within);
+    silent = {chunk_peer(2)};
+  }
+  CHECK(on.take<downstream::withdrawn>().at(0).silent == silent);
+  on.pass(downstream::echo_within);
+  CHECK(on.take<downstream::withdrawn>().empty());
+}
+
+TEST_CASE("downstream: a peer that takes the node for a neighbour counts on it", "[unit][chunks]") {
+  scene on;
+  const auto first_bin = [&] { return on.take<downstream::counted_on>().back().first_bin; };
+  on.subscribe(1, stream_of_bin(2)); // the bin that the node is in: any peer sends that
+  CHECK(first_bin() == bin_count);
+  on.subscribe(1, stream_of_bin(5)); // its chunks are in the peer's bin here
+  CHECK(first_bin() == 2);
+  on.subscribe(2, stream_of_bin(1));
+  CHECK(first_bin() == 1);
+  on.give(lane_changed{chunk_peer(2), false});
+  CHECK(first_bin() == 2);
+}
+
+TEST_CASE("downstream: a peer hears when its bin cannot be stored", "[unit][chunks]") {
+  scene on;
+  const auto run = on.subscribe();
+  SECTION("the syncer fails") {
+    on.report(run, downstream::over{quit_reason::failed, true});
+  }
+  SECTION("the disk does not sync") {
+    on.come_to(run, 10);
+    on.flush(false);
+  }
+  CHECK(on.refused() == reasons{quit_reason::failed});
+}
+
 TEST_CASE("downstream: a syncer that pauses ends its subscriptions, and still hears of a loss",
           "[unit][chunks]") {
   scene on;

@@ -58,6 +58,17 @@ TEST_CASE("upstream: a peer is invited once to each of its bins that has chunks"
   CHECK(on.invited() == bins{3, 5});
 }
 
+TEST_CASE("upstream: a bin with only one peer also goes to the neighbours", "[unit][chunks]") {
+  CHECK(scene{{0, 1, 2}}.invited() == bins{0, 0, 3});
+  CHECK(scene{{0, 0, 2}}.invited() == bins{0, 0, 3});
+  scene on{{0, 2, 2}};
+  on.stored(1, 100, 0);
+  on.stored(2, 100, 0);
+  CHECK(on.copies(0) == numbers{100, 100});
+  on.give(test::surroundings_with(2, {0, 2, 2, 0})); // the bin has two peers now
+  CHECK(on.copies(0) == numbers{100, 0});
+}
+
 TEST_CASE("upstream: a peer is invited when both its lane and its place are known", "[unit][chunks]") {
   scene on{{}};
   on.give(lane_changed{chunk_peer(1), true});

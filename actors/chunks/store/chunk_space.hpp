@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Decides which chunks a store may delete, and deletes them (docs/protocols/chunks.md, "What is deleted"). It
+// knows how far peers have confirmed each bin. Blocking. Single-threaded.
+#pragma once
+
+#include "actors/chunks/store/bin_ledger.hpp"
+
+namespace troupe::chunks {
+
+/// A token. While it exists, this node confirms nothing to peers, so it may delete chunks that they have.
+using withdrawal = std::shared_ptr<const void>;
+
+class chunk_space {
+public:
+  using place = group_table::place;
+
+  chunk_space(store::value_store& values, group_table& groups, bin_ledger& ledger)
+    : values_(values), groups_(groups), ledger_(ledger) {}
+
+  /// Whether the node stores chunks for others. If not, it only caches them.
+  void set_serves(bool serves) { serves_ = serves; }
+  /// See chunk_store::set_copies.
+  void set_copies(const bin_numbers& copied, const bin_numbers& safe) {
+    copied_ = copied;
+    safe_ = safe;
+  }
+  /// See chunk_store::set_counted_on.
+  void set_counted_on(std::size_t first_bin) { counted_on_ = first_bin; }
+  void set_withdrawal(const withdrawal& current) { withdrawal_ = current; }
+
+  /// By how many bytes the quota is exceeded once `coming` more are stored.
+  std::uint64_t excess(std::uint64_t coming) const;
+  /// Makes room for so many bytes of a peer, which must also leave the reserve of the disk free.
+  store_result<> make_room_for_peer(std::uint64_t coming);
+  /// Frees so many bytes, and a tenth of the store if it can. It deletes nothing unless it could free both
+  /// `bytes` and `possible`. Fails with `relied_on` if that needs a withdrawal, and there is none.
+  store_result<> make_room(std::uint64_t bytes, store::writer by, std::uint64_t possible = 0);
+  /// Deletes the chunks of others that are not needed here. `all`: also those that are.
+  store_result<> collect_garbage(bool all);
+  store_result<> delete_groups(std::span<const place> places);
+
+  /// Whether the node is responsible for a group, and a peer would send it again if it were deleted.
+  bool would_come_back(const place& at) const;
+  std::size_t counted_on() const { return counted_on_; }
+  const bin_numbers& copied() const { return copied_; }
+  /// Chunks that were deleted to make room.
+  std::uint64_t deleted() const { return deleted_; }
+
+private:
+  /// The first bin that the node is responsible for, by its own depth or by that of a peer.
+  std::size_t depth() const { return std::min(ledger_.depth(), counted_on_); }
+  bool is_passed_on(const place& at) const;
+
+  store::value_store& values_;
+  group_table& groups_;
+  bin_ledger& ledger_;
+  bin_numbers copied_{}, safe_{};
+  bool serves_ = true;
+  std::size_t counted_on_ = bin_count;
+  std::weak_ptr<const void> withdrawal_;
+  std::uint64_t deleted_ = 0;
+};
+
+} // namespace troupe::chunks
