@@ -21,7 +21,8 @@ using store_actor =
   store::store_actor<library, &library::begin_upload, &library::add_to_upload, &library::finish_upload,
                      &library::add_manifest, &library::add_part, &library::holding, &library::status,
                      &library::list, &library::read, &library::remove, &library::sync, &library::pin,
-                     &library::unpin, &library::collect_garbage, &library::free_space, &library::check_some>;
+                     &library::make_room_for_pin, &library::unpin, &library::collect_garbage,
+                     &library::free_space, &library::check_some>;
 
 /// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
 /// when none of its readers exists any more.

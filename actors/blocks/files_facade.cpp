@@ -190,11 +190,18 @@ void files::remove(const content_id& id, answer<std::monostate> done) const {
 void files::pin(const content_id& id, answer<manifest> done) const {
   if (!admit(service_, done))
     return;
-  const auto listed = [of = *this, id](const answer<manifest>& user, auto) {
-    of.fetch(id, [of, user](const expected<manifest, file_problem>& about) {
-      about ? ask_for_user<&library::sync>(of.service_, {}, user,
-                                           [about](const auto& synced, auto) { synced(about); })
-            : user(about);
+  const auto tell = [](const answer<manifest>& user, const auto& stored) {
+    stored->is_pinned
+      ? user(stored->about)
+      : user(unexpected(
+          file_problem{409, "the file was unpinned before all of it was here: pin it again if you need it"}));
+  };
+  const auto synced = [service = service_, id, tell](const answer<manifest>& user, auto) {
+    ask_for_user<&library::status>(service, {id}, user, tell);
+  };
+  const auto listed = [of = *this, id, synced](const answer<manifest>& user, auto) {
+    of.fetch(id, [service = of.service_, user, synced](const expected<manifest, file_problem>& about) {
+      about ? ask_for_user<&library::sync>(service, {}, user, synced) : user(about);
     });
   };
   find(id, [service = service_, id, done, listed](const expected<manifest, file_problem>& about) {

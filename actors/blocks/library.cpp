@@ -124,7 +124,7 @@ file_writer::finish(const std::string& name, const std::string& type, std::uint6
   const auto before = checked(in_->find(id.hash));
   if (!before)
     return unexpected(before.error());
-  if (const auto room = make_room && added_ > 0 ? make_room(id.hash) : expected<void, blocks_errc>{}; !room)
+  if (const auto room = make_room ? make_room(id.hash) : expected<void, blocks_errc>{}; !room)
     return unexpected(room.error());
   // The blocks are stored. Now the parts get their proofs.
   expected<void, blocks_errc> done;
@@ -169,11 +169,18 @@ expected<content_id, blocks_errc> library::finish_upload(const store::upload_tic
                                                          const std::string& name, const std::string& type) {
   auto* const writer = uploads_.find(upload);
   uploads_.end(upload);
-  std::uint64_t of_others = 0; // these may still fail
-  uploads_.each([&](const file_writer& other) { of_others += &other == writer ? 0 : other.added(); });
-  const auto over = excess(*in_, 0) - std::min(excess(*in_, 0), of_others);
-  const auto free_enough = [&](const digest& spared) { return make_room(over, 0, spared); };
-  return writer ? writer->finish(name, type, 0, free_enough) : unexpected(blocks_errc::restarted);
+  if (!writer)
+    return unexpected(blocks_errc::restarted);
+  std::vector<digest> unfinished;
+  uploads_.each([&](const file_writer& other) {
+    if (&other != writer)
+      unfinished.push_back(other.place());
+  });
+  return writer->finish(name, type, 0, [&](const digest& spared) {
+    return checked(store::excess_with(*in_, {writer->place()}, unfinished)).and_then([&](std::uint64_t over) {
+      return make_room(over, 0, spared);
+    });
+  });
 }
 
 // ---- space
@@ -197,8 +204,8 @@ expected<void, blocks_errc> library::make_room(std::uint64_t bytes, std::uint64_
   if (!files)
     return unexpected(files.error());
   std::erase(*files, but);
-  auto count = in_->count_to_free(*files, std::max(bytes, possible)).and_then([&](auto) {
-    return in_->count_to_free(*files, bytes);
+  auto count = in_->audit().count_to_free(*files, std::max(bytes, possible)).and_then([&](auto) {
+    return in_->audit().count_to_free(*files, bytes);
   });
   for (std::size_t i = 0; count && i < *count; ++i)
     if (const auto done = in_->remove((*files)[i]); !done)
@@ -215,6 +222,11 @@ expected<void, blocks_errc> library::pin(const content_id& id) {
       .and_then([&] { return checked(in_->declare({id.hash, 0, encode(known.about)})); })
       .and_then([&] { return sync(); });
   });
+}
+
+expected<void, blocks_errc> library::make_room_for_pin(const content_id& id) {
+  return find(id).and_then(
+    [&](const file& known) { return known.expires_ms == 0 ? pin(id) : expected<void, blocks_errc>{}; });
 }
 
 expected<void, blocks_errc> library::unpin(const content_id& id, std::uint64_t expires_ms) {

@@ -110,7 +110,7 @@ public:
   expected<content_id, blocks_errc>
   finish(const std::string& name, const std::string& type, std::uint64_t expires_ms,
          const std::function<expected<void, blocks_errc>(const digest& file)>& make_room = nullptr);
-  std::uint64_t added() const { return added_; } ///< bytes that the store did not have before
+  const digest& place() const { return place_; }
 
 private:
   std::shared_ptr<store::value_store> in_; // null after finish()
@@ -161,6 +161,8 @@ public:
   expected<void, blocks_errc> remove(const content_id& id);
   /// Keeps a known file for ever, and makes room for its missing parts.
   expected<void, blocks_errc> pin(const content_id& id);
+  /// Makes that room again if the file is still pinned, as cached files may have taken it.
+  expected<void, blocks_errc> make_room_for_pin(const content_id& id);
   /// From now on, the file is only cached.
   expected<void, blocks_errc> unpin(const content_id& id, std::uint64_t expires_ms);
   /// Deletes the files that are only cached. Returns their bytes.

@@ -283,6 +283,8 @@ void repair(const service_pointer& service, const digest& file, std::optional<st
     if (then)
       then();
   };
+  store::ask<&library::make_room_for_pin>(service->store, {{content::manifest, file}}, service->links.caller,
+                                          [](const auto&) {}); // without room, the download fails and says so
   post(service->network,
        wait_order{
          file, number, !number, reader, {service->links.caller, log}, number.value_or(~std::uint32_t{0})});

@@ -2,6 +2,8 @@
 // The uploads that a store has begun, and not finished. Single-threaded, but tickets may be anywhere.
 #pragma once
 
+#include "actors/store/segments/value_store.hpp"
+
 #include <algorithm>
 #include <list>
 #include <memory>
@@ -13,6 +15,20 @@ namespace troupe::store {
 using upload_ticket = std::shared_ptr<const void>;
 inline upload_ticket make_upload_ticket() {
   return std::make_shared<char>();
+}
+
+/// How many bytes must be freed so that the collections `added` fit into the quota; 0 if they add nothing.
+/// What only the collections of `unfinished` uploads have does not count, as these may still fail.
+inline expected<std::uint64_t, store_errc> excess_with(value_store& values, std::vector<digest> added,
+                                                       std::span<const digest> unfinished) {
+  if (values.used() <= values.quota())
+    return 0;
+  added.insert(added.end(), unfinished.begin(), unfinished.end());
+  return values.audit().bytes_only_in(unfinished).and_then([&](std::uint64_t of_others) {
+    return values.audit().bytes_only_in(added).map([&](std::uint64_t of_all) {
+      return of_all == of_others ? 0 : std::max(values.used() - of_others, values.quota()) - values.quota();
+    });
+  });
 }
 
 template <class Upload>

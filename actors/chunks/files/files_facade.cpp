@@ -209,9 +209,9 @@ void await_numbers(const service_pointer& service, want_copies wanted, std::opti
 chunk_problem chunk_problem::of(store::store_errc why) {
   using enum store::store_errc;
   if (why == quota_exceeded)
-    return {507, "the space for chunks is used up (free some with `troupe gc`, or with `troupe rm ADDRESS` "
-                 "for a file that was put or "
-                 "pinned here, or raise chunks.quota_mb; without --data it is at most 1 GiB)"};
+    return {507, "the space for chunks is used up, or too small for the file (free some with `troupe rm "
+                 "ADDRESS` or `troupe gc`, or raise chunks.quota_mb; without --data it is at most 1 GiB. "
+                 "Chunks of others only give way once two connected peers have them)"};
   return {why == no_space ? 507u : why == restarted || why == relied_on ? 503u : 500u, describe(why)};
 }
 

@@ -197,7 +197,11 @@ void pin_file(const files& of, const digest& file, const http_request& asked, co
             if (*waits)
               return of.pin(file,
                             job::start(of.service()->links.caller, reply).outcome([](auto) { return "{}"; }));
-            of.pin(file, [](const auto&) {}); // the list of pinned files shows it
+            of.pin(file, [context = of.service()->links.context, file](const auto& pinned) {
+              if (!pinned)
+                context.line(log_level::warn, fmt::format("{} is not pinned completely: {}", to_hex(file),
+                                                          pinned.error().text));
+            });
             reply({202, "application/json", "{}"});
           }));
 }

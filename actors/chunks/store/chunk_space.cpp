@@ -44,11 +44,11 @@ store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std
     places.push_back(at);
     ids.push_back(groups_.all().at(at).id);
   }
-  const auto needed = values_.count_to_free(ids, std::max(bytes, possible));
+  const auto needed = values_.audit().count_to_free(ids, std::max(bytes, possible));
   if (!needed)
     return unexpected(needed.error());
   const auto tenth = std::min(values_.used(), values_.quota()) / 10;
-  places.resize(values_.count_to_free(ids, bytes + tenth).value_or(*needed));
+  places.resize(values_.audit().count_to_free(ids, bytes + tenth).value_or(*needed));
   if (serves_ && withdrawal_.expired() &&
       !std::ranges::all_of(places, [&](const place& at) { return is_passed_on(at); }))
     return unexpected(store::store_errc::relied_on);

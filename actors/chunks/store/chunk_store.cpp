@@ -275,19 +275,24 @@ store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batc
   return done;
 }
 
-/// By how many bytes the quota is exceeded without the uploads other than `own`, as they may still fail.
-std::uint64_t chunk_store::excess_without(const open_upload* own) {
-  auto excess = space_.excess(0);
-  uploads_.each(
-    [&](const open_upload& other) { excess -= &other == own ? 0 : std::min(excess, other.bytes); });
-  return excess;
+/// Makes room for groups whose chunks are stored already, and for those of an upload if there is one.
+store_result<> chunk_store::make_room_for(std::vector<digest> groups, writer by,
+                                          const open_upload* finishing) {
+  std::vector<digest> unfinished;
+  uploads_.each([&](const open_upload& upload) {
+    for (const auto& [id, count] : upload.groups)
+      (&upload == finishing ? groups : unfinished).push_back(id);
+  });
+  return store::excess_with(*values_, std::move(groups), unfinished).and_then([&](std::uint64_t excess) {
+    return space_.make_room(excess, by);
+  });
 }
 
 store_result<> chunk_store::finish_upload(const ticket& upload, const digest& file) {
   auto* const open = uploads_.find(upload);
   if (!open)
     return unexpected(store_errc::restarted);
-  const auto room = space_.make_room(open->bytes > 0 ? excess_without(open) : 0, open->by);
+  const auto room = make_room_for({}, open->by, open);
   if (room || room.error() != store_errc::relied_on)
     uploads_.end(upload);
   return room.and_then([&] { return publish(*open, file); });
@@ -312,7 +317,6 @@ store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
     static_cast<void>(ledger_.note_loss());
   if (done || !removed)
     upload.groups.erase(upload.groups.begin(), upload.groups.begin() + std::ssize(published));
-  upload.bytes = 0;
   return done;
 }
 
@@ -367,8 +371,11 @@ store_result<bool> chunk_store::end_pin(const digest& root, std::uint64_t count)
     return false;
   if (known->second.chunks == all_chunks)
     return true;
-  const auto needed = known->second.was_complete ? 0 : excess_without(nullptr); // a repair takes no new room
-  if (const auto room = space_.make_room(needed, writer::owner); !room)
+  std::vector<digest> added;
+  if (!known->second.was_complete) // a repair takes no new room
+    for (const auto& at : groups_.of_file(root, role::pinned))
+      added.push_back(groups_.all().at(at).id);
+  if (const auto room = make_room_for(std::move(added), writer::owner, nullptr); !room)
     return give_up_pin(root, room.error());
   return groups_.save_pin(root, all_chunks).and_then([&] { return sync(); }).map([] { return true; });
 }

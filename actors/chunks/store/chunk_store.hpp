@@ -158,7 +158,7 @@ private:
                      open_upload* upload);
   void rely_on(const digest& address);
   store_result<> publish(open_upload& upload, const digest& file);
-  std::uint64_t excess_without(const open_upload* own);
+  store_result<> make_room_for(std::vector<digest> groups, store::writer by, const open_upload* finishing);
   store_result<bool> give_up_pin(const digest& root, store::store_errc why);
 
   std::shared_ptr<store::value_store> values_;

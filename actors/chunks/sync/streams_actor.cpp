@@ -119,10 +119,11 @@ struct streams_state {
   }
   void operator()(const handover::over& order) {
     const auto file = files.extract(order.id).mapped();
+    const auto* const advice = file.copies ? "" : "; the file is only on this node: put it again later";
     if (order.how != handover::outcome::safe)
       return file.done(
-        unexpected(chunk_problem{order.how == handover::outcome::no_room ? 507u : 503u, describe(order.how),
-                                 order.how != handover::outcome::too_many}));
+        unexpected(chunk_problem{order.how == handover::outcome::no_room ? 507u : 503u,
+                                 describe(order.how) + advice, order.how != handover::outcome::too_many}));
     if (is_light) // no peer gets its bins, so none would say that it has the chunks
       store::tell<&chunk_store::release>(service->store, {file.address});
     file.done(order.copies);

@@ -28,6 +28,7 @@ struct syncer_state {
   std::optional<offered_file> file; ///< nothing for a bin
   stream_progress progress;
   std::optional<syncer::view> told;
+  bool has_failed = false;
   std::optional<shell<syncer, syncer_inside, std::reference_wrapper<syncer_state>>>
     core; ///< once the progress is known
   static inline const char* name = "syncer";
@@ -45,6 +46,8 @@ struct syncer_state {
     });
   }
   void fail(store::store_errc why) {
+    if (std::exchange(has_failed, true)) // the orders after a failed one find their upload undone
+      return;
     service->links.context.line(log_level::error,
                                 std::string{"chunks of peers cannot be stored: "} + describe(why));
     const bool is_full = why == store::store_errc::quota_exceeded || why == store::store_errc::no_space;

@@ -22,13 +22,23 @@ expected<std::optional<part_record>, store_errc> value_audit::read_part(const di
 
 expected<std::size_t, store_errc> value_audit::count_to_free(std::span<const digest> collections,
                                                              std::uint64_t size) {
+  const auto tried = try_removing(collections, size);
+  if (!tried || tried->freed < size)
+    return unexpected(tried ? store_errc::quota_exceeded : tried.error());
+  return tried->count;
+}
+
+expected<std::uint64_t, store_errc> value_audit::bytes_only_in(std::span<const digest> collections) {
+  return try_removing(collections, ~std::uint64_t{0}).map([](const removal& all) { return all.freed; });
+}
+
+expected<value_audit::removal, store_errc> value_audit::try_removing(std::span<const digest> collections,
+                                                                     std::uint64_t enough) {
   std::map<digest, std::uint32_t> released; // references by value
   std::set<digest> seen;
   std::uint64_t freed = 0;
   std::size_t count = 0;
-  while (freed < size) {
-    if (count == collections.size())
-      return unexpected(store_errc::quota_exceeded);
+  while (freed < enough && count < collections.size()) {
     const auto& collection = collections[count++];
     if (!seen.insert(collection).second)
       continue;
@@ -48,7 +58,7 @@ expected<std::size_t, store_errc> value_audit::count_to_free(std::span<const dig
       }
     }
   }
-  return count;
+  return removal{count, freed};
 }
 
 std::string value_audit::broken_invariant(const segment_usage& usage) {

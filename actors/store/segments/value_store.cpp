@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/store/segments/value_store.hpp"
 
-#include "actors/store/segments/value_audit.hpp"
 #include "messages/coding/crc32c.hpp"
 
 #include <algorithm>
@@ -427,13 +426,8 @@ value_store::result value_store::free_segment(std::uint32_t which) {
 
 // ---- reading
 
-expected<std::size_t, store_errc> value_store::count_to_free(std::span<const digest> collections,
-                                                             std::uint64_t size) {
-  return value_audit{log_, index_}.count_to_free(collections, size);
-}
-
 std::string value_store::broken_invariant() {
-  return value_audit{log_, index_}.broken_invariant(usage_);
+  return audit().broken_invariant(usage_);
 }
 
 bool value_store::has_all_of(const part_record& part) {

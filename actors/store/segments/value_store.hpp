@@ -6,6 +6,7 @@
 
 #include "actors/store/segments/compactor.hpp"
 #include "actors/store/segments/disk_reserve.hpp"
+#include "actors/store/segments/value_audit.hpp"
 
 namespace troupe::store {
 
@@ -100,9 +101,8 @@ public:
   }
   expected<std::vector<collection_entry>, store_errc> collections() { return index_.collections(); }
 
-  /// How many of these collections, from the first on, have to be removed so that used() falls by at least
-  /// `size` bytes. Fails with quota_exceeded if all are not enough. Changes nothing.
-  expected<std::size_t, store_errc> count_to_free(std::span<const digest> collections, std::uint64_t size);
+  /// Tells what removing collections would free.
+  value_audit audit() { return {log_, index_}; }
   /// Empty if all is well, or else one line. Reads all parts and the whole index, and changes nothing.
   std::string broken_invariant();
 

@@ -272,6 +272,21 @@ TEST_CASE("files: a pin that has failed is tried again, with growing pauses", "[
   CHECK(now.list().files.at(0).parts == (stays_pinned ? 1 : 0));
 }
 
+TEST_CASE("files: a pin fails if the file is unpinned meanwhile", "[actor][blocks]") {
+  std::optional<found_file> told;
+  scene now;
+  remote_file file{"text"};
+  now.open_lane();
+  now.users().pin(file.id, scene::keep_in(told));
+  now.on.run();
+  now.say(file.have());
+  now.got<wire::BlocksGet>();
+  REQUIRE(now.ask<std::monostate>([&](auto done) { now.users().unpin(file.id, done); }));
+  send_part(now, file, 0);
+  now.on.run();
+  CHECK(told.value().error().status == 409);
+}
+
 TEST_CASE("files: a range fetches only its own parts", "[actor][blocks]") {
   std::optional<expected<std::string, explained>> piece;
   scene now;

@@ -344,6 +344,28 @@ TEST_CASE("library: cached files give way to a pin, but only if it then fits", "
   CHECK(to.files.find(cached).has_value() == !fits);
 }
 
+TEST_CASE("library: an upload cannot pass the quota by sharing blocks with another one", "[unit][blocks]") {
+  place on{1'500'000};
+  REQUIRE(on.add(content_of(1'000'000)));
+  const auto first = store::make_upload_ticket();
+  REQUIRE(on.files.begin_upload(first));
+  REQUIRE(on.files.add_to_upload(first, new_part{content_of(1'000'000, 2)}));
+  CHECK(on.add(content_of(1'000'000, 2)).error() == blocks_errc::quota_exceeded);
+  CHECK(on.add(content_of(400'000, 3))); // the unfinished one does not count
+}
+
+TEST_CASE("library: a pin that waits for its parts takes its room back", "[unit][blocks]") {
+  const bool is_pinned = GENERATE(true, false);
+  place from;
+  place to{2'000'000};
+  const auto id = from.add(content_of(1'500'000)).value();
+  REQUIRE(to.files.add_manifest(from.files.find(id).value().about, is_pinned ? 0 : 5'000));
+  const auto cached = add_cached(to, 2);
+  REQUIRE(to.files.make_room_for_pin(id));
+  CHECK(to.files.find(cached).has_value() == !is_pinned);
+  CHECK(to.files.status(id).value().is_pinned == is_pinned);
+}
+
 TEST_CASE("library: a check reads all parts, and drops those that are damaged", "[unit][blocks]") {
   place on;
   const auto check = [&on] {

@@ -147,6 +147,27 @@ TEST_CASE("chunk store: a pin deletes nothing for an upload that may still fail"
   CHECK(has_all(on, several(0, 0, 50)));
 }
 
+TEST_CASE("chunk store: an upload cannot pass the quota by sharing chunks with another one",
+          "[unit][chunks]") {
+  machine on;
+  REQUIRE(upload(*on.now, digest{1}, several(0, 0, 60)));
+  auto first = begin_upload(*on.now, several(1, 100, 60));
+  const auto second = begin_upload(*on.now, several(1, 100, 60));
+  if (GENERATE(true, false))
+    first = nullptr;
+  on->settle();
+  CHECK(on->finish_upload(second, digest{2}).error() == store_errc::quota_exceeded);
+}
+
+TEST_CASE("chunk store: a pin that adds nothing needs no room", "[unit][chunks]") {
+  machine on;
+  REQUIRE(upload(*on.now, digest{1}, several(0, 0, 90)));
+  on.how.quota = 50 * chunk_size;
+  on.open();
+  REQUIRE(pin(*on.now, digest{1}, 0, several(0, 0, 90)));
+  CHECK(on->end_pin(digest{1}, 90).value());
+}
+
 using pins = std::vector<chunk_store::pinned_file>;
 
 TEST_CASE("chunk store: a pin that was interrupted goes on after a restart", "[unit][chunks]") {

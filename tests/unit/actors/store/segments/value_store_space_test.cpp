@@ -358,11 +358,11 @@ TEST_CASE("value store: it counts the collections that have to go", "[unit][stor
   const std::vector order{id(1), id(1), id(9), id(2)};
   const auto first = text_of(1).size();
   const auto all = first + text_of(2).size() + text_of(3).size();
-  CHECK(on.store->count_to_free(order, 0).value() == 0);
-  CHECK(on.store->count_to_free(order, first).value() == 1);
-  CHECK(on.store->count_to_free(order, first + 1).value() == 4);
-  CHECK(on.store->count_to_free(order, all).value() == 4);
-  CHECK(on.store->count_to_free(order, all + 1).error() == store_errc::quota_exceeded);
+  CHECK(on.store->audit().count_to_free(order, 0).value() == 0);
+  CHECK(on.store->audit().count_to_free(order, first).value() == 1);
+  CHECK(on.store->audit().count_to_free(order, first + 1).value() == 4);
+  CHECK(on.store->audit().count_to_free(order, all).value() == 4);
+  CHECK(on.store->audit().count_to_free(order, all + 1).error() == store_errc::quota_exceeded);
   CHECK(check_all(*on.store) == 4);
 }
 
@@ -378,7 +378,7 @@ TEST_CASE("value store: a put and a count read as much in a large store as in a 
     on.add(1'000, 1);
     REQUIRE(on.store->sync(sync_scope::log));
     CHECK(on.index->commits() == commits);
-    CHECK(on.store->count_to_free(std::vector{id(0), id(1), id(2)}, 600).value() == 2);
+    CHECK(on.store->audit().count_to_free(std::vector{id(0), id(1), id(2)}, 600).value() == 2);
     return on.index->reads + on.disk->reads;
   };
   CHECK(reads_with(3) == reads_with(150));
