@@ -25,7 +25,7 @@ struct file_store {
 
 /// A command that runs one job in each store.
 struct upkeep {
-  std::string command; ///< also the end of the path
+  std::string command;      ///< also the end of the path
   http_fields chunks_query; ///< only for the store of chunks
   const char* doing;
   std::vector<const char*> counts; ///< that each result has

@@ -193,17 +193,17 @@ void pin_file(const files& of, const digest& file, const http_request& asked, co
   const auto waits = switch_in(asked, "wait", reply);
   if (!waits)
     return;
-  of.find(file, or_refuse(reply, [=](std::uint64_t) {
-            if (*waits)
-              return of.pin(file,
-                            job::start(of.service()->links.caller, reply).outcome([](auto) { return "{}"; }));
-            of.pin(file, [context = of.service()->links.context, file](const auto& pinned) {
-              if (!pinned)
-                context.line(log_level::warn, fmt::format("{} is not pinned completely: {}", to_hex(file),
-                                                          pinned.error().text));
-            });
-            reply({202, "application/json", "{}"});
-          }));
+  of.find(
+    file, or_refuse(reply, [=](std::uint64_t) {
+      if (*waits)
+        return of.pin(file, job::start(of.service()->links.caller, reply).outcome([](auto) { return "{}"; }));
+      of.pin(file, [context = of.service()->links.context, file](const auto& pinned) {
+        if (!pinned)
+          context.line(log_level::warn,
+                       fmt::format("{} is not pinned completely: {}", to_hex(file), pinned.error().text));
+      });
+      reply({202, "application/json", "{}"});
+    }));
 }
 
 template <void (files::*Change)(const digest&, files::answer<std::monostate>) const>

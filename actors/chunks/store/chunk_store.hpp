@@ -170,7 +170,7 @@ private:
   progress_table progress_{*values_};
   store::upload_table<open_upload> uploads_;
   std::optional<address_filter> unfinished_; // the chunks of open uploads
-  std::uint64_t damage_told_ = 0; // value_store::forgotten() when a loss was noted for it
+  std::uint64_t damage_told_ = 0;            // value_store::forgotten() when a loss was noted for it
 };
 
 /// What this node has stored.
