@@ -58,7 +58,7 @@ def check_upgrade(earlier: Path, troupe: Path, folder: Path) -> None:
     """The largest file has several groups of chunks in a bin. No peer is there to supply what was misread."""
     files: dict[str, bytes] = {}
     with Node(earlier, folder) as old:
-        for size in (0, 1, 4_097, 12_000_000):
+        for size in (1, 4_096, 600_000, 12_000_000):
             pinned, unpinned = (random.Random(f"{size} {kind}").randbytes(size + kind) for kind in range(2))
             files |= dict.fromkeys(old.put_files(pinned), pinned)
             files["/api/v1/chunks/" + old.json("/api/v1/chunks", unpinned)["address"]] = unpinned
