@@ -31,7 +31,8 @@ void cluster::equip(node_index i) {
   auto& node = nodes_[i];
   node.clock = std::make_shared<lab_clock>(options_.at->clock());
   node.log = std::make_shared<lab_log>(
-    lab_log::options{i, options_.at, options_.tell, options_.marks, options_.print_log});
+    lab_log::options{i, options_.at, options_.tell, options_.marks, options_.print_log,
+                     [drive = node.storage] { return drive && drive->is_failing(); }});
 }
 
 node_index cluster::add() {

@@ -43,7 +43,10 @@ void lab_log::judge(log_level level, std::string_view actor, std::string_view li
                                                          std::string{line.substr(found + blame.size())})});
   const auto where = [&] { return std::string{actor} + ": " + std::string{line}; };
   const bool crashed = level == log_level::error && line.starts_with("crashed");
-  if (crashed && line.find(injected_text) == std::string_view::npos)
+  // The actor of a store ends if it cannot open it, so that its supervisor tries again later.
+  const bool is_disk_fault =
+    crashed && line.find(" cannot be opened") != std::string_view::npos && with_.is_disk_failing();
+  if (crashed && !is_disk_fault && line.find(injected_text) == std::string_view::npos)
     with_.tell->saw({with_.at->now(), with_.node, misfortune{"a crash nobody caused: " + where()}});
   if (line.starts_with("escalates"))
     with_.tell->saw({with_.at->now(), with_.node, misfortune{"no restarts left: " + where()}});

@@ -34,6 +34,7 @@ public:
     std::shared_ptr<witness> tell;
     std::shared_ptr<mark_set> marks;
     bool print = false; ///< also print every line to standard error
+    std::function<bool()> is_disk_failing = [] { return false; };
   };
 
   explicit lab_log(options with) : with_(std::move(with)) {}

@@ -30,6 +30,11 @@ public:
   void fail_syncs();
   /// Ends all failures. Incomplete writes stay.
   void heal();
+  /// Whether a failure lasts that heal() ends.
+  bool is_failing() const {
+    const std::scoped_lock lock{guard_};
+    return powerless_ || full_ || failing_syncs_;
+  }
   /// The process ended: drops records that were not synced.
   void forget();
   /// Flips one bit of the data written last, if there is any.
