@@ -72,6 +72,8 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
     }
   };
   parts.supervision.plan = strategy::rest_for_one; // downloads must learn what the new store has
+  // A store that cannot be opened is tried 9 times in the first 5 s. That must not end the service.
+  parts.supervision.intensity = 12;
   parts.children.push_back(store_actor::make({"files"}, service->store, std::move(files), own_thread));
   add_network(service, parts);
   parts.children.push_back(make_child({"uploads"}, service->uploads, spawn_caller));

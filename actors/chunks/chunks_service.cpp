@@ -74,6 +74,8 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
       post(service->streams, now);
   };
   parts.supervision.plan = strategy::rest_for_one; // the others must learn what the new store has
+  // A store that cannot be opened is tried 9 times in the first 5 s. That must not end the service.
+  parts.supervision.intensity = 12;
   parts.children.push_back(store_actor::make({"store"}, service->store, std::move(chunks), own_thread));
   add_retrieval(service, parts);
   add_downloads(service, parts);
