@@ -13,7 +13,8 @@ namespace troupe::blocks {
 struct part_source {
   static constexpr std::size_t window_max = 16;
   static constexpr std::size_t latencies_max = 20;
-  // A peer whose parts come so soon gets more requests, and one that takes longer gets fewer.
+  // A peer gets more requests if a part takes less than `quick`, or less than twice its best time, up to
+  // half of `slow`. It gets fewer if a part takes longer than `slow`.
   static constexpr duration quick = std::chrono::milliseconds{200};
   static constexpr duration slow = std::chrono::seconds{1};
 
@@ -33,7 +34,7 @@ struct part_source {
   /// earlier download of the file.
   std::size_t surplus = window_max;
   std::size_t window = 2;         ///< how many may wait
-  std::deque<duration> latencies; ///< of the latest parts
+  std::deque<duration> latencies; ///< from request to arrival, of the latest parts
   time_point heard_at{};
   time_point got_at{}; ///< the last whole part, or the first request after a pause
   time_point asked_at{};

@@ -11,7 +11,11 @@ namespace {
 
 constexpr std::chrono::seconds file_find_limit{8}; // HTTP requests must be answered within 10 s
 constexpr std::chrono::seconds file_chunk_limit{10};
-constexpr std::size_t order_chunks = 256; // 1 MiB; reads wait for an order that has begun
+// A read waits for the order that the store has begun, so orders are small. The store makes a group for each
+// bin in an order. To keep these few, an upload collects the chunks of each bin apart. A pin cannot do that,
+// as it stores them in the order of the file.
+constexpr std::size_t upload_order_chunks = 32;
+constexpr std::size_t pin_order_chunks = 256;
 
 using store::admit;
 using store::ask_for_user;
@@ -34,6 +38,8 @@ public:
       size_(first_batch * batch_bytes), chunks_(chunks_before(first_batch)) {}
 
 private:
+  using waiting_chunks = std::vector<std::pair<digest, bytes>>;
+
   void begin() override {
     if (pinned_)
       return size_ > 0 ? skip(*pinned_, size_) : read();
@@ -84,7 +90,10 @@ private:
     if (!piece.empty())
       return splitter_.add(piece);
     const auto address = splitter_.finish();
-    store_next();
+    waiting_chunks rest;
+    for (auto& bin : waiting_)
+      std::ranges::move(bin, std::back_inserter(rest));
+    send_to_store(std::move(rest));
     const stored_file file{address, size_, chunks_};
     if (pinned_)
       order_with_room<&chunk_store::end_pin>(
@@ -93,18 +102,22 @@ private:
       order_with_room<&chunk_store::finish_upload>({ticket_, address}, [this, file](auto) { end(file); });
   }
   void add(const digest& address, bytes chunk) {
-    next_.chunks.push_back({address, contents_->emplace_back(std::move(chunk))});
-    if (next_.chunks.size() == order_chunks)
-      store_next();
+    auto& bin = waiting_[pinned_ ? 0 : std::min(overlay::proximity(self_, address), bin_count - 1)];
+    bin.emplace_back(address, std::move(chunk));
+    if (bin.size() == (pinned_ ? pin_order_chunks : upload_order_chunks))
+      send_to_store(std::exchange(bin, {}));
   }
-  void store_next() {
-    const auto first = std::exchange(chunks_, chunks_ + next_.chunks.size());
-    next_.owner = std::exchange(contents_, std::make_shared<std::vector<bytes>>());
+  void send_to_store(waiting_chunks chunks) {
+    const auto owner = std::make_shared<waiting_chunks>(std::move(chunks));
+    chunk_batch batch{{}, owner};
+    for (const auto& [address, content] : *owner)
+      batch.chunks.push_back({address, content});
+    const auto first = std::exchange(chunks_, chunks_ + owner->size());
     if (pinned_)
-      order<&chunk_store::pin>({ticket_, *pinned_, first, std::exchange(next_, {})},
+      order<&chunk_store::pin>({ticket_, *pinned_, first, std::move(batch)},
                                [this](auto is_pinned) { *is_pinned ? void() : was_unpinned(); });
     else
-      order<&chunk_store::add_to_upload>({ticket_, std::exchange(next_, {})});
+      order<&chunk_store::add_to_upload>({ticket_, std::move(batch)});
   }
   void was_unpinned() {
     end(unexpected(
@@ -114,10 +127,10 @@ private:
   const service_pointer service_;
   const chunk_source source_;
   const std::optional<digest> pinned_;
+  const digest self_ = overlay::address_of(service_->links.self).value_or(digest{});
   std::uint64_t size_;
-  std::uint64_t chunks_; // before next_
-  chunk_batch next_;
-  std::shared_ptr<std::vector<bytes>> contents_ = std::make_shared<std::vector<bytes>>(); // of next_
+  std::uint64_t chunks_; // that were sent to the store
+  std::array<waiting_chunks, bin_count> waiting_;
   file_splitter splitter_{[this](const digest& address, bytes chunk) { add(address, std::move(chunk)); }};
 };
 

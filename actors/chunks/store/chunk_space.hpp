@@ -17,7 +17,7 @@ public:
   chunk_space(store::value_store& values, group_table& groups, bin_ledger& ledger)
     : values_(values), groups_(groups), ledger_(ledger) {}
 
-  /// Whether the node stores chunks for others. If not, it only caches them.
+  /// A full node serves others. A light node does not: for it, the chunks of others are only a cache.
   void set_serves(bool serves) { serves_ = serves; }
   /// See chunk_store::set_copies.
   void set_copies(const bin_numbers& copied, const bin_numbers& safe) {
@@ -30,7 +30,7 @@ public:
 
   /// By how many bytes the quota is exceeded once `coming` more are stored.
   std::uint64_t excess(std::uint64_t coming) const;
-  /// Makes room for so many bytes of a peer, which must also leave the reserve of the disk free.
+  /// Deletes chunks until `coming` bytes from a peer fit into the quota, and leave the disk its reserve.
   store_result<> make_room_for_peer(std::uint64_t coming);
   /// Frees so many bytes, and a tenth of the store if it can. It deletes nothing unless it could free both
   /// `bytes` and `possible`. Fails with `relied_on` if that needs a withdrawal, and there is none.

@@ -82,7 +82,8 @@ store_result<listed_chunks> chunk_store::list(std::size_t bin, std::uint64_t fir
   first = std::max<std::uint64_t>(first == 0 && last == 0 ? newest : first, 1);
   return groups_.list(bin, first, last == 0 ? newest : std::min(last, newest), count)
     .map([&](listed_chunks found) {
-      // Peers only name an end that was given out already, so an empty range stays empty.
+      // If nothing was found, the answer covers the whole range, so that the peer does not ask again. No
+      // chunk can appear in it later, as peers only ask for numbers that have been given out.
       return listed_chunks{found.addresses, first, found.addresses.empty() && last != 0 ? last : found.last,
                            newest};
     });
@@ -391,7 +392,8 @@ store_result<bool> chunk_store::give_up_pin(const digest& root, store_errc why) 
   return unexpected(done ? why : done.error());
 }
 
-/// The chunks stay until they are safe, as peers may have deleted theirs when this node confirmed them.
+/// Deletes no chunk: peers may have deleted their copies because this node had confirmed its own. The chunks
+/// can go later, like all that are held for others, once enough peers have them.
 store_result<> chunk_store::unpin(const digest& root) {
   const auto pin = groups_.pins().find(root);
   auto own = groups_.of_file(root, role::own);

@@ -38,7 +38,7 @@ std::function<disk_space()> free_space_of(std::filesystem::path folder) {
 
 hole_puncher holes_in(std::filesystem::path folder) {
   return [folder = std::move(folder)](const std::string& name, std::uint64_t offset, std::uint64_t size) {
-    // Some file systems only let others use the space after a sync.
+    // The sync is needed because some file systems count the hole as free space only after one.
     if (const auto file = open_file(folder / name, O_WRONLY);
         file && ::fallocate(file->get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
                             static_cast<off_t>(offset), static_cast<off_t>(size)) == 0)

@@ -473,4 +473,16 @@ TEST_CASE("files: a store that has crashed is opened anew, without the uploads t
   CHECK(now.read(now.users().read(kept)).value() == "text");
 }
 
+TEST_CASE("files: a store that cannot be opened is tried until its disk works again", "[actor][blocks]") {
+  scene now;
+  const auto kept = now.put("text").value();
+  const auto open =
+    std::exchange(now.home->open, [] { return unexpected(explained{"the disk has failed"}); });
+  now.actors.kill("files");
+  now.on.pass(1min);
+  now.home->open = open;
+  now.on.pass(1min);
+  CHECK(now.read(now.users().read(kept)).value() == "text");
+}
+
 } // namespace blocks_files_actor_test

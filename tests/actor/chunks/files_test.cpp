@@ -451,6 +451,19 @@ TEST_CASE("chunk files: a store that has crashed is opened anew, without the upl
   CHECK(now.read(now.users().read(kept)).value() == "text");
 }
 
+TEST_CASE("chunk files: a store that cannot be opened is tried until its disk works again",
+          "[actor][chunks]") {
+  scene now;
+  const auto kept = now.put("text").value();
+  const auto open =
+    std::exchange(now.home->open, [] { return unexpected(explained{"the disk has failed"}); });
+  now.actors.kill("store");
+  now.on.pass(1min);
+  now.home->open = open;
+  now.on.pass(1min);
+  CHECK(now.read(now.users().read(kept)).value() == "text");
+}
+
 TEST_CASE("chunk files: a put gets one true answer, whichever actor restarts and when", "[actor][chunks]") {
   const std::string actor = GENERATE("store", "retrieval", "streams", "uploads");
   const auto steps = GENERATE(range(0, 14));
