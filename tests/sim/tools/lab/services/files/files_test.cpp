@@ -2,6 +2,7 @@
 // The workload that puts files and downloads them, and the nodes that spoil that.
 #include "tools/lab/run/experiment.hpp"
 #include "tools/lab/scenario/scenario_loader.hpp"
+#include "tools/process/source_tree.hpp"
 
 #include <catch2/catch.hpp>
 #include <fmt/format.h>
@@ -76,6 +77,14 @@ checks = ["whole-files"])",
 within = "500ms")");
   CHECK_FALSE(run.checks.front().passed);
   CHECK(count(run).failed == 1);
+}
+
+TEST_CASE("lab files: a store may end while the laboratory keeps it from opening its disk", "[sim][lab]") {
+  const auto crashes = load_scenario(troupe::in_source_tree("tools/lab/scenarios/files-crashes.toml"));
+  REQUIRE(crashes);
+  experiment_options options;
+  options.seed = GENERATE(127678012u, 123292382u);
+  check_all(play(*crashes, options));
 }
 
 } // namespace lab_files_test
