@@ -10,6 +10,7 @@ list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 include(TroupeSettings)
 include(TroupeDependencies)
 include(TroupePrecompiled)
+include(TroupeSchema)
 
 add_subdirectory(messages)
 add_subdirectory(transport)

@@ -17,7 +17,17 @@ foreach(source ${sources})
   add_dependencies(examples_built ${name})
 endforeach()
 
+foreach(name bank rate_limiter orders) # durable actors
+  add_subdirectory(${name})
+  add_dependencies(examples_built ${name})
+endforeach()
+
 enable_testing()
+foreach(scenario bank/partitions orders/crashes)
+  get_filename_component(name ${scenario} DIRECTORY)
+  add_test(NAME "example: ${scenario} holds" COMMAND ${name} lab sweep ${CMAKE_CURRENT_SOURCE_DIR}/${scenario}.toml --seeds 1..20)
+  set_tests_properties("example: ${scenario} holds" PROPERTIES LABELS lab TIMEOUT 240)
+endforeach()
 add_executable(counter_test counter/counter_test.cpp)
 target_link_libraries(counter_test PRIVATE troupe::test)
 add_test(NAME "example: a counter survives crashes" COMMAND counter_test)

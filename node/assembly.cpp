@@ -2,6 +2,7 @@
 #include "node/assembly.hpp"
 
 #include "actors/agreement/agreement_interface.hpp"
+#include "actors/durable/durable_interface.hpp"
 #include "actors/peer/peer_records.hpp"
 #include "actors/runtime/shell/clock.hpp"
 #include "actors/store/memory_record_store.hpp"
@@ -49,6 +50,8 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   const auto& config = with.config;
   auto all = with.data_type ? services_with(agreement::agreement_service(nullptr, with.data_type))
                             : troupe::services();
+  if (!with.kinds.empty())
+    all.push_back(durable::durable_service(with.kinds));
   all.insert(all.end(), with.services.begin(), with.services.end());
   if (const auto problems = check_start(config, all); !problems.empty())
     return unexpected(problems.front());

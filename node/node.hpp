@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/agreement/types/data_types.hpp"
+#include "actors/durable/kind.hpp"
 #include "actors/runtime/service_interface.hpp"
 #include "messages/types/multiaddr.hpp"
 #include "messages/types/time.hpp"
@@ -54,6 +55,9 @@ public:
     std::vector<service> services = {};
     /// What the voting group replicates, if that is a data type of your own (docs/embedding.md).
     std::optional<known_data_type> data_type = std::nullopt;
+    /// Of durable actors: `troupe::kinds<account, order>` (docs/durable-actors.md). durable::actors calls
+    /// them.
+    std::vector<durable::kind> kinds = {};
   };
 
   /// Opens the data directory (or makes a new key), listens, and starts the tree. The error

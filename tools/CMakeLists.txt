@@ -10,21 +10,26 @@ endforeach()
 add_library(troupe_test STATIC ${kit_sources})
 add_library(troupe::test ALIAS troupe_test)
 target_include_directories(troupe_test PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
-target_link_libraries(troupe_test PUBLIC troupe::node PRIVATE tomlplusplus::tomlplusplus)
+target_link_libraries(troupe_test PUBLIC troupe::node PRIVATE tomlplusplus::tomlplusplus Boost::json)
+troupe_schema(troupe_test lab/services/durable/ledger.fbs)
 
-# The `troupe` command line. Everything but main is in a library, so that tests can use it.
+# The `troupe` command line. It is a library, so that tests and the programs of users can have it, too.
 troupe_sources(sources ${CMAKE_CURRENT_SOURCE_DIR})
 list(REMOVE_ITEM sources ${kit_sources})
-list(FILTER sources EXCLUDE REGEX "/(cli/main|bench/cryptopp_addresses)\\.cpp$") # the latter is only compiled by the benchmark
+list(FILTER sources EXCLUDE REGEX "/(cli/troupe|bench/cryptopp_addresses)\\.cpp$") # the latter is only compiled by the benchmark
 add_library(troupe_tools STATIC ${sources})
-target_link_libraries(troupe_tools PUBLIC troupe_test PRIVATE tomlplusplus::tomlplusplus Boost::json OpenSSL::SSL OpenSSL::Crypto)
+add_library(troupe::main ALIAS troupe_tools)
+target_link_libraries(troupe_tools PUBLIC troupe_test
+  PRIVATE tomlplusplus::tomlplusplus Boost::json OpenSSL::SSL OpenSSL::Crypto CLI11::CLI11)
+troupe_schema(troupe_tools bench/counter.fbs)
+set_source_files_properties(cli/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(process/source_tree.cpp PROPERTIES COMPILE_DEFINITIONS TROUPE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 set_source_files_properties(bench/rivals.cpp PROPERTIES COMPILE_DEFINITIONS
   TROUPE_GO_PEER="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/go_peer")
 troupe_precompile(actor troupe_test troupe_tools)
 
-add_library(troupe_main OBJECT cli/main.cpp)
-target_link_libraries(troupe_main PUBLIC troupe_tools PRIVATE CLI11::CLI11)
+add_library(troupe_main OBJECT cli/troupe.cpp)
+target_link_libraries(troupe_main PUBLIC troupe_tools)
 add_executable(troupe)
 target_link_libraries(troupe PRIVATE troupe_main)
 include(TroupeProgramFiles)

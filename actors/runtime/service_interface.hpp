@@ -103,6 +103,9 @@ struct api_route {
   /// request that misspells one of them or gives it two values. It also refuses a parameter that belongs to
   /// another route, except in a GET.
   std::vector<std::string> parameters = {};
+  /// `serve` reads http_request::raw_path, whose segments may have any bytes. Other routes refuse a path with
+  /// %00.
+  bool takes_any_bytes = false;
 };
 
 /// Gets what a service has saved for a snapshot, or why it cannot. Called once, from any thread.

@@ -38,13 +38,15 @@ using http_fields = std::vector<std::pair<std::string, std::string>>;
 
 struct http_request {
   std::string method;                        ///< for HEAD also "GET": the server omits the body
-  std::string path;                          ///< without scheme, host and query; %xx decoded, except for %2F
+  std::string path;                          ///< without scheme, host and query; %xx decoded, but %2F, %00
   http_fields query = {};                    ///< decoded, in order
   http_fields headers = {};                  ///< names in lower case
   std::shared_ptr<http_body> body = nullptr; ///< null if there is none
   /// The last segment of the path with all of %xx decoded, for names that may have any character. In `path`,
   /// %2F may stand for a slash or for itself.
   std::string name = {};
+  /// The path as it was sent, with nothing decoded. A client sends it in place of `path` if it is not empty.
+  std::string raw_path = {};
 
   /// The value of the first field of that name, or "".
   std::string_view header(std::string_view field) const { return find(headers, field); }

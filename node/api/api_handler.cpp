@@ -142,6 +142,8 @@ public:
 private:
   void serve_route(const api_route& route, http_request request, std::string_view path,
                    const http_reply& reply) const {
+    if (!route.takes_any_bytes && request.raw_path.find("%00") != std::string::npos)
+      return reply(http_error(400, "malformed target"));
     auto query = checked_query(std::move(request.query), route, parameters_);
     if (!query)
       return reply(http_error(400, query.error().text));

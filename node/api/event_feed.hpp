@@ -13,7 +13,7 @@ namespace troupe {
 
 class event_feed : public std::enable_shared_from_this<event_feed> {
 public:
-  static constexpr std::size_t readers_max = 32; ///< half of the connections that the server allows
+  static constexpr std::size_t readers_max = 32; ///< each change costs a little for each reader
 
   /// Until a reader takes the event, further ones of the same topic are left out. `topic` is one word, and
   /// there are only a few different ones. Cheap if nobody reads.

@@ -15,8 +15,12 @@ prometheus::ClientMetric client_metric(const metric& from) {
     made.label.push_back({name, value});
   if (from.what == metric::kind::counter)
     made.counter.value = from.value;
-  else
+  else if (from.what == metric::kind::gauge)
     made.gauge.value = from.value;
+  else
+    made.histogram = {from.buckets.empty() ? 0 : from.buckets.back().second, from.value, {}};
+  for (const auto& [bound, count] : from.buckets)
+    made.histogram.bucket.push_back({count, bound});
   return made;
 }
 
@@ -31,8 +35,9 @@ std::string metrics_text(const std::vector<metric>& all) {
       prometheus::MetricFamily made;
       made.name = each.name;
       made.help = each.help;
-      made.type =
-        each.what == metric::kind::counter ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge;
+      made.type = each.what == metric::kind::counter ? prometheus::MetricType::Counter
+                  : each.what == metric::kind::gauge ? prometheus::MetricType::Gauge
+                                                     : prometheus::MetricType::Histogram;
       family = families.insert(families.end(), std::move(made));
     }
     family->metric.push_back(client_metric(each));

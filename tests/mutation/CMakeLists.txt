@@ -54,3 +54,21 @@ troupe_mutation(unrepaired_damage SOURCE actors/chunks/store/chunk_store.cpp
 troupe_mutation(acknowledged_too_early SOURCE actors/chunks/sync/handover.cpp
   FIND "if (fewest_holders(sent, false, now).size() >= copies)" REPLACE "if (fewest_holders(sent, true, now).size() >= copies)"
   SCENARIO uploads-slow-links CHECK acknowledged-readable SEEDS 20)
+troupe_mutation(answer_before_commit SOURCE actors/durable/shard/shard.cpp
+  FIND "if (is_in_memory)" REPLACE "if (is_in_memory || is_change)"
+  SCENARIO durable-crashes CHECK linearizable SEEDS 20)
+troupe_mutation(message_before_commit SOURCE actors/durable/shard/shard.cpp
+  FIND "hold(std::move(messages));" REPLACE "effects_.push(std::move(messages));"
+  SCENARIO durable-crashes CHECK exactly-once SEEDS 50)
+troupe_mutation(epoch_unchecked SOURCE actors/durable/store/local_store.cpp
+  FIND "is_current(lease_of(each.shard), each.epoch)" REPLACE "true"
+  SCENARIO durable-takeovers CHECK linearizable SEEDS 20)
+troupe_mutation(read_without_epoch SOURCE actors/durable/shard/shard.cpp
+  FIND "if (is_in_memory)" REPLACE "if (is_in_memory || (!is_change && call.request->idempotency_key.empty()))"
+  SCENARIO durable-takeovers CHECK linearizable SEEDS 50)
+troupe_mutation(repeats_undetected SOURCE actors/durable/shard/dispatcher.cpp
+  FIND "first != kept.answers.end()" REPLACE "first != kept.answers.end() && has_key"
+  SCENARIO durable-crashes CHECK exactly-once SEEDS 20)
+troupe_mutation(idempotency_key_ignored SOURCE actors/durable/shard/dispatcher.cpp
+  FIND "first != kept.answers.end()" REPLACE "first != kept.answers.end() && !has_key"
+  SCENARIO durable-crashes CHECK exactly-once SEEDS 20)

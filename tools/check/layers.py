@@ -17,6 +17,8 @@ MAY_SEE = {
     "tools": {"messages", "transport", "actors", "node", "tools"},
     "examples": set(),  # only the public headers, <troupe/...>
 }
+COMPLETION = "messages/types/completion_asio.hpp"  # completion tokens for embedders; it does no I/O
+LMDB_STORES = ("actors/store/lmdb_record_store.cpp", "actors/durable/store/embedded_store.cpp")
 LAYERS = {"messages", "transport", "actors", "node", "tools", "tests"}
 CAF_SEAM = re.compile(r"^actors/.*(_actor\.[ch]pp|_interface\.hpp|_(service|console|facade|routes)\.cpp)$|^actors/runtime/shell/")
 SHELL = re.compile(r"(_actor\.hpp|_interface\.hpp)$|^actors/runtime/shell/")
@@ -80,10 +82,10 @@ def asio_include(sources):
     for source in sources:
         if not source.is_cpp or source.under("tests/"):
             continue
-        if source.under("transport/") and source.path.endswith((".cpp", "_asio.hpp")):
+        if source.path == COMPLETION or (source.under("transport/") and source.path.endswith((".cpp", "_asio.hpp"))):
             continue
         for line, target, _ in source.includes():
-            if target.startswith(("boost/asio", "boost/beast")) or target.endswith("_asio.hpp"):
+            if target.startswith(("boost/asio", "boost/beast")) or (target.endswith("_asio.hpp") and target != COMPLETION):
                 yield Finding(source.path, line, "asio-include", f"'{target}' belongs into transport .cpp or *_asio.hpp")
 
 
@@ -100,11 +102,11 @@ def foreign_actor(sources):
 
 def lmdb_include(sources):
     for source in sources:
-        if not source.is_cpp or source.path == "actors/store/lmdb_record_store.cpp":
+        if not source.is_cpp or source.path in LMDB_STORES:
             continue
         for line, target, _ in source.includes():
             if target == "lmdb.h":
-                yield Finding(source.path, line, "lmdb-include", "lmdb.h belongs into actors/store/lmdb_record_store.cpp")
+                yield Finding(source.path, line, "lmdb-include", "lmdb.h belongs into " + " or ".join(LMDB_STORES))
 
 
 def erasure_include(sources):

@@ -93,6 +93,25 @@ void add_cluster_bench(CLI::App& bench, action& chosen) {
   member->callback([&chosen, port] { chosen = [port] { return run_bench_cluster_member(*port); }; });
 }
 
+void add_durable_bench(CLI::App& bench, std::function<int()>& chosen) {
+  auto options = std::make_shared<durable_bench_options>();
+  auto* command = bench.add_subcommand("durable", "calls of durable actors, over HTTP and within a process");
+  command->add_flag("--json", options->json, "print JSON only");
+  command->add_flag("--rivals", options->rivals,
+                    "measure workerd and Restate in the same run; npm installs them");
+  command->add_option("--seconds", options->seconds, "time of each run")
+    ->check(CLI::Range(0.1, 60.0))
+    ->capture_default_str();
+  command->add_option("--keys", options->keys, "actors in the runs with many; over HTTP at most 10,000")
+    ->check(CLI::Range(1, 100'000'000))
+    ->capture_default_str();
+  command->callback([&chosen, options] { chosen = [options] { return run_bench_durable(*options); }; });
+  auto folder = std::make_shared<std::string>();
+  auto* node = bench.add_subcommand("durable-node", "")->group("");
+  node->add_option("folder", *folder)->required();
+  node->callback([&chosen, folder] { chosen = [folder] { return run_bench_durable_node(*folder); }; });
+}
+
 } // namespace
 
 void add_bench(CLI::App& app, std::function<int()>& chosen) {
@@ -153,6 +172,7 @@ void add_bench(CLI::App& app, std::function<int()>& chosen) {
   add_overlay_bench(*bench, chosen);
   add_chunks_bench(*bench, chosen);
   add_cluster_bench(*bench, chosen);
+  add_durable_bench(*bench, chosen);
   auto* listener = bench->add_subcommand("link-listener", "")->group("");
   listener->callback([&chosen] { chosen = [] { return run_bench_link_listener(); }; });
 }

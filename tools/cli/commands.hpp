@@ -206,6 +206,15 @@ struct chunks_bench_options {
   std::size_t nodes = 150;       ///< that retrieve chunks from each other
 };
 int run_bench_chunks(const chunks_bench_options& options);
+struct durable_bench_options {
+  bool json = false;
+  bool rivals = false; ///< also measure workerd and Restate
+  double seconds = 3;  ///< of each run
+  std::size_t keys = 10'000;
+};
+int run_bench_durable(const durable_bench_options& options);
+/// A process of this benchmark. It runs until its standard input ends.
+int run_bench_durable_node(const std::string& folder);
 struct cluster_bench_options {
   bool json = false;
   unsigned samples = 5;

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The `troupe` command line: names, flags and help texts. The functions behind them are
 // declared in commands.hpp.
+#include "node/program.hpp"
 #include "node/runtime.hpp"
 #include "node/version.hpp"
 #include "tools/cli/bench_flags.hpp"
 #include "tools/cli/cluster_flags.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/completion.hpp"
+#include "tools/cli/durable_flags.hpp"
 #include "tools/cli/file_flags.hpp"
 #include "tools/cli/flag_values.hpp"
 #include "tools/cli/lab_flags.hpp"
@@ -310,11 +312,12 @@ int explain(const CLI::App& app, const CLI::ParseError& error) {
 }
 
 int run(int argc, char** argv) {
-  CLI::App app{"troupe: an actor-model distributed runtime", "troupe"};
+  CLI::App app{"troupe: an actor-model distributed runtime", program_name()};
   app.require_subcommand(1);
   app.set_version_flag("--version", troupe::program_version());
   action chosen;
   add_node(app, chosen);
+  add_durable(app, chosen);
   add_demo(app, chosen);
   add_testbed(app, chosen);
   add_keygen(app, chosen);
@@ -339,7 +342,7 @@ int run(int argc, char** argv) {
     return exit_ok;
   }
   if (!first.empty() && first.front() != '-' && !knows(app, first)) {
-    complain(fmt::format("there is no command '{}' (see troupe --help)", first));
+    complain(fmt::format("there is no command '{}' (see {} --help)", first, program_name()));
     return exit_usage;
   }
   try {
@@ -366,9 +369,10 @@ int printed(int code) {
 } // namespace
 } // namespace troupe::cli
 
-int main(int argc, char** argv) {
+int troupe::main(int argc, char** argv, program additions) {
   using namespace troupe::cli;
-  troupe::protect_process();
+  protect_process();
+  set_program(std::move(additions), argv[0]);
   int code = exit_failed;
   try {
     code = run(argc, argv);

@@ -13,7 +13,7 @@ install(TARGETS troupe_wire ${layers} EXPORT troupe-static
   ARCHIVE COMPONENT development INCLUDES DESTINATION ${include_paths})
 install(TARGETS troupe_shared EXPORT troupe-shared
   LIBRARY COMPONENT library NAMELINK_COMPONENT development INCLUDES DESTINATION ${include_paths})
-install(TARGETS troupe_test ARCHIVE COMPONENT development) # troupe-config.cmake makes its target
+install(TARGETS troupe_test troupe_tools ARCHIVE COMPONENT development) # troupe-config.cmake makes their targets
 foreach(export troupe-static troupe-shared)
   install(EXPORT ${export} NAMESPACE troupe:: DESTINATION ${package} COMPONENT development)
 endforeach()
@@ -25,7 +25,7 @@ install(DIRECTORY messages transport actors node ${PROJECT_BINARY_DIR}/generated
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupe-config-version.cmake COMPATIBILITY SameMinorVersion)
 set(cmake_files ${PROJECT_SOURCE_DIR}/tools/cmake)
 install(FILES ${cmake_files}/troupe-config.cmake ${cmake_files}/FindTroupeLibraries.cmake ${cmake_files}/FindCAF.cmake
-  ${PROJECT_BINARY_DIR}/troupe-config-version.cmake DESTINATION ${package} COMPONENT development)
+  ${cmake_files}/TroupeSchema.cmake ${PROJECT_BINARY_DIR}/troupe-config-version.cmake DESTINATION ${package} COMPONENT development)
 file(RELATIVE_PATH to_prefix /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 foreach(name troupe troupe-static troupe-test)
   configure_file(${cmake_files}/${name}.pc.in ${PROJECT_BINARY_DIR}/${name}.pc @ONLY)
@@ -61,7 +61,7 @@ set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA ${PROJECT_BINARY_DIR}/conffiles
   ${PROJECT_SOURCE_DIR}/tools/systemd/postinst ${PROJECT_SOURCE_DIR}/tools/systemd/prerm)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS procps) # kill, for `systemctl reload`
 # Programs link the same libraries as troupe, and find some of them with pkg-config.
-file(STRINGS tools/packages.txt needed REGEX "^build (pkg-config|.+-dev)$")
+file(STRINGS tools/packages.txt needed REGEX "^build (pkg-config|flatbuffers-compiler|.+-dev)$")
 list(TRANSFORM needed REPLACE "^build " "")
 list(JOIN needed ", " needed)
 string(REPLACE "|" " | " needed "${needed}")

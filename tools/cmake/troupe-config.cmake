@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# For find_package(troupe): defines troupe::node and troupe::test. The libraries are static unless BUILD_SHARED_LIBS is on.
+# For find_package(troupe): defines troupe::node, troupe::test, troupe::main and troupe_schema(). The libraries are static unless
+# BUILD_SHARED_LIBS is on.
 include(CMakeFindDependencyMacro)
 
 # In a function, so that the caller keeps its variables, such as CMAKE_MODULE_PATH and Boost_LIBRARIES.
@@ -24,4 +25,8 @@ endif()
 # One static library fits both kinds of troupe::node, which an exported target cannot express.
 add_library(troupe::test STATIC IMPORTED)
 set_target_properties(troupe::test PROPERTIES IMPORTED_LOCATION ${CMAKE_CURRENT_LIST_DIR}/../../libtroupe_test.a
-  INTERFACE_LINK_LIBRARIES "troupe::node;tomlplusplus::tomlplusplus")
+  INTERFACE_LINK_LIBRARIES "troupe::node;tomlplusplus::tomlplusplus;Boost::json")
+add_library(troupe::main STATIC IMPORTED)
+set_target_properties(troupe::main PROPERTIES IMPORTED_LOCATION ${CMAKE_CURRENT_LIST_DIR}/../../libtroupe_tools.a
+  INTERFACE_LINK_LIBRARIES "troupe::test;OpenSSL::SSL;OpenSSL::Crypto")
+include(${CMAKE_CURRENT_LIST_DIR}/TroupeSchema.cmake)

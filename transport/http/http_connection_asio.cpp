@@ -179,6 +179,7 @@ void http_connection::header_read() {
   asked_.path = std::move(target->path);
   asked_.query = std::move(target->query);
   asked_.name = std::move(target->name);
+  asked_.raw_path = std::move(target->raw_path);
   for (const auto& field : request) {
     std::string name{view(field.name_string())};
     std::ranges::transform(name, name.begin(), [](char each) {
@@ -248,8 +249,9 @@ void http_connection::read_piece(std::uint64_t number, take_piece take) {
 
 void http_connection::read_some() {
   reading_ = true;
-  buffer_.reserve(piece_bytes); // otherwise Beast reads small pieces
-  piece_.resize(piece_bytes);
+  piece_.resize(
+    std::min<std::uint64_t>(piece_bytes, parser_->content_length_remaining().value_or(piece_bytes)));
+  buffer_.reserve(piece_.size()); // otherwise Beast reads small pieces
   parser_->get().body() = {piece_.data(), piece_.size(), true};
   http::async_read_some(socket_, buffer_, *parser_,
                         done([this](error_code failed, std::size_t) { piece_read(failed); }));

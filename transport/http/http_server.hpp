@@ -13,7 +13,7 @@
 namespace troupe::transport {
 
 struct http_limits {
-  std::size_t connections = 64;        ///< a further one replaces the one that has been idle for longest
+  std::size_t connections = 2'048;     ///< a further one replaces the one that has been idle for longest
   std::uint32_t header_bytes = 32'768; ///< browsers send the cookies of all servers on localhost
   /// Of the largest request, unless its handler allows more. A larger one is refused with 413.
   std::uint64_t body_bytes = 64u << 20;

@@ -27,10 +27,12 @@ std::optional<std::string> decoded_path(std::string_view text, std::string_view 
       continue;
     }
     const auto letter = escaped(text, i);
-    if (!letter || *letter == '\0')
+    if (!letter)
       return std::nullopt;
     if (*letter == '/')
       path += slash;
+    else if (*letter == '\0') // it would cut the name of a file short
+      path += "%00";
     else
       path += *letter;
     i += 2;
@@ -107,6 +109,7 @@ std::optional<request_target> parse_target(std::string_view target) {
     return std::nullopt;
   parts.path = path->empty() ? "/" : std::move(*path);
   parts.name = decoded_path(escaped_path.substr(escaped_path.rfind('/') + 1), "/").value_or("");
+  parts.raw_path = escaped_path;
   parts.query = parse_query(target.substr(std::min(end + 1, target.size())));
   return parts;
 }
@@ -115,6 +118,8 @@ std::string target_of(const http_request& request) {
   auto target = encoded(request.path, "-._~/:@!$&'()*+,;=");
   for (std::size_t at = 0; (at = target.find("%252F", at)) != target.npos;)
     target.erase(at + 1, 2); // an encoded slash is encoded already
+  if (!request.raw_path.empty())
+    target = request.raw_path;
   char before = '?';
   for (const auto& [name, value] : request.query) {
     target += before + encoded(name, "-._~") + '=' + encoded(value, "-._~");

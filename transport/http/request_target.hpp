@@ -11,7 +11,8 @@ struct request_target {
   std::string authority; ///< "host:port" if the target is a whole URL, as sent to a proxy; else empty
   std::string path;      ///< as in http_request
   http_fields query = {};
-  std::string name = {}; ///< as in http_request
+  std::string name = {};     ///< as in http_request
+  std::string raw_path = {}; ///< likewise
 };
 
 /// Nothing if it is malformed. `*` has itself as its path.

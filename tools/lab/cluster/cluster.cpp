@@ -4,6 +4,7 @@
 #include "actors/agreement/checkpoint/checkpoint_records.hpp"
 #include "actors/store/promise_log.hpp"
 #include "tools/lab/services/agreement/stored_promise.hpp"
+#include "tools/lab/services/durable/actor_database.hpp"
 #include "tools/lab/services/services.hpp"
 
 #include <algorithm>
@@ -16,7 +17,8 @@ constexpr duration look_every = std::chrono::milliseconds{10};
 } // namespace
 
 cluster::cluster(cluster_options options)
-  : options_(std::move(options)), directory_(options_.nodes), nodes_(options_.what->nodes) {
+  : options_(std::move(options)), directory_(options_.nodes),
+    database_(std::make_shared<actor_database>(options_.at->clock())), nodes_(options_.what->nodes) {
   for (node_index i = 0; i < options_.what->voters_at_start(); ++i)
     voters_.insert(i);
   for (const auto& role : options_.what->roles)
@@ -81,6 +83,7 @@ expected<std::unique_ptr<node_life>, explained> cluster::born(node_index i) {
   life.at = options_.at;
   life.nodes = directory_;
   life.digests = digests_;
+  life.database = database_;
   life.port = node.port;
   life.storage = node.storage;
   life.faults = node.faults;

@@ -71,6 +71,7 @@ public:
   record_faults& faults(node_index i) { return *nodes_[i].faults; }
   void tell(const observation& what) { options_.tell->saw(what); }
   venue& at() const { return *options_.at; }
+  const std::shared_ptr<actor_database>& database() const { return database_; }
 
   /// The digests that the node would find as delivered after a restart. Empty if its disk cannot be read.
   std::map<slot, digest> stored(node_index i) const;
@@ -99,6 +100,7 @@ private:
   cluster_options options_;
   std::shared_ptr<directory> directory_;
   std::shared_ptr<slot_digests> digests_ = std::make_shared<slot_digests>();
+  std::shared_ptr<actor_database> database_;
   std::set<node_index> voters_;
   std::vector<machine> nodes_;
 };

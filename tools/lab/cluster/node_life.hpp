@@ -77,6 +77,8 @@ constexpr std::string_view crashing_role = "crashing-input";
 /// The text of exceptions that the laboratory injects.
 constexpr std::string_view injected_text = "injected crash";
 
+class actor_database;
+
 struct life_options {
   node_index self = 0;
   node_context context{nullptr, nullptr, random_stream{0}, ""};
@@ -102,6 +104,7 @@ struct life_options {
   /// For faulty nodes that run as in production: changes the lane of a service. Null: no change.
   std::function<peer::lane_spec(peer::lane_spec, const peer::peers_handle&)> spoil = nullptr;
   std::optional<known_data_type> data_type = std::nullopt; ///< one that a user of the test kit brings
+  std::shared_ptr<actor_database> database = nullptr;      ///< of the durable actors of all nodes
 };
 
 class node_life {

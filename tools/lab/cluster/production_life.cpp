@@ -2,6 +2,7 @@
 // A node as in production (node/tree/node_tree.cpp) with the laboratory's network, disk and clock.
 #include "actors/agreement/agreement_interface.hpp"
 #include "actors/agreement/checkpoint/recovery.hpp"
+#include "actors/durable/durable_interface.hpp"
 #include "actors/store/promise_log.hpp"
 #include "node/services.hpp"
 #include "node/tree/node_tree.hpp"
@@ -245,6 +246,9 @@ private:
       apply(options_.tuned, how);
     };
     auto all = services_with(agreement::agreement_service(adjust, options_.data_type));
+    // That of the program would have a store of its own, and run real tasks. The workload "calls" adds
+    // another one.
+    std::erase_if(all, [](const service& each) { return each.name == durable::service_name; });
     all.insert(all.end(), options_.services.begin(), options_.services.end());
     auto services = make_services(all, links, options_.settings, stored);
     if (!services)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/result/replay_line.hpp"
 
+#include "node/program.hpp"
 #include "tools/lab/result/results_json.hpp"
 #include "tools/testkit/shell_word.hpp"
 
@@ -17,10 +18,11 @@ std::string replay_line(const run_record& run) {
   const auto file = shell_word(run.scenario_file.empty() ? run.scenario : run.scenario_file);
   const auto revision = run.revision.substr(0, revision_digits);
   const auto suffix = revision.empty() ? "" : fmt::format("  # (rev {})", revision);
+  const auto command = shell_word(program_path());
   if (run.mode != run_mode::sim)
-    return fmt::format("troupe lab run {} --mode {} --seed {}{}", file, mode_name(run.mode), run.seed,
+    return fmt::format("{} lab run {} --mode {} --seed {}{}", command, file, mode_name(run.mode), run.seed,
                        suffix);
-  return fmt::format("troupe lab replay {} --seed {}{}", file, run.seed, suffix);
+  return fmt::format("{} lab replay {} --seed {}{}", command, file, run.seed, suffix);
 }
 
 } // namespace troupe::lab

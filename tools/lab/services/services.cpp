@@ -4,6 +4,7 @@
 #include "tools/lab/check/node_checks.hpp"
 #include "tools/lab/services/agreement/agreement.hpp"
 #include "tools/lab/services/chunks/chunks.hpp"
+#include "tools/lab/services/durable/durable.hpp"
 #include "tools/lab/services/files/files.hpp"
 #include "tools/lab/services/gossip/gossip.hpp"
 #include "tools/lab/services/overlay/overlay.hpp"
@@ -29,6 +30,7 @@ const service_tables& services() {
     for (const auto add : listed)
       add(all);
     add_node_checks(all);
+    add_durable(all); // last, as it refuses checks of the program whose names are taken
     std::ranges::stable_partition(all.checks, &check_kind::in_groups);
     return all;
   }();

@@ -8,6 +8,7 @@
 #include "messages/types/expected.hpp"
 #include "tools/lab/scenario/scenario.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -53,7 +54,7 @@ struct workload_kind {
 struct check_kind {
   std::string_view name;
   std::string_view says; ///< description, as in docs/lab/scenario.md
-  std::unique_ptr<check> (*make)();
+  std::function<std::unique_ptr<check>()> make;
   bool in_groups = true; ///< false: only used if a scenario names it
 };
 

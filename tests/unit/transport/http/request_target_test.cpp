@@ -26,7 +26,7 @@ TEST_CASE("request target: the name at its end is decoded exactly once", "[unit]
 }
 
 TEST_CASE("request target: malformed ones are refused", "[unit][http]") {
-  for (const auto* malformed : {"", "livez", "http://", "http:///x", "/%", "/%4", "/%zz", "/%00"}) {
+  for (const auto* malformed : {"", "livez", "http://", "http:///x", "/%", "/%4", "/%zz"}) {
     INFO(malformed);
     CHECK_FALSE(parse_target(malformed));
   }

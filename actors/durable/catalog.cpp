@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/catalog.hpp"
+
+#include "actors/durable/json/table_schema.hpp"
+#include "actors/durable/lease_keeper.hpp"
+#include "actors/durable/limits.hpp"
+#include "actors/durable/message.hpp"
+#include "messages/codec/utf8.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+namespace troupe::durable {
+namespace {
+
+/// In place of its table, so that the table of a state can get another name.
+constexpr auto state_root = "(state)";
+
+std::string root_of(const std::string& path) {
+  return path.substr(0, path.find('/'));
+}
+
+/// The tables whose bytes the store may hold for this kind.
+expected<kind_record, explained> layout_of(const kind& of) {
+  std::map<std::string, std::string_view> tables;
+  for (const auto& handler : of.handlers)
+    for (const auto table : {handler.table, handler.answer_table})
+      tables.emplace(table, table);
+  for (const auto& runner : of.tasks)
+    tables.emplace(runner.table, runner.table);
+  if (of.is_stored())
+    tables.emplace(state_root, of.state_table);
+  kind_record layout{of.version};
+  for (const auto& [root, table] : tables) {
+    if (table == done_table || table == refusal_table)
+      continue;
+    const auto schema = find_table(table);
+    if (!schema)
+      return unexpected(explained{fmt::format(
+        "the schema of {} is not in this program (make its header with troupe_schema() in CMake)", table)});
+    layout.fields[root] = {"table", std::string{table}};
+    if (const auto added = add_layout(*schema, root, layout); !added)
+      return unexpected(added.error());
+  }
+  return layout;
+}
+
+/// Returns what the store is to remember: also the tables that the program no longer uses, as they may come
+/// back.
+expected<kind_record, explained> merged(const kind& of, const kind_record& before, kind_record now) {
+  const auto refuse = [&](const std::string& why) {
+    return unexpected(explained{fmt::format("the kind {} does not fit its stored actors: {}", of.name, why)});
+  };
+  if (before.version > now.version)
+    return refuse(fmt::format("they have version {}, and this program has {} (use the newer program)",
+                              before.version, now.version));
+  if (before.fields.contains(state_root) && !of.is_stored())
+    return refuse("they have a state, and the kind has none any more (give the kind another name)");
+  for (const auto& [path, field] : now.fields)
+    if (before.version == now.version && before.fields.contains(root_of(path)) &&
+        !before.fields.contains(path))
+      return refuse(
+        fmt::format("{} is new (write `static constexpr unsigned version = {};` in the kind, so that "
+                    "older programs cannot drop the field)",
+                    field.name, now.version + 1));
+  auto all = now;
+  for (const auto& [path, field] : before.fields) {
+    const auto same = now.fields.find(path);
+    if (now.fields.contains(root_of(path)) && (same == now.fields.end() || same->second.type != field.type))
+      return refuse(
+        fmt::format("{} was removed or moved, or has another type or default (put it back, and add new "
+                    "fields at the end of the table)",
+                    field.name));
+    all.fields.emplace(path, field);
+  }
+  // Two fields of one type that have changed places would pass for renamed ones.
+  for (const auto& [path, field] : before.fields)
+    if (all.fields.at(path).name != field.name && path != root_of(path))
+      for (const auto& [other_path, other] : now.fields)
+        if (other.name == field.name &&
+            other_path.substr(0, other_path.rfind('/')) == path.substr(0, path.rfind('/')))
+          return refuse(fmt::format("{} was moved (put it back, and add new fields at the end of the table)",
+                                    field.name));
+  return all;
+}
+
+bool is_kind_name(std::string_view name) {
+  const auto is_letter = [](char each) {
+    return (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z');
+  };
+  return !name.empty() && name.size() <= kind_name_max && is_letter(name.front()) &&
+         name != dead_letters_segment && std::ranges::all_of(name, [&](char each) {
+           return is_letter(each) || (each >= '0' && each <= '9') || each == '_' || each == '-';
+         });
+}
+
+} // namespace
+
+expected<void, explained> check_kinds(const std::vector<kind>& kinds) {
+  std::set<std::string_view> names;
+  for (const auto& each : kinds) {
+    if (!is_kind_name(each.name))
+      return unexpected(
+        explained{fmt::format("a kind cannot be called '{}' (use up to {} letters, digits, '-' and '_', "
+                              "with a letter first)",
+                              printable(each.name), kind_name_max)});
+    if (!names.insert(each.name).second)
+      return unexpected(explained{fmt::format("two kinds are called {} (rename one)", each.name)});
+    std::set<std::string_view> messages;
+    for (const auto& handler : each.handlers)
+      if (!messages.insert(short_name_of(handler.table)).second)
+        return unexpected(
+          explained{fmt::format("the kind {} takes two messages that are called {} (rename one)", each.name,
+                                short_name_of(handler.table))});
+    if (const auto layout = layout_of(each); !layout)
+      return unexpected(layout.error());
+  }
+  return {};
+}
+
+expected<void, explained> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
+                                      const std::string& owner) {
+  const auto unusable = [](std::string_view why) {
+    return unexpected(
+      explained{fmt::format("the versions of the durable actors cannot be checked: {}", why)});
+  };
+  shard_commit entries{catalog_shard};
+  for (const auto& each : kinds) {
+    const std::string key{each.name};
+    const auto loaded = store.load(catalog_shard, {&key, 1});
+    if (!loaded)
+      return unusable(describe(loaded.error()));
+    const auto& value = loaded->front();
+    const auto before = value ? decode<kind_record>(*value) : kind_record{};
+    if (!before)
+      return unusable("their record is damaged (restore a backup)");
+    const auto now = merged(each, *before, *layout_of(each));
+    if (!now)
+      return unexpected(now.error());
+    if (encode(*now) != value)
+      entries.changes[key] = encode(*now);
+  }
+  if (entries.changes.empty())
+    return {};
+  const auto name = lease_of(catalog_shard);
+  const auto claimed = store.claim(owner, {&name, 1}, lease_term);
+  if (!claimed)
+    return unusable(describe(claimed.error()));
+  entries.epoch = claimed->front().epoch;
+  const auto outcome = store.commit({&entries, 1}).front();
+  static_cast<void>(store.release(owner, {&name, 1})); // otherwise it expires
+  if (outcome != commit_outcome::done)
+    return unusable(outcome == commit_outcome::no_space ? "the disk is full"
+                                                        : "the store does not take them");
+  return {};
+}
+
+} // namespace troupe::durable

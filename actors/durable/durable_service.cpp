@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The service itself: settings, the store, metrics, and the way of a call to its shard.
+#include "actors/durable/worker_interface.hpp"
+
+#include "actors/durable/catalog.hpp"
+#include "actors/durable/limits.hpp"
+#include "actors/durable/store/embedded_store.hpp"
+#include "actors/durable/store/memory_store.hpp"
+#include "actors/runtime/trace/active_trace.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+/// For metrics, by call_errc.
+constexpr std::array outcome_names{"answered", "refused",   "failed",     "not_found",
+                                   "invalid",  "too_large", "key_reused", "overloaded",
+                                   "no_space", "timed_out", "unavailable"};
+
+std::vector<metric> metrics_of(const worker& service) {
+  shard_status sum;
+  std::uint64_t held = 0;
+  std::uint64_t turns = 0;
+  std::uint64_t failed_turns = 0;
+  for (auto& board : service.boards) {
+    const std::scoped_lock lock{board.guard};
+    held += board.status.epoch != 0 ? 1 : 0;
+    turns += board.turns;
+    failed_turns += board.failed_turns;
+    sum.loaded += board.status.loaded;
+    sum.messages += board.status.messages;
+    sum.tasks += board.status.tasks;
+    sum.dead_letters += board.status.dead_letters;
+  }
+  const auto& counters = service.counters;
+  std::vector<metric> all{
+    gauge("shards", "shards whose lease this node holds", held),
+    gauge("loaded_actors", "actors in memory", sum.loaded),
+    gauge("waiting_messages", "messages between actors that have no receipt yet", sum.messages),
+    gauge("waiting_tasks", "tasks that run or wait", sum.tasks),
+    gauge("dead_letters", "dead letters in the store", sum.dead_letters),
+    gauge("waiting_call_bytes", "memory of the calls that have no answer yet",
+          service.calls->waiting_bytes()),
+    counter("turns_total", "messages that handlers were given", turns),
+    counter("undone_turns_total", "turns whose handler has refused or thrown", failed_turns),
+    counter("blocked_handlers_total", "handlers that have run for more than a second",
+            counters.blocked_handlers),
+    counter("failed_commits_total", "commits that a shard could not count on", counters.failed_commits),
+    counters.call_seconds.as_metric("call_seconds", "time from a call to its answer"),
+    counters.commit_seconds.as_metric("commit_seconds", "time that a commit takes in the store"),
+    counters.commit_records.as_metric("commit_records", "records that one commit writes or erases")};
+  for (std::size_t i = 0; i < outcome_names.size(); ++i)
+    all.push_back(counter("calls_total", "calls by how they ended", counters.calls.at(i),
+                          {{"outcome", outcome_names.at(i)}}));
+  return all;
+}
+
+/// The worker owns these functions, so it outlives them.
+open_calls::outlets outlets_of(const worker& service) {
+  return {[&service](shard_id shard, attempt call) { post(service.shards[shard], std::move(call)); },
+          [&service](time_point at) {
+            const trace_scope none{{}};
+            post(service.keeper, deadline_added{at});
+          },
+          [&service](const open_calls::callback& done, call_outcome outcome, time_point begun) {
+            const auto& context = service.links.context;
+            ++service.counters.calls.at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
+            service.counters.call_seconds.add(in_seconds(context.clock->now() - begun));
+            run_guarded(context, [&] { done(std::move(outcome)); });
+          }};
+}
+
+expected<std::shared_ptr<actor_store>, explained> open_store(const std::vector<kind>& kinds,
+                                                             const service_links& links,
+                                                             const stored_state& state,
+                                                             const std::string& owner) {
+  if (state.directory == nullptr)
+    return std::make_shared<memory_store>(links.context.clock);
+  return open_embedded_store(state.directory->path() / embedded_store_folder, links.context.clock)
+    .and_then([&](const std::shared_ptr<actor_store>& opened) {
+      return enter_kinds(kinds, *opened, owner).map([&] { return opened; });
+    });
+}
+
+expected<std::optional<service_parts>, explained>
+make_parts(const std::vector<kind>& kinds, const std::optional<simulation>& simulated,
+           const service_links& links, const section_values& with, const stored_state& state) {
+  const auto session = links.context.rng.split("durable session").next();
+  const auto owner = fmt::format("{}-{:016x}", links.context.name, session);
+  auto records = simulated ? simulated->store : open_store(kinds, links, state, owner);
+  if (!records)
+    return unexpected(records.error());
+  const auto shards = simulated ? simulated->shards : shard_count;
+  const shard_options options{0, shards, session,
+                              simulated ? simulated->loaded_max : with.number("loaded_max") / shards,
+                              std::chrono::seconds{with.number("idle_s")}};
+  const std::shared_ptr<worker> service{
+    new worker{links, kinds, *std::move(records), simulated, owner, options, with.number("task_threads")}};
+  const auto address = [&]<class Handle>(Handle& of, const std::string& name) {
+    of = spawn_proxy<Handle>(*links.system, links.context.named("durable-" + name + "-address"));
+  };
+  address(service->store, "store");
+  address(service->keeper, "leases");
+  for (std::size_t id = 0; id < shards; ++id)
+    address(service->shards.emplace_back(), fmt::format("shard-{}", id));
+  service->calls = std::make_unique<open_calls>(shards, session, outlets_of(*service));
+
+  service_parts parts;
+  parts.supervision.plan = strategy::rest_for_one; // a new keeper gives all shards new leases
+  parts.children = {make_store(service), make_shards(service), make_keeper(service)};
+  parts.save = save_json([] { return "{}"; }); // the store has the state
+  parts.metrics = [service] { return metrics_of(*service); };
+  parts.routes = durable_routes(service);
+  parts.handles = worker_pointer{service};
+  return parts;
+}
+
+} // namespace
+
+void worker::refuse(call_error error, open_calls::callback done) const {
+  ++counters.calls.at(static_cast<std::size_t>(error.code));
+  // Not at once, as a callback that calls again would never return. It also runs if the message is dropped.
+  std::shared_ptr<void> at_its_end{nullptr, [context = links.context, error, done](void*) {
+                                     run_guarded(context, [&] { done(unexpected(error)); });
+                                   }};
+  post(links.caller, resume{[last = std::move(at_its_end)] {}});
+}
+
+void worker::call(shard_id shard, call_request request, duration timeout, open_calls::callback done) const {
+  request.message.trace = current_trace().context;
+  if (auto started = calls->start(shard, std::move(request), links.context.clock->now(), timeout, done);
+      !started)
+    refuse(std::move(started.error()), std::move(done));
+}
+
+void worker::call(call_request request, duration timeout, open_calls::callback done) const {
+  const auto& message = request.message;
+  const auto invalid = [&](call_errc code, std::string text) {
+    refuse({code, std::move(text)}, std::move(done));
+  };
+  if (request.asks == call_request::action::handle)
+    if (auto handler = find_handler(kinds, message); !handler)
+      return refuse(std::move(handler.error()), std::move(done));
+  if (message.to.key.empty() || message.to.key.size() > key_max)
+    return invalid(call_errc::invalid,
+                   fmt::format("a key has 1 to {} bytes, not {}", key_max, message.to.key.size()));
+  if (request.idempotency_key.size() > tag_max)
+    return invalid(call_errc::invalid, fmt::format("an idempotency key has at most {} bytes", tag_max));
+  if (timeout <= duration::zero() || timeout > call_timeout_max)
+    return invalid(call_errc::invalid, "the timeout must be more than 0, and at most an hour");
+  if (message.body.size() > message_max)
+    return invalid(call_errc::too_large, fmt::format("the message has {} bytes, but the limit is {}",
+                                                     message.body.size(), message_max));
+  const auto shard = shard_of(message.to, shards.size());
+  call(shard, std::move(request), timeout, std::move(done));
+}
+
+service durable_service(std::vector<kind> kinds, std::optional<simulation> simulated) {
+  using number = std::uint64_t;
+  service durable{
+    service_name,
+    {setting{"loaded_max", "stored actors that stay in memory", number{100'000}}.range(shard_count,
+                                                                                       1'000'000'000),
+     setting{"idle_s", "seconds after which an actor without messages leaves the memory", number{300}}.range(
+       1, 31'536'000),
+     setting{"task_threads", "tasks that run at the same time", number{16}}.range(1, 1'024)},
+    [kinds, simulated](const service_links& links, const section_values& with, const stored_state& state) {
+      return make_parts(kinds, simulated, links, with, state);
+    }};
+  durable.check = [kinds](const section_values&) { return check_kinds(kinds); };
+  return durable;
+}
+
+} // namespace troupe::durable

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/open_calls.hpp"
+
+#include "actors/durable/limits.hpp"
+
+namespace troupe::durable {
+namespace {
+
+std::size_t memory_of(const call_request& request) {
+  constexpr std::size_t overhead = 1024; // with the keys, the callback and the message to the shard
+  return overhead + request.message.body.size();
+}
+
+const call_error& closed_error() {
+  static const call_error error{call_errc::unavailable, "the durable actors of this node are not running"};
+  return error;
+}
+
+} // namespace
+
+attempt open_calls::attempt_of(const lane& to, std::uint64_t number) const {
+  const auto& call = to.calls.at(number);
+  return {call.request, session_, number, to.calls.begin()->first, call.deadline, to.run};
+}
+
+expected<void, call_error> open_calls::start(shard_id shard, call_request request, time_point now,
+                                             duration timeout, callback& done) {
+  const auto size = memory_of(request);
+  auto shared = std::make_shared<const call_request>(std::move(request));
+  auto& to = lanes_.at(shard);
+  std::unique_lock lock{to.guard};
+  if (is_closed_) // under the lock, so that set_closed() misses no call
+    return unexpected(closed_error());
+  if (to.calls.size() >= shard_calls_max || bytes_ + size > waiting_bytes_max)
+    return unexpected(call_error{call_errc::overloaded, "too many calls wait: try again later"});
+  bytes_ += size;
+  to.calls.emplace_hint(to.calls.end(), ++to.last_number,
+                        open_call{std::move(shared), now, now + timeout, std::move(done)});
+  auto first = attempt_of(to, to.last_number);
+  lock.unlock();
+  out_.send(shard, std::move(first));
+  lower_alarm(now + timeout);
+  return {};
+}
+
+void open_calls::lower_alarm(time_point deadline) {
+  for (auto alarm = alarm_.load(); deadline < alarm;)
+    if (alarm_.compare_exchange_weak(alarm, deadline))
+      return out_.wake_at(deadline);
+}
+
+void open_calls::end(shard_id shard, attempt_ended ended) {
+  auto& to = lanes_.at(shard);
+  std::unique_lock lock{to.guard};
+  const auto found = to.calls.find(ended.number);
+  if (found == to.calls.end())
+    return;
+  if (!ended.outcome && found->second.done) {
+    auto again = attempt_of(to, ended.number);
+    lock.unlock();
+    return out_.send(shard, std::move(again));
+  }
+  const auto gone = to.calls.extract(found);
+  lock.unlock();
+  const auto& call = gone.mapped();
+  bytes_ -= memory_of(*call.request);
+  if (call.done)
+    out_.tell(call.done, *std::move(ended.outcome), call.begun);
+}
+
+std::uint64_t open_calls::begin_run(shard_id shard) {
+  std::vector<std::uint64_t> numbers;
+  std::uint64_t run = 0;
+  {
+    auto& to = lanes_.at(shard);
+    const std::scoped_lock lock{to.guard};
+    run = ++to.run;
+    for (const auto& [number, call] : to.calls)
+      numbers.push_back(number);
+  }
+  for (const auto number : numbers)
+    end(shard, {number, std::nullopt});
+  return run;
+}
+
+std::optional<time_point> open_calls::expire(time_point now) {
+  alarm_ = time_point::max(); // first, so that a call that give_up() misses sets it again
+  const auto next = give_up(now, {call_errc::timed_out, "no answer came in time"});
+  for (auto alarm = alarm_.load(); next < alarm && !alarm_.compare_exchange_weak(alarm, next);)
+    continue;
+  return next == time_point::max() ? std::nullopt : std::optional{next};
+}
+
+void open_calls::set_closed(bool is_closed) {
+  is_closed_ = is_closed;
+  if (is_closed)
+    give_up(time_point::max(), closed_error());
+}
+
+time_point open_calls::give_up(time_point now, const call_error& error) {
+  auto next = time_point::max();
+  std::vector<std::pair<callback, time_point>> late;
+  for (auto& each : lanes_) {
+    const std::scoped_lock lock{each.guard};
+    for (auto& [number, call] : each.calls)
+      if (call.done && call.deadline <= now)
+        late.emplace_back(std::exchange(call.done, nullptr), call.begun);
+      else if (call.done)
+        next = std::min(next, call.deadline);
+  }
+  for (const auto& [done, begun] : late)
+    out_.tell(done, unexpected(error), begun);
+  return next;
+}
+
+} // namespace troupe::durable

@@ -1,0 +1,373 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/shard/shard.hpp"
+
+#include "actors/durable/limits.hpp"
+#include "messages/codec/hex.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+constexpr std::size_t job_bytes_max = 4U << 20U; // beyond this, turns wait for the next job
+constexpr duration resend_after = std::chrono::milliseconds{500};
+constexpr duration full_disk_pause = std::chrono::seconds{1};
+constexpr duration alarm_max = std::chrono::seconds{10}; // so that a jump of the wall clock is noticed
+constexpr std::uint16_t deaths_max = 3;
+constexpr std::size_t suspects_max =
+  16; // there are several only if letters change their order between deaths
+constexpr timer_id alarm_timer{1};
+
+attempt_ended failed_attempt(const attempt& call, call_errc code, std::string text) {
+  return {call.number, unexpected(call_error{code, std::move(text)})};
+}
+
+} // namespace
+
+// ---- leases
+
+void shard::handle(const lease_granted& granted, time_point now) {
+  if (granted.epoch != last_epoch_ + 1) // another worker may have had the actors meanwhile
+    dispatcher_.drop_memory_actors(time_point::max());
+  forget_tenure(false);
+  epoch_ = last_epoch_ = granted.epoch;
+  lease_until_ = granted.until;
+  if (std::exchange(careful_until_, granted.careful_until) != granted.careful_until)
+    suspect_until_ms_ = host_->wall_ms();
+  advance(now);
+}
+
+void shard::handle(const lease_renewed& renewed, time_point now) {
+  if (renewed.epoch == 0) {
+    forget_tenure(false);
+    epoch_ = 0;
+  } else if (renewed.epoch == epoch_) {
+    lease_until_ = renewed.until;
+  }
+  if (now - swept_at_ >= options_.idle / 4) {
+    swept_at_ = now;
+    tenure_.data.drop_unused(now - options_.idle);
+    dispatcher_.drop_memory_actors(now - options_.idle);
+  }
+  advance(now);
+}
+
+/// Callers repeat their calls, and other shards their messages. Timers and tasks are loaded again.
+void shard::forget_tenure(bool is_disk_full) {
+  for (auto* effects : {&tenure_.committing, &tenure_.held})
+    for (auto& [waiting, is_change] : *effects)
+      if (const auto* ended = std::get_if<attempt_ended>(&waiting)) {
+        effects_.push(
+          is_disk_full && is_change
+            ? attempt_ended{ended->number, unexpected(call_error{call_errc::no_space, "the disk is full"})}
+            : attempt_ended{ended->number, std::nullopt});
+      }
+  leave_floor();
+  tenure_ = {};
+  for (auto& waiting : std::exchange(inbox_, {}))
+    if (std::holds_alternative<attempt>(waiting))
+      inbox_.push_back(std::move(waiting));
+}
+
+// ---- what arrives
+
+void shard::handle(attempt call, time_point now) {
+  const bool needs_no_commit =
+    call.request->asks == call_request::action::handle && dispatcher_.is_in_memory(call.request->message.to);
+  if (!needs_no_commit || !is_serving() || !try_call(call, now)) {
+    if (is_serving())
+      dispatcher_.can_answer(tenure_.data, call, now); // the loads of all that waits go into one job
+    inbox_.push_back(std::move(call));
+  }
+  advance(now);
+}
+
+void shard::handle(const transfer& messages, time_point now) {
+  if (!is_serving() || now < full_until_)
+    return;
+  const auto& received = tenure_.data.head()->received;
+  const auto last = received.find(messages.from);
+  auto& queued =
+    tenure_.queued.try_emplace(messages.from, last == received.end() ? 0 : last->second).first->second;
+  for (const auto& [serial, content] : messages.letters)
+    if (serial > queued) {
+      queued = serial;
+      dispatcher_.can_deliver(tenure_.data, *content, now);
+      inbox_.push_back(stored_letter{{messages.from, serial}, content});
+    } else if (last != received.end() && serial <= last->second) {
+      tenure_.owed_receipts.insert(messages.from); // the first one was lost
+    }
+  advance(now);
+}
+
+void shard::handle(const receipt& received, time_point now) {
+  if (!is_serving() || now < full_until_)
+    return;
+  std::vector<std::string> keys;
+  for (const auto& [key, content] : tenure_.data.outbox().window())
+    if (serial_in(key) <= received.serial && shard_of(content->to, options_.shards) == received.from)
+      keys.push_back(key);
+  for (const auto& key : keys)
+    tenure_.data.message_received(key);
+  if (const auto sent = tenure_.in_transit.find(received.from);
+      sent != tenure_.in_transit.end() && sent->second <= received.serial)
+    tenure_.in_transit.erase(sent);
+  advance(now);
+}
+
+void shard::handle(task_ran ran, time_point now) {
+  if (const auto running = tenure_.running_tasks.extract(ran.key)) {
+    dispatcher_.end_task(tenure_.data, ran.key, *running.mapped(), std::move(ran.result));
+    advance(now);
+  }
+}
+
+void shard::handle(floor_given, time_point now) {
+  if (tenure_.alone == solitude::asked)
+    tenure_.alone = solitude::given;
+  advance(now);
+}
+
+void shard::expire(timer_id, time_point now) {
+  alarm_.reset();
+  advance(now);
+}
+
+void shard::handle(const job_ended& ended, time_point now) {
+  if (!tenure_.has_job || ended.number != jobs_)
+    return; // of an earlier lease
+  tenure_.has_job = false;
+  if (ended.result.outcome == commit_outcome::no_space) {
+    forget_tenure(true);
+    full_until_ = now + full_disk_pause;
+    return advance(now);
+  }
+  if (ended.result.outcome != commit_outcome::done) {
+    // Only a new epoch settles an unknown commit, which could otherwise be written after the next load.
+    forget_tenure(false);
+    epoch_ = 0;
+    return effects_.push(lease_wanted{options_.id});
+  }
+  for (auto& committed : tenure_.committing)
+    effects_.push(std::move(committed.waiting));
+  tenure_.committing.clear();
+  const bool was_damaged = tenure_.data.is_head_damaged();
+  for (const auto& key : tenure_.data.take_result(ended.result))
+    effects_.push(
+      note{note::level::error, "a stored message, timer or task is damaged: " + to_hex(as_bytes(key))});
+  if (tenure_.data.is_head_damaged() && !was_damaged)
+    effects_.push(note{note::level::error, "the head of this shard is damaged: restore a backup"});
+  if (ended.number == tenure_.marking_job && tenure_.alone == solitude::marking)
+    tenure_.alone = solitude::marked;
+  else if (ended.number == tenure_.marking_job && tenure_.alone == solitude::handled)
+    leave_floor();
+  advance(now);
+  tenure_.data.limit_memory(options_.loaded_max);
+}
+
+// ---- turns
+
+void shard::advance(time_point now) {
+  if (is_serving())
+    take_due_letters(now);
+  while (!inbox_.empty() && tenure_.data.unwritten_bytes() < job_bytes_max) {
+    const auto* const call = std::get_if<attempt>(&inbox_.front());
+    if (!(call != nullptr ? try_call(*call, now) : try_letter(std::get<stored_letter>(inbox_.front()), now)))
+      break;
+    inbox_.pop_front();
+  }
+  for (auto& line : dispatcher_.take_notes())
+    hold(std::move(line));
+  if (epoch_ == 0 || tenure_.has_job)
+    return;
+  if (is_serving() && now >= full_until_) {
+    start_tasks();
+    ship_messages(now);
+  }
+  send_job();
+  set_alarm(now);
+}
+
+/// Returns false if the call has to wait.
+bool shard::try_call(const attempt& call, time_point now) {
+  if (now >= call.deadline) {
+    effects_.push(failed_attempt(call, call_errc::timed_out, "no answer came in time"));
+    return true;
+  }
+  if (epoch_ != 0 && tenure_.data.is_head_damaged()) {
+    effects_.push(failed_attempt(call, call_errc::unavailable, "the store is damaged: restore a backup"));
+    return true;
+  }
+  const bool is_in_memory = dispatcher_.is_in_memory(call.request->message.to);
+  if (!is_serving() || (is_in_memory && now >= lease_until_) ||
+      !dispatcher_.can_answer(tenure_.data, call, now))
+    return false;
+  auto [outcome, is_change, trace] = dispatcher_.answer(tenure_.data, call, now >= full_until_, now);
+  attempt_ended answer{call.number, std::move(outcome), trace};
+  if (is_in_memory)
+    effects_.push(std::move(answer));
+  else
+    hold(std::move(answer), is_change);
+  return true;
+}
+
+bool shard::try_letter(const stored_letter& stored, time_point now) {
+  auto& data = tenure_.data;
+  const bool is_due = !stored.agenda_key.empty();
+  const auto& content = *stored.content;
+  const bool is_suspect =
+    now < careful_until_ && content.time_ms <= suspect_until_ms_ && content.role != letter_role::expiry;
+  // A timer that is not in the window was cancelled meanwhile, or will be loaded again.
+  if (!is_due || data.agenda().window().contains(stored.agenda_key)) {
+    if (!dispatcher_.can_deliver(data, content, now) || (is_suspect && !may_handle_suspect(stored)))
+      return false;
+    const auto suspect = data.change_head().suspects.extract(stored.id);
+    const bool is_deadly = suspect && suspect.mapped().tries > deaths_max;
+    dispatcher_.deliver(
+      data, stored.agenda_key, content,
+      is_deadly ? fmt::format("the process has ended {} times while it was handled", deaths_max) : "", now);
+  }
+  if (is_due) {
+    --tenure_.due_in_inbox;
+  } else {
+    data.change_head().received[stored.id.first] = stored.id.second;
+    tenure_.owed_receipts.insert(stored.id.first);
+  }
+  if (tenure_.alone == solitude::marked) {
+    tenure_.alone = solitude::handled;
+    tenure_.marking_job = jobs_ + 1;
+    data.change_head();
+  } else if (tenure_.alone != solitude::handled) {
+    leave_floor();
+  }
+  return true;
+}
+
+/// Gets the floor, and commits that the letter is being tried. So the next process learns if this one ends
+/// over it.
+bool shard::may_handle_suspect(const stored_letter& stored) {
+  if (tenure_.alone == solitude::none) {
+    tenure_.alone = solitude::asked;
+    effects_.push(floor_wanted{options_.id, true});
+  } else if (tenure_.alone == solitude::given) {
+    auto& suspects = tenure_.data.change_head().suspects;
+    if (suspects.size() >= suspects_max && !suspects.contains(stored.id))
+      suspects.erase(suspects.begin());
+    auto& suspect = suspects[stored.id];
+    if (std::exchange(suspect.session, options_.session) != options_.session)
+      ++suspect.tries;
+    tenure_.alone = solitude::marking;
+    tenure_.marking_job = jobs_ + 1;
+  }
+  return tenure_.alone == solitude::marked;
+}
+
+void shard::leave_floor() {
+  if (std::exchange(tenure_.alone, solitude::none) != solitude::none)
+    effects_.push(floor_wanted{options_.id, false});
+}
+
+void shard::take_due_letters(time_point now) {
+  const auto& window = tenure_.data.agenda().window();
+  if (tenure_.due_in_inbox > 0 || window.empty() || now < full_until_)
+    return;
+  const auto now_ms = host_->wall_ms();
+  for (auto at = window.begin(); at != window.end() && at->second->time_ms <= now_ms; ++at) {
+    ++tenure_.due_in_inbox;
+    dispatcher_.can_deliver(tenure_.data, *at->second, now);
+    inbox_.push_back(stored_letter{{options_.id, serial_in(at->first)}, at->second, at->first});
+  }
+}
+
+// ---- what goes out with the next job
+
+void shard::start_tasks() {
+  for (const auto& [key, work] : tenure_.data.tasks().window()) {
+    if (tenure_.running_tasks.size() >= shard_tasks_max || work->time_ms > host_->wall_ms())
+      return;
+    if (tenure_.running_tasks.emplace(key, work).second)
+      hold(task_due{options_.id, key, work});
+  }
+}
+
+void shard::ship_messages(time_point now) {
+  for (const auto sender : std::exchange(tenure_.owed_receipts, {}))
+    hold(receipt{options_.id, sender, tenure_.data.head()->received.at(sender)});
+  if (now >= tenure_.resend_at || tenure_.in_transit.empty()) {
+    tenure_.in_transit.clear();
+    tenure_.resend_at = now + resend_after;
+  }
+  std::map<shard_id, transfer> transfers;
+  for (const auto& [key, content] : tenure_.data.outbox().window())
+    if (const auto to = shard_of(content->to, options_.shards); !tenure_.in_transit.contains(to))
+      transfers.try_emplace(to, transfer{options_.id, to, {}})
+        .first->second.letters.emplace_back(serial_in(key), content);
+  for (auto& [to, messages] : transfers) {
+    tenure_.in_transit[to] = messages.letters.back().first;
+    hold(std::move(messages));
+  }
+}
+
+void shard::send_job() {
+  if (tenure_.held.empty() && !tenure_.data.has_job())
+    return;
+  auto job = tenure_.data.take_job();
+  job.commit.shard = options_.id;
+  job.commit.epoch = epoch_;
+  tenure_.has_job = true;
+  tenure_.committing.swap(tenure_.held);
+  effects_.push(job_sent{++jobs_, std::move(job)});
+}
+
+/// While a job is at the store, its end serves as the alarm.
+void shard::set_alarm(time_point now) {
+  if (tenure_.has_job || !is_serving())
+    return;
+  auto wait = duration::max();
+  const auto wait_for = [&](const letter& next) {
+    const auto now_ms = host_->wall_ms();
+    const std::chrono::milliseconds left{next.time_ms - std::min(next.time_ms, now_ms)};
+    wait = std::min(wait, left < alarm_max ? duration{left} : alarm_max);
+  };
+  if (const auto& agenda = tenure_.data.agenda().window(); !agenda.empty() && tenure_.due_in_inbox == 0)
+    wait_for(*agenda.begin()->second);
+  if (tenure_.running_tasks.size() < shard_tasks_max)
+    for (const auto& [key, work] : tenure_.data.tasks().window())
+      if (!tenure_.running_tasks.contains(key)) {
+        wait_for(*work);
+        break;
+      }
+  if (!tenure_.data.outbox().window().empty())
+    wait = std::min(wait, tenure_.resend_at - now);
+  if (wait == duration::max())
+    return;
+  const auto at = std::max(now + std::max<duration>(wait, std::chrono::milliseconds{1}), full_until_);
+  if (!alarm_ || at < *alarm_) {
+    alarm_ = at;
+    effects_.push(arm{alarm_timer, at - now});
+  }
+}
+
+// ---- what others may see
+
+shard_status shard::snapshot() const {
+  const auto* const head = tenure_.data.head();
+  const auto loaded = tenure_.data.actors().entries().size() + dispatcher_.memory_actors().size();
+  return head == nullptr ? shard_status{epoch_, loaded}
+                         : shard_status{epoch_, loaded, head->messages, head->tasks, head->dead_letters};
+}
+
+std::vector<busy_actor> shard::busiest(std::size_t count) const {
+  std::vector<std::pair<std::uint64_t, const std::string*>> ranked;
+  for (const auto* actors : {&tenure_.data.actors().entries(), &dispatcher_.memory_actors()})
+    for (const auto& [key, entry] : *actors)
+      if (entry.record.turns > 0)
+        ranked.emplace_back(entry.record.turns, &key);
+  std::ranges::stable_sort(ranked, std::greater{}, [](const auto& each) { return each.first; });
+  std::vector<busy_actor> busy;
+  for (std::size_t i = 0; i < std::min(count, ranked.size()); ++i)
+    busy.push_back({actor_with(*ranked[i].second), ranked[i].first});
+  return busy;
+}
+
+} // namespace troupe::durable

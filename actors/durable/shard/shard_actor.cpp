@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The actor around the machine of one shard, and the supervisor of all of them.
+#include "actors/durable/worker_interface.hpp"
+
+#include "actors/runtime/shell/shell.hpp"
+#include "actors/runtime/shell/supervisor_interface.hpp"
+#include "actors/runtime/trace/active_trace.hpp"
+#include "messages/codec/utf8.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+constexpr std::size_t busiest_per_shard = 10;
+
+using shard_inside = with_timers<shard_handle>::extend<takes<resume>>;
+
+/// Carries out the machine's effects. Letters carry their own traces, so the messages that batch them belong
+/// to none.
+class shard_wiring : public turn_host {
+public:
+  static inline const char* name = "shard";
+  shard_wiring() = default;
+
+  void start(shard_inside::pointer self, const node_context& context, worker_pointer service, shard_id id) {
+    self_ = self;
+    service_ = std::move(service);
+    id_ = id;
+    auto options = service_->for_shards;
+    options.id = id;
+    run_ = service_->calls->begin_run(id);
+    // Another run must not draw the same numbers.
+    core_.emplace(self, context, ticket_desk{},
+                  shard{options, service_->kinds, *this, context.rng.split(std::to_string(run_))},
+                  std::ref(*this));
+    if (run_ > 1) // the keeper starts later, and claims all shards
+      (*this)(lease_wanted{id});
+  }
+
+  template <class Input>
+  void feed(Input&& input) {
+    core_->feed(std::forward<Input>(input));
+  }
+  void take(attempt call) {
+    if (call.run == run_)
+      feed(std::move(call));
+  }
+  void take(const lease_renewed& renewed) {
+    feed(renewed);
+    publish_status();
+    auto busiest = core_->machine().busiest(busiest_per_shard);
+    const std::scoped_lock lock{board().guard};
+    board().busiest.swap(busiest);
+  }
+  void wake(const timer_fired& fired) { core_->wake(fired); }
+
+  void operator()(attempt_ended ended) const {
+    if (ended.trace.valid())
+      record_moment(core_->context(), ended.trace, "answered");
+    const trace_scope scope{ended.trace};
+    service_->calls->end(id_, std::move(ended));
+  }
+  void operator()(transfer messages) const {
+    for (const auto& [serial, content] : messages.letters)
+      if (content->trace.valid())
+        record_moment(core_->context(), content->trace, "committed and sent");
+    const auto& receiver = service_->shards.at(messages.to);
+    send_untraced(receiver, std::move(messages));
+  }
+  void operator()(const receipt& received) const {
+    send_untraced(service_->shards.at(received.to), received);
+  }
+  void operator()(task_due due) const { send_untraced(service_->keeper, std::move(due)); }
+  void operator()(const lease_wanted& wanted) const { send_untraced(service_->keeper, wanted); }
+  void operator()(const floor_wanted& wanted) const { send_untraced(service_->keeper, wanted); }
+  void operator()(job_sent sent) {
+    const auto ended = [this, number = sent.number](actor_store::result<job_result> result) {
+      feed(job_ended{number, std::move(result).value_or(job_result{})});
+      publish_status();
+    };
+    const trace_scope none{{}};
+    post(service_->store, job_order{std::move(sent.job), {asker{self_}, ended}});
+  }
+
+  std::uint64_t wall_ms() const override { return core_->context().clock->wall_ms(); }
+
+  trace_context begin_turn(const letter& current) override {
+    {
+      const std::scoped_lock lock{board().guard};
+      board().handling = &current;
+      ++board().turns;
+    }
+    if (!current.trace.valid())
+      return {};
+    step_.emplace(core_->context(), fmt::format("{} {}", current.to.kind, short_name_of(current.table)),
+                  current.trace);
+    describe_step("key", printable(current.to.key));
+    return step_->context();
+  }
+
+  void end_turn(const call_error* error) override {
+    if (step_ && error != nullptr)
+      fail_step(error->text);
+    step_.reset();
+    const std::scoped_lock lock{board().guard};
+    board().handling = nullptr;
+    board().failed_turns += error != nullptr ? 1 : 0;
+  }
+
+private:
+  shard_board& board() const { return service_->boards[id_]; }
+  void send_untraced(const auto& receiver, auto message) const {
+    const trace_scope none{{}};
+    send(self_, receiver, std::move(message));
+  }
+  void publish_status() {
+    const auto status = core_->snapshot();
+    const std::scoped_lock lock{board().guard};
+    board().status = status;
+  }
+
+  shard_inside::pointer self_ = nullptr;
+  worker_pointer service_;
+  shard_id id_ = 0;
+  std::uint64_t run_ = 0;
+  std::optional<trace_step> step_;
+  std::optional<shell<shard, shard_inside, std::reference_wrapper<shard_wiring>>> core_;
+};
+
+shard_inside::behavior_type shard_actor(self_ptr<shard_inside, shard_wiring> self, node_context context,
+                                        const worker_pointer& service, shard_id id) {
+  auto& state = self->state;
+  state.start(self, context, service, id);
+  return {[&state](attempt& call) { state.take(std::move(call)); },
+          [&state](const transfer& messages) { state.feed(messages); },
+          [&state](const receipt& received) { state.feed(received); },
+          [&state](const lease_granted& granted) { state.feed(granted); },
+          [&state](const lease_renewed& renewed) { state.take(renewed); },
+          [&state](floor_given given) { state.feed(given); },
+          [&state](task_ran& ran) { state.feed(std::move(ran)); },
+          [&state](timer_fired fired) { state.wake(fired); },
+          resumes};
+}
+
+} // namespace
+
+child make_shards(const worker_pointer& service) {
+  std::vector<child> shards;
+  for (shard_id id = 0; id < service->shards.size(); ++id)
+    shards.push_back(make_child({fmt::format("shard-{}", id)}, service->shards[id],
+                                [service, id](caf::actor_system& system, const node_context& context) {
+                                  return spawn(system, context, shard_actor, service, id);
+                                }));
+  return make_child({"shards"}, [shards](caf::actor_system& system, const node_context& context) {
+    return spawn_supervisor(system, context, {}, shards);
+  });
+}
+
+} // namespace troupe::durable

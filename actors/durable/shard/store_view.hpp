@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What a shard has in memory of its records, and what it still has to write and read. Pure.
+//
+// A shard has at most one job at the store, which first commits and then reads. So a read misses only the
+// changes that were made after its job was sent, and those are in the next job.
+#pragma once
+
+#include "actors/durable/records.hpp"
+
+#include <algorithm>
+#include <memory>
+
+namespace troupe::durable {
+
+struct store_job {
+  shard_commit commit = {};
+  std::vector<std::string> loads = {};
+  std::vector<key_range> scans = {};
+};
+struct job_result {
+  commit_outcome outcome = commit_outcome::unknown; ///< also unknown if a read has failed
+  std::vector<std::pair<std::string, std::optional<std::string>>> loaded = {};
+  std::vector<std::pair<std::string, record_page>> pages = {}; ///< with the keys at which they begin
+};
+
+/// Records that are loaded when they are needed, and written with the next job.
+template <class Record>
+class record_cache {
+public:
+  struct entry {
+    Record record = {};
+    bool is_loaded = false;
+    bool is_damaged = false;
+    bool is_dirty = false;
+    std::size_t size = 0; ///< bytes in the store
+    time_point used = {};
+  };
+
+  /// Returns null until the record is loaded. One that does not exist is loaded as an empty one.
+  entry* find(const std::string& key, store_job& next, time_point now) {
+    const auto [at, is_new] = entries_.try_emplace(key);
+    if (is_new)
+      next.loads.push_back(key);
+    at->second.used = now;
+    return at->second.is_loaded ? &at->second : nullptr;
+  }
+  void take_loaded(const std::string& key, const std::optional<std::string>& value) {
+    auto& found = entries_.at(key);
+    auto record = value ? decode<typename Record::stored>(*value) : typename Record::stored{};
+    found.is_loaded = true;
+    found.is_damaged = !record;
+    if (record)
+      static_cast<typename Record::stored&>(found.record) = *std::move(record);
+    resize(found, value ? value->size() : 0);
+  }
+  void mark_changed(const std::string& key, entry& changed) {
+    if (!std::exchange(changed.is_dirty, true))
+      dirty_.push_back(key);
+  }
+  bool has_changes() const { return !dirty_.empty(); }
+  void write(record_changes& changes) {
+    for (auto& key : dirty_) {
+      auto& changed = entries_.at(key);
+      auto value = changed.record.empty() ? std::nullopt : std::optional{encode(changed.record)};
+      changed.is_dirty = false;
+      resize(changed, value ? value->size() : 0);
+      changes.insert_or_assign(std::move(key), std::move(value));
+    }
+    dirty_.clear();
+  }
+
+  /// Drops the records that were last used before this time.
+  void drop_unused(time_point since) {
+    for (auto at = entries_.begin(); at != entries_.end();)
+      if (const auto& each = at->second; each.is_loaded && !each.is_dirty && each.used < since) {
+        bytes_ -= each.size;
+        at = entries_.erase(at);
+      } else {
+        ++at;
+      }
+  }
+  /// While there are more records or bytes, drops the quarter that has been unused for longest.
+  void limit(std::size_t count_max, std::size_t bytes_max) {
+    while (entries_.size() > count_max || bytes_ > bytes_max) {
+      std::vector<time_point> times;
+      for (const auto& [key, each] : entries_)
+        if (each.is_loaded && !each.is_dirty)
+          times.push_back(each.used);
+      if (times.empty())
+        return;
+      const auto quarter = times.begin() + static_cast<std::ptrdiff_t>(times.size() / 4);
+      std::ranges::nth_element(times, quarter);
+      drop_unused(*quarter + duration{1});
+    }
+  }
+
+  const std::map<std::string, entry, std::less<>>& entries() const { return entries_; }
+
+private:
+  void resize(entry& changed, std::size_t size) {
+    bytes_ = bytes_ - std::exchange(changed.size, size) + size;
+  }
+
+  std::map<std::string, entry, std::less<>> entries_;
+  std::vector<std::string> dirty_;
+  std::size_t bytes_ = 0;
+};
+
+using shared_letter = std::shared_ptr<const letter>;
+
+/// Letters in the order of their keys. Only the first ones are in memory.
+class letter_queue {
+public:
+  /// The window may exceed it by one letter.
+  static constexpr std::size_t window_bytes = 128U << 10U;
+
+  explicit letter_queue(char prefix);
+
+  void put(const std::string& key, letter value, store_job& next);
+  void erase(const std::string& key, store_job& next);
+  /// All letters below some key. The others come when these have gone.
+  const std::map<std::string, shared_letter, std::less<>>& window() const { return window_; }
+
+  /// Adds a scan to the job if the window has room.
+  void refill(store_job& next) const;
+  /// Returns the keys of damaged records. They stay in the store, and are left out here.
+  std::vector<std::string> take_page(const std::string& from, const record_page& page, const store_job& next);
+
+private:
+  void insert(const std::string& key, letter value);
+  void remove(const std::string& key);
+  void trim();
+
+  std::map<std::string, shared_letter, std::less<>> window_;
+  std::size_t bytes_ = 0;
+  key_range rest_; // the keys that are only in the store
+};
+
+} // namespace troupe::durable

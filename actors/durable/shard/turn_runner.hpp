@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Runs the handlers of users, and checks what they order. It changes no record: that is up to the shard.
+#pragma once
+
+#include "actors/durable/kind.hpp"
+#include "actors/durable/records.hpp"
+#include "messages/types/random_stream.hpp"
+
+namespace troupe::durable {
+
+/// An actor in memory.
+struct loaded_actor : state_record {
+  using stored = state_record;
+  std::shared_ptr<void> object = nullptr; ///< the user's struct; null until a turn needs it
+  std::uint64_t turns = 0;                ///< since it was loaded
+};
+
+/// What a turn needs from outside of its shard.
+class turn_host {
+public:
+  virtual ~turn_host() = default;
+  /// Milliseconds since 1970.
+  virtual std::uint64_t wall_ms() const = 0;
+  /// Returns the trace that the orders of the turn belong to. `current` lives until end_turn().
+  virtual trace_context begin_turn(const letter& current) = 0;
+  /// `error` is null if the turn has succeeded.
+  virtual void end_turn(const call_error* error) = 0;
+};
+
+struct turn_result {
+  std::string answer = {};
+  std::optional<std::string> state = {}; ///< nothing if it is the stored one
+  std::vector<letter> orders = {};
+  trace_context trace = {};
+};
+
+class turn_runner {
+public:
+  /// Both must outlive the runner.
+  turn_runner(const std::vector<kind>& kinds, turn_host& host, random_stream rng)
+    : kinds_(&kinds), host_(&host), rng_(rng) {}
+
+  /// After an error, a stored actor has lost its object, so that the next turn begins with the stored state.
+  expected<turn_result, call_error> run(const letter& current, loaded_actor& actor);
+
+private:
+  turn_result run_handler(const kind& of, const kind::handler& handler, const letter& current,
+                          loaded_actor& actor);
+  void check_order(const kind& of, const letter& order) const;
+
+  const std::vector<kind>* kinds_;
+  turn_host* host_;
+  random_stream rng_;
+};
+
+/// Describes what the code of a user has thrown. Call it in a catch block.
+call_error error_of_exception();
+/// Fails if the program has no such kind, or if that does not take the message.
+expected<const kind::handler*, call_error> find_handler(const std::vector<kind>& kinds,
+                                                        const letter& message);
+
+} // namespace troupe::durable

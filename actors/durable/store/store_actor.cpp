@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The only actor that uses the store. It puts the jobs that wait into one commit. As it has a thread of its
+// own, it is also the one that notices handlers that block the threads of the other actors.
+#include "actors/durable/worker_interface.hpp"
+
+#include "messages/codec/utf8.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+constexpr std::size_t group_bytes_max = 32U << 20U; // the job that reaches it ends a commit
+constexpr std::chrono::seconds handler_watched_every{1};
+
+using store_inside = store_handle::extend<takes<resume>>;
+
+class group_committer {
+public:
+  static inline const char* name = "durable-store";
+  group_committer() = default;
+
+  void start(store_inside::pointer self, node_context context, worker_pointer service) {
+    self_ = self;
+    context_ = std::move(context);
+    service_ = std::move(service);
+    watched_.resize(service_->boards.size());
+    if (!service_->simulated)
+      watch_handlers();
+  }
+
+  void add(job_order order) {
+    for (const auto& [key, value] : order.job.commit.changes)
+      waiting_bytes_ += key.size() + (value ? value->size() : 0);
+    waiting_.push_back(std::move(order));
+    if (waiting_bytes_ >= group_bytes_max)
+      commit();
+    else if (waiting_.size() == 1) // behind all jobs that are in the mailbox now
+      after_delay(true, [this] { commit(); });
+  }
+
+  void serve(lease_order order) {
+    after_delay(false, [this, order = std::move(order)] { answer(order.done, change_leases(order.job)); });
+  }
+
+  void serve(const listing_order& order) {
+    const std::scoped_lock lock{service_->records_guard};
+    order.done(list_records(*service_->records, service_->shards.size(), order.request));
+  }
+
+private:
+  /// Only a simulation has a delay. `as_message`: the work waits for the mailbox in any case.
+  void after_delay(bool as_message, std::function<void()> work) {
+    if (const auto& simulated = service_->simulated) {
+      const auto delay =
+        duration{context_->rng.below(static_cast<std::uint64_t>(simulated->delay_max.count()) + 1)};
+      send_after(self_, asker{self_}, delay, resume{std::move(work)});
+    } else if (as_message) {
+      send(self_, asker{self_}, resume{std::move(work)});
+    } else {
+      work();
+    }
+  }
+
+  template <class T>
+  void answer(const store_promise<T>& done, actor_store::result<T> result) {
+    if (service_->simulated)
+      after_delay(false, [done, result = std::move(result)] { done(result); });
+    else
+      done(std::move(result));
+  }
+
+  actor_store::result<lease_job_result> change_leases(const lease_job& job) {
+    const std::scoped_lock lock{service_->records_guard};
+    auto& records = *service_->records;
+    return records.release(service_->owner, job.release)
+      .and_then([&] { return records.renew(job.renew, lease_term); })
+      .and_then([&](const std::vector<bool>& renewed) {
+        return records.claim(service_->owner, job.claim, lease_term)
+          .map(
+            [&](std::vector<claim_result> claimed) { return lease_job_result{renewed, std::move(claimed)}; });
+      });
+  }
+
+  void commit() {
+    auto orders = std::exchange(waiting_, {});
+    waiting_bytes_ = 0;
+    std::vector<shard_commit> commits;
+    commits.reserve(orders.size());
+    std::size_t changes = 0;
+    for (auto& order : orders)
+      changes += commits.emplace_back(std::move(order.job.commit)).changes.size();
+    const std::scoped_lock lock{service_->records_guard};
+    const auto begun = context_->clock->now();
+    const auto outcomes = service_->records->commit(commits);
+    if (changes > 0)
+      count_commit(outcomes, changes, context_->clock->now() - begun);
+    for (std::size_t i = 0; i < orders.size(); ++i)
+      answer<job_result>(orders[i].done, outcomes[i] == commit_outcome::done
+                                           ? read(commits[i].shard, orders[i].job)
+                                           : job_result{outcomes[i]});
+  }
+
+  void count_commit(const std::vector<commit_outcome>& outcomes, std::size_t changes, duration taken) {
+    auto& counters = service_->counters;
+    counters.commit_seconds.add(in_seconds(taken));
+    counters.commit_records.add(static_cast<double>(changes));
+    const auto failure =
+      std::ranges::find_if(outcomes, [](auto outcome) { return outcome != commit_outcome::done; });
+    if (failure == outcomes.end())
+      return;
+    ++counters.failed_commits;
+    complain(*failure == commit_outcome::no_space ? "the disk is full: calls that change an actor are refused"
+             : *failure == commit_outcome::fenced
+               ? "a commit was refused, as its lease has ended"
+               : "it is unknown whether a commit was written: its actors are loaded again");
+  }
+
+  job_result read(shard_id shard, store_job& job) {
+    job_result result{commit_outcome::done};
+    auto values = job.loads.empty() ? std::vector<std::optional<std::string>>{}
+                                    : service_->records->load(shard, job.loads);
+    if (!values)
+      return unreadable(values.error());
+    for (std::size_t i = 0; i < job.loads.size(); ++i)
+      result.loaded.emplace_back(std::move(job.loads[i]), std::move((*values)[i]));
+    for (const auto& range : job.scans) {
+      auto page = service_->records->scan(shard, range);
+      if (!page)
+        return unreadable(page.error());
+      result.pages.emplace_back(range.from, *std::move(page));
+    }
+    return result;
+  }
+
+  job_result unreadable(store::store_errc why) {
+    complain(fmt::format("the store cannot be read: {}", describe(why)));
+    return {commit_outcome::unknown};
+  }
+
+  /// All shards meet the same trouble, again and again.
+  void complain(const std::string& line) {
+    constexpr std::chrono::seconds pause{10};
+    const auto now = context_->clock->now();
+    if (auto& quiet_until = complaints_[line]; now >= quiet_until) {
+      quiet_until = now + pause;
+      context_->line(log_level::warn, line);
+    }
+  }
+
+  void watch_handlers() {
+    for (std::size_t i = 0; i < watched_.size(); ++i) {
+      auto& board = service_->boards[i];
+      auto& [turn, looks] = watched_[i];
+      std::unique_lock lock{board.guard};
+      looks = board.handling != nullptr && std::exchange(turn, board.turns) == board.turns ? looks + 1 : 0;
+      if (looks != 1)
+        continue;
+      const auto line = fmt::format(
+        "the handler of {} {} for {} has blocked for more than a second, and the other actors "
+        "of its shard wait (move slow work to a task)",
+        board.handling->to.kind, printable(board.handling->to.key), short_name_of(board.handling->table));
+      lock.unlock();
+      ++service_->counters.blocked_handlers;
+      context_->line(log_level::warn, line);
+    }
+    send_after(self_, asker{self_}, handler_watched_every, resume{[this] { watch_handlers(); }});
+  }
+
+  store_inside::pointer self_ = nullptr;
+  std::optional<node_context> context_;
+  worker_pointer service_;
+  std::vector<job_order> waiting_; // a shard has one job at a time
+  std::size_t waiting_bytes_ = 0;
+  std::map<std::string, time_point> complaints_;
+  std::vector<std::pair<std::uint64_t, std::uint64_t>>
+    watched_; // a shard's turn, and how often it was seen again
+};
+
+store_inside::behavior_type durable_store_actor(self_ptr<store_inside, group_committer> self,
+                                                node_context context, const worker_pointer& service) {
+  auto& state = self->state;
+  state.start(self, std::move(context), service);
+  self->attach_functor([service](const caf::error& reason) {
+    if (reason != caf::exit_reason::user_shutdown)
+      return;
+    // The shards have stopped before. If this fails, the leases expire.
+    const std::scoped_lock lock{service->records_guard};
+    static_cast<void>(service->records->release(service->owner, lease_names(service->shards.size())));
+  });
+  return {[&state](job_order& order) { state.add(std::move(order)); },
+          [&state](lease_order& order) { state.serve(std::move(order)); },
+          [&state](const listing_order& order) { state.serve(order); }, resumes};
+}
+
+} // namespace
+
+child make_store(const worker_pointer& service) {
+  return make_child(
+    {"store"}, service->store, [service](caf::actor_system& system, const node_context& context) {
+      return service->simulated
+               ? spawn(system, context, durable_store_actor, service)
+               : spawn_at<caf::detached>(system, nullptr, context, durable_store_actor, service);
+    });
+}
+
+} // namespace troupe::durable

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The actors of the service, and what they share (docs/protocols/durable.md, "Where it is"). Only for this
+// folder.
+#pragma once
+
+#include "actors/durable/durable_interface.hpp"
+#include "actors/durable/lease_keeper.hpp"
+#include "actors/durable/listing.hpp"
+#include "actors/durable/open_calls.hpp"
+#include "actors/durable/shard/shard.hpp"
+#include "actors/runtime/histogram.hpp"
+#include "actors/runtime/shell/promise.hpp"
+
+namespace troupe::durable {
+
+template <class T>
+using store_promise = reply_promise<actor_store::result<T>>;
+
+struct job_order {
+  store_job job;
+  store_promise<job_result> done;
+};
+struct lease_order {
+  lease_job job;
+  store_promise<lease_job_result> done;
+};
+struct listing_order {
+  listing_request request;
+  store_promise<listing> done;
+};
+using store_handle = handle<takes<job_order>, takes<lease_order>, takes<listing_order>>;
+
+using shard_handle = handle<takes<attempt>, takes<transfer>, takes<receipt>, takes<lease_granted>,
+                            takes<lease_renewed>, takes<floor_given>, takes<task_ran>>;
+
+/// A call has a deadline that is earlier than all others.
+struct deadline_added {
+  time_point at;
+};
+using keeper_handle =
+  handle<takes<lease_wanted>, takes<floor_wanted>, takes<deadline_added>, takes<task_due>>;
+
+/// What other threads may know of a shard.
+struct shard_board {
+  std::mutex guard;
+  shard_status status;
+  std::vector<busy_actor> busiest;  ///< as of the last renewal of its lease
+  const letter* handling = nullptr; ///< while a handler runs
+  std::uint64_t turns = 0;
+  std::uint64_t failed_turns = 0; ///< refused ones included
+};
+
+struct durable_counters {
+  histogram call_seconds{{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}};
+  histogram commit_seconds{{0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 5}};
+  histogram commit_records{{1, 4, 16, 64, 256, 1024, 4096, 16384}};
+  std::atomic<std::uint64_t> failed_commits{0};
+  std::atomic<std::uint64_t> blocked_handlers{0};
+  std::array<std::atomic<std::uint64_t>, 11> calls{}; ///< by call_errc; 0: answered
+};
+
+/// The durable actors of one node. It outlives restarts of the service's actors, and is for any thread.
+struct worker {
+  service_links links;
+  std::vector<kind> kinds;
+  std::shared_ptr<actor_store> records; ///< only for the store's actor
+  std::optional<simulation> simulated;
+  std::string owner; ///< of the leases
+  shard_options for_shards;
+  std::size_t task_threads;
+  store_handle store = {};
+  std::vector<shard_handle> shards = {};
+  keeper_handle keeper = {};
+  std::unique_ptr<open_calls> calls = nullptr;
+  mutable std::vector<shard_board> boards = std::vector<shard_board>(for_shards.shards);
+  mutable durable_counters counters = {};
+  /// A killed run of the store's actor may still be in a commit when the next one starts.
+  mutable std::mutex records_guard = {};
+
+  /// Calls `done` once, on another thread than this one unless the node has stopped.
+  void call(shard_id shard, call_request request, duration timeout, open_calls::callback done) const;
+  /// The same for the shard of the receiver, if the request is within the limits.
+  void call(call_request request, duration timeout, open_calls::callback done) const;
+  void refuse(call_error error, open_calls::callback done) const;
+};
+using worker_pointer = std::shared_ptr<const worker>;
+
+child make_store(const worker_pointer& service);
+child make_shards(const worker_pointer& service);
+child make_keeper(const worker_pointer& service);
+std::vector<api_route> durable_routes(const worker_pointer& service);
+
+} // namespace troupe::durable

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Your own actors: called by key, durable, and testable under faults (docs/durable-actors.md). To call them
+// from C++, include <troupe/durable.hpp>, too.
+//
+// Preview (docs/embedding.md): the names below, main and program.
+// These names stay, but may get better successors (docs/compatibility.md).
+#pragma once
+
+#include "node/program.hpp"
+
+namespace troupe {
+
+using durable::done;
+using durable::history;
+using durable::kinds;
+using durable::messages;
+using durable::refusal;
+using durable::refused;
+using durable::task;
+using durable::turn;
+using durable::user;
+
+} // namespace troupe

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Calls of durable actors from C++: durable::actors, for a node that was started with kinds.
+//
+// Preview (docs/embedding.md): durable::actors, durable::actor_ref, durable::call_error, durable::call_errc.
+// These names stay, but may get better successors (docs/compatibility.md).
+#pragma once
+
+#include "actors/durable/actors.hpp"
+#include "node/node.hpp"
+
+#include <troupe/actor.hpp>

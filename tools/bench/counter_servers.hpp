@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Servers of durable counters, each in processes of its own on loopback, for `troupe bench durable`.
+// Everything here throws std::runtime_error if something does not work.
+#pragma once
+
+#include "messages/types/expected.hpp"
+#include "tools/process/child_process.hpp"
+
+#include <list>
+
+namespace troupe::bench {
+
+/// The destructor kills it. One that is started with the same folder has the same counters.
+struct counter_server {
+  std::list<child_process> processes = {};
+  std::uint16_t port = 0;
+  /// The path that adds 1 is `prefix + KEY + add`. Both answers have the count as their only number.
+  std::string prefix;
+  std::string add;
+  std::string get;
+};
+
+struct counter_system {
+  std::string_view name;
+  std::string_view store;
+  std::size_t keys; ///< for the run with many
+  counter_server (*start)(const std::string& folder);
+};
+
+extern const counter_system troupe_counters;
+/// workerd and Restate, which npm installs in the source tree on first use. The error says why they cannot
+/// run.
+expected<std::vector<counter_system>, explained> rival_counters();
+
+} // namespace troupe::bench

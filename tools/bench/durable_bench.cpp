@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `troupe bench durable`: callers add 1 to counters, and the sums are verified after a restart
+// (docs/benchmarks.md).
+#include "actors/durable/actors.hpp"
+#include "actors/store/posix_file.hpp"
+#include "counter_generated.h"
+#include "node/api/api_server.hpp"
+#include "node/node.hpp"
+#include "tools/bench/counter_servers.hpp"
+#include "tools/bench/http_load.hpp"
+#include "tools/cli/commands.hpp"
+#include "tools/cli/progress_line.hpp"
+
+#include <boost/json.hpp>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <iostream>
+#include <latch>
+
+namespace troupe::bench {
+namespace {
+
+using troupe_counter::AddT;
+using troupe_counter::CountT;
+using troupe_counter::GetT;
+using bench_clock = std::chrono::steady_clock;
+
+struct stored_counter {
+  static constexpr auto kind = "counter";
+  using takes = durable::messages<AddT, GetT>;
+  CountT state;
+
+  CountT on(const AddT&, durable::turn&) { return {++state.value}; }
+  CountT on(const GetT&, durable::turn&) const { return state; }
+};
+
+struct memory_counter {
+  static constexpr auto kind = "memory-counter";
+  using takes = durable::messages<AddT, GetT>;
+  CountT count;
+
+  CountT on(const AddT&, durable::turn&) { return {++count.value}; }
+  CountT on(const GetT&, durable::turn&) const { return count; }
+};
+
+std::unique_ptr<node> start_counters(runtime& shared, const std::string& folder) {
+  node::options options{.kinds = durable::kinds<stored_counter, memory_counter>};
+  options.config.data = folder + "/troupe";
+  auto started = node::start(shared, std::move(options));
+  if (!started)
+    throw std::runtime_error{started.error().text};
+  return *std::move(started);
+}
+
+/// Chooses the keys of one caller's calls: those of a range once each, or random ones until a time.
+class key_source {
+public:
+  key_source(std::size_t first, std::size_t step, std::size_t keys,
+             std::optional<bench_clock::time_point> until)
+    : next_(first), step_(step), keys_(keys), until_(until), rng_(first) {}
+
+  /// Empty at the end.
+  std::string next(bench_clock::time_point now) {
+    if (until_ ? now >= *until_ : next_ >= keys_)
+      return {};
+    return "k" + std::to_string(until_ ? rng_.below(keys_) : std::exchange(next_, next_ + step_));
+  }
+
+private:
+  std::size_t next_;
+  std::size_t step_;
+  std::size_t keys_;
+  std::optional<bench_clock::time_point> until_;
+  random_stream rng_;
+};
+
+struct call_load {
+  std::size_t callers;
+  std::size_t keys;
+  std::optional<duration> lasts = std::nullopt; ///< nothing: each key is called once
+  bool adds = true;
+
+  std::optional<bench_clock::time_point> until() const {
+    return lasts ? std::optional{bench_clock::now() + *lasts} : std::nullopt;
+  }
+};
+
+struct call_tally {
+  std::vector<float> times_ms;
+  std::int64_t sum = 0; ///< of the answers
+
+  void add(std::int64_t answer, duration taken) {
+    sum += answer;
+    times_ms.push_back(std::chrono::duration<float, std::milli>{taken}.count());
+  }
+  double quantile_ms(double share) {
+    const auto at =
+      times_ms.begin() + static_cast<std::ptrdiff_t>(share * static_cast<double>(times_ms.size() - 1));
+    std::ranges::nth_element(times_ms, at);
+    return *at;
+  }
+};
+
+call_tally call_over_http(const counter_server& server, const call_load& load) {
+  call_tally tally;
+  key_source keys{0, 1, load.keys, load.until()};
+  post_all(
+    server.port, load.callers,
+    [&] {
+      const auto key = keys.next(bench_clock::now());
+      return key.empty() ? key : server.prefix + key + (load.adds ? server.add : server.get);
+    },
+    [&](std::string_view body, duration taken) {
+      tally.add(std::stoll(std::string{body.substr(std::min(body.find_first_of("0123456789"), body.size()))}),
+                taken);
+    });
+  return tally;
+}
+
+template <class Kind>
+struct process_caller {
+  durable::actors actors;
+  key_source keys;
+  bool adds;
+  std::latch* finished;
+  call_tally tally = {};
+  std::string error = {};
+  bench_clock::time_point begun = {};
+
+  void call_next(bench_clock::time_point now) {
+    auto key = error.empty() ? keys.next(now) : "";
+    if (key.empty())
+      return finished->count_down();
+    begun = now;
+    const auto answered = [this](const expected<CountT, durable::call_error>& count) {
+      const auto ended = bench_clock::now();
+      count ? tally.add(count->value, ended - begun) : void(error = count.error().text);
+      call_next(ended);
+    };
+    const auto counter = actors.at<Kind>(std::move(key));
+    adds ? counter.ask(AddT{}, std::chrono::minutes{1}, answered)
+         : counter.ask(GetT{}, std::chrono::minutes{1}, answered);
+  }
+};
+
+template <class Kind>
+call_tally call_in_process(const node& host, const call_load& load) {
+  std::latch finished{static_cast<std::ptrdiff_t>(load.callers)};
+  std::vector<process_caller<Kind>> callers;
+  for (std::size_t i = 0; i < load.callers; ++i)
+    callers.push_back(
+      {durable::actors{host}, {i, load.callers, load.keys, load.until()}, load.adds, &finished});
+  for (auto& caller : callers)
+    caller.call_next(bench_clock::now());
+  finished.wait();
+  call_tally all;
+  for (const auto& caller : callers) {
+    if (!caller.error.empty())
+      throw std::runtime_error{"a call has failed: " + caller.error};
+    all.sum += caller.tally.sum;
+    all.times_ms.insert(all.times_ms.end(), caller.tally.times_ms.begin(), caller.tally.times_ms.end());
+  }
+  return all;
+}
+
+class durable_bench {
+public:
+  explicit durable_bench(const cli::durable_bench_options& options)
+    : options_(options),
+      lasts_(std::chrono::duration_cast<duration>(std::chrono::duration<double>{options.seconds})) {}
+
+  void measure_http(const counter_system& system) {
+    const temporary_directory data;
+    std::optional server{system.start(data.path())};
+    const auto keys = std::min(system.keys, options_.keys);
+    measure(
+      {system.name, system.store, "http"}, {{64, keys}, {64, 1}, {1, keys}},
+      [&](const call_load& load) { return call_over_http(*server, load); },
+      [&] {
+        server.reset();
+        server = system.start(data.path());
+      });
+  }
+
+  void measure_process() {
+    const temporary_directory data;
+    runtime shared;
+    auto host = start_counters(shared, data.path());
+    const auto keys = options_.keys;
+    measure(
+      {"troupe", "embedded", "process"}, {{1'024, keys}, {64, keys}, {1'024, 1}, {1, keys}},
+      [&](const call_load& load) { return call_in_process<stored_counter>(*host, load); },
+      [&] {
+        host = nullptr;
+        host = start_counters(shared, data.path());
+      });
+    measure(
+      {"troupe", "memory", "process"}, {{1'024, std::min<std::size_t>(keys, 10'000)}},
+      [&](const call_load& load) { return call_in_process<memory_counter>(*host, load); }, [] {});
+  }
+
+  boost::json::array runs;
+
+private:
+  struct subject {
+    std::string_view system;
+    std::string_view store;
+    std::string_view via;
+  };
+
+  /// The first load has the most keys. Each of these is called once before.
+  void measure(const subject& of, const std::vector<call_load>& loads,
+               const std::function<call_tally(const call_load&)>& call,
+               const std::function<void()>& restart) {
+    cli::progress_line progress{options_.json ? "" : fmt::format("{} by {}", of.system, of.via), 0};
+    progress.show("the first call of each key");
+    auto added = call(loads.front()).times_ms.size();
+    for (auto load : loads) {
+      progress.show(fmt::format("{} callers on {} keys", load.callers, load.keys));
+      load.lasts = lasts_;
+      const auto begun = bench_clock::now();
+      auto tally = call(load);
+      const auto count = tally.times_ms.size();
+      added += count;
+      runs.push_back(
+        boost::json::object{{"system", of.system},
+                            {"store", of.store},
+                            {"via", of.via},
+                            {"callers", load.callers},
+                            {"keys", load.keys},
+                            {"calls_s", static_cast<double>(count) / in_seconds(bench_clock::now() - begun)},
+                            {"p50_ms", tally.quantile_ms(0.5)},
+                            {"p99_ms", tally.quantile_ms(0.99)}});
+    }
+    progress.show("the sum after a restart");
+    restart();
+    if (const auto sum = call({64, loads.front().keys, std::nullopt, false}).sum;
+        std::cmp_not_equal(sum, added))
+      throw std::runtime_error{fmt::format("{} has answered {} calls, but counts {}", of.system, added, sum)};
+  }
+
+  const cli::durable_bench_options& options_;
+  duration lasts_;
+};
+
+/// The median time to overwrite a page of a file and sync it.
+double sync_ms() {
+  const temporary_directory folder;
+  const auto file = store::open_file(folder.path() + "/page", O_WRONLY | O_CREAT);
+  const bytes page(4096, 1);
+  call_tally tally;
+  for (int i = 0; i < 200; ++i) {
+    const auto begun = bench_clock::now();
+    if (!file || ::pwrite(file->get(), page.data(), page.size(), 0) < 0 || ::fdatasync(file->get()) != 0)
+      throw std::runtime_error{"cannot write to " + folder.path()};
+    tally.add(0, bench_clock::now() - begun);
+  }
+  return tally.quantile_ms(0.5);
+}
+
+void print_durable_runs(const boost::json::array& runs, double sync) {
+  constexpr std::string_view columns = "{:<9}{:<10}{:<9}{:>8}{:>9}{:>11}{:>9}{:>9}\n";
+  std::cout << fmt::format(columns, "system", "store", "via", "callers", "keys", "calls/s", "p50 ms",
+                           "p99 ms");
+  for (const auto& run : runs) {
+    const auto text = [&](const char* name) { return std::string_view{run.at(name).as_string()}; };
+    const auto number = [&](const char* name, int digits) {
+      return fmt::format("{:.{}f}", run.at(name).to_number<double>(), digits);
+    };
+    std::cout << fmt::format(columns, text("system"), text("store"), text("via"), number("callers", 0),
+                             number("keys", 0), number("calls_s", 0), number("p50_ms", 2),
+                             number("p99_ms", 2));
+  }
+  std::cout << fmt::format("a sync of the disk takes {:.2f} ms\n", sync);
+}
+
+} // namespace
+} // namespace troupe::bench
+
+namespace troupe::cli {
+
+int run_bench_durable(const durable_bench_options& options) {
+  bench::durable_bench all{options};
+  const auto sync = bench::sync_ms();
+  all.measure_http(bench::troupe_counters);
+  all.measure_process();
+  const auto rivals = options.rivals ? bench::rival_counters() : std::vector<bench::counter_system>{};
+  for (const auto& rival : rivals.value_or(std::vector<bench::counter_system>{}))
+    all.measure_http(rival);
+  if (options.json)
+    std::cout << boost::json::object{{"runs", all.runs}, {"sync_ms", sync}} << '\n';
+  else
+    bench::print_durable_runs(all.runs, sync);
+  if (!rivals)
+    complain("bench durable: the rivals are left out: " + rivals.error().text);
+  return rivals ? exit_ok : exit_partial;
+}
+
+int run_bench_durable_node(const std::string& folder) {
+  runtime shared;
+  const auto host = bench::start_counters(shared, folder);
+  const auto api = api_server::start(shared, {host.get()}, {"127.0.0.1:0", ""});
+  if (!api)
+    return fail("bench durable-node", api.error().text);
+  const auto url = (*api)->url();
+  std::cout << "port " << url.substr(url.rfind(':') + 1) << std::endl;
+  std::cin.ignore(std::numeric_limits<std::streamsize>::max());
+  return exit_ok;
+}
+
+} // namespace troupe::cli

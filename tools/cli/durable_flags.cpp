@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "tools/cli/durable_flags.hpp"
+
+#include "tools/cli/file_flags.hpp"
+
+#include <CLI/CLI.hpp>
+
+namespace troupe::cli {
+namespace {
+
+/// An empty word, for example from an unset shell variable, would ask for something else.
+std::string refuse_empty_word(const std::string& value) {
+  return value.empty() ? "must not be empty" : "";
+}
+
+class durable_command {
+public:
+  durable_command(CLI::App& parent, const char* name, const char* help, int (*run)(const durable_options&),
+                  std::function<int()>& chosen)
+    : command_(parent.add_subcommand(name, help)) {
+    command_->add_flag("--json", options_->json, "print JSON only");
+    command_->callback(
+      [&chosen, options = options_, run] { chosen = [options, run] { return run(*options); }; });
+  }
+
+  durable_command& with_api() {
+    add_api_options(*command_, *options_);
+    return *this;
+  }
+  durable_command& with(const char* name, std::string durable_options::* value, const char* type,
+                        const char* help, bool is_required = true) {
+    command_->add_option(name, (*options_).*value, help)
+      ->required(is_required)
+      ->type_name(type)
+      ->check(refuse_empty_word);
+    return *this;
+  }
+  durable_command& with_kind() {
+    return with_api().with("kind", &durable_options::kind, "KIND", "the kind of the actor");
+  }
+  durable_command& with_actor() { return with_kind().with("key", &durable_options::key, "KEY", "its key"); }
+  durable_command& with_id() {
+    return with_api().with("id", &durable_options::id, "ID", "as `dead list` prints it");
+  }
+
+private:
+  CLI::App* command_;
+  std::shared_ptr<durable_options> options_ = std::make_shared<durable_options>();
+};
+
+} // namespace
+
+void add_durable(CLI::App& app, std::function<int()>& chosen) {
+  durable_command{app, "call", "call a durable actor, and print its answer", run_call, chosen}
+    .with_actor()
+    .with("message", &durable_options::message, "MESSAGE", "the name of a table that the kind takes")
+    .with("fields", &durable_options::body, "JSON",
+          "the fields of the message; - reads them from standard input", false)
+    .with("--idempotency-key", &durable_options::idempotency_key, "TEXT",
+          "for 24 hours, a call with the same text gets the first answer again", false);
+
+  auto& durable =
+    *app.add_subcommand("durable", "look after the durable actors of a node")->require_subcommand(1);
+  durable_command{durable, "status", "list the kinds, what waits, and the busiest actors", run_durable_status,
+                  chosen}
+    .with_api();
+  durable_command{durable, "keys", "list the keys of a kind's stored actors", run_durable_keys, chosen}
+    .with_kind();
+  durable_command{durable, "show", "print the state and the timers of an actor", run_durable_show, chosen}
+    .with_actor();
+  durable_command{durable, "delete", "delete the state and the timers of an actor", run_durable_delete,
+                  chosen}
+    .with_actor();
+  durable_command{durable, "backup", "copy the store of a data directory, also while its node runs",
+                  run_durable_backup, chosen}
+    .with("--data", &durable_options::data, "DIR", "the data directory")
+    .with("copy", &durable_options::copy, "DIR",
+          "a new folder; to restore it, put it in place of DATA/durable");
+
+  auto& dead = *durable.add_subcommand("dead", "messages, timers and tasks that could not be handled")
+                  ->require_subcommand(1);
+  durable_command{dead, "list", "list them, with the reasons", run_dead_list, chosen}.with_api();
+  durable_command{dead, "resend", "send one again", run_dead_resend, chosen}.with_id();
+  durable_command{dead, "delete", "delete one", run_dead_delete, chosen}.with_id();
+}
+
+} // namespace troupe::cli

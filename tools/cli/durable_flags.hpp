@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The command lines of `call` and `durable`, and the functions that run them.
+#pragma once
+
+#include "tools/cli/node_api.hpp"
+
+namespace CLI {
+class App;
+}
+
+namespace troupe::cli {
+
+struct durable_options : api_options {
+  std::string kind;
+  std::string key;
+  std::string message;
+  std::string body = "{}"; ///< JSON; "-" reads standard input
+  std::string idempotency_key;
+  std::string id; ///< of a dead letter
+  // for backup
+  std::string data;
+  std::string copy;
+};
+int run_call(const durable_options& options);
+int run_durable_status(const durable_options& options);
+int run_durable_keys(const durable_options& options);
+int run_durable_show(const durable_options& options);
+int run_durable_delete(const durable_options& options);
+int run_dead_list(const durable_options& options);
+int run_dead_resend(const durable_options& options);
+int run_dead_delete(const durable_options& options);
+int run_durable_backup(const durable_options& options);
+
+/// Sets `chosen` to the function of the given subcommand.
+void add_durable(CLI::App& app, std::function<int()>& chosen);
+
+} // namespace troupe::cli

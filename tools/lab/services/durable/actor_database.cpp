@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "tools/lab/services/durable/actor_database.hpp"
+
+#include "actors/durable/records.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::lab {
+
+using durable::commit_outcome;
+
+class actor_database::connection final : public durable::actor_store {
+public:
+  connection(std::shared_ptr<actor_database> database, std::shared_ptr<disk> faults,
+             std::uint32_t lost_per_million, random_stream rng)
+    : database_(std::move(database)), faults_(std::move(faults)), lost_per_million_(lost_per_million),
+      rng_(rng) {}
+
+  result<std::vector<durable::claim_result>>
+  claim(const std::string& owner, std::span<const std::string> names, duration term) override {
+    return unreliably([&](auto& records) { return records.claim(owner, names, term); });
+  }
+  result<std::vector<bool>> renew(std::span<const durable::lease> leases, duration term) override {
+    return unreliably([&](auto& records) { return records.renew(leases, term); });
+  }
+  result<> release(const std::string& owner, std::span<const std::string> names) override {
+    return unreliably([&](auto& records) { return records.release(owner, names); });
+  }
+  result<std::vector<std::optional<std::string>>> load(durable::shard_id shard,
+                                                       std::span<const std::string> keys) override {
+    return unreliably([&](auto& records) { return records.load(shard, keys); });
+  }
+  result<durable::record_page> scan(durable::shard_id shard, const durable::key_range& range) override {
+    return unreliably([&](auto& records) { return records.scan(shard, range); });
+  }
+
+  std::vector<commit_outcome> commit(std::span<const durable::shard_commit> commits) override {
+    const std::scoped_lock lock{database_->guard_};
+    let_late_commit_arrive();
+    const auto written = try_disk();
+    const bool is_full = !written && written.error() == store::store_errc::no_space;
+    const bool is_lost = (!written && !is_full) || rng_.chance(lost_per_million_);
+    std::vector<commit_outcome> outcomes;
+    for (const auto& each : commits) {
+      if (is_full && !each.changes.empty()) {
+        outcomes.push_back(commit_outcome::no_space);
+      } else if (!is_lost) {
+        outcomes.push_back(database_->records_.commit({&each, 1}).front());
+      } else {
+        outcomes.push_back(commit_outcome::unknown);
+        const auto fate = rng_.below(3); // written now, later, or never
+        if (fate == 0)
+          database_->records_.commit({&each, 1});
+        else if (fate == 1)
+          database_->late_.push_back(each);
+      }
+    }
+    return outcomes;
+  }
+
+private:
+  /// Writes a byte, only to meet the faults that a write would meet.
+  result<> try_disk() {
+    const std::string file = "probe";
+    const auto begun = faults_->size(file) ? result<>{} : faults_->begin(file);
+    return begun.and_then([&] { return faults_->append(file, as_bytes("x")); }).and_then([&] {
+      return faults_->sync(file);
+    });
+  }
+
+  void let_late_commit_arrive() {
+    if (auto& late = database_->late_; !late.empty() && rng_.below(2) == 0) {
+      database_->records_.commit({&late.front(), 1});
+      late.pop_front();
+    }
+  }
+
+  template <class Operation>
+  std::invoke_result_t<Operation, durable::actor_store&> unreliably(const Operation& operation) {
+    const std::scoped_lock lock{database_->guard_};
+    let_late_commit_arrive();
+    if (faults_->size("probe") && !faults_->sync("probe"))
+      return unexpected(store::store_errc::io_failed);
+    auto answer = operation(static_cast<durable::actor_store&>(database_->records_));
+    if (rng_.chance(lost_per_million_))
+      return unexpected(store::store_errc::io_failed);
+    return answer;
+  }
+
+  std::shared_ptr<actor_database> database_;
+  std::shared_ptr<disk> faults_;
+  std::uint32_t lost_per_million_;
+  random_stream rng_;
+};
+
+std::shared_ptr<durable::actor_store>
+actor_database::connect(std::shared_ptr<disk> faults, std::uint32_t lost_per_million, random_stream rng) {
+  return std::make_shared<connection>(shared_from_this(), std::move(faults), lost_per_million, rng);
+}
+
+std::string actor_database::take_history(std::size_t shards, std::uint64_t due_by_ms) {
+  using namespace durable;
+  const std::scoped_lock lock{guard_};
+  durable::history found{{calls.begin(), calls.end()}};
+  for (shard_id shard = 0; shard < shards; ++shard) {
+    head_record head;
+    std::uint64_t dead = 0;
+    std::set<std::string> timers;
+    std::set<std::string> named_timers;
+    const auto all = records_.scan(shard, {"", "\x7f", std::numeric_limits<std::size_t>::max()}).value();
+    for (const auto& [key, value] : all.records) {
+      if (key.front() == head_prefix) {
+        head = decode<head_record>(value).value();
+      } else if (key.front() == actor_prefix) {
+        auto actor = decode<state_record>(value).value();
+        for (const auto& [name, timer] : actor.timers)
+          named_timers.insert(timed_key(agenda_prefix, timer.due_ms, timer.serial));
+        if (!actor.state.empty())
+          found.all_states.emplace(actor_with(key), std::move(actor.state));
+      } else if (key.front() != answers_prefix) {
+        auto stored = decode<letter>(value).value();
+        const bool is_due =
+          stored.role == letter_role::timer && stored.period_ms == 0 && stored.time_ms <= due_by_ms;
+        if (key.front() == dead_prefix) {
+          ++dead;
+          found.dead_letters.push_back(std::move(stored));
+        } else if (key.front() != agenda_prefix || is_due) {
+          return fmt::format("{} for {} {} still waits", short_name_of(stored.table), stored.to.kind,
+                             stored.to.key);
+        } else if (stored.role == letter_role::timer) {
+          timers.insert(key);
+          found.timers.push_back(std::move(stored));
+        }
+      }
+    }
+    if (head.messages != 0 || head.tasks != 0 || head.dead_letters != dead || timers != named_timers)
+      return fmt::format("the records of shard {} contradict each other", shard);
+  }
+  history_ = std::move(found);
+  return {};
+}
+
+} // namespace troupe::lab

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The workload "calls". An operation is a call with all its repeats. One node at a time holds the shards, so
+// a call that gets no answer goes on to another node.
+#include "actors/durable/actors.hpp"
+#include "actors/durable/catalog.hpp"
+#include "actors/durable/durable_interface.hpp"
+#include "actors/durable/limits.hpp"
+#include "node/program.hpp"
+#include "node/tree/node_tree.hpp"
+#include "tools/lab/run/drawn_time.hpp"
+#include "tools/lab/scenario/scenario_form.hpp"
+#include "tools/lab/services/durable/actor_database.hpp"
+#include "tools/lab/services/durable/durable.hpp"
+#include "tools/lab/shrink/smaller.hpp"
+#include "tools/lab/workload/workload.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::lab {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr duration call_timeout = 1s;
+constexpr duration next_try_after = 300ms; // so that tries overlap
+constexpr duration calls_pursued_every = 50ms;
+
+const std::vector<durable::kind>& simulated_kinds() {
+  static const auto all = [] {
+    auto kinds = this_program().kinds;
+    kinds.push_back(ledger_kind());
+    return kinds;
+  }();
+  return all;
+}
+
+/// The first one is the default.
+const std::vector<durable::workload>& call_patterns() {
+  static const auto all = [] {
+    auto patterns = this_program().workloads;
+    if (!this_program().kinds.empty())
+      patterns.push_back({"random", [](durable::user& user) { call_at_random(this_program().kinds, user); }});
+    patterns.push_back({"ledger", call_ledgers});
+    return patterns;
+  }();
+  return all;
+}
+
+class call_workload final : public workload {
+public:
+  call_workload(const calls_spec& spec, workload_options options)
+    : workload(std::move(options)), spec_(spec), database_(options_.nodes->database()) {}
+
+  void start() override {
+    pursue_again();
+    plan_step(options_.load_from + spec_.first);
+  }
+  bool done() const override { return steps_ == spec_.count; }
+
+  std::string missing(const std::map<node_index, node_status>&) override {
+    pursue();
+    if (!open_.empty()) {
+      const auto& message = database_->calls[open_.begin()->first].message;
+      return fmt::format("{} for {} {} has no answer", durable::short_name_of(message.table), message.to.kind,
+                         message.to.key);
+    }
+    if (!timers_due_by_ms_)
+      timers_due_by_ms_ =
+        options_.nodes->at().clock()->wall_ms() + static_cast<std::uint64_t>(spec_.timers_within / 1ms);
+    const auto first = std::ranges::find(options_.what->workloads, calls_spec::kind, &workload_spec::kind);
+    return database_->take_history(first->as<calls_spec>()->shards, *timers_due_by_ms_);
+  }
+
+  void add_operations(std::vector<operation_record>& to) const override {
+    using result = operation_record::result;
+    for (const auto& [index, node] : asked_) {
+      const auto& [message, is_repeated, outcome, begun, ended] = database_->calls[index];
+      const bool is_known = outcome || !outcome.error().may_have_happened();
+      to.push_back(
+        {node,
+         fmt::format("{} {} {}", message.to.kind, message.to.key, durable::short_name_of(message.table)),
+         begun, is_known ? std::optional{ended} : std::nullopt,
+         outcome    ? result::ok
+         : is_known ? result::failed
+                    : result::unknown,
+         outcome || !is_known ? "" : outcome.error().text, calls_spec::kind});
+    }
+  }
+
+private:
+  void plan_step(duration from) {
+    const auto when = from + drawn_exponential(options_.rng, spec_.every);
+    options_.plan->at(when, [this, when] {
+      std::vector<durable::call_record> calls;
+      durable::user user{options_.rng, spec_.keys, calls};
+      named(call_patterns(), spec_.pattern)->step(user);
+      for (auto& call : calls) {
+        call.begun = now();
+        const auto index = database_->calls.size();
+        database_->calls.push_back(std::move(call));
+        asked_[index] = 0;
+        try_call(index);
+      }
+      if (++steps_ < spec_.count)
+        plan_step(when);
+    });
+  }
+
+  void pursue_again() {
+    pursue();
+    options_.plan->at(now() + calls_pursued_every, [this] { pursue_again(); });
+  }
+  void pursue() {
+    for (const auto& [index, due] : std::map{open_})
+      if (due <= now())
+        database_->calls[index].is_repeated ? try_call(index) : void(open_.erase(index));
+  }
+
+  void try_call(std::size_t index) {
+    const auto& call = database_->calls[index];
+    open_[index] = now() + (call.is_repeated ? next_try_after : 2 * call_timeout);
+    auto& nodes = *options_.nodes;
+    const bool stays = answering_ && nodes.up(*answering_) && options_.rng.below(4) > 0;
+    const auto node = stays ? answering_ : somebody({});
+    if (!node || nodes.life(*node)->tree() == nullptr)
+      return;
+    asked_[index] = *node;
+    const auto* const of = durable::find_kind(simulated_kinds(), call.message.to.kind);
+    const auto* const handler = of == nullptr ? nullptr : of->handler_for(call.message.table);
+    const bool has_key = call.is_repeated && handler != nullptr && !handler->is_const;
+    durable::actors{tree_host{*nodes.life(*node)->tree()}}.call(
+      {call.message, has_key ? std::to_string(index) : ""}, call_timeout,
+      [this, at = &nodes.at(), alive = std::weak_ptr{alive_}, index,
+       node = *node](const durable::call_outcome& outcome) {
+        at->hand_over([this, alive, index, node, outcome] {
+          if (!alive.expired())
+            take_outcome(index, node, outcome);
+        });
+      });
+  }
+
+  void take_outcome(std::size_t index, node_index node, const durable::call_outcome& outcome) {
+    auto& call = database_->calls[index];
+    const bool is_final = outcome || outcome.error().code < durable::call_errc::overloaded;
+    if (is_final)
+      answering_ = node;
+    else if (answering_ == node)
+      answering_.reset();
+    if (!open_.contains(index) || (!is_final && call.is_repeated))
+      return;
+    open_.erase(index);
+    asked_[index] = node;
+    call.outcome = outcome;
+    if (outcome || !outcome.error().may_have_happened())
+      call.ended = now();
+  }
+
+  const calls_spec& spec_;
+  std::shared_ptr<actor_database> database_;
+  std::shared_ptr<const bool> alive_ =
+    std::make_shared<const bool>(); // nodes stop after the workload has gone
+  std::uint32_t steps_ = 0;
+  std::map<std::size_t, node_index> asked_; // the latest node, by the index of the call
+  std::map<std::size_t, duration> open_;    // when a call is repeated or given up
+  std::optional<node_index> answering_;
+  std::optional<std::uint64_t> timers_due_by_ms_;
+};
+
+void describe_calls(form& on, workload_spec& value, const scenario& in, node_index) {
+  auto& keys = *value.as<calls_spec>();
+  on.name("pattern", keys.pattern, names_of(call_patterns()), presence::optional);
+  on.number("count", keys.count, {1, 100'000});
+  on.number("keys", keys.keys, {1, 1'000'000});
+  on.span("first", keys.first, {0s, 24h}, presence::optional);
+  on.span("every", keys.every, {1us, 1h}, presence::optional);
+  on.span("timers_within", keys.timers_within, {0s, 24h}, presence::optional);
+  on.number("shards", keys.shards, {1, durable::shard_count});
+  on.fraction("lost_answers", keys.lost_answers);
+  on.span("store_delay", keys.store_delay, {0s, 500ms}, presence::optional);
+  if (in.algorithm != algorithm::troupe)
+    on.complain("kind", "this workload needs algorithm = \"troupe\"");
+  static const auto valid = durable::check_kinds(simulated_kinds());
+  if (!valid)
+    on.complain("kind", valid.error().text);
+  for (const auto& each : simulated_kinds())
+    for (const auto& runner : each.tasks)
+      if (runner.stand_in == nullptr)
+        on.complain(
+          "kind",
+          fmt::format("the laboratory runs no real tasks: give the kind {} a function `stand_in` for {}",
+                      each.name, durable::short_name_of(runner.table)));
+}
+
+} // namespace
+
+workload_kind calls_kind() {
+  workload_kind calls{};
+  calls.name = calls_spec::kind;
+  calls.fresh = []() -> workload_spec { return calls_spec{call_patterns().front().name}; };
+  calls.describe = describe_calls;
+  calls.make = [](const workload_spec& spec, workload_options options) -> std::unique_ptr<workload> {
+    return std::make_unique<call_workload>(*spec.as<calls_spec>(), std::move(options));
+  };
+  calls.operations = [](const workload_spec& spec) -> std::size_t { return spec.as<calls_spec>()->count; };
+  calls.smaller = [](const workload_spec& of) {
+    const auto& now = *of.as<calls_spec>();
+    std::vector<smaller_workload> all;
+    for (const auto& [name, member] : {std::pair{"count", &calls_spec::count},
+                                       {"keys", &calls_spec::keys},
+                                       {"shards", &calls_spec::shards}})
+      for (auto next = now; const auto number : smaller_numbers(now.*member, 1)) {
+        next.*member = static_cast<std::uint32_t>(number);
+        all.push_back({next, fmt::format("{} of the calls cut to {}", name, number)});
+      }
+    if (auto next = now; std::exchange(next.lost_answers, 0) != 0)
+      all.push_back({next, "no answer of the store is lost"});
+    return all;
+  };
+  calls.prepare = [](const workload_spec& spec, life_options& of) {
+    if (named(of.services, durable::service_name) != nullptr)
+      return;
+    const auto& keys = *spec.as<calls_spec>();
+    auto rng = of.context.rng.split("actor database");
+    const std::size_t loaded_max =
+      rng.below(2) == 0 ? 1 : 400; // few keys would otherwise never leave the memory
+    const auto store = of.database->connect(of.storage->files("durable"), keys.lost_answers, rng);
+    of.services.push_back(
+      durable::durable_service(simulated_kinds(), {{store, keys.shards, keys.store_delay, loaded_max}}));
+  };
+  return calls;
+}
+
+} // namespace troupe::lab

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "tools/lab/services/durable/durable.hpp"
+
+#include "node/program.hpp"
+#include "tools/lab/check/check.hpp"
+#include "tools/lab/services/durable/actor_database.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::lab {
+namespace {
+
+class history_check final : public check {
+public:
+  /// `is_required`: it fails in a run without calls, as somebody has asked for it by its name.
+  history_check(const durable::check& rule, bool is_required)
+    : check(rule.name), rule_(rule), is_required_(is_required) {}
+
+  void judge(const final_state& end, duration at) override {
+    const auto& database = *end.nodes.database();
+    if (end.reached && (is_required_ || !database.calls.empty()))
+      if (auto violation = violation_in(database, end); !violation.empty())
+        complain(at, std::move(violation));
+    checked(end, database.calls.size(), " calls");
+  }
+
+private:
+  std::string violation_in(const actor_database& database, const final_state& end) const {
+    if (!end.unsettled.empty())
+      return end.unsettled;
+    if (!database.history())
+      return "no call was checked: this needs a workload of kind \"calls\", and a quorum of voters";
+    try {
+      return rule_.violation(*database.history());
+    } catch (const std::exception& failure) {
+      return std::string{"the check has thrown: "} + failure.what();
+    }
+  }
+
+  const durable::check& rule_;
+  bool is_required_;
+};
+
+std::string failed_call(const durable::history& history) {
+  using enum durable::call_errc;
+  for (const auto& [message, is_repeated, outcome, begun, ended] : history.all_calls)
+    if (const auto code = outcome ? refused : outcome.error().code; code != refused && code < overloaded)
+      return fmt::format("{} for {} {} has failed: {}", durable::short_name_of(message.table),
+                         message.to.kind, message.to.key, outcome.error().text);
+  return {};
+}
+
+std::string first_dead_letter(const durable::history& history) {
+  if (history.dead_letters.empty())
+    return {};
+  const auto& dead = history.dead_letters.front();
+  return fmt::format("{} from {} {} for {} {} is a dead letter: {}", durable::short_name_of(dead.table),
+                     dead.from.kind, dead.from.key, dead.to.kind, dead.to.key, dead.reason);
+}
+
+} // namespace
+
+void add_durable(service_tables& to) {
+  to.workloads.push_back(calls_kind());
+  to.actors.insert(to.actors.end(), {"shard", "leases", "durable-store"});
+  const auto add = [&](const durable::check& rule, std::string_view says, bool in_groups) {
+    if (named(to.checks, rule.name) != nullptr)
+      throw std::invalid_argument{"two checks are called " + rule.name + " (rename yours)"};
+    to.checks.push_back({rule.name, says,
+                         [&rule, in_groups] { return std::make_unique<history_check>(rule, !in_groups); },
+                         in_groups});
+  };
+  static const durable::check served{"calls-answered", failed_call};
+  static const durable::check alive{"no-dead-letters", first_dead_letter};
+  static const durable::check once{"exactly-once", not_exactly_once};
+  static const durable::check ordered{"linearizable", not_linearizable};
+  const auto& own = this_program();
+  add(served, "no call of a durable actor fails, other than by a refusal or for a fault", !own.kinds.empty());
+  add(alive, "no message, timer or task of a durable actor becomes a dead letter", !own.kinds.empty());
+  add(once, "each answered call, message, timer and task of the pattern `ledger` takes effect once", false);
+  add(ordered, "the answers of the pattern `ledger` fit one order of each actor's turns", false);
+  for (const auto& rule : own.checks)
+    add(rule, "a check of this program", true);
+}
+
+} // namespace troupe::lab

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The laboratory's parts for durable actors: a workload that calls them on all nodes, and checks of the
+// history. The program's own workloads and checks (node/program.hpp) are found here, too.
+#pragma once
+
+#include "actors/durable/lab_parts.hpp"
+#include "tools/lab/services/services.hpp"
+
+namespace troupe::lab {
+
+void add_durable(service_tables& to);
+
+/// [[workload]] of kind "calls".
+struct calls_spec {
+  static constexpr std::string_view kind = "calls";
+
+  std::string pattern;       ///< the name of one of call_patterns()
+  std::uint32_t count = 200; ///< steps of the pattern
+  std::uint32_t keys = 5;
+  duration first = {};
+  duration every = std::chrono::milliseconds{20};
+  duration timers_within = std::chrono::seconds{10}; ///< the end waits for timers that are due so soon
+  // The first workload of this kind decides these for all.
+  std::uint32_t shards = 4;
+  std::uint32_t lost_answers = 0; ///< millionths
+  duration store_delay = std::chrono::milliseconds{2};
+
+  friend bool operator==(const calls_spec&, const calls_spec&) = default;
+};
+workload_kind calls_kind();
+
+/// Calls any kind with any of its messages, which it fills from their schemas. There must be a kind that can
+/// be called.
+void call_at_random(const std::vector<durable::kind>& kinds, durable::user& user);
+
+// The laboratory's own kind, which tests the runtime. Each turn appends to a list, so the lists tell what has
+// happened.
+durable::kind ledger_kind();
+void call_ledgers(durable::user& user);
+std::string not_exactly_once(const durable::history& history);
+std::string not_linearizable(const durable::history& history);
+
+} // namespace troupe::lab

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A kind whose turns append an entry to its list, and then cause another turn: by a message, a question, a
+// timer or a task. The checks need nothing but the lists and the answers.
+#include "tools/lab/services/durable/durable.hpp"
+
+#include "ledger_generated.h"
+
+#include <fmt/format.h>
+
+namespace troupe::lab {
+namespace {
+
+using troupe_ledger::AppendT;
+using troupe_ledger::Entry;
+using troupe_ledger::LedgerT;
+using troupe_ledger::ReadT;
+using troupe_ledger::WorkT;
+
+struct ledger_actor {
+  static constexpr auto kind = "lab-ledger";
+  using takes = durable::messages<AppendT, ReadT, LedgerT>;
+  using tasks = durable::messages<WorkT>;
+  LedgerT state;
+
+  LedgerT on(const AppendT& append, durable::turn& turn) {
+    enum way : std::uint8_t { by_message, by_question, by_timer, by_task, ways };
+    const auto id = turn.random();
+    const auto chosen = append.steps == 0 ? ways : static_cast<way>(turn.random() % ways);
+    state.entries.emplace_back(id, append.cause,
+                               chosen == ways          ? 0
+                               : chosen == by_question ? 2
+                                                       : 1,
+                               append.place);
+    const auto other = fmt::format("k{}", 1 + turn.random() % append.keys);
+    const auto place = chosen <= by_question ? static_cast<std::uint32_t>(state.entries.size()) : 0;
+    const AppendT next{id, append.steps - 1, place, append.keys};
+    if (chosen == by_message) {
+      turn.send<ledger_actor>(other, next);
+    } else if (chosen == by_question) {
+      turn.ask<ledger_actor>(other, next, std::to_string(id));
+    } else if (chosen == by_timer && id % 2 == 0) {
+      turn.set_timer(std::to_string(id), {}, next); // this one must not fire
+      turn.set_timer(std::to_string(id), std::chrono::milliseconds{turn.random() % 300}, next);
+    } else if (chosen == by_timer) {
+      turn.set_timer(std::to_string(id), {}, next);
+    } else if (chosen == by_task) {
+      turn.start(WorkT{id, next.steps, next.keys});
+    }
+    return state;
+  }
+  /// The answer to a question.
+  void on(const LedgerT&, durable::turn& turn) {
+    state.entries.emplace_back(turn.random(), std::stoull(turn.tag()), 0, 0);
+  }
+  LedgerT on(const ReadT&, durable::turn&) const { return state; }
+
+  static AppendT run(const WorkT& work, durable::task& task) {
+    if (task.random() % 4 == 0 && task.failures() < 2)
+      throw std::runtime_error{"a task that fails"};
+    return {work.cause, work.steps, 0, work.keys};
+  }
+  static AppendT stand_in(const WorkT& work, durable::task& task) { return run(work, task); }
+};
+
+/// The cause of the entry that this letter would make.
+std::uint64_t cause_in(const durable::letter& waiting) {
+  return waiting.table == durable::codec<AppendT>::table ? durable::codec<AppendT>::unpack(waiting.body).cause
+                                                         : std::stoull(waiting.tag);
+}
+
+struct ledger_answer {
+  std::vector<Entry> entries;
+  bool is_append;
+  duration begun;
+  duration ended;
+};
+
+template <class Message>
+void collect_answers(const durable::history& history,
+                     std::map<std::string, std::vector<ledger_answer>>& by_key) {
+  for (auto& call : history.calls<ledger_actor, Message>())
+    if (call.answer)
+      by_key[call.key].push_back(
+        {std::move(call.answer->entries), std::is_same_v<Message, AppendT>, call.begun, call.ended});
+}
+
+} // namespace
+
+durable::kind ledger_kind() {
+  return durable::kind_of<ledger_actor>();
+}
+
+void call_ledgers(durable::user& user) {
+  const auto key = user.key();
+  const auto cause = static_cast<std::uint64_t>(user.number(1, std::numeric_limits<std::int64_t>::max()));
+  const AppendT append{cause, static_cast<std::uint32_t>(user.number(0, 3)), 0, user.keys()};
+  const auto choice = user.number(0, 2);
+  if (choice == 0)
+    user.call<ledger_actor>(key, ReadT{});
+  else if (choice == 1)
+    user.call<ledger_actor>(key, append);
+  else
+    user.try_once<ledger_actor>(key, append);
+}
+
+std::string not_exactly_once(const durable::history& history) {
+  const auto ledgers = history.states<ledger_actor>();
+  if (ledgers.empty())
+    return "no ledger was changed: this needs the pattern \"ledger\"";
+  std::map<std::uint64_t, std::uint32_t> effects; // by their cause
+  std::map<std::uint64_t, std::string> keys;      // by the ids of their entries
+  for (const auto& [key, ledger] : ledgers)
+    for (const auto& entry : ledger.entries) {
+      ++effects[entry.cause()];
+      keys[entry.id()] = key;
+    }
+  for (const auto* letters : {&history.timers, &history.dead_letters})
+    for (const auto& waiting : *letters)
+      if (waiting.to.kind == ledger_actor::kind)
+        effects[cause_in(waiting)] += waiting.role == durable::letter_role::question ? 2 : 1;
+  const auto take = [&](std::uint64_t cause) {
+    const auto found = effects.extract(cause);
+    return found ? found.mapped() : 0;
+  };
+  for (const auto& call : history.calls<ledger_actor, AppendT>()) {
+    const auto count = take(call.message.cause);
+    if (call.answer ? count != 1 : count > (call.answer.error().may_have_happened() ? 1U : 0U))
+      return fmt::format("a call of {} that ended with \"{}\" has happened {} times", call.key,
+                         call.answer ? "an answer" : call.answer.error().text, count);
+  }
+  for (const auto& [key, ledger] : ledgers) {
+    std::map<std::string, std::uint32_t> places; // the latest of each sender
+    for (const auto& entry : ledger.entries) {
+      if (const auto count = take(entry.id()); count != entry.effects())
+        return fmt::format("a turn of {} has caused {} turns, not {}", key, count, entry.effects());
+      if (entry.place() != 0 && std::exchange(places[keys[entry.cause()]], entry.place()) >= entry.place())
+        return fmt::format("{} has got messages of {} out of order", key, keys[entry.cause()]);
+    }
+  }
+  return effects.empty() ? "" : "a turn has happened whose cause was never committed";
+}
+
+std::string not_linearizable(const durable::history& history) {
+  auto ledgers = history.states<ledger_actor>();
+  std::map<std::string, std::vector<ledger_answer>> by_key;
+  collect_answers<AppendT>(history, by_key);
+  collect_answers<ReadT>(history, by_key);
+  if (by_key.empty())
+    return "no ledger has answered: this needs the pattern \"ledger\"";
+  for (const auto& [key, answers] : by_key) {
+    const auto& last = ledgers[key].entries;
+    for (const auto& answer : answers) {
+      if (std::ranges::mismatch(answer.entries, last, {}, &Entry::id, &Entry::id).in1 != answer.entries.end())
+        return fmt::format("{} has answered with an entry that was never committed", key);
+      for (const auto& earlier : answers)
+        if (earlier.ended < answer.begun &&
+            earlier.entries.size() + (answer.is_append ? 1 : 0) > answer.entries.size())
+          return fmt::format("{} has answered with {} entries, after a call had ended with {}", key,
+                             answer.entries.size(), earlier.entries.size());
+    }
+  }
+  return {};
+}
+
+} // namespace troupe::lab
