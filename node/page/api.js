@@ -51,12 +51,12 @@ export async function request(path, options = {}) {
   }
 }
 
-/** The JSON that the node answers. Throws its error text. */
-export async function load(path, method = "GET") {
+/** The JSON that the node answers. Throws its error text. `reviver` is that of JSON.parse. */
+export async function load(path, method = "GET", reviver = undefined) {
   const answer = await request(path, {method});
   let content;
   try {
-    content = await answer.json();
+    content = JSON.parse(await answer.text(), reviver);
   } catch {
     content = {error: `the node answered ${answer.status} without JSON`};
   }

@@ -18,7 +18,7 @@ let stream; // aborts the stream of events
 
 function show(state, text) {
   const place = document.getElementById("connection");
-  if (place.dataset.state !== state)
+  if (place.textContent !== text)
     place.textContent = text;
   place.dataset.state = state;
 }
@@ -27,7 +27,7 @@ function show_state() {
   if (failures)
     show("lost", "no answer");
   else
-    show(stream?.open ? "live" : "polling", stream?.open ? "live" : "every 3 s");
+    show(stream?.open ? "live" : "polling", stream?.open ? "live" : `every ${(view.poll_ms ?? poll_ms) / 1000} s`);
 }
 
 function show_trouble(text) {
@@ -69,7 +69,7 @@ async function run() {
     next_allowed = urgent ? 0 : Date.now() + Math.max(pause_ms, pause_factor * (Date.now() - begun));
   show_state();
   const told = stream?.open && !view.topics.includes("trace"); // there are no events about traces
-  run_in(urgent || topics.size || failures ? 0 : told ? poll_with_events_ms : poll_ms);
+  run_in(urgent || topics.size || failures ? 0 : view.poll_ms ?? (told ? poll_with_events_ms : poll_ms));
 }
 
 async function listen() {
