@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Opens the view that the address names: #/network/NODE, #/actors/ACTOR, #/traces?search=TEXT, #/traces/ID/SPAN,
-// #/snapshots/ID, #/files, #/overlay or #/chunks. Each view is a module with these exports:
+// #/snapshots/ID, #/files, #/overlay, #/chunks or #/durable/KIND/KEY. Each view is a module with these exports:
 //   topics            what it shows: network, actors, trace, snapshot, blocks, overlay or chunks
 //   show(rest, query) is called when the address has changed, and returns the title
 //   refresh(changed)  loads and draws what belongs to these topics
+//   poll_ms           only if no event tells of its changes: how often it loads
 import * as actors from "./actors.js";
 import {load} from "./api.js";
 import * as chunks from "./chunks.js";
+import * as durable from "./durable.js";
 import * as files from "./files.js";
 import {keep_fresh, start} from "./live.js";
 import * as network from "./network.js";
@@ -16,7 +18,7 @@ import {colour_of} from "./text.js";
 import * as trace from "./trace.js";
 import * as traces from "./traces.js";
 
-const views = {network, actors, trace, traces, snapshots, files, overlay, chunks};
+const views = {network, actors, trace, traces, snapshots, files, overlay, chunks, durable};
 
 // Links that people wrote by hand may have no slash, or a "%" that means nothing.
 function decoded(part) {
@@ -44,6 +46,7 @@ function open() {
 }
 
 addEventListener("hashchange", () => keep_fresh(open()));
+durable.offer_tab();
 
 // The nodes get their colours in the same order, whichever view comes first.
 const {nodes} = await load("network").catch(() => ({nodes: []}));

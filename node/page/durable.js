@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The view of durable actors. It has three parts: the overview (#/durable), a kind with one of its actors
+// (#/durable/KIND/KEY), and the dead letters (#/durable/dead-letters).
+import {load_if_there} from "./api.js";
+import * as dead_letters from "./durable_dead_letters.js";
+import {at, release_selection} from "./durable_elements.js";
+import * as kind_part from "./durable_kind.js";
+import * as overview_part from "./durable_overview.js";
+import {make, redraw} from "./elements.js";
+import {count_text} from "./text.js";
+
+/** @type {string[]} */
+export const topics = [];
+export const poll_ms = 1000;
+
+const ask_again_ms = 5000;
+const dead_letters_name = "dead-letters";
+
+/** What the address names. The key is percent-encoded. */
+let chosen = {name: "", key: "", after: ""};
+
+/** Shows the link to this view if the node has durable actors. */
+export async function offer_tab() {
+  try {
+    at("tab").hidden = !await load_if_there("durable");
+  } catch {
+    setTimeout(offer_tab, ask_again_ms); // the open view tells of the trouble
+  }
+}
+
+/**
+ * The key in the address. It is never decoded, as it may have bytes that are not text. In an address that was written by
+ * hand, it may have a slash, or a "%" that means nothing.
+ */
+function encoded_key() {
+  const key = location.hash.replace(/^#\/?/, "").split("?")[0].split("/").slice(2).join("/");
+  return key.replace(/%(?![\da-f]{2})|[^%\w]/giu, encodeURIComponent);
+}
+
+/**
+ * @param {string[]} rest
+ * @param {URLSearchParams} query
+ */
+export function show([name = "", key], query) {
+  chosen = {name, key: encoded_key(), after: query.get("after") ?? ""};
+  release_selection();
+  dead_letters.forget_outcome();
+  return name === dead_letters_name ? "Dead letters" : [name, key].filter(Boolean).join(" ") || "Durable actors";
+}
+
+/** @param {import("./durable_overview.js").Overview} overview */
+function draw_links_to_parts({kinds, shards}) {
+  const parts = [["", "Overview"], ...kinds.map(({name}) => [name, name]), [dead_letters_name, "Dead letters"]];
+  redraw(at("parts"), [parts, chosen.name], () => parts.map(([name, title]) => make("li", {},
+    make("a", {href: `#/durable${name && "/"}${name}`, "aria-current": name === chosen.name && "page"}, title,
+      name === dead_letters_name && make("span", {id: "durable-dead-count", class: "bad"})))));
+  const count = d3.sum(shards, each => each.dead_letters);
+  at("dead-count").textContent = count ? ` ${count_text(count)}` : "";
+}
+
+export async function refresh() {
+  /** @type {import("./durable_overview.js").Overview | undefined} */
+  const overview = await load_if_there("durable");
+  const {name, key, after} = chosen;
+  const kind = overview?.kinds.find(each => each.name === name);
+  const part = !overview ? "" : !name ? "overview" : name === dead_letters_name ? "dead" : kind ? "kind" : "";
+  for (const each of ["overview", "kind", "dead"])
+    at(each).hidden = each !== part;
+  at("tab").hidden = at("parts").hidden = !overview;
+  at("absent").hidden = Boolean(part);
+  redraw(at("absent"), [Boolean(overview), name], () => overview ? `This program has no kind ${name}.` : "This node runs without durable actors.");
+  if (!overview)
+    return;
+  draw_links_to_parts(overview);
+  overview_part.draw(overview); // also while it is hidden, as the activity is the difference to the answer before
+  if (part === "kind")
+    kind_part.refresh(kind, key, after);
+  else if (part === "dead")
+    dead_letters.refresh(after);
+}

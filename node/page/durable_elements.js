@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What the parts of the view of durable actors share: how they load, and how they show keys, tables and pages.
+import {load} from "./api.js";
+import {make, redraw} from "./elements.js";
+
+/** @typedef {{kind: string, key: string, path: string}} ActorName */
+/** @typedef {Node | string | false} Child */
+
+/** @param {string} name */
+export const at = name => document.getElementById(`durable-${name}`);
+
+/**
+ * A reviver for JSON.parse. It keeps the digits of an integer that a double would round, and JSON.stringify writes them.
+ * @param {string} _name
+ * @param {unknown} value
+ * @param {{source?: string}} [context] missing in older browsers, which can only admit that they have rounded
+ */
+function keep_digits(_name, value, context) {
+  if (!Number.isInteger(value) || Number.isSafeInteger(value))
+    return value;
+  return context ? /** @type {any} */ (JSON).rawJSON(context.source) : `about ${value}`;
+}
+
+/** @param {string} path */
+async function load_exactly(path) {
+  // The browser would remove the segment, even an encoded one, and so ask for another route.
+  if (/\/(\.|%2e){1,2}$/i.test(path))
+    throw new Error('A browser cannot ask for the keys "." and "..". Use the command "durable show".');
+  return load(path, "GET", keep_digits);
+}
+
+/**
+ * Returns a function that loads a path of the API, unless it is waiting for that path already. Nobody waits for it:
+ * a shard without a lease is silent for seconds, and the rest of the view has to go on.
+ * @param {(answer: any) => void} draw gets the answer, or {error}, or {} while a new path has no answer yet
+ * @returns {(path: string) => Promise<void>}
+ */
+export function background_loader(draw) {
+  let latest = {path: "", waits: false};
+  return async path => {
+    if (path !== latest.path)
+      draw({});
+    else if (latest.waits)
+      return;
+    latest = {path, waits: true};
+    const own = latest;
+    const answer = await load_exactly(path).catch(error => ({error: error.message}));
+    own.waits = false;
+    if (own === latest)
+      draw(answer);
+  };
+}
+
+/**
+ * Like `redraw`, but it leaves `place` alone while the user has selected text in it, or is clicking on it.
+ * @param {HTMLElement} place
+ * @param {unknown} data
+ * @param {() => Child | Child[]} children
+ */
+export function redraw_unless_held(place, data, children) {
+  const selection = getSelection();
+  const is_selected = !selection.isCollapsed && selection.getRangeAt(0).intersectsNode(place);
+  place.classList.toggle("held", is_selected);
+  if (!is_selected && !place.matches(":active"))
+    redraw(place, data, children);
+}
+
+/** So that nothing of the address before stays on the page. */
+export function release_selection() {
+  if (!getSelection().isCollapsed)
+    getSelection().removeAllRanges();
+}
+
+/**
+ * A key as text. If that does not tell its bytes, it is shown percent-encoded as well. Lists cut a long one short,
+ * so it has a tooltip.
+ * @param {ActorName} actor
+ */
+export function key_element({kind, key, path}) {
+  const is_unclear = /[\p{C}\ufffd]|^\s|\s$/u.test(key);
+  return make("span", {class: "actor-key", title: key}, make("bdi", {}, key),
+    is_unclear && [" ", make("code", {}, path.slice(kind.length + 1))]);
+}
+
+/** @param {ActorName} actor */
+export const link_to_actor = actor =>
+  make("a", {href: `#/durable/${actor.path}`}, make("span", {class: "kind"}, `${actor.kind} `), key_element(actor));
+
+/** @param {string} text */
+export const note = text => make("p", {class: "soft"}, text);
+
+/**
+ * What stands in place of an answer of `background_loader` that is not there.
+ * @param {string | undefined} error
+ */
+export const error_or_loading = error => error ? make("p", {class: "bad"}, error) : note("Loading..");
+
+/**
+ * @param {string[]} headings
+ * @param {Child[][]} rows
+ */
+export function table(headings, rows) {
+  return make("table", {}, make("thead", {}, make("tr", {}, headings.map(each => make("th", {}, each)))),
+    make("tbody", {}, rows.map(cells => make("tr", {}, cells.map(each => make("td", {}, each))))));
+}
+
+/**
+ * The end of an address that names a page of a list.
+ * @param {string} after
+ */
+export const page_query = after => after ? `?${new URLSearchParams({after})}` : "";
+
+/**
+ * The API only pages forwards. The browser's history leads back.
+ * @param {string} path behind #/durable/
+ * @param {string} after
+ * @param {string | null | undefined} next
+ */
+export function page_links(path, after, next) {
+  return Boolean(after || next) && make("p", {class: "pages"},
+    Boolean(after) && make("a", {href: `#/durable/${path}`}, "First page"),
+    Boolean(next) && make("a", {href: `#/durable/${path}${page_query(next)}`, rel: "next"}, "Next page"));
+}
