@@ -108,6 +108,7 @@ class FakeNode:
         self.streams, self.contents, self.pinned = [], {}, []  # of chunks; the contents of files by address
         self.chunks = {}  # fields of the answer about chunks that differ from those below
         self.testbed = []  # nodes that the page can stop; none: there is no testbed
+        self.durable = None  # a FakeDurable; none: the program has no kinds
         self.token, self.version, self.news = token, 0, threading.Condition()
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), type("Handler", (Handler,), {"fake": self}))
         self.server.daemon_threads = True
@@ -184,7 +185,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
+    def is_about_durable(self):
+        return self.fake.durable and self.path.startswith("/api/v1/durable")
+
+    def durable(self):
+        status, answer = self.fake.durable.answer(self.command, self.path)
+        self.reply(status, "application/json", json.dumps(answer).encode())
+
     def do_GET(self):
+        if self.is_about_durable():
+            return self.durable()
         path, _, query = urllib.parse.unquote(self.path).partition("?")
         if path.startswith("/api/v1/"):
             return self.api(path[8:], query)
@@ -195,6 +205,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.reply(404, "text/plain", b"")
 
     def do_POST(self):
+        if self.is_about_durable():
+            return self.durable()
         if self.path == "/api/v1/snapshot":
             self.fake.snapshots.insert(0, snapshot(self.fake.nodes, len(self.fake.snapshots) + 1))
             self.reply(200, "application/json", json.dumps(self.fake.snapshots[0]).encode())
@@ -205,6 +217,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.reply(404, "application/json", b'{"error": "no such route"}')
 
     def do_DELETE(self):
+        if self.is_about_durable():
+            return self.durable()
         path = urllib.parse.unquote(self.path)
         if path.startswith("/api/v1/blocks/"):
             self.fake.files = [each for each in self.fake.files if not path.endswith(each["cid"])]

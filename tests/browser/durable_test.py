@@ -1,0 +1,267 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Opens the view of durable actors in Chromium, with a fake node.
+
+Where there is no Chromium it ends with 77, which means skipped. With CI=true that is a failure."""
+
+import os
+import sys
+import unittest
+
+from browser import find_chromium
+from fake_durable import FakeDurable, actor_name, dead_letter
+from fake_node import HOSTILE, FakeNode
+from page_test import PageTest, count, search, text
+
+
+def texts(selector):
+    return f"[...document.querySelectorAll({selector!r})].map(each => each.textContent)"
+
+
+def click(selector):
+    return f"document.querySelector({selector!r}).click()"
+
+
+def visible(selector):
+    return f"document.querySelector({selector!r}).checkVisibility()"
+
+
+class DurableView(PageTest):
+    def setUp(self):
+        self.fake = FakeNode()
+        self.addCleanup(self.fake.close)
+        self.durable = self.fake.durable = FakeDurable()
+
+    def open(self, rest=""):
+        self.browser.open(f"{self.fake.url}#/durable{rest}")
+
+    def wait_for_text(self, selector, part):
+        self.browser.wait(f"{text(selector)}.includes({part!r})")
+
+    def wait_for_polls(self, polls=2):
+        asked = "performance.getEntriesByName(new URL('api/v1/durable', location)).length"
+        self.browser.wait(f"{asked} >= {self.browser.run(asked) + polls}")
+
+    def test_tab_is_only_there_if_the_node_has_kinds(self):
+        self.browser.open(self.fake.url)
+        self.browser.wait(visible("#durable-tab"))
+        self.fake.durable = None
+        self.browser.open(self.fake.url)
+        self.browser.wait(text("#connection") + " === 'live' && " + count(".node") + " === 20")
+        self.assertFalse(self.browser.run(visible("#durable-tab")))
+        self.open()
+        self.wait_for_text("#durable-absent", "runs without durable actors")
+        for selector in ("#durable-tab", "#durable-overview", "#trouble"):
+            self.assertFalse(self.browser.run(visible(selector)), selector)
+
+    def test_kinds_have_their_messages_and_versions(self):
+        self.open()
+        self.wait_for_text("#durable-kinds", "account")
+        self.assertEqual(
+            ["account", "2", "in the store", "Deposit, Balance", "limiter", "1", "in memory", "Take"],
+            self.browser.run(texts("#durable-kinds td")),
+        )
+        self.browser.run(click("#durable-kinds a"))
+        self.wait_for_text("#durable-keys", "No actor of the kind account")
+        self.assertEqual(
+            ["Deposit", "none", "may change", "Balance", "Account", "only read"],
+            self.browser.run(texts("#durable-messages td")),
+        )
+        self.open("/limiter")
+        self.wait_for_text("#durable-messages", "live in memory")
+        self.assertFalse(self.browser.run(visible("#durable-find")))
+        self.open("/acount")
+        self.wait_for_text("#durable-absent", "no kind acount")
+
+    def test_shards_show_activity_backlog_and_missing_leases(self):
+        self.durable.shards[1]["turns"] = 1_000_000  # long ago
+        self.durable.turns_per_overview = {2: 100_000, 3: 1}
+        self.durable.shards[4]["epoch"] = 0
+        self.durable.shards[5]["tasks"] = 1
+        self.durable.shards[6]["messages"] = 1200
+        self.open()
+        classes = "[...document.getElementById('durable-shards').children].map(each => each.classList[1] ?? '')"
+        self.browser.wait(f"{classes}.join() === ',,hot,calm,no-lease,backlog,long-backlog' + ','.repeat(249)")
+        self.wait_for_text("#durable-shards-text", "without a lease: 4.")
+        self.wait_for_text("#durable-shards-text", "backlog: 6\u00a0(1,200), 5\u00a0(1).")
+        self.browser.run("window.square = document.querySelector('#durable-shards .no-lease'), undefined")
+        self.durable.shards[4]["epoch"] = 2
+        self.browser.wait("square.isConnected && square.className === 'shard'")
+
+    def test_view_polls_each_second_and_only_while_it_is_open(self):
+        self.open()
+        self.wait_for_text("#connection", "live")
+        # The delays that the page asks for do not depend on the speed of the machine.
+        self.browser.run(
+            "window.delays = [], (set => window.setTimeout = (run, ms) => (delays.push(ms), set(run, ms)))(setTimeout)"
+        )
+        self.browser.wait("delays.some(ms => ms > 900 && ms < 3000)")
+        self.browser.run("location.hash = '#/traces'")
+        self.wait_for_text("#traces-list", "PING")
+        before = self.durable.overviews
+        self.fake.traces.popitem()
+        self.browser.wait(count("#traces-list a") + " === 3")
+        self.assertEqual(before, self.durable.overviews)
+
+    def test_keys_come_in_pages(self):
+        keys = [f"user {number}" for number in range(60)]
+        self.durable.states = {key.encode(): {"total": 1} for key in keys}
+        self.open("/account")
+        for first in (0, 25, 50):
+            if first:
+                self.browser.run(click("#durable-keys [rel=next]"))
+            self.browser.wait(text("#durable-keys li") + f" === 'user {first}'")
+            self.assertEqual(keys[first : first + 25], self.browser.run(texts("#durable-keys li")))
+        self.assertEqual(["First page"], self.browser.run(texts("#durable-keys .pages a")))
+        self.browser.run(click("#durable-keys li a"))
+        self.wait_for_text("#durable-actor h2", "user 50")
+        self.wait_for_text("#durable-keys [aria-current]", "user 50")
+
+    def test_each_key_has_an_address_of_its_own(self):
+        keys = [b"a/../b", b"\xff", b"%ff", b"\xfe", b"a?b#c", b"...", b"\0", b" a ", "Zoë".encode()]
+        self.durable.states = {key: {"number": number} for number, key in enumerate(keys)}
+        self.open("/account")
+        self.browser.wait(count("#durable-keys li") + f" === {len(keys)}")
+        self.assertEqual(len(keys), len(set(self.browser.run(texts("#durable-keys li")))))
+        addresses = self.browser.run("[...document.querySelectorAll('#durable-keys a')].map(each => each.href)")
+        for number, address in enumerate(addresses):
+            self.browser.open(address)
+            self.wait_for_text("#durable-state", f'"number": {number}')
+
+    def test_key_is_looked_up_or_written_into_the_address(self):
+        self.durable.states = {b" a/b?": {"total": 1}, b"50%/x": {"total": 2}}
+        self.open("/account/50%/x")
+        self.wait_for_text("#durable-state", '"total": 2')
+        self.browser.run(search("durable-find", " a/b?"))
+        self.wait_for_text("#durable-state", '"total": 1')
+        self.browser.run(search("durable-find", "nobody"))
+        self.wait_for_text("#durable-actor", "No state is stored")
+        self.assertFalse(self.browser.run(visible("#durable-state")))
+        for rest in ("/account/.", "/account/%2e%2e"):
+            self.open(rest)
+            self.wait_for_text("#durable-actor .bad", "A browser cannot ask")
+
+    def test_large_integers_are_exact(self):
+        numbers = [2**64 - 1, -(2**63), 2**53 + 1]
+        self.durable.states[b"ada"] = {"numbers": numbers, "share": 0.25, "text": "9007199254740993"}
+        self.durable.timers[b"ada"] = ["interest"]
+        self.durable.dead_letters = [dead_letter(1, amount=2**63 - 1)]
+        self.open("/account/ada")
+        self.wait_for_text("#durable-timers", "interest")
+        self.assertEqual(
+            '{"numbers":[18446744073709551615,-9223372036854775808,9007199254740993],'
+            '"share":0.25,"text":"9007199254740993"}',
+            "".join(self.browser.run(text("#durable-state")).split()),
+        )
+        self.wait_for_text("#durable-actor", "version 1, and the kind has version 2")
+        self.open("/dead-letters")
+        self.wait_for_text(".letter pre", '"amount": 9223372036854775807')
+
+    def test_polling_leaves_typed_and_selected_text_alone(self):
+        self.durable.states[b"ada"] = {"total": 1}
+        self.open("/account/ada")
+        self.wait_for_text("#durable-state", '"total": 1')
+        self.browser.run("document.querySelector('#durable-find input').focus()")
+        self.browser.call("Input.insertText", text="bo")
+        self.durable.states |= {b"ada": {"total": 2}, b"bob": {"total": 7}}
+        self.wait_for_text("#durable-state", '"total": 2')
+        self.wait_for_text("#durable-keys", "bob")
+        self.assertEqual("bo", self.browser.run("document.activeElement.value"))
+        self.browser.run("getSelection().selectAllChildren(document.getElementById('durable-state'))")
+        self.durable.states[b"ada"] = {"total": 3}
+        self.wait_for_polls(3)
+        self.assertIn('"total": 2', self.browser.run("String(getSelection())"))
+        self.browser.run("getSelection().removeAllRanges()")
+        self.wait_for_text("#durable-state", '"total": 3')
+        self.browser.run("getSelection().selectAllChildren(document.getElementById('durable-state'))")
+        self.browser.run("location.hash = '#/durable/account/bob'")
+        self.wait_for_text("#durable-state", '"total": 7')
+
+    def test_slow_actor_holds_nothing_up_and_its_late_answer_is_ignored(self):
+        self.durable.states = {b"slow": {"total": 1}, b"ada": {"total": 2}}
+        answer = self.durable.hold(b"slow")
+        self.addCleanup(answer.set)
+        self.open("/account/slow")
+        self.wait_for_text("#durable-actor", "Loading")
+        self.durable.states[b"bob"] = {"total": 3}
+        self.wait_for_text("#durable-keys", "bob")
+        self.browser.run(search("durable-find", "ada"))
+        self.wait_for_text("#durable-state", '"total": 2')
+        self.browser.run(
+            "window.changes = 0, new MutationObserver(() => changes++)"
+            ".observe(document.getElementById('durable-state'), {childList: true})"
+        )
+        answer.set()
+        self.wait_for_polls()
+        self.assertEqual(0, self.browser.run("changes"))
+
+    def test_error_of_an_actor_is_told_until_it_is_over(self):
+        self.durable.states[b"ada"] = {"total": 1}
+        self.durable.errors[b"ada"] = 500, "its stored state is damaged"
+        self.open("/account/ada")
+        self.wait_for_text("#durable-actor .bad", "its stored state is damaged")
+        self.durable.errors.clear()
+        self.wait_for_text("#durable-state", '"total": 1')
+        self.assertEqual(0, self.browser.run(count("#durable-actor .bad")))
+
+    def test_dead_letters_are_sent_again_and_deleted(self):
+        self.durable.dead_letters = [dead_letter(1), dead_letter(2), dead_letter(3)]
+        self.durable.errors["17-3"] = 507, "the disk is full"
+        self.open("/dead-letters")
+        self.wait_for_text(".letter .reason", "the account is closed")
+        self.browser.run("document.querySelector('.letter:last-child details').open = true")
+        delete = click("[aria-label='Delete 17-2']")
+        self.browser.run(f"window.confirm = text => (window.asked = text, false), {delete}")
+        self.assertIn("17-2 (Deposit to account ada)", self.browser.run("asked"))
+        resend = click("[aria-label='Send again 17-1']")
+        self.browser.run(f"{resend}, {resend}")
+        self.wait_for_text("#durable-told", "17-1 was sent again")
+        self.browser.wait(count(".letter") + " === 2")
+        second_click = "new MouseEvent('click', {detail: 2})"  # of a double click, which now hits the next letter
+        self.browser.run(f"document.querySelector('.letter button').dispatchEvent({second_click})")
+        self.wait_for_polls(1)
+        self.assertEqual(["POST /dead-letters/17-1/resend"], self.durable.changes)
+        self.browser.run(f"window.confirm = () => true, {delete}")
+        self.browser.wait(count(".letter") + " === 1")
+        self.assertEqual(["DELETE /dead-letters/17-2"], self.durable.changes[1:])
+        self.assertEqual(1, self.browser.run(count(".letter details[open]")))
+        self.browser.run(click("[aria-label='Send again 17-3']"))
+        self.wait_for_text("#durable-told.bad", "17-3 was not sent again: the disk is full")
+        self.durable.errors.clear()
+        self.browser.run(click("[aria-label='Send again 17-3']"))
+        self.wait_for_text("#durable-dead", "No dead letters.")
+
+    def test_dead_letters_come_in_pages(self):
+        self.durable.dead_letters = [dead_letter(serial) for serial in range(23)]
+        self.open("/dead-letters")
+        self.browser.wait(count(".letter") + " === 20")
+        self.assertEqual(" 23", self.browser.run(text("#durable-dead-count")))
+        self.browser.run(click("#durable-dead [rel=next]"))
+        self.browser.wait(count(".letter") + " === 3")
+
+    def test_texts_of_users_stay_text_and_fit_a_narrow_window(self):
+        self.resize(360)
+        self.addCleanup(self.resize, 1280)
+        odd = HOSTILE + 150 * "w"
+        key = odd.encode()
+        self.durable.states[key], self.durable.timers[key] = {"note": odd.replace('"', "")}, [odd]
+        self.durable.busiest = [actor_name(key) | {"turns": 1_234_567}]
+        self.durable.dead_letters = [dead_letter(1, key, odd) | {"tag": odd}]
+        for rest, selectors in (
+            ("", ["#durable-busiest"]),
+            ("/" + actor_name(key)["path"], ["#durable-keys", "#durable-actor h2", "#durable-timers"]),
+            ("/dead-letters", [".letter a", ".letter .reason", ".letter .soft"]),
+        ):
+            self.open(rest)
+            for selector in selectors:
+                self.wait_for_text(selector, odd)
+            self.assertEqual(0, self.browser.run(count("main script, main img")))
+            self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), 360, rest)
+
+
+if __name__ == "__main__":
+    if not find_chromium():
+        if os.environ.get("CI") == "true":
+            sys.exit("failed: no Chromium, and with CI=true this test may not be skipped")
+        print("skipped: no Chromium")
+        sys.exit(77)
+    unittest.main()
