@@ -9,6 +9,7 @@
 #include "messages/crypto/random.hpp"
 #include "node/api/event_feed.hpp"
 #include "transport/address/interfaces.hpp"
+#include "transport/tls/without_cleanup.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -42,6 +43,7 @@ struct own_system {
 
 void protect_process() {
   store::hold_standard_descriptors();
+  transport::tls::skip_cleanup_at_exit();
   for (const int number : {SIGPIPE, SIGXFSZ})
     if (struct sigaction now{}; ::sigaction(number, nullptr, &now) == 0 && now.sa_handler == SIG_DFL)
       std::signal(number, SIG_IGN);

@@ -116,7 +116,13 @@ public:
     return known ? *known : std::uint16_t{0};
   }
   void add_to_loop() override { stream_.activate(this); }
-  void remove_from_loop() override { stream_.passivate(); }
+  void remove_from_loop() override {
+    stream_.passivate();
+    // The stream holds this object until the loop says that it has removed it. The loop never does so if the
+    // stream was added in the same turn, and the socket would stay open.
+    if ((stream_.eventbf() & caf::io::network::input_mask) == 0)
+      stream_.removed_from_loop(caf::io::network::operation::read);
+  }
 
 private:
   bool launched_ = false;
