@@ -4,6 +4,7 @@
 #include "actors/broadcast/member_file.hpp"
 #include "actors/peer/lane_sink_interface.hpp"
 #include "actors/pubsub/pubsub_interface.hpp"
+#include "actors/runtime/message_feed.hpp"
 #include "actors/runtime/shell/shell.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
 #include "messages/codec/utf8.hpp"
@@ -323,6 +324,15 @@ std::vector<metric> metrics_of(const counters& from) {
   return made;
 }
 
+/// The node gets all broadcasts anyway, so a new handler is in effect at once.
+http_handler broadcast_events(const messenger& of) {
+  return [of, feed = message_feed{}](const http_request&, const http_reply& reply) {
+    reply(feed.open([&](const message_feed::sink& pass) {
+      return of.on_message([pass](const incoming& came) { pass({came.origin, came.content, came.to_all}); });
+    }));
+  };
+}
+
 expected<std::optional<service_parts>, explained> make(const service_links& links,
                                                        const section_values& settings, stored_state&) {
   const auto pubsub = links.services.find("pubsub");
@@ -382,6 +392,7 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                             });
                           },
                           "POST"});
+  parts.routes.push_back({"", broadcast_events(facade)});
   parts.handles = parts_running;
   return parts;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The service itself: settings, metrics and routes.
 #include "actors/pubsub/router_actor.hpp"
+#include "actors/runtime/message_feed.hpp"
 
 #include <fmt/format.h>
 
@@ -87,6 +88,30 @@ std::vector<metric> metrics_of(const router_memory& from) {
   return made;
 }
 
+/// Answers with the messages of a topic, once the topic's actor has subscribed.
+http_handler topic_events(const topics& of) {
+  return [of, feed = message_feed{}](const http_request& request, const http_reply& reply) {
+    const auto& name = request.name;
+    if (const auto valid = check_topic_name(name); !valid)
+      return reply(http_error(400, valid.error().text));
+    if (!of.has_room_for(name))
+      return reply(try_again_response(fmt::format("{} topics are in use", topics_max)));
+    const auto events = feed.open([&](const message_feed::sink& pass) {
+      return of.subscribe(name, [pass](const message_ptr& came) { pass({came->author(), came->data()}); });
+    });
+    if (!events.stream)
+      return reply(events);
+    // This request queues behind the subscription.
+    of.list(
+      [events, reply, wanted = name](const topic_reports& all) {
+        const auto report = std::ranges::find(all, wanted, &topic_report::name);
+        const bool is_in_effect = report != all.end() && report->subscribed;
+        reply(is_in_effect ? events : try_again_response("the node cannot subscribe at the moment"));
+      },
+      [reply](const std::string& why) { reply(try_again_response(why)); });
+  };
+}
+
 } // namespace
 
 service pubsub_service() {
@@ -134,6 +159,7 @@ service pubsub_service() {
                                 });
                               },
                               "POST"});
+      parts.routes.push_back({"/*", topic_events(facade)});
       parts.handles = at;
       return parts;
     },
