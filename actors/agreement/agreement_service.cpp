@@ -2,6 +2,7 @@
 // Defines agreement as a service: its settings, how it reads its stored state, and its parts of a node.
 #include "actors/agreement/agreement_interface.hpp"
 #include "actors/agreement/checkpoint/recovery.hpp"
+#include "actors/agreement/routes_interface.hpp"
 #include "messages/codec/promise_codec.hpp"
 
 #include <fmt/ranges.h>
@@ -184,6 +185,7 @@ service_parts parts_of(const service_links& links, const brb::options_ptr& optio
   };
   parts.commands = console_commands(links, of, brb::lane_name(brb::protocol_id, made.type));
   parts.conditions = console_conditions(of);
+  parts.routes = group_routes(of);
   parts.save = save_with(of, options->memory);
   parts.handles = made;
   return parts;

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/routes_interface.hpp"
+
+#include "actors/agreement/broadcast/brb_errc.hpp"
+#include "actors/agreement/types/data_types.hpp"
+#include "actors/runtime/message_feed.hpp"
+#include "actors/runtime/shell/error.hpp"
+#include "messages/codec/peer_id_text.hpp"
+#include "messages/codec/utf8.hpp"
+
+#include <boost/json.hpp>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace troupe::agreement {
+namespace {
+
+namespace json = boost::json;
+
+constexpr const char* group_is_silent = "the voting group does not answer";
+
+expected<command, explained> command_from(const std::string& text) {
+  const auto malformed = [](const std::string& why) {
+    return unexpected(explained{why + R"(: send something like {"action": "add", "arguments": ["3"]})"});
+  };
+  boost::system::error_code failed;
+  const auto body = json::parse(text, failed);
+  if (failed || !body.is_object())
+    return malformed("the body is not a JSON object");
+  for (const auto& field : body.get_object())
+    if (field.key() != "action" && field.key() != "arguments")
+      return malformed(fmt::format("the field {} is unknown", printable(field.key(), printed_max)));
+  const auto* const action = body.get_object().if_contains("action");
+  if (action == nullptr || !action->is_string())
+    return malformed("the field action must be a string");
+  command wanted{json::value_to<std::string>(*action)};
+  const auto* const arguments = body.get_object().if_contains("arguments");
+  if (arguments == nullptr || arguments->is_null())
+    return wanted;
+  if (!arguments->is_array())
+    return malformed("the field arguments must be an array");
+  for (const auto& given : arguments->get_array()) {
+    // The parser may have rounded any other number.
+    if (!given.is_string() && !given.is_int64() && !given.is_uint64())
+      return malformed("an argument must be a string, or a whole number of 64 bits");
+    wanted.arguments.push_back(given.is_string() ? json::value_to<std::string>(given)
+                                                 : json::serialize(given));
+  }
+  return wanted;
+}
+
+/// Makes a handler of requests whose body is a command.
+http_handler with_command(const group& of, void (*serve)(const group&, command, const http_reply&)) {
+  return [of, serve](const http_request& request, const http_reply& reply) {
+    read_whole(request, [=](const expected<std::string, http_response>& body) {
+      if (!body)
+        return reply(body.error());
+      auto wanted = command_from(*body);
+      if (!wanted)
+        return reply(http_error(400, wanted.error().text));
+      serve(of, *std::move(wanted), reply);
+    });
+  };
+}
+
+void serve_command(const group& of, command wanted, const http_reply& reply) {
+  const auto answer = [reply](const group::outcome& how) {
+    reply(how ? json_response("{}") : failed_command_response(how.error().text));
+  };
+  of.execute(std::move(wanted), answer, brb::answer_when::delivered);
+}
+
+/// group::ask tells these as text, like the refusals of the data type.
+bool is_no_answer(const std::string& error) {
+  return error == brb::no_answer_in_time || error == brb::replica_restarted ||
+         error == cause_of(caf::make_error(caf::sec::request_receiver_down)).text;
+}
+
+void serve_question(const group& of, command question, const http_reply& reply) {
+  of.ask(std::move(question), [reply](const expected<std::string, explained>& answer) {
+    if (answer)
+      return reply(json_response(json::serialize(json::object{{"value", mended_utf8(*answer)}})));
+    const auto& error = answer.error().text;
+    reply(is_no_answer(error) ? try_again_response(error) : failed_command_response(error));
+  });
+}
+
+void serve_value(const group& of, const http_reply& reply) {
+  if (of.type() != default_data_type)
+    return serve_question(of, {"read"}, reply);
+  of.read([reply](const expected<std::set<std::uint64_t>, explained>& elements) {
+    if (!elements)
+      return reply(try_again_response(elements.error().text));
+    const json::object answer{{"value", fmt::format("{{{}}}", fmt::join(*elements, ", "))},
+                              {"elements", json::array(elements->begin(), elements->end())}};
+    reply(json_response(json::serialize(answer)));
+  });
+}
+
+void serve_members(const group& of, const http_reply& reply) {
+  of.view([type = of.type(), reply](const membership::view_ptr& now) {
+    if (!now)
+      return reply(try_again_response(group_is_silent));
+    json::array members;
+    for (const auto& voter : now->voters())
+      members.push_back(json::object{{"peer", to_base58(voter)}, {"actor", short_name(voter)}});
+    const json::object answer{{"type", type}, {"generation", now->gen.value()}, {"members", members}};
+    reply(json_response(json::serialize(answer)));
+  });
+}
+
+} // namespace
+
+http_response failed_command_response(const std::string& error) {
+  const auto is = [&](auto... names) { return (... || (error == names)); };
+  using brb::brb_errc;
+  if (is("UnknownAction", "BadArgument", "CommandTooLong", "OperationTooLarge"))
+    return http_error(400, error);
+  if (is(brb::name(brb_errc::overloaded), brb::name(brb_errc::source_already_has_pending_msg),
+         brb::name(brb_errc::checkpoint_damaged)))
+    return try_again_response(error);
+  if (is(brb::name(brb_errc::store_failed), brb::replica_restarted, brb::no_answer_in_time))
+    return http_error(503, error + " (the operation may still happen: if you send it again, maybe twice)");
+  return http_error(409, mended_utf8(error));
+}
+
+std::vector<api_route> group_routes(const group& of) {
+  return {{"", [of](const http_request&, const http_reply& reply) { serve_members(of, reply); }},
+          {"/value", [of](const http_request&, const http_reply& reply) { serve_value(of, reply); }},
+          {"/execute", with_command(of, serve_command), "POST"},
+          {"/ask", with_command(of, serve_question), "POST"}};
+}
+
+} // namespace troupe::agreement
