@@ -10,6 +10,12 @@ troupe_precompile(actor troupe_node)
 target_include_directories(troupe_node INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/deprecated/include>)
 
 file(CONFIGURE OUTPUT project_version.hpp CONTENT "#define TROUPE_VERSION \"@PROJECT_VERSION@\"\n" @ONLY)
+# What the OpenAPI document says about each route becomes a C++ constant, so that the binary needs no file beside it.
+file(READ api/openapi.json openapi)
+string(REGEX REPLACE "\n *" "" openapi "${openapi}") # compilers warn of a string of more than 64 KiB
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/openapi.json)
+file(CONFIGURE OUTPUT openapi_source.hpp @ONLY
+  CONTENT "#pragma once\nnamespace troupe {\nconstexpr const char* openapi_source = R\"json(@openapi@)json\";\n}\n")
 set(revision_header ${CMAKE_CURRENT_BINARY_DIR}/revision.hpp)
 add_custom_target(troupe_revision BYPRODUCTS ${revision_header}
   COMMAND ${CMAKE_COMMAND} -Dsource=${PROJECT_SOURCE_DIR} -Dout=${revision_header}

@@ -177,6 +177,11 @@ private:
 
 } // namespace
 
+bool takes_requests_of(const api_route& added, const api_route& earlier) {
+  // The router chooses the path first, and only then the method.
+  return added.path == earlier.path ? added.method == earlier.method : matches(earlier.path, added.path);
+}
+
 http_handler api_handler(std::vector<guarded_route> routes, api_access access) {
   const auto all = std::make_shared<const router>(std::move(routes), std::move(access));
   return [all](const http_request& asked, const http_reply& reply) { all->serve(asked, reply); };

@@ -16,12 +16,16 @@ enum class api_guard : std::uint8_t {
 struct guarded_route {
   api_route route; ///< with its full path
   api_guard guard = api_guard::token;
+  bool is_embedders = false; ///< from api_server::options::routes
 };
 
 struct api_access {
   std::string host;  ///< the configured one, which requests may name besides localhost and IP addresses
   std::string token; ///< empty: none is needed
 };
+
+/// Whether `added` would get requests that `earlier` serves without it.
+bool takes_requests_of(const api_route& added, const api_route& earlier);
 
 /// Serves the routes. A path without `*` goes before one with it. Without a route for `/`, that lists the
 /// others.

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/api/api_server.hpp"
 
+#include "actors/durable/kinds_interface.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/traceparent.hpp"
 #include "node/api/node_routes.hpp"
+#include "node/api/openapi.hpp"
 #include "node/api/page_routes.hpp"
 #include "node/repl/actor_names.hpp"
 #include "node/version.hpp"
@@ -164,6 +166,15 @@ http_handler traced(const node_context& by, http_handler serve) {
   };
 }
 
+/// Programs may be older than these routes, and have routes of their own in their place.
+bool gives_way(const api_route& route, const std::vector<api_route>& embedders) {
+  const bool is_recent =
+    route.path == "/api/v1/openapi.json" || route.path.starts_with("/api/v1/agreement") ||
+    (route.method == "GET" && (route.path == "/api/v1/pubsub/*" || route.path == "/api/v1/broadcast"));
+  return is_recent &&
+         std::ranges::any_of(embedders, [&](const api_route& own) { return takes_requests_of(route, own); });
+}
+
 } // namespace
 
 struct api_server::impl {
@@ -192,11 +203,18 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
       each.path = fmt::format("/api/v1/{}{}", one.name, each.path);
       routes.push_back({std::move(each)});
     }
+  const auto document = std::make_shared<std::string>();
+  routes.push_back({{"/api/v1/openapi.json", [document](const http_request&, const http_reply& reply) {
+                       reply(json_response(*document));
+                     }}});
+  std::erase_if(routes, [&](const guarded_route& one) { return gives_way(one.route, with.routes); });
   for (auto& each : with.routes)
-    routes.push_back({std::move(each)});
+    routes.push_back({.route = std::move(each), .is_embedders = true});
   for (auto& each : page_routes())
     routes.push_back(std::move(each));
-  for (auto& [route, guard] : routes) {
+  *document = openapi_document(routes, durable::kinds_running_on(*nodes.front()), !with.token.empty());
+  for (auto& guarded : routes) {
+    auto& route = guarded.route;
     if (route.names_peer)
       route.serve = with_whole_id(*nodes.front(), std::move(route.serve));
     // Only what is served is traced, so that refused requests leave nothing behind.

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Makes the OpenAPI document of a server from its routes, so that it has exactly those that are served. What
+// it says about the node's own routes is in openapi.json in this folder. Pure.
+#pragma once
+
+#include "actors/durable/kind.hpp"
+#include "node/api/api_handler.hpp"
+
+namespace troupe {
+
+/// Of routes with the same path and method it describes the first, which is the one that is served.
+std::string openapi_document(const std::vector<guarded_route>& routes,
+                             const std::vector<durable::kind>& kinds, bool needs_token);
+
+} // namespace troupe
