@@ -1,0 +1,218 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Uses real nodes as a program in another language does: api_test.py TROUPE BANK [TEST...]"""
+
+from __future__ import annotations
+
+import base64
+import http.client
+import json
+import re
+import sys
+import tempfile
+import unittest
+from collections.abc import Iterator
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "compat"))
+from programs import PATIENCE_S, REPOSITORY, Node, eventually, expect, fetch, join  # noqa: E402
+
+TROUPE, BANK = map(Path, sys.argv[1:3])
+READERS_MAX = 64
+
+
+class Reader:
+    """A client of server-sent events."""
+
+    def __init__(self, node: Node, path: str) -> None:
+        connection = http.client.HTTPConnection(node.api, timeout=PATIENCE_S)
+        connection.request("GET", path)
+        self.response = connection.getresponse()
+
+    def close(self) -> None:
+        self.response.close()
+
+    def event(self) -> tuple[str, Any]:
+        fields: dict[str, str] = {}
+        for _ in range(12):  # the comments of an idle stream keep the socket from timing out
+            line = self.response.readline().decode().rstrip("\n")
+            if not line and "data" in fields:
+                return fields["event"], json.loads(fields["data"])
+            name, _, value = line.partition(": ")
+            fields[name] = value
+        raise AssertionError("no event has come")
+
+
+class WithNodes(unittest.TestCase):
+    def setUp(self) -> None:
+        self.stack = ExitStack()
+        self.addCleanup(self.stack.close)
+        self.folder = Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
+
+    def node(self, name: str, *flags: str, program: Path = TROUPE) -> Node:
+        return self.stack.enter_context(Node(program, self.folder / name, *flags))
+
+
+class Messages(WithNodes):
+    def subscribe(self, node: Node, path: str) -> Reader:
+        reader = Reader(node, path)
+        self.stack.callback(reader.close)
+        expect(reader.response.status, 200)
+        expect(reader.response.getheader("Content-Type"), "text/event-stream")
+        expect(reader.event(), ("subscribed", {}))
+        return reader
+
+    def check_delivery(self, path: str, further_fields: dict[str, bool]) -> None:
+        receiver = self.node("receiver")
+        sender = self.node("sender", "--peer", receiver.address)
+        readers = [self.subscribe(receiver, path) for _ in range(2)]
+        text, data = 'é "\0\r\n\ndata: x', bytes(range(256))
+        for body, content in (
+            (text.encode(), {"text": text}),
+            (data, {"base64": base64.b64encode(data).decode()}),
+            (b"", {"text": ""}),
+        ):
+            eventually(lambda body=body: sender.http(path, body))  # until it knows of a subscriber
+            for reader in readers:
+                expect(reader.event(), ("message", {"from": sender.id, **further_fields, **content}))
+
+    def test_a_topic_has_any_bytes(self) -> None:
+        self.check_delivery("/api/v1/pubsub/a%2Fb", {})
+
+    def test_a_broadcast_has_any_bytes(self) -> None:
+        self.check_delivery("/api/v1/broadcast", {"to_all": True})
+
+    def test_a_subscription_lasts_as_long_as_its_reader(self) -> None:
+        node = self.node("node")
+
+        def is_subscribed() -> bool:
+            return any(each["name"] == "chat" and each["subscribed"] for each in node.json("/api/v1/pubsub")["topics"])
+
+        reader = self.subscribe(node, "/api/v1/pubsub/chat")
+        expect(is_subscribed(), True)
+        reader.close()
+        eventually(lambda: expect(is_subscribed(), False))
+        expect(fetch(node.api, "GET", "/api/v1/pubsub/" + "x" * 1025)[0].status, 400)
+
+    def test_readers_are_limited(self) -> None:
+        node = self.node("node")
+        for path in ("/api/v1/pubsub/chat", "/api/v1/broadcast"):
+            readers = [self.subscribe(node, path) for _ in range(READERS_MAX)]
+            refusal = fetch(node.api, "HEAD", path)[0]
+            expect((refusal.status, refusal.getheader("Retry-After")), (503, "1"))
+            readers[0].close()
+            eventually(lambda path=path: self.subscribe(node, path))
+
+
+class Agreement(WithNodes):
+    def post(self, node: Node, route: str, action: str, *arguments: object) -> tuple[int, Any]:
+        body = json.dumps({"action": action, "arguments": arguments}).encode()
+        response, answer = fetch(node.api, "POST", "/api/v1/agreement/" + route, body)
+        expect(response.getheader("Retry-After"), None)
+        return response.status, json.loads(answer)
+
+    def test_success_needs_a_quorum(self) -> None:
+        first = self.node("first")
+        expect(self.post(first, "execute", "add", 1), (409, {"error": "NoGroup"}))
+        first.ask("trust me")
+        second = self.node("second", "--peer", first.address)
+        join(first, second, first, 2)
+        group = first.json("/api/v1/agreement")
+        expect((group["type"], {each["peer"] for each in group["members"]}), ("orswot", {first.id, second.id}))
+
+        largest = 2**64 - 1
+        expect(self.post(first, "execute", "add", "3"), (200, {}))
+        expect(self.post(first, "execute", "add", largest), (200, {}))
+        value = {"value": f"{{3, {largest}}}", "elements": [3, largest]}
+        expect(first.json("/api/v1/agreement/value"), value)
+        eventually(lambda: expect(second.json("/api/v1/agreement/value"), value))
+
+        second.stop()
+        status, answer = self.post(first, "execute", "add", 4)
+        expect(status, 503)
+        self.assertIn("may still happen", answer["error"])
+
+    def test_refusals_and_malformed_commands(self) -> None:
+        node = self.node("node", "--type", "at2")
+        node.ask("trust me")
+        expect(self.post(node, "ask", "balance", node.id)[0], 409)
+        expect(self.post(node, "execute", "open", 10), (200, {}))
+        expect(self.post(node, "execute", "open", 10)[0], 409)
+        expect(self.post(node, "ask", "balance", node.id), (200, {"value": "10"}))
+        self.assertIn("10", node.json("/api/v1/agreement/value")["value"])
+        expect(self.post(node, "ask", "balance", "nobody"), (400, {"error": "BadArgument"}))
+        expect(self.post(node, "execute", "steal"), (400, {"error": "UnknownAction"}))
+        for argument in (1.5, 2**64, None, []):
+            expect(self.post(node, "execute", "open", argument)[0], 400)
+        for body in (b"", b"[]", b"{", b"{}", b'{"action": "open", "args": []}', b'{"action": "open", "arguments": 1}'):
+            expect(fetch(node.api, "POST", "/api/v1/agreement/execute", body)[0].status, 400)
+
+
+def operations(document: Any) -> set[tuple[str, str]]:
+    return {(path, method) for path, item in document["paths"].items() for method in item}
+
+
+def references(value: Any) -> Iterator[str]:
+    if isinstance(value, dict) and "$ref" in value:
+        yield value["$ref"]
+    elif isinstance(value, (dict, list)):
+        for each in value.values() if isinstance(value, dict) else value:
+            yield from references(each)
+
+
+class OpenApi(WithNodes):
+    def setUp(self) -> None:
+        super().setUp()
+        self.bank = self.node("bank", program=BANK)  # it runs all services
+        self.document = self.bank.json("/api/v1/openapi.json")
+
+    def resolved(self, value: Any) -> Any:
+        if "$ref" not in value:
+            return value
+        _, _, section, name = value["$ref"].split("/")
+        return self.document["components"][section][name]
+
+    def test_the_descriptions_are_those_of_the_served_routes(self) -> None:
+        described = operations(json.loads((REPOSITORY / "node/api/openapi.json").read_text()))
+        calls = {(f"/api/v1/durable/account/{{key}}/{name}", "post") for name in ("Deposit", "Pay", "Balance")}
+        served = {each for each in operations(self.document) if not each[0].startswith("/page/")}
+        self.assertEqual(served, described | calls | {("/", "get")})
+
+    def test_a_service_that_is_off_has_no_routes(self) -> None:
+        paths = self.node("plain", "--type", "none").json("/api/v1/openapi.json")["paths"]
+        expect([path for path in paths if re.match("/api/v1/(agreement|durable)", path)], [])
+
+    def test_references_parameters_and_ids_fit(self) -> None:
+        for reference in references(self.document):
+            self.resolved({"$ref": reference})
+        ids = []
+        for path, method in operations(self.document):
+            operation = self.document["paths"][path][method]
+            parameters = map(self.resolved, operation.get("parameters", []))
+            expect([each["name"] for each in parameters if each["in"] == "path"], re.findall(r"{(\w+)}", path))
+            ids.append(operation.get("operationId", path))
+        expect(len(set(ids)), len(ids))
+        expect(self.document["security"], [{"token": []}, {}])
+        expect(self.document["paths"]["/livez"]["get"]["security"], [])
+
+    def test_a_message_has_its_schemas(self) -> None:
+        call = self.document["paths"]["/api/v1/durable/account/{key}/Pay"]["post"]
+        expect([self.resolved(each)["name"] for each in call["parameters"]], ["key", "Idempotency-Key"])
+        taken, answered = (
+            self.resolved(each["content"]["application/json"]["schema"])
+            for each in (call["requestBody"], call["responses"]["200"])
+        )
+        expect(list(taken["properties"]), ["to", "amount"])
+        expect(answered["required"], list(self.bank.json("/api/v1/durable/account/ada/Balance", b"{}")))
+
+    def test_a_validator_accepts_it(self) -> None:
+        try:
+            from openapi_spec_validator import validate
+        except ImportError:
+            self.skipTest("openapi-spec-validator is not installed")
+        validate(self.document)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
