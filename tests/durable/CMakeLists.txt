@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# Durable actors in real processes (docs/durable-actors.md).
+add_executable(trouble trouble.cpp)
+troupe_schema(trouble trouble.fbs)
+target_link_libraries(trouble PRIVATE troupe::main)
+target_compile_options(trouble PRIVATE -O0)
+add_dependencies(system_tests trouble) # a run with a sanitizer builds only what that needs
+
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+set(python ${Python3_EXECUTABLE} -B)
+
+function(durable_test name script)
+  add_test(NAME "durable: ${name}" COMMAND ${python} ${here}/${script} ${ARGN})
+  set_tests_properties("durable: ${name}" PROPERTIES LABELS system TIMEOUT 900 SKIP_RETURN_CODE 77)
+endfunction()
+
+durable_test("the examples, over HTTP and from a shell" examples_test.py $<TARGET_FILE_DIR:bank>)
+durable_test("actors that crash or block, and calls from C++" trouble_test.py $<TARGET_FILE_DIR:trouble>)
+durable_test("a bank survives 15 kills" kills_test.py $<TARGET_FILE:bank> 15)
+durable_test("a bank survives 500 kills" kills_test.py $<TARGET_FILE:bank> 500)
+set_tests_properties("durable: a bank survives 500 kills" PROPERTIES LABELS full TIMEOUT 3600 PROCESSORS ${whole_core})
+
+if(NOT TROUPE_SANITIZE) # these two only compile, or link a program that is not instrumented
+  durable_test("the compiler explains mistakes" compile_errors_test.py ${CMAKE_CXX_COMPILER}
+    "$<TARGET_PROPERTY:bank,INCLUDE_DIRECTORIES>")
+  durable_test("the tutorial finds its bug" tutorial_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties("durable: the tutorial finds its bug" PROPERTIES LABELS install PROCESSORS ${whole_core} COST 50)
+endif()
