@@ -74,14 +74,14 @@ expected<kind_record, explained> merged(const kind& of, const kind_record& befor
                     field.name));
     all.fields.emplace(path, field);
   }
-  // Two fields of one type that have changed places would pass for renamed ones.
+  // Two fields of one type, or members of an enum, that have changed places would pass for renamed ones.
+  const auto own_name = [](const kind_record::field& field) { return short_name_of(field.name); };
   for (const auto& [path, field] : before.fields)
-    if (all.fields.at(path).name != field.name && path != root_of(path))
+    if (own_name(all.fields.at(path)) != own_name(field) && path != root_of(path))
       for (const auto& [other_path, other] : now.fields)
-        if (other.name == field.name &&
+        if (own_name(other) == own_name(field) &&
             other_path.substr(0, other_path.rfind('/')) == path.substr(0, path.rfind('/')))
-          return refuse(fmt::format("{} was moved (put it back, and add new fields at the end of the table)",
-                                    field.name));
+          return refuse(fmt::format("{} was moved (put it back, and add new ones at the end)", field.name));
   return all;
 }
 

@@ -12,6 +12,7 @@
 #include "messages/codec/utf8.hpp"
 
 #include <boost/json.hpp>
+#include <boost/version.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -35,11 +36,8 @@ http_response response_to(const call_error& error, bool can_repeat) {
   constexpr std::array<unsigned, 11> statuses{200, 409, 500, 404, 400, 413,
                                               422, 429, 507, 503, 503}; // by call_errc
   const bool is_doubtful = error.may_have_happened() && !can_repeat;
-  auto response =
-    http_error(statuses.at(static_cast<std::size_t>(error.code)),
-               error.text + (is_doubtful ? " (the call may have happened: send an Idempotency-Key with "
-                                           "calls that you want to repeat)"
-                                         : ""));
+  auto response = http_error(statuses.at(static_cast<std::size_t>(error.code)),
+                             error.text + (is_doubtful ? " (it may have happened)" : ""));
   if (response.status == 429 || (response.status == 503 && !is_doubtful))
     response.headers.emplace_back("Retry-After", "1");
   return response;
@@ -92,7 +90,10 @@ std::vector<const kind::handler*> callable_handlers(const kind& of) {
 
 expected<std::string, explained> body_from(const kind::handler& handler, std::string_view text) {
   json::parse_options options;
-  options.max_depth = 60; // the verifier of FlatBuffers takes 64 tables within each other
+  options.max_depth = 60;   // the verifier of FlatBuffers takes 64 tables within each other
+#if BOOST_VERSION >= 108300 // before, the last digit of a double can be wrong
+  options.numbers = json::number_precision::precise;
+#endif
   boost::system::error_code failed;
   text = typed::trimmed(text);
   const auto message = text.empty() ? json::object{} : json::parse(text, failed, {}, options);
@@ -191,7 +192,7 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
   const bool deletes = request.method == "DELETE";
   const auto answer = [=](const call_outcome& outcome) {
     if (!outcome)
-      return reply(response_to(outcome.error(), true));
+      return reply(response_to(outcome.error(), !deletes));
     if (deletes)
       return reply(json_response("{}"));
     const auto record = decode<state_record>(*outcome).value();
@@ -297,7 +298,7 @@ void serve_dead_letter(const worker_pointer& service, const http_request& reques
   const auto asks = request.method == "DELETE" ? call_request::action::discard : call_request::action::resend;
   service->call(record->shard, {{.tag = record->key}, {}, asks}, http_call_timeout,
                 [reply](const call_outcome& outcome) {
-                  reply(outcome ? json_response("{}") : response_to(outcome.error(), true));
+                  reply(outcome ? json_response("{}") : response_to(outcome.error(), false));
                 });
 }
 

@@ -26,3 +26,8 @@ if(NOT TROUPE_SANITIZE) # these two only compile, or link a program that is not 
   durable_test("the tutorial finds its bug" tutorial_test.py ${CMAKE_BINARY_DIR})
   set_tests_properties("durable: the tutorial finds its bug" PROPERTIES LABELS install PROCESSORS ${whole_core} COST 50)
 endif()
+
+# Both exit with 1 if a count is wrong after a kill.
+add_test(NAME "durable: the demo" COMMAND troupe demo)
+add_test(NAME "durable: the benchmark verifies its sums" COMMAND troupe bench durable --seconds 0.1 --keys 100)
+set_tests_properties("durable: the demo" "durable: the benchmark verifies its sums" PROPERTIES LABELS system TIMEOUT 240)

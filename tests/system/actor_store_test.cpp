@@ -152,6 +152,23 @@ TEST_CASE("embedded store: a copy opens, and replaces nothing", "[system][durabl
   CHECK(now.load("k") == "kept");
 }
 
+TEST_CASE("embedded store: its file may lack free pages at its end", "[system][durable]") {
+  store_scene now;
+  const auto epoch = now.claim("a").epoch;
+  const auto rewrite = [&] {
+    for (int i = 0; i < 10; ++i) // so that LMDB has free pages at the front, and uses them
+      REQUIRE(now.commit(epoch, {{"k", "kept"}}) == commit_outcome::done);
+  };
+  rewrite();
+  REQUIRE(now.commit(epoch, {{"k", std::string(1U << 20U, 'x')}}) == commit_outcome::done);
+  rewrite();
+  now.store = nullptr;
+  const auto file = now.folder / "data.mdb";
+  std::filesystem::resize_file(file, std::filesystem::file_size(file) - 8192);
+  now.reopen(now.folder);
+  CHECK(now.load("k") == "kept");
+}
+
 TEST_CASE("embedded store: damage is found", "[system][durable]") {
   store_scene now;
   REQUIRE(now.commit(now.claim("a").epoch, {{"good", "whole"}, {"k", "the needle"}}) == commit_outcome::done);

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe demo`: four real nodes in this process, connected by TLS over loopback, form a voting group and add
-// a number each. One node is lost and comes back. Exits with 0 only if all four end with the same set.
+// a number each. One node is lost and comes back. Before that, a durable actor in a process of its own
+// survives kill -9. Exits with 0 only if it does, and if all four end with the same set.
 #include "tools/cli/commands.hpp"
 
 #include "actors/agreement/agreement_interface.hpp"
 #include "actors/blocks/blocks_interface.hpp"
 #include "actors/broadcast/broadcast_interface.hpp"
 #include "node/node.hpp"
+#include "tools/bench/counter_servers.hpp"
+#include "tools/bench/http_load.hpp"
 #include "tools/process/child_process.hpp"
 
 #include <boost/json.hpp>
@@ -56,14 +59,14 @@ public:
   explicit demo(bool quiet) : quiet_(quiet), begun_(clock::now()) {}
 
   bool run() {
-    return step("start four nodes on loopback, TLS between them", "start", [&] { return start_all(); }) &&
+    return step("a durable actor counts to 3, its process gets kill -9, and a new one counts on to 4",
+                "durable", [&] { return count_through_kill(); }) &&
+           step("start four nodes on loopback, TLS between them", "start", [&] { return start_all(); }) &&
            step("node 1 founds a voting group of one", "genesis", [&] { return genesis(); }) &&
            step("node 1 sponsors node 2, then 3, then 4; each vote needs more than two thirds", "join",
                 [&] { return join_all(); }) &&
            step("nodes 1, 2 and 4 add 1, 2 and 4", "add",
-                [&] {
-                  return add({0, 1, 3}) && settled({1, 2, 4}, nodes);
-                }) &&
+                [&] { return add({0, 1, 3}) && settled({1, 2, 4}, nodes); }) &&
            step("node 1 sends a broadcast, and the others get it once", "broadcast",
                 [&] { return broadcast(); }) &&
            step("node 1 stores a file, and node 4 downloads it from there", "file",
@@ -73,9 +76,8 @@ public:
                   running_[3].reset();
                   return add({2}) && settled({1, 2, 3, 4}, 3);
                 }) &&
-           step("node 4 is back under its old key and catches up", "recover", [&] {
-             return start(3) && settled({1, 2, 3, 4}, nodes);
-           });
+           step("node 4 is back under its old key and catches up", "recover",
+                [&] { return start(3) && settled({1, 2, 3, 4}, nodes); });
   }
 
   json::object report(bool ok) {
@@ -108,6 +110,20 @@ private:
     if (!ok)
       complain(fmt::format("demo: {}: failed: {}", name, why_.empty() ? "no agreement in time" : why_));
     return ok;
+  }
+
+  bool count_through_kill() {
+    const auto count = [this](int calls) {
+      const auto server = bench::troupe_counters.start(scratch_.path()); // it is killed at the end of this
+      std::string answer;
+      bench::post_all(
+        server.port, 1, [&] { return calls-- > 0 ? server.prefix + "demo" + server.add : ""; },
+        [&](std::string_view body, auto) { answer = body; });
+      return json::parse(answer).at("value").to_number<int>();
+    };
+    const bool goes_on = count(3) == 3 && count(1) == 4;
+    why_ = goes_on ? "" : "the count is wrong";
+    return goes_on;
   }
 
   bool start(std::size_t i) {

@@ -52,16 +52,16 @@ private:
                         name};
     if (nested != nullptr)
       return add(table.nested(type), path);
-    if (type.base_type() != reflection::Union)
+    if (table.enum_of(type) == nullptr)
       return {};
     for (const auto* member : *table.enum_of(type)->values()) {
-      if (member->value() == 0)
+      const auto member_path = fmt::format("{}/{}", path, member->value());
+      to_.fields[member_path] = {"member", name + "." + member->name()->str()};
+      if (type.base_type() != reflection::Union || member->value() == 0)
         continue;
       if (member->union_type()->base_type() != reflection::Obj ||
           table.nested(*member->union_type()).object->is_struct())
         return unsupported();
-      const auto member_path = fmt::format("{}/{}", path, member->value());
-      to_.fields[member_path] = {"member", name + "." + member->name()->str()};
       if (const auto added = add(table.nested(*member->union_type()), member_path); !added)
         return added;
     }

@@ -8,6 +8,7 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <charconv>
 #include <cmath>
 #include <cstring>
 
@@ -51,9 +52,13 @@ private:
   static boost::json::value scalar_json(const table_schema& owner, const reflection::Type& type,
                                         Number number) {
     if constexpr (std::is_floating_point_v<Number>) {
+      if (!std::isfinite(number))
+        return nullptr;
       // By way of its shortest text, so that the float 0.1 does not become 0.10000000149.
-      return std::isfinite(number) ? boost::json::value(boost::json::parse(fmt::format("{}", number)))
-                                   : nullptr;
+      const auto text = fmt::format("{}", number);
+      double exact = 0;
+      std::from_chars(text.data(), text.data() + text.size(), exact);
+      return exact;
     } else {
       if (item_type(type) == reflection::Bool)
         return number != 0;

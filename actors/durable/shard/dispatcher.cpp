@@ -13,6 +13,8 @@ namespace {
 
 using action = call_request::action;
 
+constexpr auto backlog_text = "too many messages or tasks of actors wait: try again later";
+constexpr auto damaged_state_text = "its stored state is damaged: restore a backup, or delete the actor";
 constexpr int handler_tries = 3;
 constexpr std::uint64_t first_task_pause_ms = 250; // it doubles with each failure
 constexpr std::uint32_t task_pause_doublings = 10; // up to about four minutes
@@ -76,19 +78,20 @@ dispatcher::call_result dispatcher::take_turn(shard_data& data, const letter& me
   if (in_memory && memory_actors_.size() >= shard_memory_actors_max && !memory_actors_.contains(key))
     return {call_failed(call_errc::overloaded,
                         "there are too many actors in memory: try again when some are idle")};
+  // The turn of an actor in memory cannot be undone, so it must not begin.
+  if (is_call && in_memory && std::max(data.head()->messages, data.head()->tasks) >= backlog_max)
+    return {call_failed(call_errc::overloaded, backlog_text)};
   auto& entry = in_memory ? memory_actors_[key] : *data.actor(key, now);
   entry.used = now;
   if (entry.is_damaged)
-    return {
-      call_failed(call_errc::failed, "its stored state is damaged: restore a backup, or delete the actor")};
+    return {call_failed(call_errc::failed, damaged_state_text)};
   auto result = runner_.run(message, entry.record);
   if (!result)
     return {unexpected(result.error())};
   // Stored letters are never refused for this: they could not be given back, and waiting could be a deadlock.
-  if (is_call && is_too_much(*data.head(), result->orders)) {
-    if (!in_memory)
-      entry.record.object = nullptr;
-    return {call_failed(call_errc::overloaded, "too many messages or tasks of actors wait: try again later")};
+  if (is_call && !in_memory && is_too_much(*data.head(), result->orders)) {
+    entry.record.object = nullptr;
+    return {call_failed(call_errc::overloaded, backlog_text)};
   }
   const bool is_change = result->state || !result->orders.empty();
   if (in_memory &&
@@ -136,10 +139,14 @@ dispatcher::call_result dispatcher::answer_once(shard_data& data, const attempt&
                         "it is unknown whether this call is a repeat: the store is damaged")};
   const bool has_key = !request.idempotency_key.empty();
   const auto number = has_key ? 0 : call.number;
+  const auto* const handler =
+    request.asks == action::handle ? find_handler(*kinds_, request.message).value_or(nullptr) : nullptr;
   std::string fingerprint;
   if (has_key) {
-    fingerprint =
-      hash_of({as_bytes(request.message.table), as_bytes({"", 1}), as_bytes(request.message.body)});
+    // With the table of the answer, as a later program may give the handler another one.
+    const auto tables =
+      fmt::format("{} {} ", request.message.table, handler != nullptr ? handler->answer_table : "");
+    fingerprint = hash_of({as_bytes(tables), as_bytes(request.message.body)});
     if (!kept.empty() && kept.fingerprint != fingerprint)
       return {call_failed(call_errc::key_reused, "this idempotency key was used for another message")};
   } else {
@@ -153,8 +160,6 @@ dispatcher::call_result dispatcher::answer_once(shard_data& data, const attempt&
   if (entry.size > kept_answers_max && !kept.answers.empty())
     return {call_failed(call_errc::overloaded, "too many large answers are on their way: try again later")};
 
-  const auto handler =
-    request.asks == action::handle ? find_handler(*kinds_, request.message).value_or(nullptr) : nullptr;
   const bool reads = request.asks == action::inspect || (handler != nullptr && handler->is_const);
   if (!has_room && handler != nullptr && (!reads || has_key))
     return {call_failed(call_errc::no_space, "the disk is full")};
@@ -178,8 +183,7 @@ dispatcher::call_result dispatcher::administer(shard_data& data, const call_requ
     if (request.asks == action::forget)
       data.forget(key, entry);
     if (entry.is_damaged)
-      return {
-        call_failed(call_errc::failed, "its stored state is damaged: restore a backup, or delete the actor")};
+      return {call_failed(call_errc::failed, damaged_state_text)};
     return {encode(entry.record)};
   }
   auto& entry = *data.dead(request.message.tag, now);
@@ -213,8 +217,11 @@ void dispatcher::deliver(shard_data& data, const std::string& key, const letter&
                          const std::string& reason, time_point now) {
   if (stored.role == letter_role::expiry)
     return data.expiry_reached(key, stored, *data.answers(stored.tag, now), host_->wall_ms());
-  if (stored.role == letter_role::timer) // first, so that the handler can cancel or replace one that repeats
-    data.timer_fired(key, stored, *data.actor(actor_key(stored.to), now), host_->wall_ms());
+  // First, so that the handler can cancel or replace a timer that repeats.
+  if (stored.role == letter_role::timer &&
+      !data.timer_fired(key, stored, *data.actor(actor_key(stored.to), now),
+                        reason.empty() && takes(stored.to, stored.table), host_->wall_ms()))
+    return;
   if (!reason.empty())
     return bury(data, stored, reason);
   auto outcome = take_turn(data, stored, false, now).outcome;

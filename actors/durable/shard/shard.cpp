@@ -62,6 +62,10 @@ void shard::forget_tenure(bool is_disk_full) {
             ? attempt_ended{ended->number, unexpected(call_error{call_errc::no_space, "the disk is full"})}
             : attempt_ended{ended->number, std::nullopt});
       }
+  for (auto& [job, ran] : tenure_.task_results)
+    unsaved_results_.emplace(std::move(ran.key), std::move(ran.result));
+  if (!is_disk_full) // then the tasks may be gone
+    unsaved_results_.clear();
   leave_floor();
   tenure_ = {};
   for (auto& waiting : std::exchange(inbox_, {}))
@@ -116,10 +120,16 @@ void shard::handle(const receipt& received, time_point now) {
 }
 
 void shard::handle(task_ran ran, time_point now) {
-  if (const auto running = tenure_.running_tasks.extract(ran.key)) {
-    dispatcher_.end_task(tenure_.data, ran.key, *running.mapped(), std::move(ran.result));
-    advance(now);
-  }
+  if (const auto running = tenure_.running_tasks.extract(ran.key))
+    end_task(std::move(ran), *running.mapped());
+  else if (now < full_until_ && unsaved_results_.size() < 2 * shard_tasks_max)
+    unsaved_results_.emplace(std::move(ran.key), std::move(ran.result));
+  advance(now);
+}
+
+void shard::end_task(task_ran ran, const letter& work) {
+  dispatcher_.end_task(tenure_.data, ran.key, work, ran.result);
+  tenure_.task_results.emplace_back(jobs_ + 1, std::move(ran));
 }
 
 void shard::handle(floor_given, time_point now) {
@@ -151,6 +161,7 @@ void shard::handle(const job_ended& ended, time_point now) {
   for (auto& committed : tenure_.committing)
     effects_.push(std::move(committed.waiting));
   tenure_.committing.clear();
+  std::erase_if(tenure_.task_results, [&](const auto& result) { return result.first <= ended.number; });
   const bool was_damaged = tenure_.data.is_head_damaged();
   for (const auto& key : tenure_.data.take_result(ended.result))
     effects_.push(
@@ -282,6 +293,15 @@ void shard::take_due_letters(time_point now) {
 // ---- what goes out with the next job
 
 void shard::start_tasks() {
+  for (auto at = unsaved_results_.begin(); at != unsaved_results_.end();) {
+    const auto& window = tenure_.data.tasks().window();
+    if (const auto task = window.find(at->first); task != window.end()) {
+      end_task({at->first, std::move(at->second)}, *shared_letter{task->second});
+      at = unsaved_results_.erase(at);
+    } else {
+      ++at;
+    }
+  }
   for (const auto& [key, work] : tenure_.data.tasks().window()) {
     if (tenure_.running_tasks.size() >= shard_tasks_max || work->time_ms > host_->wall_ms())
       return;
@@ -363,10 +383,11 @@ std::vector<busy_actor> shard::busiest(std::size_t count) const {
     for (const auto& [key, entry] : *actors)
       if (entry.record.turns > 0)
         ranked.emplace_back(entry.record.turns, &key);
-  std::ranges::stable_sort(ranked, std::greater{}, [](const auto& each) { return each.first; });
+  const auto end = ranked.begin() + static_cast<std::ptrdiff_t>(std::min(count, ranked.size()));
+  std::ranges::partial_sort(ranked, end, std::greater{}, [](const auto& each) { return each.first; });
   std::vector<busy_actor> busy;
-  for (std::size_t i = 0; i < std::min(count, ranked.size()); ++i)
-    busy.push_back({actor_with(*ranked[i].second), ranked[i].first});
+  for (auto at = ranked.begin(); at != end; ++at)
+    busy.push_back({actor_with(*at->second), at->first});
   return busy;
 }
 

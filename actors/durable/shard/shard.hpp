@@ -68,7 +68,7 @@ private:
   };
   /// The steps in which a letter is handled alone.
   enum class solitude : std::uint8_t { none, asked, given, marking, marked, handled };
-  /// All that a failed commit makes doubtful.
+  /// The state that is thrown away when a commit fails.
   struct tenure {
     shard_data data;
     std::vector<held_effect> held;       ///< waits for the next job
@@ -80,6 +80,7 @@ private:
     time_point resend_at{};
     std::size_t due_in_inbox = 0;
     std::map<std::string, shared_letter> running_tasks;
+    std::vector<std::pair<std::uint64_t, task_ran>> task_results; ///< with the jobs that write them
     solitude alone = solitude::none;
     std::uint64_t marking_job = 0; ///< the job that the current step of `alone` waits for
   };
@@ -92,6 +93,7 @@ private:
   void leave_floor();
   void take_due_letters(time_point now);
   void start_tasks();
+  void end_task(task_ran ran, const letter& work);
   void ship_messages(time_point now);
   void send_job();
   void set_alarm(time_point now);
@@ -106,6 +108,8 @@ private:
   effect_queue<effect> effects_;
   fifo<std::variant<attempt, stored_letter>> inbox_;
   tenure tenure_;
+  // Results of tasks that a full disk has refused. Without them, the tasks would run again and again.
+  std::map<std::string, call_outcome> unsaved_results_;
   std::uint64_t epoch_ = 0;      // 0: it waits for a lease
   std::uint64_t last_epoch_ = 0; // that it has had
   time_point lease_until_{};

@@ -49,6 +49,7 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
     } else if (key.front() == dead_prefix) {
       dead_.take_loaded(key, value);
     } else {
+      TROUPE_ASSERT(key.front() == head_prefix);
       head_ = value ? decode<head_record>(*value) : head_record{};
       is_head_damaged_ = !head_;
     }
@@ -136,19 +137,22 @@ void shard_data::cancel_timer(loaded_actor& actor, const std::string& name) {
     agenda_.erase(timed_key(agenda_prefix, timer.mapped().due_ms, timer.mapped().serial), next_);
 }
 
-void shard_data::timer_fired(const std::string& key, const letter& timer, actor_entry& entry,
+bool shard_data::timer_fired(const std::string& key, const letter& timer, actor_entry& entry, bool may_repeat,
                              std::uint64_t now_ms) {
   agenda_.erase(key, next_);
-  if (entry.is_damaged)
-    return;
-  entry.record.timers.erase(timer.tag);
+  auto& timers = entry.record.timers;
+  const auto known = timers.find(timer.tag);
+  if (known == timers.end() || known->second.serial != serial_in(key))
+    return entry.is_damaged; // then it becomes a dead letter
+  timers.erase(known);
   actors_.mark_changed(actor_key(timer.to), entry);
-  if (timer.period_ms == 0)
-    return;
+  if (timer.period_ms == 0 || !may_repeat)
+    return true;
   auto again = timer;
   again.time_ms += ((now_ms - std::min(now_ms, timer.time_ms)) / timer.period_ms + 1) * timer.period_ms;
   again.trace = {}; // or the trace would never end
   set_timer(entry.record, std::move(again));
+  return true;
 }
 
 void shard_data::keep_answer(const std::string& key, answers_entry& entry, std::uint64_t number,

@@ -65,8 +65,10 @@ public:
 
   /// These take the key of a letter in its queue.
   void message_received(const std::string& key);
-  /// Erases the timer, or sets it again if it repeats.
-  void timer_fired(const std::string& key, const letter& timer, actor_entry& entry, std::uint64_t now_ms);
+  /// Erases the timer, and sets it again if it repeats and may. Returns false if the actor does not have this
+  /// timer, as it was deleted while it was damaged.
+  bool timer_fired(const std::string& key, const letter& timer, actor_entry& entry, bool may_repeat,
+                   std::uint64_t now_ms);
   void expiry_reached(const std::string& key, const letter& expiry, answers_entry& entry,
                       std::uint64_t now_ms);
   void task_ended(const std::string& key);

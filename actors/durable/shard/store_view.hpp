@@ -86,7 +86,7 @@ public:
       for (const auto& [key, each] : entries_)
         if (each.is_loaded && !each.is_dirty)
           times.push_back(each.used);
-      if (times.empty())
+      if (times.empty() || (times.size() <= count_max && bytes_ <= bytes_max))
         return;
       const auto quarter = times.begin() + static_cast<std::ptrdiff_t>(times.size() / 4);
       std::ranges::nth_element(times, quarter);

@@ -34,7 +34,7 @@ struct claim_result {
 };
 
 constexpr std::size_t record_key_max = 400;
-/// By key. A value has at least one byte; nothing erases the record.
+/// By key. A value has at least one byte; nullopt erases the record.
 using record_changes = std::map<std::string, std::optional<std::string>, std::less<>>;
 struct shard_commit {
   shard_id shard = 0;

@@ -72,14 +72,46 @@ expected<lmdb_environment, int> open_environment(const fs::path& folder, unsigne
   return environment;
 }
 
-/// LMDB would end the process when it reads a page that the file lacks.
+/// How many pages from `first` on are in LMDB's list of free pages.
+std::size_t free_pages_from(MDB_env* environment, std::size_t first) {
+  constexpr MDB_dbi free_list = 0;
+  MDB_txn* begun = nullptr;
+  if (::mdb_txn_begin(environment, nullptr, MDB_RDONLY, &begun) != 0)
+    return 0;
+  const lmdb_transaction transaction{begun, ::mdb_txn_abort};
+  MDB_cursor* opened = nullptr;
+  if (::mdb_cursor_open(begun, free_list, &opened) != 0)
+    return 0;
+  const lmdb_cursor cursor{opened, ::mdb_cursor_close};
+  std::size_t count = 0;
+  for (MDB_val key{}, list{}; ::mdb_cursor_get(opened, &key, &list, MDB_NEXT) == 0;) {
+    std::vector<std::size_t> numbers(list.mv_size / sizeof(std::size_t)); // the first says how many follow
+    std::memcpy(numbers.data(), list.mv_data, numbers.size() * sizeof(std::size_t));
+    for (std::size_t i = 1; i < numbers.size() && i <= numbers.front(); ++i)
+      count += numbers[i] >= first ? 1U : 0U;
+  }
+  return count;
+}
+
+/// LMDB would end the process when it reads a page that the file lacks. A healthy file can lack free pages at
+/// its end, as LMDB never writes those that it takes and frees in one commit.
 bool is_cut_short(MDB_env* environment, const fs::path& folder) {
   MDB_envinfo about{};
   MDB_stat pages{};
   std::error_code failed;
-  const auto size = fs::file_size(folder / store_data_file, failed);
-  return !failed && ::mdb_env_info(environment, &about) == 0 && ::mdb_env_stat(environment, &pages) == 0 &&
-         size < (about.me_last_pgno + 1) * pages.ms_psize;
+  const auto file = folder / store_data_file;
+  const auto size = fs::file_size(file, failed);
+  if (failed || ::mdb_env_info(environment, &about) != 0 || ::mdb_env_stat(environment, &pages) != 0)
+    return false;
+  const auto needed = about.me_last_pgno + 1;
+  const auto present = size / pages.ms_psize;
+  if (present >= needed)
+    return false;
+  fs::resize_file(file, needed * pages.ms_psize, failed); // LMDB finds zeros damaged, and does not crash
+  const bool is_whole = !failed && free_pages_from(environment, present) == needed - present;
+  if (!is_whole)
+    fs::resize_file(file, size, failed);
+  return !is_whole;
 }
 
 bool is_on_network(const fs::path& folder) {

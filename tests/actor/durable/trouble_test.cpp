@@ -81,7 +81,7 @@ TEST_CASE("durable limits: too many waiting calls are refused, and the others ar
   CHECK(now.service().calls->waiting_bytes() == 0);
 }
 
-TEST_CASE("durable limits: a backlog refuses only calls that would add to it", "[actor][durable]") {
+TEST_CASE("durable limits: a backlog refuses only calls that may add to it", "[actor][durable]") {
   const bool of_tasks = GENERATE(false, true);
   scene now{1};
   job_script = [](const JobT&, task&) { return NoteT{"", 1}; };
@@ -94,7 +94,10 @@ TEST_CASE("durable limits: a backlog refuses only calls that would add to it", "
     now.begin("a", NoteT{"many", 0});
   const auto beyond = now.begin("a", NoteT{"many", 1'000'000});
   const auto other = now.begin("a", NoteT{"", 1});
+  const auto in_memory = now.begin<memory_counter>("m", NoteT{"", 1});
   now.on.pass(1s);
+  CHECK(code_of(**in_memory) == call_errc::overloaded);
+  CHECK(now.ask<memory_counter>("m", NoteT{})->number == 0);
   CHECK(code_of(**beyond) == call_errc::overloaded);
   CHECK(other->value());
   CHECK(now.number("a") == backlog_max + 1);
@@ -125,6 +128,32 @@ TEST_CASE("durable: a full disk refuses changes, serves reads, and loses nothing
   CHECK(now.ask("a", NoteT{"", 1})->number == 12);
 }
 
+TEST_CASE("durable: a task does not run again because a full disk refuses its result", "[actor][durable]") {
+  scene now{1};
+  int runs = 0;
+  scripts["start"] = [](NoteT&, turn& current) { current.start(JobT{}); };
+  job_script = [&](const JobT&, task&) {
+    ++runs;
+    now.store->write_error = store::store_errc::no_space;
+    return NoteT{"", 10};
+  };
+  now.ask("a", NoteT{"start", 1});
+  now.on.pass(10s);
+  now.store->write_error.reset();
+  now.on.pass(2s);
+  CHECK(runs == 1);
+  CHECK(now.number("a") == 11);
+}
+
+TEST_CASE("durable: a repeating timer stops when the program no longer takes it", "[actor][durable]") {
+  scene now;
+  scripts["repeat"] = [](NoteT&, turn& current) { current.repeat_timer("t", 1s, NoteT{}); };
+  now.ask("a", NoteT{"repeat", 1});
+  now.restart(kinds<memory_counter>);
+  now.on.pass(1min);
+  CHECK(now.records(dead_prefix).size() == 1);
+}
+
 TEST_CASE("durable: callers learn when the store does not answer, and when the service stops",
           "[actor][durable]") {
   scene now;
@@ -150,7 +179,8 @@ TEST_CASE("durable: callers learn when the store does not answer, and when the s
 
 TEST_CASE("durable: a damaged state fails only its own actor, until that is deleted", "[actor][durable]") {
   scene now{1};
-  now.ask("a", NoteT{"", 1});
+  scripts["later"] = [](NoteT&, turn& current) { current.set_timer("t", 1min, NoteT{"", 100}); };
+  now.ask("a", NoteT{"later", 1});
   now.ask("b", NoteT{"", 1});
   now.store->table.at(std::string(2, '\0') + actor_key({"counter", "a"})) = "";
   now.restart();
@@ -158,6 +188,8 @@ TEST_CASE("durable: a damaged state fails only its own actor, until that is dele
   CHECK(now.number("b") == 1);
   CHECK(now.http("DELETE", "/*/*", "/counter/a").status == 200);
   CHECK(now.ask("a", NoteT{"", 5})->number == 5);
+  now.on.pass(2min); // its timer is gone, too
+  CHECK(now.number("a") == 5);
 }
 
 } // namespace durable_trouble_test

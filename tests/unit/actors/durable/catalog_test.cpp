@@ -55,6 +55,17 @@ TEST_CASE("catalog: no version allows a change that would misread stored states"
   CHECK(says(program.with("", 2), "they have a state"));
 }
 
+TEST_CASE("catalog: fields and members of an enum cannot change places", "[unit][durable]") {
+  starts fields;
+  CHECK(fields.with("probe.Note", 1).empty());
+  CHECK(says(fields.with("probe.Swapped", 2), "was moved"));
+  starts members;
+  CHECK(members.with("probe.WithStage", 1).empty());
+  CHECK(says(members.with("probe.WithShifted", 2), "stage.Paid was moved"));
+  CHECK(says(members.with("probe.WithStages", 1), "stage.Sent is new"));
+  CHECK(members.with("probe.WithStages", 2).empty());
+}
+
 TEST_CASE("catalog: messages may come and go without a new version", "[unit][durable]") {
   starts program;
   for (const auto* message : {"probe.Peek", "probe.Everything", "probe.Peek"})

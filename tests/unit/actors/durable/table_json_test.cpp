@@ -39,6 +39,15 @@ TEST_CASE("table json: fields with their default are written, too", "[unit][dura
           "note":null,"payload_type":"NONE","payload":null,"numbers":[],"points":[],"texts":[],"children":[]})"));
 }
 
+TEST_CASE("table json: a double is written exactly", "[unit][durable]") {
+  probe::EverythingT message;
+  for (int i = 1; i <= 200; ++i)
+    message.points.emplace_back(0, 1.0 / i);
+  const auto json = message_to_json("probe.Everything", codec<probe::EverythingT>::pack(message));
+  for (std::size_t i = 0; i < message.points.size(); ++i)
+    REQUIRE(json.at("points").at(i).at("y").to_number<double>() == message.points[i].y());
+}
+
 TEST_CASE("table json: the order of the fields does not change the bytes", "[unit][durable]") {
   CHECK(bytes_of("probe.Note", R"({"text":"a","number":5})").value() ==
         bytes_of("probe.Note", R"({"number":5.0,"text":"a"})").value());

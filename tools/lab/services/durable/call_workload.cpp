@@ -4,7 +4,9 @@
 #include "actors/durable/actors.hpp"
 #include "actors/durable/catalog.hpp"
 #include "actors/durable/durable_interface.hpp"
+#include "actors/durable/json/table_json.hpp"
 #include "actors/durable/limits.hpp"
+#include "messages/codec/utf8.hpp"
 #include "node/program.hpp"
 #include "node/tree/node_tree.hpp"
 #include "tools/lab/run/drawn_time.hpp"
@@ -14,6 +16,7 @@
 #include "tools/lab/shrink/smaller.hpp"
 #include "tools/lab/workload/workload.hpp"
 
+#include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 namespace troupe::lab {
@@ -46,6 +49,17 @@ const std::vector<durable::workload>& call_patterns() {
   return all;
 }
 
+/// For the report.
+std::string shortened_json(std::string_view table, std::string_view body) {
+  constexpr std::size_t shown_max = 120;
+  return printable(boost::json::serialize(durable::message_to_json(table, body)), shown_max);
+}
+
+const durable::kind::handler* simulated_handler(const durable::letter& message) {
+  const auto* const of = durable::find_kind(simulated_kinds(), message.to.kind);
+  return of == nullptr ? nullptr : of->handler_for(message.table);
+}
+
 class call_workload final : public workload {
 public:
   call_workload(const calls_spec& spec, workload_options options)
@@ -72,19 +86,8 @@ public:
   }
 
   void add_operations(std::vector<operation_record>& to) const override {
-    using result = operation_record::result;
-    for (const auto& [index, node] : asked_) {
-      const auto& [message, is_repeated, outcome, begun, ended] = database_->calls[index];
-      const bool is_known = outcome || !outcome.error().may_have_happened();
-      to.push_back(
-        {node,
-         fmt::format("{} {} {}", message.to.kind, message.to.key, durable::short_name_of(message.table)),
-         begun, is_known ? std::optional{ended} : std::nullopt,
-         outcome    ? result::ok
-         : is_known ? result::failed
-                    : result::unknown,
-         outcome || !is_known ? "" : outcome.error().text, calls_spec::kind});
-    }
+    for (const auto& [index, operation] : operations_)
+      to.push_back(operation);
   }
 
 private:
@@ -97,8 +100,17 @@ private:
       for (auto& call : calls) {
         call.begun = now();
         const auto index = database_->calls.size();
+        const auto& message = call.message;
+        operations_[index] = {0,
+                              fmt::format("{} {} {} {}", message.to.kind, printable(message.to.key),
+                                          durable::short_name_of(message.table),
+                                          shortened_json(message.table, message.body)),
+                              now(),
+                              std::nullopt,
+                              operation_record::result::unknown,
+                              "",
+                              calls_spec::kind};
         database_->calls.push_back(std::move(call));
-        asked_[index] = 0;
         try_call(index);
       }
       if (++steps_ < spec_.count)
@@ -124,9 +136,8 @@ private:
     const auto node = stays ? answering_ : somebody({});
     if (!node || nodes.life(*node)->tree() == nullptr)
       return;
-    asked_[index] = *node;
-    const auto* const of = durable::find_kind(simulated_kinds(), call.message.to.kind);
-    const auto* const handler = of == nullptr ? nullptr : of->handler_for(call.message.table);
+    operations_[index].on = *node;
+    const auto* const handler = simulated_handler(call.message);
     const bool has_key = call.is_repeated && handler != nullptr && !handler->is_const;
     durable::actors{tree_host{*nodes.life(*node)->tree()}}.call(
       {call.message, has_key ? std::to_string(index) : ""}, call_timeout,
@@ -149,10 +160,17 @@ private:
     if (!open_.contains(index) || (!is_final && call.is_repeated))
       return;
     open_.erase(index);
-    asked_[index] = node;
     call.outcome = outcome;
-    if (outcome || !outcome.error().may_have_happened())
-      call.ended = now();
+    if (!outcome && outcome.error().may_have_happened())
+      return;
+    auto& operation = operations_[index];
+    operation.on = node;
+    operation.answered = call.ended = now();
+    operation.outcome = outcome ? operation_record::result::ok : operation_record::result::failed;
+    if (outcome)
+      operation.what += " gives " + shortened_json(simulated_handler(call.message)->answer_table, *outcome);
+    else
+      operation.error = outcome.error().text;
   }
 
   const calls_spec& spec_;
@@ -160,8 +178,8 @@ private:
   std::shared_ptr<const bool> alive_ =
     std::make_shared<const bool>(); // nodes stop after the workload has gone
   std::uint32_t steps_ = 0;
-  std::map<std::size_t, node_index> asked_; // the latest node, by the index of the call
-  std::map<std::size_t, duration> open_;    // when a call is repeated or given up
+  std::map<std::size_t, operation_record> operations_; // by the index of the call
+  std::map<std::size_t, duration> open_;               // when a call is repeated or given up
   std::optional<node_index> answering_;
   std::optional<std::uint64_t> timers_due_by_ms_;
 };
