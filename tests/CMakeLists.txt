@@ -52,10 +52,15 @@ if(TROUPE_TESTS)
         endforeach()
       endif()
       set(places ${whole_core})
+      set(cases)
       if(tier STREQUAL "system" AND NOT TROUPE_SANITIZE) # with a sanitizer, they compute more than they wait
         set(places 1)
+      elseif(tier STREQUAL "system") # and a benchmark needs all cores, or nothing is done in the time that it measures
+        set(cases TEST_SPEC "~[bench]~[.]")
+        catch_discover_tests(system_tests SKIP_IS_FAILURE TEST_SPEC "[bench]~[.]" TEST_PREFIX "system: "
+          PROPERTIES LABELS system TIMEOUT ${case_seconds} RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
       endif()
-      catch_discover_tests(${tier}_tests SKIP_IS_FAILURE TEST_PREFIX "${tier}: "
+      catch_discover_tests(${tier}_tests SKIP_IS_FAILURE ${cases} TEST_PREFIX "${tier}: "
         PROPERTIES LABELS ${tier} TIMEOUT ${case_seconds} PROCESSORS ${places} SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
       add_test(NAME "${tier}: the hidden cases" COMMAND ${tier}_tests "[.]" ${even_none})
       set_tests_properties("${tier}: the hidden cases" PROPERTIES LABELS full TIMEOUT 3600 PROCESSORS ${whole_core})
