@@ -19,7 +19,7 @@ constexpr timer_id keeper_timer{1};
 
 std::vector<std::string> lease_names(std::size_t shards) {
   std::vector<std::string> names{controller_lease, newcomer_lease};
-  for (shard_id shard = 0; shard < shards; ++shard)
+  for (shard_id shard = 0; shard < static_cast<shard_id>(shards); ++shard)
     names.push_back(lease_of(shard));
   return names;
 }
@@ -62,7 +62,7 @@ void lease_keeper::send_job(time_point now) {
     job.claim = {controller_lease};
   } else {
     job.renew = {{controller_lease, controller_epoch_}};
-    for (shard_id shard = 0; shard < epochs_.size(); ++shard) {
+    for (shard_id shard = 0; shard < static_cast<shard_id>(epochs_.size()); ++shard) {
       const auto epoch = epochs_[shard];
       (epoch == 0 ? sent.claimed : sent.renewed).push_back(shard);
       epoch == 0 ? job.claim.push_back(lease_of(shard)) : job.renew.push_back({lease_of(shard), epoch});
@@ -103,7 +103,7 @@ void lease_keeper::take_result(const sent_job& sent, const lease_job_result& res
     controller_epoch_ = 0;
     settled_at_.reset();
     is_newcomer_ = false;
-    for (shard_id shard = 0; shard < epochs_.size(); ++shard)
+    for (shard_id shard = 0; shard < static_cast<shard_id>(epochs_.size()); ++shard)
       revoke(shard);
     return;
   }

@@ -11,7 +11,8 @@ actor_store::result<listing> list_records(actor_store& store, std::size_t shards
   constexpr std::size_t listing_bytes_max = 4U << 20U; // commits wait meanwhile
   listing found;
   std::size_t size = 0;
-  for (auto shard = request.after ? request.after->shard : shard_id{0}; shard < shards; ++shard) {
+  for (auto shard = request.after ? request.after->shard : shard_id{0}; shard < static_cast<shard_id>(shards);
+       ++shard) {
     auto rest = range_of(request.prefix, page_bytes);
     if (request.after && shard == request.after->shard)
       rest.from = std::max(rest.from, request.after->key + '\0');

@@ -4,7 +4,7 @@
 
 #include "tools/cli/node_api.hpp"
 
-namespace CLI {
+namespace CLI { // NOLINT(readability-identifier-naming): the library has chosen it
 class App;
 }
 

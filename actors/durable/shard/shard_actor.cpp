@@ -147,7 +147,7 @@ shard_inside::behavior_type shard_actor(self_ptr<shard_inside, shard_wiring> sel
 
 child make_shards(const worker_pointer& service) {
   std::vector<child> shards;
-  for (shard_id id = 0; id < service->shards.size(); ++id)
+  for (shard_id id = 0; id < static_cast<shard_id>(service->shards.size()); ++id)
     shards.push_back(make_child({fmt::format("shard-{}", id)}, service->shards[id],
                                 [service, id](caf::actor_system& system, const node_context& context) {
                                   return spawn(system, context, shard_actor, service, id);

@@ -123,7 +123,7 @@ public:
   template <class Kind = counter_actor, class Message = NoteT>
   auto begin(const std::string& key, const Message& message, const std::string& idempotency_key = {},
              duration timeout = 5s) {
-    const auto outcome = std::make_shared<std::optional<note_outcome>>();
+    auto outcome = std::make_shared<std::optional<note_outcome>>();
     actors{*this}
       .at<Kind>(key)
       .once(idempotency_key)

@@ -102,7 +102,7 @@ std::string actor_database::take_history(std::size_t shards, std::uint64_t due_b
   using namespace durable;
   const std::scoped_lock lock{guard_};
   durable::history found{{calls.begin(), calls.end()}};
-  for (shard_id shard = 0; shard < shards; ++shard) {
+  for (shard_id shard = 0; shard < static_cast<shard_id>(shards); ++shard) {
     head_record head;
     std::uint64_t dead = 0;
     std::set<std::string> timers;

@@ -67,7 +67,7 @@ drop = 1.5
       "equal-states, durability, bounded-memory, delivered-once, whole-files, no-orphans, no-restart-storm, "
       "liveness, equivocators-expelled, bounded-history, coverage, no-part-twice, many-sources, fair-blame, "
       "overlay-health, chunks-synced, chunks-readable, acknowledged-readable, bounded-answers, "
-      "few-connections, safety, all",
+      "few-connections, calls-answered, no-dead-letters, exactly-once, linearizable, safety, all",
       "2: name \"a/b\" cannot name a folder of results: use letters, digits, '-', '_' and '.', which is not "
       "the first",
       "3: nodes is 0, but must be from 1 to 10000",
