@@ -65,6 +65,8 @@ std::optional<http_response> refusal(const http_request& asked, const api_access
 
 /// `*` in the pattern stands for one segment.
 bool matches(std::string_view pattern, std::string_view path) {
+  if (!path.starts_with(pattern.substr(0, pattern.find('*')))) // this rules out most routes quickly
+    return false;
   while (!pattern.empty() && !path.empty()) {
     const auto part = pattern.substr(0, pattern.find('/', 1));
     const auto given = path.substr(0, path.find('/', 1));

@@ -148,12 +148,30 @@ private:
   trace_context to_;
 };
 
+/// Lets only so many requests in a second begin a trace. Only for the server's thread.
+class trace_budget {
+public:
+  bool take(time_point now) {
+    if (now >= renewed_at_ + std::chrono::seconds{1}) {
+      renewed_at_ = now;
+      taken_ = 0;
+    }
+    return ++taken_ <= per_second;
+  }
+
+private:
+  static constexpr std::size_t per_second = 100;
+  time_point renewed_at_{};
+  std::size_t taken_ = 0;
+};
+
 /// What a request with a `traceparent` header causes becomes part of the client's trace. Other requests that
-/// change something begin a trace, like commands of the console.
-http_handler traced(const node_context& by, http_handler serve) {
-  return [by, serve = std::move(serve)](const http_request& asked, const http_reply& reply) {
+/// change something begin a trace, like commands of the console, as far as `budget` allows, if there is one.
+http_handler traced(const node_context& by, http_handler serve, std::shared_ptr<trace_budget> budget) {
+  return [by, serve = std::move(serve), budget](const http_request& asked, const http_reply& reply) {
     const auto given = asked.header("traceparent");
-    if (given.empty() && (asked.method == "GET" || asked.method == "HEAD"))
+    if (given.empty() &&
+        (asked.method == "GET" || asked.method == "HEAD" || (budget && !budget->take(by.clock->now()))))
       return serve(asked, reply);
     const auto name = (asked.method + " " + asked.path).substr(0, 128);
     const trace_step step{by, name, read_traceparent(given)};
@@ -218,7 +236,10 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
     if (route.names_peer)
       route.serve = with_whole_id(*nodes.front(), std::move(route.serve));
     // Only what is served is traced, so that refused requests leave nothing behind.
-    route.serve = traced(nodes.front()->links().context.named("api"), std::move(route.serve));
+    // A trace of each call of a durable actor would cost more than the call, and push all others out.
+    const bool is_frequent = route.path == "/api/v1/durable/*/*/*" && !guarded.is_embedders;
+    route.serve = traced(nodes.front()->links().context.named("api"), std::move(route.serve),
+                         is_frequent ? std::make_shared<trace_budget>() : nullptr);
   }
   const auto handler = api_handler(std::move(routes), {at->host, with.token});
 

@@ -24,10 +24,17 @@ std::string one_line(std::string value) {
   return value;
 }
 
+const std::string& current_date() {
+  static thread_local std::pair<std::time_t, std::string> latest;
+  if (const auto now = std::time(nullptr); now != latest.first)
+    latest = {now, fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(now))};
+  return latest.second;
+}
+
 std::string first_lines(unsigned status, bool keep) {
   const auto reason = boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(status));
-  return fmt::format("HTTP/1.1 {} {}\r\nDate: {:%a, %d %b %Y %H:%M:%S} GMT\r\nConnection: {}\r\n", status,
-                     std::string_view{reason.data(), reason.size()}, fmt::gmtime(std::time(nullptr)),
+  return fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nConnection: {}\r\n", status,
+                     std::string_view{reason.data(), reason.size()}, current_date(),
                      keep ? "keep-alive" : "close"); // HTTP/1.0 clients expect "keep-alive"
 }
 
@@ -96,7 +103,17 @@ void http_answer::write(std::string head, std::string body, std::string_view tai
                                              boost::asio::const_buffer{tail.data(), tail.size()}}};
   written_ = then;
   writing_ = true;
-  write_rest();
+  // Most answers fit into the socket's buffer, and need no timer. write_rest() meets an error again.
+  boost::system::error_code ignored;
+  rest_.consume(socket_->write_some(rest_, ignored));
+  if (boost::beast::buffer_bytes(rest_) > 0)
+    return write_rest();
+  ++waits_;
+  boost::asio::post(core_->io, [self = shared_from_this()] {
+    self->writing_ = false;
+    if (self->done_)
+      (self.get()->*self->written_)();
+  });
 }
 
 void http_answer::write_rest() {

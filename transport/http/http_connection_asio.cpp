@@ -80,6 +80,7 @@ http_connection::http_connection(tcp::socket socket, std::shared_ptr<http_core> 
 void http_connection::start() {
   ++core_->counters->connections_open;
   error_code ignored;
+  socket_.non_blocking(true, ignored);
   socket_.set_option(tcp::no_delay{true}, ignored);
   // Uploads have no time limit, so this ends those of machines that are gone.
   socket_.set_option(boost::asio::socket_base::keep_alive{true}, ignored);
@@ -107,13 +108,28 @@ void http_connection::close() {
 
 void http_connection::step(phase next, std::chrono::steady_clock::duration limit) {
   phase_ = next;
-  core_->open.erase(step_);
+  auto place = core_->open.extract(step_);
   step_ = ++core_->steps;
-  core_->open.emplace(step_, shared_from_this());
-  timer_.expires_after(limit);
-  timer_.async_wait([self = shared_from_this(), of = step_](error_code cut_short) {
-    if (!cut_short && of == self->step_ && self->socket_.is_open())
-      self->late();
+  if (place) {
+    place.key() = step_;
+    core_->open.insert(core_->open.end(), std::move(place));
+  } else {
+    core_->open.emplace(step_, shared_from_this());
+  }
+  deadline_ = std::chrono::steady_clock::now() + limit;
+  if (!is_timer_set_ || deadline_ < timer_.expiry())
+    watch_deadline();
+}
+
+/// Most steps move the deadline back. Then the timer stays as it is, and is set again when it has run out.
+void http_connection::watch_deadline() {
+  is_timer_set_ = true;
+  timer_.expires_at(deadline_);
+  timer_.async_wait([self = shared_from_this()](error_code cut_short) {
+    if (cut_short || !self->socket_.is_open())
+      return;
+    self->is_timer_set_ = false;
+    std::chrono::steady_clock::now() < self->deadline_ ? self->watch_deadline() : self->late();
   });
 }
 
@@ -238,7 +254,6 @@ void http_connection::read_piece(std::uint64_t number, take_piece take) {
     static constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
     // Does not block, as nothing else waits in the socket's buffer.
     error_code failed;
-    socket_.non_blocking(true, failed);
     if (socket_.write_some(boost::asio::buffer(go_on), failed) != go_on.size())
       return close();
   }

@@ -52,6 +52,7 @@ private:
   }
   /// Starts the next step, which may take `limit`.
   void step(phase next, std::chrono::steady_clock::duration limit);
+  void watch_deadline();
   void late();
 
   std::string_view received() const;
@@ -77,6 +78,8 @@ private:
   const std::shared_ptr<http_core> core_;
   phase phase_ = phase::idle;
   std::uint64_t step_ = 0;
+  std::chrono::steady_clock::time_point deadline_; ///< of the step
+  bool is_timer_set_ = false;
 
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::buffer_body>> parser_;
