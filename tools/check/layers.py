@@ -18,7 +18,7 @@ MAY_SEE = {
     "examples": set(),  # only the public headers, <troupe/...>
 }
 COMPLETION = "messages/types/completion_asio.hpp"  # completion tokens for embedders; it does no I/O
-LMDB_STORES = ("actors/store/lmdb_record_store.cpp", "actors/durable/store/embedded_store.cpp")
+LMDB_STORES = ("actors/store/lmdb_record_store.cpp", "actors/durable/store/lmdb_table.cpp")
 LAYERS = {"messages", "transport", "actors", "node", "tools", "tests"}
 CAF_SEAM = re.compile(r"^actors/.*(_actor\.[ch]pp|_interface\.hpp|_(service|console|facade|routes)\.cpp)$|^actors/runtime/shell/")
 SHELL = re.compile(r"(_actor\.hpp|_interface\.hpp)$|^actors/runtime/shell/")

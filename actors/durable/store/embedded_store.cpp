@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/store/embedded_store.hpp"
 
+#include "actors/durable/store/journal.hpp"
+#include "actors/durable/store/lmdb_table.hpp"
 #include "actors/durable/store/local_store.hpp"
-#include "actors/store/posix_file.hpp"
-#include "messages/coding/crc32c.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <lmdb.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -15,7 +15,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
 
 namespace troupe::durable {
 namespace {
@@ -25,94 +24,12 @@ using store::store_errc;
 
 constexpr std::string_view store_format = "troupe durable actors 1\n";
 constexpr auto store_format_file = "format";
-constexpr auto store_data_file = "data.mdb";
-constexpr std::size_t first_map_size = 64U << 20U; // of address space; it doubles when it is full
-constexpr std::size_t checksum_size = sizeof(std::uint32_t);
-
-using lmdb_environment = std::unique_ptr<MDB_env, decltype(&::mdb_env_close)>;
-using lmdb_transaction = std::unique_ptr<MDB_txn, decltype(&::mdb_txn_abort)>;
-using lmdb_cursor = std::unique_ptr<MDB_cursor, decltype(&::mdb_cursor_close)>;
-
-MDB_val lmdb_value(std::string_view data) {
-  // NOLINTNEXTLINE(*-const-cast): LMDB takes a pointer that is not const, but does not write
-  return {data.size(), const_cast<char*>(data.data())};
-}
-
-std::string_view text_of(const MDB_val& value) {
-  return {static_cast<const char*>(value.mv_data), value.mv_size};
-}
-
-std::uint32_t checksum_of(std::string_view key, std::string_view value) {
-  return crc32c(as_bytes(value), crc32c(as_bytes(key)));
-}
-
-/// Empty if the record is damaged.
-std::string_view without_checksum(std::string_view key, std::string_view stored) {
-  if (stored.size() <= checksum_size)
-    return {};
-  std::uint32_t checksum = 0;
-  std::memcpy(&checksum, stored.data(), checksum_size);
-  stored.remove_prefix(checksum_size);
-  return checksum == checksum_of(key, stored) ? stored : std::string_view{};
-}
-
-/// The error is one of LMDB.
-expected<lmdb_environment, int> open_environment(const fs::path& folder, unsigned flags) {
-  store::hold_standard_descriptors(); // LMDB opens its files itself
-  MDB_env* created = nullptr;
-  if (const int failed = ::mdb_env_create(&created))
-    return unexpected(failed);
-  lmdb_environment environment{created, ::mdb_env_close};
-  // NOTLS, as the store's actor may change threads. NORDAHEAD, as reads are scattered.
-  int failed = ::mdb_env_set_mapsize(created, first_map_size);
-  if (failed == 0)
-    failed = ::mdb_env_open(created, folder.c_str(), flags | MDB_NOTLS | MDB_NORDAHEAD, 0600);
-  if (failed != 0)
-    return unexpected(failed);
-  return environment;
-}
-
-/// How many pages from `first` on are in LMDB's list of free pages.
-std::size_t free_pages_from(MDB_env* environment, std::size_t first) {
-  constexpr MDB_dbi free_list = 0;
-  MDB_txn* begun = nullptr;
-  if (::mdb_txn_begin(environment, nullptr, MDB_RDONLY, &begun) != 0)
-    return 0;
-  const lmdb_transaction transaction{begun, ::mdb_txn_abort};
-  MDB_cursor* opened = nullptr;
-  if (::mdb_cursor_open(begun, free_list, &opened) != 0)
-    return 0;
-  const lmdb_cursor cursor{opened, ::mdb_cursor_close};
-  std::size_t count = 0;
-  for (MDB_val key{}, list{}; ::mdb_cursor_get(opened, &key, &list, MDB_NEXT) == 0;) {
-    std::vector<std::size_t> numbers(list.mv_size / sizeof(std::size_t)); // the first says how many follow
-    std::memcpy(numbers.data(), list.mv_data, numbers.size() * sizeof(std::size_t));
-    for (std::size_t i = 1; i < numbers.size() && i <= numbers.front(); ++i)
-      count += numbers[i] >= first ? 1U : 0U;
-  }
-  return count;
-}
-
-/// LMDB would end the process when it reads a page that the file lacks. A healthy file can lack free pages at
-/// its end, as LMDB never writes those that it takes and frees in one commit.
-bool is_cut_short(MDB_env* environment, const fs::path& folder) {
-  MDB_envinfo about{};
-  MDB_stat pages{};
-  std::error_code failed;
-  const auto file = folder / store_data_file;
-  const auto size = fs::file_size(file, failed);
-  if (failed || ::mdb_env_info(environment, &about) != 0 || ::mdb_env_stat(environment, &pages) != 0)
-    return false;
-  const auto needed = about.me_last_pgno + 1;
-  const auto present = size / pages.ms_psize;
-  if (present >= needed)
-    return false;
-  fs::resize_file(file, needed * pages.ms_psize, failed); // LMDB finds zeros damaged, and does not crash
-  const bool is_whole = !failed && free_pages_from(environment, present) == needed - present;
-  if (!is_whole)
-    fs::resize_file(file, size, failed);
-  return !is_whole;
-}
+constexpr auto store_data_file = lmdb_table::file_name;
+constexpr auto store_journal_file = "journal";
+/// The record with the salt of the last checkpoint, in the shard 65,533.
+constexpr std::string_view salt_key = "\xff\xfdsalt";
+/// A checkpoint may need a page of memory for each record.
+constexpr std::size_t recent_records_max = 16'384;
 
 bool is_on_network(const fs::path& folder) {
   // NFS, SMB, SMB 2, CIFS, Ceph, 9P, AFS and Lustre.
@@ -157,121 +74,117 @@ int create_store(const fs::path& folder, const std::function<int(const fs::path&
   return failed;
 }
 
+/// Empty before the first checkpoint.
+actor_store::result<std::string> salt_in(lmdb_table& table) {
+  std::optional<std::string> salt;
+  const auto walked = table.walk(salt_key, [&](std::string_view key, std::string_view value) {
+    if (key == salt_key)
+      salt = value;
+    return false;
+  });
+  if (!walked || (salt && salt->size() != journal::salt_size))
+    return unexpected(walked ? store_errc::record_damaged : walked.error());
+  return salt.value_or("");
+}
+
+/// Commits go to the journal, and stay in memory until a checkpoint writes them all to the table.
 class embedded_store final : public local_store {
 public:
-  embedded_store(fs::path folder, lmdb_environment environment, std::shared_ptr<const node_clock> clock)
-    : local_store(std::move(clock)), folder_(std::move(folder)), environment_(std::move(environment)) {}
-
-  result<std::vector<bool>> renew(std::span<const lease> leases, duration term) override {
-    // A backup that was killed would keep its pages from being used again.
-    if (int cleared = 0; environment_)
-      static_cast<void>(::mdb_reader_check(environment_.get(), &cleared));
-    return local_store::renew(leases, term);
+  embedded_store(lmdb_table table, journal log, record_changes recent,
+                 std::shared_ptr<const node_clock> clock)
+    : local_store(std::move(clock)), table_(std::move(table)), journal_(std::move(log)),
+      recent_(std::move(recent)) {}
+  embedded_store(const embedded_store&) = delete;
+  embedded_store& operator=(const embedded_store&) = delete;
+  ~embedded_store() override {
+    if (settle_checkpoint() && !recent_.empty())
+      static_cast<void>(checkpoint({})); // if it fails, the next process reads the journal
   }
 
 private:
-  /// Runs `work` in a transaction, with the table. Both return an error of LMDB.
-  int transact(unsigned flags, const std::function<int(MDB_txn*, MDB_dbi)>& work) {
-    if (!environment_) {
-      auto opened = open_environment(folder_, 0);
-      if (!opened)
-        return opened.error();
-      environment_ = *std::move(opened);
-    }
-    MDB_txn* begun = nullptr;
-    if (const int failed = ::mdb_txn_begin(environment_.get(), nullptr, flags, &begun))
-      return failed;
-    lmdb_transaction transaction{begun, ::mdb_txn_abort};
-    MDB_dbi table = 0;
-    int failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
-    if (failed == 0)
-      failed = work(begun, table);
-    return failed != 0 || flags == MDB_RDONLY ? failed : ::mdb_txn_commit(transaction.release());
-  }
-
   result<> walk(std::string_view from, const visitor& visit) override {
-    const int failed = transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi table) {
-      MDB_cursor* opened = nullptr;
-      if (const int code = ::mdb_cursor_open(transaction, table, &opened))
-        return code;
-      const lmdb_cursor cursor{opened, ::mdb_cursor_close};
-      auto key = lmdb_value(from);
-      MDB_val value{};
-      int code = ::mdb_cursor_get(opened, &key, &value, MDB_SET_RANGE);
-      while (code == 0 && visit(text_of(key), without_checksum(text_of(key), text_of(value))))
-        code = ::mdb_cursor_get(opened, &key, &value, MDB_NEXT);
-      return code == MDB_NOTFOUND ? 0 : code;
-    });
-    if (failed != 0)
-      return unexpected(failed == MDB_CORRUPTED || failed == MDB_PAGE_NOTFOUND ? store_errc::record_damaged
-                                                                               : store_errc::io_failed);
-    return {};
-  }
-
-  static int apply(MDB_txn* transaction, MDB_dbi table, const shard_commit& commit) {
-    for (const auto& [name, value] : commit.changes) {
-      const auto joined = table_key(commit.shard, name);
-      auto key = lmdb_value(joined);
-      MDB_val room{value ? checksum_size + value->size() : 0, nullptr};
-      const int failed = value ? ::mdb_put(transaction, table, &key, &room, MDB_RESERVE)
-                               : ::mdb_del(transaction, table, &key, nullptr);
-      if (failed != 0 && failed != MDB_NOTFOUND)
-        return failed;
-      if (value) {
-        const auto checksum = checksum_of(joined, *value);
-        std::memcpy(room.mv_data, &checksum, checksum_size);
-        std::ranges::copy(*value, static_cast<char*>(room.mv_data) + checksum_size);
+    if (const auto settled = settle_checkpoint(); !settled)
+      return settled;
+    auto next = recent_.lower_bound(from);
+    bool goes_on = true;
+    // Visits the recent records up to this key, and returns whether it is one of them.
+    const auto visit_recent = [&](std::optional<std::string_view> last) {
+      bool has_last = false;
+      for (; goes_on && next != recent_.end() && (!last || next->first <= *last); ++next) {
+        goes_on = !next->second || visit(next->first, *next->second);
+        has_last = next->first == last;
       }
-    }
-    return 0;
+      return has_last;
+    };
+    return table_
+      .walk(from,
+            [&](std::string_view key, std::string_view value) {
+              if (!visit_recent(key) && goes_on)
+                goes_on = visit(key, value);
+              return goes_on;
+            })
+      .map([&] { static_cast<void>(visit_recent(std::nullopt)); });
   }
 
   result<> write(std::span<const shard_commit* const> commits) override {
-    const auto apply_all = [&](MDB_txn* transaction, MDB_dbi table) {
-      int code = 0;
-      for (const auto* each : commits)
-        code = code != 0 ? code : apply(transaction, table, *each);
-      return code;
-    };
-    const auto before = last_transaction();
-    int failed = transact(0, apply_all);
-    for (MDB_envinfo about{}; failed == MDB_MAP_FULL && ::mdb_env_info(environment_.get(), &about) == 0 &&
-                              ::mdb_env_set_mapsize(environment_.get(), 2 * about.me_mapsize) == 0;)
-      failed = transact(0, apply_all);
-    if (failed == 0)
-      return {};
-    // LMDB reports a write that was cut short as EIO. After some errors it has to be opened again.
-    const bool is_full =
-      failed == ENOSPC || failed == EDQUOT || failed == EFBIG || (failed == EIO && !can_grow());
-    environment_.reset();
-    return unexpected(is_full && before && last_transaction() == before ? store_errc::no_space
-                                                                        : store_errc::io_failed);
-  }
-
-  /// The number of the latest commit.
-  std::optional<std::size_t> last_transaction() {
-    std::size_t number = 0;
-    const int failed = transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi) {
-      number = ::mdb_txn_id(transaction);
-      return 0;
+    if (const auto settled = settle_checkpoint(); !settled)
+      return settled;
+    journal::entry entry;
+    for_each_change(commits, [&](const std::string& key, const auto& value) { entry.add(key, value); });
+    const bool is_logged =
+      recent_.size() < recent_records_max && !needs_checkpoint_ && journal_.append(entry);
+    record_changes unlogged;
+    for_each_change(commits, [&](std::string key, const auto& value) {
+      (is_logged ? recent_ : unlogged).insert_or_assign(std::move(key), value);
     });
-    return failed == 0 ? std::optional{number} : std::nullopt;
+    return is_logged ? result<>{} : checkpoint(std::move(unlogged));
   }
 
-  /// False if the disk, a quota or the limit of a file's size leaves no room behind the data file.
-  bool can_grow() const {
-    constexpr off_t probe_size = 1 << 20;
-    const auto probe = folder_ / ".room";
-    std::error_code ignored;
-    const auto end = static_cast<off_t>(fs::file_size(folder_ / store_data_file, ignored));
-    const auto file = store::open_file(probe, O_WRONLY | O_CREAT | O_TRUNC);
-    const int failed = file ? ::posix_fallocate(file->get(), end, probe_size) : file.error();
-    fs::remove(probe, ignored);
-    return failed != ENOSPC && failed != EDQUOT && failed != EFBIG;
+  static void for_each_change(std::span<const shard_commit* const> commits, const auto& visit) {
+    for (const auto* commit : commits)
+      for (const auto& [key, value] : commit->changes)
+        visit(table_key(commit->shard, key), value);
   }
 
-  fs::path folder_;
-  lmdb_environment environment_; // null after an error, until it is needed
+  /// Writes the recent changes, these further ones and a new salt to the table, in one transaction.
+  result<> checkpoint(record_changes further) {
+    std::string salt(journal::salt_size, '\0');
+    if (::getrandom(salt.data(), salt.size(), 0) !=
+        std::ssize(salt)) // no user's bytes may look like an entry
+      return unexpected(store_errc::io_failed);
+    further[std::string{salt_key}] = salt;
+    const auto written = table_.write({&recent_, &further});
+    if (written) {
+      needs_checkpoint_ = false;
+      forget_journal(std::move(salt));
+      return {};
+    }
+    is_unsettled_ = written.error() != store_errc::no_space;
+    needs_checkpoint_ = needs_checkpoint_ || is_unsettled_ || journal_.is_in_doubt();
+    return unexpected(needs_checkpoint_ ? store_errc::io_failed : store_errc::no_space);
+  }
+
+  /// A checkpoint that has failed may be in the table all the same.
+  result<> settle_checkpoint() {
+    if (!is_unsettled_)
+      return {};
+    return salt_in(table_).map([&](std::string salt) {
+      is_unsettled_ = false;
+      if (salt != journal_.salt())
+        forget_journal(std::move(salt));
+    });
+  }
+
+  void forget_journal(std::string salt) {
+    recent_.clear();
+    journal_.restart(std::move(salt));
+  }
+
+  lmdb_table table_;
+  journal journal_;
+  record_changes recent_;         // what the journal has, by the keys of the table
+  bool is_unsettled_ = false;     // it is unknown whether the table has the last checkpoint
+  bool needs_checkpoint_ = false; // after a failed sync, only a checkpoint makes certain what is on the disk
 };
 
 } // namespace
@@ -284,21 +197,24 @@ open_embedded_store(const fs::path& folder, std::shared_ptr<const node_clock> cl
   if (is_on_network(folder.parent_path()) || is_on_network(folder))
     return unusable("would be on a network file system, where commits are not safe (use a local disk)");
   if (std::error_code ignored; !fs::exists(fs::symlink_status(folder, ignored))) {
-    const int failed = create_store(folder, [](const fs::path& draft) {
-      const auto opened = open_environment(draft, 0);
-      return opened ? 0 : opened.error();
-    });
+    const int failed = create_store(folder, lmdb_table::create);
     if (failed != 0)
-      return unusable(fmt::format("cannot be made: {}", ::mdb_strerror(failed)));
+      return unusable(fmt::format("cannot be made: {}", lmdb_table::error_text(failed)));
   }
   if (const auto known = check_format(folder); !known)
     return unusable(known.error());
-  auto environment = open_environment(folder, 0);
-  if (!environment)
-    return unusable(fmt::format("cannot be opened: {}", ::mdb_strerror(environment.error())));
-  if (is_cut_short(environment->get(), folder))
-    return unusable("are damaged: data.mdb is too short (restore a backup)");
-  return std::make_shared<embedded_store>(folder, *std::move(environment), std::move(clock));
+  auto table = lmdb_table::open(folder);
+  if (!table)
+    return unusable(table.error());
+  auto salt = salt_in(*table);
+  if (!salt)
+    return unusable(fmt::format("cannot be read: {} (restore a backup)", describe(salt.error())));
+  record_changes recent;
+  auto log = journal::open(folder / store_journal_file, *std::move(salt), recent);
+  if (!log)
+    return unusable("have a journal that " + log.error());
+  return std::make_shared<embedded_store>(*std::move(table), *std::move(log), std::move(recent),
+                                          std::move(clock));
 }
 
 expected<void, explained> copy_embedded_store(const fs::path& folder, const fs::path& copy) {
@@ -314,16 +230,15 @@ expected<void, explained> copy_embedded_store(const fs::path& folder, const fs::
   if (fs::exists(fs::symlink_status(target, ignored)))
     return unexpected(explained{fmt::format("{} exists already (name a new folder)", copy.string())});
   const int failed = create_store(target, [&](const fs::path& draft) {
-    int code = MDB_MAP_RESIZED;
-    while (code == MDB_MAP_RESIZED) { // the store has grown just after it was opened
-      fs::remove(draft / store_data_file, ignored);
-      const auto opened = open_environment(folder, MDB_RDONLY);
-      code = opened ? ::mdb_env_copy2(opened->get(), draft.c_str(), MDB_CP_COMPACT) : opened.error();
-    }
-    return code;
+    // The journal first. If a checkpoint follows, the table has all of it and another salt, and it is
+    // ignored.
+    const auto entries = journal::read_complete_part(folder / store_journal_file);
+    const int code = entries ? store::create_whole(draft / store_journal_file, *entries) : entries.error();
+    return code != 0 ? code : lmdb_table::copy(folder, draft);
   });
   if (failed != 0)
-    return unexpected(explained{fmt::format("cannot write {}: {}", copy.string(), ::mdb_strerror(failed))});
+    return unexpected(
+      explained{fmt::format("cannot write {}: {}", copy.string(), lmdb_table::error_text(failed))});
   return {};
 }
 

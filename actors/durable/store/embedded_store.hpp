@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The store in the folder `durable` of a data directory, on LMDB (docs/protocols/durable.md, "The store").
-// The lock of the data directory makes sure that only one process changes it.
+// The store in the folder `durable` of a data directory, on LMDB and a journal (docs/protocols/durable.md,
+// "The store"). The lock of the data directory makes sure that only one process changes it.
 #pragma once
 
 #include "actors/durable/store/actor_store.hpp"
