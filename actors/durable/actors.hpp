@@ -30,7 +30,7 @@ public:
   }
 
   /// What actor_ref::ask() does, with bytes. Calls `done` once.
-  void call(call_request request, std::chrono::nanoseconds timeout,
+  void call(call_request&& request, std::chrono::nanoseconds timeout,
             std::function<void(call_outcome)> done) const;
 
 private:

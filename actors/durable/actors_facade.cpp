@@ -11,7 +11,7 @@ actors::actors(const service_host& node) {
       service_ = *service;
 }
 
-void actors::call(call_request request, duration timeout, std::function<void(call_outcome)> done) const {
+void actors::call(call_request&& request, duration timeout, std::function<void(call_outcome)> done) const {
   if (service_)
     return service_->call(std::move(request), timeout, std::move(done));
   done(unexpected(call_error{call_errc::not_found, "this node has no kinds: pass them to node::start"}));

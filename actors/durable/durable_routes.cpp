@@ -33,10 +33,8 @@ http_response json_of(const json::value& value) {
 
 /// `can_repeat`: the request has no effect, or an idempotency key.
 http_response response_to(const call_error& error, bool can_repeat) {
-  constexpr std::array<unsigned, 11> statuses{200, 409, 500, 404, 400, 413,
-                                              422, 429, 507, 503, 503}; // by call_errc
   const bool is_doubtful = error.may_have_happened() && !can_repeat;
-  auto response = http_error(statuses.at(static_cast<std::size_t>(error.code)),
+  auto response = http_error(call_endings.at(static_cast<std::size_t>(error.code)).http_status,
                              error.text + (is_doubtful ? " (it may have happened)" : ""));
   if (response.status == 429 || (response.status == 503 && !is_doubtful))
     response.headers.emplace_back("Retry-After", "1");

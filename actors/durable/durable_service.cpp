@@ -13,11 +13,6 @@
 namespace troupe::durable {
 namespace {
 
-/// For metrics, by call_errc.
-constexpr std::array outcome_names{"answered", "refused",   "failed",     "not_found",
-                                   "invalid",  "too_large", "key_reused", "overloaded",
-                                   "no_space", "timed_out", "unavailable"};
-
 std::vector<metric> metrics_of(const worker& service) {
   shard_status sum;
   std::uint64_t held = 0;
@@ -50,15 +45,18 @@ std::vector<metric> metrics_of(const worker& service) {
     counters.call_seconds.as_metric("call_seconds", "time from a call to its answer"),
     counters.commit_seconds.as_metric("commit_seconds", "time that a commit takes in the store"),
     counters.commit_records.as_metric("commit_records", "records that one commit writes or erases")};
-  for (std::size_t i = 0; i < outcome_names.size(); ++i)
+  for (std::size_t i = 0; i < call_endings.size(); ++i)
     all.push_back(counter("calls_total", "calls by how they ended", counters.calls.at(i),
-                          {{"outcome", outcome_names.at(i)}}));
+                          {{"outcome", call_endings.at(i).name}}));
   return all;
 }
 
 /// The worker owns these functions, so it outlives them.
 open_calls::outlets outlets_of(const worker& service) {
-  return {[&service](shard_id shard, attempt call) { post(service.shards[shard], std::move(call)); },
+  return {[&service](shard_id shard) {
+            const trace_scope none{{}}; // each call carries its own trace
+            post(service.shards[shard], calls_waiting{});
+          },
           [&service](time_point at) {
             const trace_scope none{{}};
             post(service.keeper, deadline_added{at});
@@ -127,14 +125,15 @@ void worker::refuse(call_error error, open_calls::callback done) const {
   post(links.caller, resume{[last = std::move(at_its_end)] {}});
 }
 
-void worker::call(shard_id shard, call_request request, duration timeout, open_calls::callback done) const {
+void worker::call(shard_id shard, call_request&& request, duration timeout,
+                  open_calls::callback&& done) const {
   request.message.trace = current_trace().context;
   if (auto started = calls->start(shard, std::move(request), links.context.clock->now(), timeout, done);
       !started)
     refuse(std::move(started.error()), std::move(done));
 }
 
-void worker::call(call_request request, duration timeout, open_calls::callback done) const {
+void worker::call(call_request&& request, duration timeout, open_calls::callback&& done) const {
   const auto& message = request.message;
   const auto invalid = [&](call_errc code, std::string text) {
     refuse({code, std::move(text)}, std::move(done));

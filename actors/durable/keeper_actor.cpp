@@ -48,6 +48,10 @@ public:
     };
     post(service_->store, lease_order{std::move(job), {asker{self_}, ended}});
   }
+  void operator()(const lease_keeper::to_shard<lease_renewed>& order) const {
+    if (order.message.epoch == 0 || !service_->is_blocked(order.shard))
+      send(self_, service_->shards.at(order.shard), order.message);
+  }
   template <class Message>
   void operator()(const lease_keeper::to_shard<Message>& order) const {
     send(self_, service_->shards.at(order.shard), order.message);

@@ -18,12 +18,20 @@ const call_error& closed_error() {
 
 } // namespace
 
-attempt open_calls::attempt_of(const lane& to, std::uint64_t number) const {
-  const auto& call = to.calls.at(number);
-  return {call.request, session_, number, to.calls.begin()->first, call.deadline, to.run};
+bool open_calls::offer(lane& to, std::uint64_t number, const open_call& call) const {
+  to.untaken.push_back({call.request, session_, number, to.calls.begin()->first, call.deadline});
+  return to.untaken.size() == 1;
 }
 
-expected<void, call_error> open_calls::start(shard_id shard, call_request request, time_point now,
+void open_calls::take(shard_id shard, std::uint64_t run, std::vector<attempt>& calls) {
+  calls.clear();
+  auto& from = lanes_.at(shard);
+  const std::scoped_lock lock{from.guard};
+  if (run == from.run)
+    calls.swap(from.untaken);
+}
+
+expected<void, call_error> open_calls::start(shard_id shard, call_request&& request, time_point now,
                                              duration timeout, callback& done) {
   const auto size = memory_of(request);
   auto shared = std::make_shared<const call_request>(std::move(request));
@@ -31,14 +39,16 @@ expected<void, call_error> open_calls::start(shard_id shard, call_request reques
   std::unique_lock lock{to.guard};
   if (is_closed_) // under the lock, so that set_closed() misses no call
     return unexpected(closed_error());
-  if (to.calls.size() >= shard_calls_max || bytes_ + size > waiting_bytes_max)
+  if (bytes_.fetch_add(size) + size > waiting_bytes_max || to.calls.size() >= shard_calls_max) {
+    bytes_ -= size;
     return unexpected(call_error{call_errc::overloaded, "too many calls wait: try again later"});
-  bytes_ += size;
-  to.calls.emplace_hint(to.calls.end(), ++to.last_number,
-                        open_call{std::move(shared), now, now + timeout, std::move(done)});
-  auto first = attempt_of(to, to.last_number);
+  }
+  const auto added = to.calls.emplace_hint(to.calls.end(), ++to.last_number,
+                                           open_call{std::move(shared), now, now + timeout, std::move(done)});
+  const bool is_first = offer(to, added->first, added->second);
   lock.unlock();
-  out_.send(shard, std::move(first));
+  if (is_first)
+    out_.wake_shard(shard);
   lower_alarm(now + timeout);
   return {};
 }
@@ -56,9 +66,9 @@ void open_calls::end(shard_id shard, attempt_ended ended) {
   if (found == to.calls.end())
     return;
   if (!ended.outcome && found->second.done) {
-    auto again = attempt_of(to, ended.number);
+    const bool is_first = offer(to, found->first, found->second);
     lock.unlock();
-    return out_.send(shard, std::move(again));
+    return is_first ? out_.wake_shard(shard) : void();
   }
   const auto gone = to.calls.extract(found);
   lock.unlock();
@@ -69,18 +79,17 @@ void open_calls::end(shard_id shard, attempt_ended ended) {
 }
 
 std::uint64_t open_calls::begin_run(shard_id shard) {
-  std::vector<std::uint64_t> numbers;
-  std::uint64_t run = 0;
-  {
-    auto& to = lanes_.at(shard);
-    const std::scoped_lock lock{to.guard};
-    run = ++to.run;
-    for (const auto& [number, call] : to.calls)
-      numbers.push_back(number);
-  }
-  for (const auto number : numbers)
-    end(shard, {number, std::nullopt});
-  return run;
+  auto& to = lanes_.at(shard);
+  const std::scoped_lock lock{to.guard};
+  std::erase_if(to.calls, [&](const auto& numbered) {
+    const auto& call = numbered.second;
+    bytes_ -= call.done ? 0 : memory_of(*call.request);
+    return !call.done;
+  });
+  to.untaken.clear();
+  for (const auto& [number, call] : to.calls)
+    offer(to, number, call);
+  return ++to.run;
 }
 
 std::optional<time_point> open_calls::expire(time_point now) {

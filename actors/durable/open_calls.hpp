@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The calls that this process has made and that have no answer yet: one session (docs/protocols/durable.md,
-// "Repeated calls"). It numbers the calls for each shard, and repeats them when the shard asks for that or
-// restarts. Thread-safe. It holds no lock while it calls a function.
+// "Repeated calls"). It numbers the calls for each shard, hands them over in batches, and repeats them when
+// the shard asks for that or restarts. Thread-safe. It holds no lock while it calls a function.
 #pragma once
 
 #include "actors/durable/shard/shard_messages.hpp"
@@ -16,7 +16,7 @@ class open_calls {
 public:
   using callback = std::function<void(call_outcome)>;
   struct outlets {
-    std::function<void(shard_id, attempt)> send;
+    std::function<void(shard_id)> wake_shard; ///< take() must be called for it
     std::function<void(time_point)> wake_at; ///< expire() must be called then
     /// Must pass the outcome to the callback, and catch its exceptions.
     std::function<void(const callback&, call_outcome, time_point begun)> tell;
@@ -26,10 +26,12 @@ public:
     : lanes_(shards), session_(session), out_(std::move(out)) {}
 
   /// After an error, the call was not made, and `done` is as it was.
-  expected<void, call_error> start(shard_id shard, call_request request, time_point now, duration timeout,
+  expected<void, call_error> start(shard_id shard, call_request&& request, time_point now, duration timeout,
                                    callback& done);
+  /// Replaces `calls` with those that the shard has not taken yet. An earlier run of its actor gets none.
+  void take(shard_id shard, std::uint64_t run, std::vector<attempt>& calls);
   void end(shard_id shard, attempt_ended ended);
-  /// The shard's actor has started, and has none of the calls. Returns the number of this run.
+  /// The shard's actor has started, and must take all open calls. Returns the number of this run.
   std::uint64_t begin_run(shard_id shard);
   /// Tells the callers whose time is up. Returns the next deadline.
   std::optional<time_point> expire(time_point now);
@@ -48,23 +50,25 @@ private:
     time_point deadline;
     callback done; ///< null once the caller was told
   };
-  struct lane {
+  struct alignas(64) lane { // in a cache line of its own
     std::mutex guard;
     std::map<std::uint64_t, open_call> calls;
+    std::vector<attempt> untaken;
     std::uint64_t last_number = 0;
     std::uint64_t run = 0;
   };
 
-  attempt attempt_of(const lane& to, std::uint64_t number) const;
+  /// Returns whether the shard has to be woken.
+  bool offer(lane& to, std::uint64_t number, const open_call& call) const;
   time_point give_up(time_point now, const call_error& error);
   void lower_alarm(time_point deadline);
 
   std::vector<lane> lanes_;
   const std::uint64_t session_;
   const outlets out_;
-  std::atomic<std::size_t> bytes_{0};
   std::atomic<time_point> alarm_{time_point::max()};
   std::atomic<bool> is_closed_{false};
+  alignas(64) std::atomic<std::size_t> bytes_{0}; // each call writes it, and only reads the other members
 };
 
 } // namespace troupe::durable

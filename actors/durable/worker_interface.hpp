@@ -30,7 +30,9 @@ struct listing_order {
 };
 using store_handle = handle<takes<job_order>, takes<lease_order>, takes<listing_order>>;
 
-using shard_handle = handle<takes<attempt>, takes<transfer>, takes<receipt>, takes<lease_granted>,
+/// The shard has to take its calls from open_calls.
+struct calls_waiting {};
+using shard_handle = handle<takes<calls_waiting>, takes<transfer>, takes<receipt>, takes<lease_granted>,
                             takes<lease_renewed>, takes<floor_given>, takes<task_ran>>;
 
 /// A call has a deadline that is earlier than all others.
@@ -46,9 +48,27 @@ struct shard_board {
   shard_status status;
   std::vector<busy_actor> busiest;  ///< as of the last renewal of its lease
   const letter* handling = nullptr; ///< while a handler runs
+  bool is_blocked = false;          ///< that handler has run for more than a second
   std::uint64_t turns = 0;
   std::uint64_t failed_turns = 0; ///< refused ones included
 };
+
+struct call_ending {
+  const char* name; ///< in metrics
+  unsigned http_status;
+};
+/// The answer, and then the errors in the order of call_errc.
+constexpr std::array<call_ending, 11> call_endings{{{"answered", 200},
+                                                    {"refused", 409},
+                                                    {"failed", 500},
+                                                    {"not_found", 404},
+                                                    {"invalid", 400},
+                                                    {"too_large", 413},
+                                                    {"key_reused", 422},
+                                                    {"overloaded", 429},
+                                                    {"no_space", 507},
+                                                    {"timed_out", 503},
+                                                    {"unavailable", 503}}};
 
 struct durable_counters {
   histogram call_seconds{{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}};
@@ -56,10 +76,11 @@ struct durable_counters {
   histogram commit_records{{1, 4, 16, 64, 256, 1024, 4096, 16384}};
   std::atomic<std::uint64_t> failed_commits{0};
   std::atomic<std::uint64_t> blocked_handlers{0};
-  std::array<std::atomic<std::uint64_t>, 11> calls{}; ///< by call_errc; 0: answered
+  std::array<std::atomic<std::uint64_t>, call_endings.size()> calls{}; ///< like call_endings
 };
 
-/// The durable actors of one node. It outlives restarts of the service's actors, and is for any thread.
+/// What the actors of the service and its callers share. It outlives restarts of those actors. Any thread may
+/// use it.
 struct worker {
   service_links links;
   std::vector<kind> kinds;
@@ -78,10 +99,15 @@ struct worker {
   mutable std::mutex records_guard = {};
 
   /// Calls `done` once, on another thread than this one unless the node has stopped.
-  void call(shard_id shard, call_request request, duration timeout, open_calls::callback done) const;
+  void call(shard_id shard, call_request&& request, duration timeout, open_calls::callback&& done) const;
   /// The same for the shard of the receiver, if the request is within the limits.
-  void call(call_request request, duration timeout, open_calls::callback done) const;
+  void call(call_request&& request, duration timeout, open_calls::callback&& done) const;
   void refuse(call_error error, open_calls::callback done) const;
+  /// Messages that are repeated anyway are not sent to such a shard, or they would fill its mailbox.
+  bool is_blocked(shard_id shard) const {
+    const std::scoped_lock lock{boards[shard].guard};
+    return boards[shard].is_blocked;
+  }
 };
 using worker_pointer = std::shared_ptr<const worker>;
 

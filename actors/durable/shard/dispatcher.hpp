@@ -55,7 +55,7 @@ private:
   const std::vector<kind>* kinds_;
   turn_host* host_;
   turn_runner runner_;
-  std::map<std::string, shard_data::actor_entry, std::less<>> memory_actors_;
+  std::unordered_map<std::string, shard_data::actor_entry> memory_actors_;
   std::vector<note> notes_;
 };
 

@@ -10,12 +10,9 @@ namespace troupe::durable {
 namespace {
 
 constexpr std::size_t job_bytes_max = 4U << 20U; // beyond this, turns wait for the next job
-constexpr duration resend_after = std::chrono::milliseconds{500};
 constexpr duration full_disk_pause = std::chrono::seconds{1};
 constexpr duration alarm_max = std::chrono::seconds{10}; // so that a jump of the wall clock is noticed
 constexpr std::uint16_t deaths_max = 3;
-constexpr std::size_t suspects_max =
-  16; // there are several only if letters change their order between deaths
 constexpr timer_id alarm_timer{1};
 
 attempt_ended failed_attempt(const attempt& call, call_errc code, std::string text) {
@@ -66,8 +63,8 @@ void shard::forget_tenure(bool is_disk_full) {
     unsaved_results_.emplace(std::move(ran.key), std::move(ran.result));
   if (!is_disk_full) // then the tasks may be gone
     unsaved_results_.clear();
-  leave_floor();
-  tenure_ = {};
+  leave_floor_if(tenure_.suspect_steps.end());
+  tenure_ = tenure{options_};
   for (auto& waiting : std::exchange(inbox_, {}))
     if (std::holds_alternative<attempt>(waiting))
       inbox_.push_back(std::move(waiting));
@@ -75,10 +72,15 @@ void shard::forget_tenure(bool is_disk_full) {
 
 // ---- what arrives
 
-void shard::handle(attempt call, time_point now) {
-  const bool needs_no_commit =
-    call.request->asks == call_request::action::handle && dispatcher_.is_in_memory(call.request->message.to);
-  if (!needs_no_commit || !is_serving() || !try_call(call, now)) {
+void shard::handle(std::span<attempt> calls, time_point now) {
+  for (auto& call : calls) {
+    const auto& request = *call.request;
+    const bool needs_no_commit =
+      request.asks == call_request::action::handle && dispatcher_.is_in_memory(request.message.to);
+    const bool may_begin =
+      needs_no_commit || (inbox_.empty() && tenure_.data.unwritten_bytes() < job_bytes_max);
+    if (may_begin && is_serving() && try_call(call, now))
+      continue;
     if (is_serving())
       dispatcher_.can_answer(tenure_.data, call, now); // the loads of all that waits go into one job
     inbox_.push_back(std::move(call));
@@ -93,6 +95,8 @@ void shard::handle(const transfer& messages, time_point now) {
   const auto last = received.find(messages.from);
   auto& queued =
     tenure_.queued.try_emplace(messages.from, last == received.end() ? 0 : last->second).first->second;
+  if (messages.letters.empty())
+    tenure_.owed_receipts.insert(messages.from);
   for (const auto& [serial, content] : messages.letters)
     if (serial > queued) {
       queued = serial;
@@ -107,15 +111,7 @@ void shard::handle(const transfer& messages, time_point now) {
 void shard::handle(const receipt& received, time_point now) {
   if (!is_serving() || now < full_until_)
     return;
-  std::vector<std::string> keys;
-  for (const auto& [key, content] : tenure_.data.outbox().window())
-    if (serial_in(key) <= received.serial && shard_of(content->to, options_.shards) == received.from)
-      keys.push_back(key);
-  for (const auto& key : keys)
-    tenure_.data.message_received(key);
-  if (const auto sent = tenure_.in_transit.find(received.from);
-      sent != tenure_.in_transit.end() && sent->second <= received.serial)
-    tenure_.in_transit.erase(sent);
+  tenure_.shipping.handle(tenure_.data, received);
   advance(now);
 }
 
@@ -133,8 +129,7 @@ void shard::end_task(task_ran ran, const letter& work) {
 }
 
 void shard::handle(floor_given, time_point now) {
-  if (tenure_.alone == solitude::asked)
-    tenure_.alone = solitude::given;
+  tenure_.suspect_steps.floor_given();
   advance(now);
 }
 
@@ -168,10 +163,7 @@ void shard::handle(const job_ended& ended, time_point now) {
       note{note::level::error, "a stored message, timer or task is damaged: " + to_hex(as_bytes(key))});
   if (tenure_.data.is_head_damaged() && !was_damaged)
     effects_.push(note{note::level::error, "the head of this shard is damaged: restore a backup"});
-  if (ended.number == tenure_.marking_job && tenure_.alone == solitude::marking)
-    tenure_.alone = solitude::marked;
-  else if (ended.number == tenure_.marking_job && tenure_.alone == solitude::handled)
-    leave_floor();
+  leave_floor_if(tenure_.suspect_steps.committed(ended.number));
   advance(now);
   tenure_.data.limit_memory(options_.loaded_max);
 }
@@ -244,37 +236,21 @@ bool shard::try_letter(const stored_letter& stored, time_point now) {
     data.change_head().received[stored.id.first] = stored.id.second;
     tenure_.owed_receipts.insert(stored.id.first);
   }
-  if (tenure_.alone == solitude::marked) {
-    tenure_.alone = solitude::handled;
-    tenure_.marking_job = jobs_ + 1;
-    data.change_head();
-  } else if (tenure_.alone != solitude::handled) {
-    leave_floor();
-  }
+  leave_floor_if(tenure_.suspect_steps.after_turn(jobs_ + 1));
   return true;
 }
 
-/// Gets the floor, and commits that the letter is being tried. So the next process learns if this one ends
-/// over it.
 bool shard::may_handle_suspect(const stored_letter& stored) {
-  if (tenure_.alone == solitude::none) {
-    tenure_.alone = solitude::asked;
+  const auto need = tenure_.suspect_steps.before_turn(jobs_ + 1);
+  if (need == quarantine::need::ask_for_floor)
     effects_.push(floor_wanted{options_.id, true});
-  } else if (tenure_.alone == solitude::given) {
-    auto& suspects = tenure_.data.change_head().suspects;
-    if (suspects.size() >= suspects_max && !suspects.contains(stored.id))
-      suspects.erase(suspects.begin());
-    auto& suspect = suspects[stored.id];
-    if (std::exchange(suspect.session, options_.session) != options_.session)
-      ++suspect.tries;
-    tenure_.alone = solitude::marking;
-    tenure_.marking_job = jobs_ + 1;
-  }
-  return tenure_.alone == solitude::marked;
+  else if (need == quarantine::need::record_try)
+    quarantine::record_try(tenure_.data.change_head(), stored.id, options_.session);
+  return need == quarantine::need::nothing;
 }
 
-void shard::leave_floor() {
-  if (std::exchange(tenure_.alone, solitude::none) != solitude::none)
+void shard::leave_floor_if(bool is_due) {
+  if (is_due)
     effects_.push(floor_wanted{options_.id, false});
 }
 
@@ -311,25 +287,15 @@ void shard::start_tasks() {
 }
 
 void shard::ship_messages(time_point now) {
+  const auto& received = tenure_.data.head()->received;
   for (const auto sender : std::exchange(tenure_.owed_receipts, {}))
-    hold(receipt{options_.id, sender, tenure_.data.head()->received.at(sender)});
-  if (now >= tenure_.resend_at || tenure_.in_transit.empty()) {
-    tenure_.in_transit.clear();
-    tenure_.resend_at = now + resend_after;
-  }
-  std::map<shard_id, transfer> transfers;
-  for (const auto& [key, content] : tenure_.data.outbox().window())
-    if (const auto to = shard_of(content->to, options_.shards); !tenure_.in_transit.contains(to))
-      transfers.try_emplace(to, transfer{options_.id, to, {}})
-        .first->second.letters.emplace_back(serial_in(key), content);
-  for (auto& [to, messages] : transfers) {
-    tenure_.in_transit[to] = messages.letters.back().first;
+    hold(receipt{options_.id, sender, received.contains(sender) ? received.at(sender) : 0});
+  for (auto& messages : tenure_.shipping.take_transfers(tenure_.data, now))
     hold(std::move(messages));
-  }
 }
 
 void shard::send_job() {
-  if (tenure_.held.empty() && !tenure_.data.has_job())
+  if (tenure_.held.empty() && !tenure_.data.has_job() && !tenure_.suspect_steps.waits_for(jobs_ + 1))
     return;
   auto job = tenure_.data.take_job();
   job.commit.shard = options_.id;
@@ -357,8 +323,8 @@ void shard::set_alarm(time_point now) {
         wait_for(*work);
         break;
       }
-  if (!tenure_.data.outbox().window().empty())
-    wait = std::min(wait, tenure_.resend_at - now);
+  if (const auto resend_at = tenure_.shipping.next_resend(tenure_.data))
+    wait = std::min(wait, *resend_at - now);
   if (wait == duration::max())
     return;
   const auto at = std::max(now + std::max<duration>(wait, std::chrono::milliseconds{1}), full_until_);

@@ -5,6 +5,8 @@
 #pragma once
 
 #include "actors/durable/shard/dispatcher.hpp"
+#include "actors/durable/shard/quarantine.hpp"
+#include "actors/durable/shard/shipper.hpp"
 
 #include <set>
 #include <variant>
@@ -38,10 +40,11 @@ public:
 
   /// `kinds` and `host` must outlive the shard.
   shard(shard_options options, const std::vector<kind>& kinds, turn_host& host, random_stream rng)
-    : options_(options), host_(&host), dispatcher_(kinds, host, rng) {}
+    : options_(options), host_(&host), dispatcher_(kinds, host, rng), tenure_(options) {}
 
   void start(time_point) {}
-  void handle(attempt call, time_point now);
+  /// Moves the calls out of the span.
+  void handle(std::span<attempt> calls, time_point now);
   void handle(const transfer& messages, time_point now);
   void handle(const receipt& received, time_point now);
   void handle(const job_ended& ended, time_point now);
@@ -66,23 +69,21 @@ private:
     effect waiting;
     bool is_change = false; ///< as in dispatcher::call_result
   };
-  /// The steps in which a letter is handled alone.
-  enum class solitude : std::uint8_t { none, asked, given, marking, marked, handled };
   /// The state that is thrown away when a commit fails.
   struct tenure {
+    explicit tenure(const shard_options& options) : shipping(options.id, options.shards) {}
+
     shard_data data;
     std::vector<held_effect> held;       ///< waits for the next job
     std::vector<held_effect> committing; ///< waits for the job that is at the store
     bool has_job = false;
     std::map<shard_id, std::uint64_t> queued; ///< the last serial of each shard that has got into the inbox
     std::set<shard_id> owed_receipts;
-    std::map<shard_id, std::uint64_t> in_transit; ///< the last serial that was sent to each shard
-    time_point resend_at{};
+    shipper shipping;
     std::size_t due_in_inbox = 0;
     std::map<std::string, shared_letter> running_tasks;
     std::vector<std::pair<std::uint64_t, task_ran>> task_results; ///< with the jobs that write them
-    solitude alone = solitude::none;
-    std::uint64_t marking_job = 0; ///< the job that the current step of `alone` waits for
+    quarantine suspect_steps;
   };
 
   bool is_serving() const { return epoch_ != 0 && tenure_.data.head() != nullptr; }
@@ -90,7 +91,7 @@ private:
   bool try_call(const attempt& call, time_point now);
   bool try_letter(const stored_letter& stored, time_point now);
   bool may_handle_suspect(const stored_letter& stored);
-  void leave_floor();
+  void leave_floor_if(bool is_due);
   void take_due_letters(time_point now);
   void start_tasks();
   void end_task(task_ran ran, const letter& work);

@@ -36,15 +36,17 @@ public:
                   std::ref(*this));
     if (run_ > 1) // the keeper starts later, and claims all shards
       (*this)(lease_wanted{id});
+    take_calls();
   }
 
   template <class Input>
   void feed(Input&& input) {
     core_->feed(std::forward<Input>(input));
   }
-  void take(attempt call) {
-    if (call.run == run_)
-      feed(std::move(call));
+  void take_calls() {
+    service_->calls->take(id_, run_, calls_);
+    feed(std::span{calls_});
+    calls_.clear();
   }
   void take(const lease_renewed& renewed) {
     feed(renewed);
@@ -66,7 +68,8 @@ public:
       if (content->trace.valid())
         record_moment(core_->context(), content->trace, "committed and sent");
     const auto& receiver = service_->shards.at(messages.to);
-    send_untraced(receiver, std::move(messages));
+    if (!service_->is_blocked(messages.to))
+      send_untraced(receiver, std::move(messages));
   }
   void operator()(const receipt& received) const {
     send_untraced(service_->shards.at(received.to), received);
@@ -105,6 +108,7 @@ public:
     step_.reset();
     const std::scoped_lock lock{board().guard};
     board().handling = nullptr;
+    board().is_blocked = false;
     board().failed_turns += error != nullptr ? 1 : 0;
   }
 
@@ -124,6 +128,7 @@ private:
   worker_pointer service_;
   shard_id id_ = 0;
   std::uint64_t run_ = 0;
+  std::vector<attempt> calls_; // kept for its memory
   std::optional<trace_step> step_;
   std::optional<shell<shard, shard_inside, std::reference_wrapper<shard_wiring>>> core_;
 };
@@ -132,7 +137,7 @@ shard_inside::behavior_type shard_actor(self_ptr<shard_inside, shard_wiring> sel
                                         const worker_pointer& service, shard_id id) {
   auto& state = self->state;
   state.start(self, context, service, id);
-  return {[&state](attempt& call) { state.take(std::move(call)); },
+  return {[&state](calls_waiting) { state.take_calls(); },
           [&state](const transfer& messages) { state.feed(messages); },
           [&state](const receipt& received) { state.feed(received); },
           [&state](const lease_granted& granted) { state.feed(granted); },

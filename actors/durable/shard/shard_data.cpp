@@ -20,11 +20,9 @@ shard_data::shard_data() {
 // ---- the store
 
 bool shard_data::has_job() const {
-  store_job refills;
-  for (const auto* queue : {&outbox_, &agenda_, &tasks_})
-    queue->refill(refills);
-  return !refills.scans.empty() || !next_.loads.empty() || !next_.commit.changes.empty() || is_head_dirty_ ||
-         actors_.has_changes() || answers_.has_changes() || dead_.has_changes();
+  return outbox_.wants_refill() || agenda_.wants_refill() || tasks_.wants_refill() || !next_.loads.empty() ||
+         !next_.commit.changes.empty() || is_head_dirty_ || actors_.has_changes() || answers_.has_changes() ||
+         dead_.has_changes();
 }
 
 store_job shard_data::take_job() {

@@ -36,6 +36,10 @@ public:
   /// Drops loaded records beyond these limits.
   void limit_memory(std::size_t actors_max);
   void drop_unused(time_point since);
+  /// Reads the outbox anew, without these messages.
+  void reload_outbox(letter_queue::filter is_left_out) {
+    outbox_ = letter_queue{outbox_prefix, std::move(is_left_out)};
+  }
 
   // ---- reading. Null: the next job loads it
   /// Null until it is loaded, and for ever if it is damaged.

@@ -15,7 +15,6 @@ struct attempt {
   std::uint64_t number;      ///< counts the client's calls to this shard
   std::uint64_t lowest_open; ///< the client has all answers below this number
   time_point deadline;       ///< after this the call is not begun
-  std::uint64_t run = 0;     ///< of the shard's actor. Any other run ignores it, as it gets the call again
 };
 struct attempt_ended {
   std::uint64_t number;
@@ -26,7 +25,7 @@ struct attempt_ended {
 // ---- with other shards
 
 /// The messages of one shard for another one, by their serials. It begins with the first one that has no
-/// receipt, and leaves none out.
+/// receipt, and leaves none out. One without messages asks for a receipt.
 struct transfer {
   shard_id from;
   shard_id to;

@@ -10,7 +10,8 @@ std::size_t memory_of(const letter& value) {
 
 } // namespace
 
-letter_queue::letter_queue(char prefix) : rest_(range_of({prefix}, window_bytes / 4)) {}
+letter_queue::letter_queue(char prefix, filter is_left_out)
+  : rest_(range_of({prefix}, window_bytes / 4)), is_left_out_(std::move(is_left_out)) {}
 
 void letter_queue::put(const std::string& key, letter value, store_job& next) {
   next.commit.changes[key] = encode(value);
@@ -26,7 +27,7 @@ void letter_queue::erase(const std::string& key, store_job& next) {
 }
 
 void letter_queue::refill(store_job& next) const {
-  if (rest_.from < rest_.until && bytes_ < window_bytes / 2)
+  if (wants_refill())
     next.scans.push_back(rest_);
 }
 
@@ -53,6 +54,8 @@ std::vector<std::string> letter_queue::take_page(const std::string& from, const 
 
 void letter_queue::insert(const std::string& key, letter value) {
   remove(key);
+  if (is_left_out_ && is_left_out_(value))
+    return;
   bytes_ += memory_of(value);
   window_.emplace(key, std::make_shared<const letter>(std::move(value)));
 }

@@ -8,7 +8,9 @@
 #include "actors/durable/records.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
+#include <unordered_map>
 
 namespace troupe::durable {
 
@@ -94,14 +96,14 @@ public:
     }
   }
 
-  const std::map<std::string, entry, std::less<>>& entries() const { return entries_; }
+  const std::unordered_map<std::string, entry>& entries() const { return entries_; }
 
 private:
   void resize(entry& changed, std::size_t size) {
     bytes_ = bytes_ - std::exchange(changed.size, size) + size;
   }
 
-  std::map<std::string, entry, std::less<>> entries_;
+  std::unordered_map<std::string, entry> entries_;
   std::vector<std::string> dirty_;
   std::size_t bytes_ = 0;
 };
@@ -114,13 +116,19 @@ public:
   /// The window may exceed it by one letter.
   static constexpr std::size_t window_bytes = 128U << 10U;
 
-  explicit letter_queue(char prefix);
+  using filter = std::function<bool(const letter&)>;
+
+  /// The letters for which `is_left_out` is true stay in the store, and never come into the window.
+  explicit letter_queue(char prefix, filter is_left_out = nullptr);
 
   void put(const std::string& key, letter value, store_job& next);
   void erase(const std::string& key, store_job& next);
   /// All letters below some key. The others come when these have gone.
   const std::map<std::string, shared_letter, std::less<>>& window() const { return window_; }
 
+  bool is_all_loaded() const { return rest_.from >= rest_.until; }
+
+  bool wants_refill() const { return !is_all_loaded() && bytes_ < window_bytes / 2; }
   /// Adds a scan to the job if the window has room.
   void refill(store_job& next) const;
   /// Returns the keys of damaged records. They stay in the store, and are left out here.
@@ -134,6 +142,7 @@ private:
   std::map<std::string, shared_letter, std::less<>> window_;
   std::size_t bytes_ = 0;
   key_range rest_; // the keys that are only in the store
+  filter is_left_out_;
 };
 
 } // namespace troupe::durable

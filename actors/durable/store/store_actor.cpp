@@ -156,6 +156,7 @@ private:
       looks = board.handling != nullptr && std::exchange(turn, board.turns) == board.turns ? looks + 1 : 0;
       if (looks != 1)
         continue;
+      board.is_blocked = true;
       const auto line = fmt::format(
         "the handler of {} {} for {} has blocked for more than a second, and the other actors "
         "of its shard wait (move slow work to a task)",
