@@ -118,6 +118,24 @@ public:
   /// changed. Returns false after `limit`. Never call this on a thread of the runtime.
   bool wait_until(const std::function<bool()>& holds, duration limit);
 
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto connect(const multiaddr& to, completion_token auto token) {
+    return with_token<answer<outcome>>(std::move(token), [=, this](auto done) { this->connect(to, done); });
+  }
+  auto peers(completion_token auto token) {
+    return with_token<answer<std::vector<peer_status>>>(std::move(token),
+                                                        [this](auto done) { this->peers(done); });
+  }
+  auto ping(const peer_id& peer, completion_token auto token) {
+    return with_token<answer<expected<duration, explained>>>(
+      std::move(token), [=, this](auto done) { this->ping(peer, done); });
+  }
+  auto metrics(completion_token auto token) {
+    return with_token<answer<std::vector<metric>>>(std::move(token),
+                                                   [this](auto done) { this->metrics(done); });
+  }
+
 private:
   node();
   struct impl;

@@ -86,6 +86,66 @@ public:
   void retry(answer<outcome> done) const;    ///< sends again what has not been acknowledged
   void dump(answer<std::string> done) const; ///< the state of its protocols as readable text
 
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto trust(const peer_id& actor, completion_token auto token) const {
+    return with_token<answer<outcome>>(std::move(token), [=, *this](auto done) { this->trust(actor, done); });
+  }
+  auto untrust(const peer_id& actor, completion_token auto token) const {
+    return with_token<answer<outcome>>(std::move(token),
+                                       [=, *this](auto done) { this->untrust(actor, done); });
+  }
+  auto join(const peer_id& actor, completion_token auto token) const {
+    return with_token<answer<outcome>>(std::move(token), [=, *this](auto done) { this->join(actor, done); });
+  }
+  auto leave(const peer_id& actor, completion_token auto token) const {
+    return with_token<answer<outcome>>(std::move(token), [=, *this](auto done) { this->leave(actor, done); });
+  }
+  auto view(completion_token auto token) const {
+    return with_token<answer<membership::view_ptr>>(std::move(token),
+                                                    [*this](auto done) { this->view(done); });
+  }
+  auto add(std::uint64_t element, completion_token auto token,
+           brb::answer_when when = brb::answer_when::promised) const {
+    return with_token<answer<outcome>>(std::move(token),
+                                       [=, *this](auto done) { this->add(element, done, when); });
+  }
+  auto remove(std::uint64_t element, completion_token auto token,
+              brb::answer_when when = brb::answer_when::promised) const {
+    return with_token<answer<outcome>>(std::move(token),
+                                       [=, *this](auto done) { this->remove(element, done, when); });
+  }
+  auto read(completion_token auto token) const {
+    return with_token<answer<expected<std::set<std::uint64_t>, explained>>>(
+      std::move(token), [*this](auto done) { this->read(done); });
+  }
+  auto execute(command what, completion_token auto token,
+               brb::answer_when when = brb::answer_when::promised) const {
+    return with_token<answer<outcome>>(std::move(token),
+                                       [=, *this](auto done) { this->execute(what, done, when); });
+  }
+  auto execute_all(std::vector<command> what, completion_token auto token,
+                   brb::answer_when when = brb::answer_when::promised) const {
+    return with_token<answer<std::vector<std::string>>>(
+      std::move(token), [=, *this](auto done) { this->execute_all(what, done, when); },
+      std::vector<std::string>(what.size(), call_was_dropped));
+  }
+  auto ask(command question, completion_token auto token) const {
+    return with_token<answer<expected<std::string, explained>>>(
+      std::move(token), [=, *this](auto done) { this->ask(question, done); });
+  }
+  auto catch_up(const peer_id& from, completion_token auto token) const {
+    return with_token<answer<outcome>>(std::move(token),
+                                       [=, *this](auto done) { this->catch_up(from, done); });
+  }
+  auto retry(completion_token auto token) const {
+    return with_token<answer<outcome>>(std::move(token), [*this](auto done) { this->retry(done); });
+  }
+  auto dump(completion_token auto token) const {
+    return with_token<answer<std::string>>(
+      std::move(token), [*this](auto done) { this->dump(done); }, call_was_dropped);
+  }
+
 private:
   void change(const peer_id& who, membership::change_kind kind, bool forced, answer<outcome> done) const;
 

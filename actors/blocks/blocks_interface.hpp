@@ -65,6 +65,54 @@ public:
   void check_peers(const content_id& id, std::weak_ptr<const void> asker, answer<std::monostate> done) const;
   const service_pointer& service() const { return service_; } ///< internal
 
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto put(std::shared_ptr<http_body> content, std::string name, std::string type,
+           completion_token auto token) const {
+    return with_token<answer<content_id>>(std::move(token),
+                                          [=, *this](auto done) { this->put(content, name, type, done); });
+  }
+  auto find(const content_id& id, completion_token auto token) const {
+    return with_token<answer<manifest>>(std::move(token), [=, *this](auto done) { this->find(id, done); });
+  }
+  auto fetch(const content_id& id, completion_token auto token) const {
+    return with_token<answer<manifest>>(std::move(token), [=, *this](auto done) { this->fetch(id, done); });
+  }
+  auto status(const content_id& id, completion_token auto token) const {
+    return with_token<answer<file_status>>(std::move(token),
+                                           [=, *this](auto done) { this->status(id, done); });
+  }
+  auto list(completion_token auto token) const {
+    return with_token<answer<file_list>>(std::move(token), [*this](auto done) { this->list(done); });
+  }
+  auto remove(const content_id& id, completion_token auto token) const {
+    return with_token<answer<std::monostate>>(std::move(token),
+                                              [=, *this](auto done) { this->remove(id, done); });
+  }
+  auto transfers(completion_token auto token) const {
+    return with_token<std::function<void(downloads)>>(std::move(token),
+                                                      [*this](auto done) { this->transfers(done); });
+  }
+  auto pin(const content_id& id, completion_token auto token) const {
+    return with_token<answer<manifest>>(std::move(token), [=, *this](auto done) { this->pin(id, done); });
+  }
+  auto unpin(const content_id& id, completion_token auto token) const {
+    return with_token<answer<std::monostate>>(std::move(token),
+                                              [=, *this](auto done) { this->unpin(id, done); });
+  }
+  auto collect_garbage(completion_token auto token) const {
+    return with_token<answer<std::uint64_t>>(std::move(token),
+                                             [*this](auto done) { this->collect_garbage(done); });
+  }
+  auto check(std::function<bool(const store::check_report&)> goes_on, completion_token auto token) const {
+    return with_token<answer<store::check_report>>(std::move(token),
+                                                   [=, *this](auto done) { this->check(goes_on, done); });
+  }
+  auto check_peers(const content_id& id, std::weak_ptr<const void> asker, completion_token auto token) const {
+    return with_token<answer<std::monostate>>(std::move(token),
+                                              [=, *this](auto done) { this->check_peers(id, asker, done); });
+  }
+
 private:
   void download_for(const content_id& id, bool whole, const answer<manifest>& done) const;
 

@@ -76,6 +76,21 @@ public:
   /// The agreed list, as this node sees it.
   void members(std::function<void(raintree::tree::status)> done) const;
 
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto broadcast(byte_view content, completion_token auto token) const {
+    return with_token<submission::answer>(
+      std::move(token), [*this, copy = to_bytes(content)](auto done) { this->broadcast(copy, done); });
+  }
+  auto send(const peer_id& to, byte_view content, completion_token auto token) const {
+    return with_token<submission::answer>(
+      std::move(token), [=, *this, copy = to_bytes(content)](auto done) { this->send(to, copy, done); });
+  }
+  auto members(completion_token auto token) const {
+    return with_token<std::function<void(raintree::tree::status)>>(
+      std::move(token), [*this](auto done) { this->members(done); });
+  }
+
 private:
   void submit(std::optional<peer_id> to, byte_view content, submission::answer done) const;
 

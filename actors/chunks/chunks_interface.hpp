@@ -72,6 +72,54 @@ public:
   std::shared_ptr<http_body> read_from_peers(const digest& file) const;
   const service_pointer& service() const { return service_; } ///< internal
 
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto put(std::shared_ptr<http_body> content, completion_token auto token) const {
+    return with_token<answer<digest>>(std::move(token), [=, *this](auto done) { this->put(content, done); });
+  }
+  auto await_copies(const digest& file, std::size_t copies, completion_token auto token) const {
+    return with_token<answer<std::size_t>>(std::move(token),
+                                           [=, *this](auto done) { this->await_copies(file, copies, done); });
+  }
+  auto find(const digest& file, completion_token auto token) const {
+    return with_token<answer<std::uint64_t>>(std::move(token),
+                                             [=, *this](auto done) { this->find(file, done); });
+  }
+  auto pin(const digest& file, completion_token auto token) const {
+    return with_token<answer<std::uint64_t>>(std::move(token),
+                                             [=, *this](auto done) { this->pin(file, done); });
+  }
+  auto complete_pin(const digest& file, completion_token auto token) const {
+    return with_token<answer<std::uint64_t>>(std::move(token),
+                                             [=, *this](auto done) { this->complete_pin(file, done); });
+  }
+  auto unpin(const digest& file, completion_token auto token) const {
+    return with_token<answer<std::monostate>>(std::move(token),
+                                              [=, *this](auto done) { this->unpin(file, done); });
+  }
+  auto remove(const digest& file, completion_token auto token) const {
+    return with_token<answer<std::monostate>>(std::move(token),
+                                              [=, *this](auto done) { this->remove(file, done); });
+  }
+  auto status(completion_token auto token) const {
+    return with_token<answer<store_state>>(std::move(token), [*this](auto done) { this->status(done); });
+  }
+  auto streams(completion_token auto token) const {
+    return with_token<answer<sync_state>>(std::move(token), [*this](auto done) { this->streams(done); });
+  }
+  auto list(const std::optional<digest>& only, completion_token auto token) const {
+    return with_token<answer<std::vector<kept_file>>>(std::move(token),
+                                                      [=, *this](auto done) { this->list(only, done); });
+  }
+  auto collect_garbage(bool all, completion_token auto token) const {
+    return with_token<answer<std::uint64_t>>(std::move(token),
+                                             [=, *this](auto done) { this->collect_garbage(all, done); });
+  }
+  auto check(std::function<bool(const store::check_report&)> goes_on, completion_token auto token) const {
+    return with_token<answer<store::check_report>>(std::move(token),
+                                                   [=, *this](auto done) { this->check(goes_on, done); });
+  }
+
 private:
   void pin(const digest& file, bool only_if_listed, answer<std::uint64_t> done) const;
 

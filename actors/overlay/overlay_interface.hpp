@@ -59,6 +59,21 @@ public:
   /// The table of this node.
   void view(answer<std::shared_ptr<const hive::view>> done) const;
 
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto find(const peer_id& who, completion_token auto token) const {
+    return with_token<answer<lookup::found>>(std::move(token),
+                                             [=, *this](auto done) { this->find(who, done); });
+  }
+  auto closest(const address& to, completion_token auto token) const {
+    return with_token<answer<lookup::found>>(std::move(token),
+                                             [=, *this](auto done) { this->closest(to, done); });
+  }
+  auto view(completion_token auto token) const {
+    return with_token<answer<std::shared_ptr<const hive::view>>>(std::move(token),
+                                                                 [*this](auto done) { this->view(done); });
+  }
+
 private:
   void ask(look_up what, answer<lookup::found> done) const;
 

@@ -67,6 +67,17 @@ public:
   /// False if too many other topics are in use. A subscription to this one would have to wait.
   bool has_room_for(const std::string& topic) const;
 
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto publish(std::string topic, byte_view data, completion_token auto token) const {
+    return with_token<submission::answer>(
+      std::move(token), [=, *this, copy = to_bytes(data)](auto done) { this->publish(topic, copy, done); });
+  }
+  auto list(completion_token auto token) const {
+    return with_token<std::function<void(topic_reports)>>(std::move(token),
+                                                          [*this](auto done) { this->list(done); });
+  }
+
 private:
   template <class Handler>
   subscription add(const std::string& topic, handler_list<Handler> topic_users::*to, Handler what) const;

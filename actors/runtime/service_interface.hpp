@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/peer/peer_interface.hpp"
+#include "actors/runtime/completion_token.hpp"
 #include "actors/runtime/metric.hpp"
 #include "actors/runtime/setting.hpp"
 #include "actors/runtime/shell/caller.hpp"
@@ -107,6 +108,11 @@ struct api_route {
   /// %00.
   bool takes_any_bytes = false;
 };
+
+/// http_body::next with a completion token of Asio. Keep the body until the piece has come.
+auto next_piece(std::shared_ptr<http_body> body, completion_token auto token) {
+  return with_token<http_body::taker>(std::move(token), [body](auto done) { body->next(done); });
+}
 
 /// Gets what a service has saved for a snapshot, or why it cannot. Called once, from any thread.
 using saved_answer = std::function<void(expected<snapshot::saved, explained>)>;

@@ -9,10 +9,17 @@
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
 
 #include <memory>
 
 namespace troupe {
+
+/// The executor of an `io_context`, a pool or a strand, also behind `any_io_executor`. That of `use_future`
+/// is none: to post to it would start Asio's own pool of threads.
+template <class Executor>
+concept queueing_executor = requires(const Executor& executor) { executor.running_in_this_thread(); } ||
+                            requires(const Executor& executor) { executor.target_type(); };
 
 /// Calls `start` with a copyable callback, which must then be called once with the `Result`, on any thread.
 /// The token's handler runs on its own executor, which does not run out of work meanwhile. One without an
@@ -30,9 +37,14 @@ auto complete_with(Token&& token, Start start) {
                                                                             std::move(work))](Result result) {
         auto [finish, guard] = std::move(*waiting);
         const auto executor = guard.get_executor();
-        asio::dispatch(executor, [run = std::move(finish), value = std::move(result)]() mutable {
+        auto complete = [run = std::move(finish), value = std::move(result)]() mutable {
           std::move(run)(std::move(value));
-        });
+        };
+        // An error may come during `start`. If the handler ran there, a loop of calls would fill the stack.
+        if constexpr (queueing_executor<decltype(executor)>)
+          asio::post(executor, std::move(complete));
+        else
+          asio::dispatch(executor, std::move(complete));
       });
     }
   };

@@ -4,6 +4,7 @@
 // block it. If the controller is lost, all waiting calls fail at once, and the next one connects again.
 #pragma once
 
+#include "actors/runtime/completion_token.hpp"
 #include "actors/runtime/shell/caller.hpp"
 #include "node/cluster/plane.hpp"
 
@@ -39,6 +40,30 @@ public:
   /// more.
   void get(const std::string& node, const std::string& cid, answer done, std::uint64_t offset = 0,
            std::uint64_t length = 0) const;
+
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto execute(const std::string& node, const std::vector<std::string>& words,
+               completion_token auto token) const {
+    return with_token<answer>(std::move(token), [=, this](auto done) { this->execute(node, words, done); });
+  }
+  auto publish(const std::string& node, const std::string& topic, byte_view data,
+               completion_token auto token) const {
+    return with_token<answer>(std::move(token), [=, this, copy = to_bytes(data)](auto done) {
+      this->publish(node, topic, copy, done);
+    });
+  }
+  auto put(const std::string& node, byte_view data, const std::string& name, const std::string& type,
+           completion_token auto token) const {
+    return with_token<answer>(std::move(token), [=, this, copy = to_bytes(data)](auto done) {
+      this->put(node, copy, name, type, done);
+    });
+  }
+  auto get(const std::string& node, const std::string& cid, completion_token auto token,
+           std::uint64_t offset = 0, std::uint64_t length = 0) const {
+    return with_token<answer>(std::move(token),
+                              [=, this](auto done) { this->get(node, cid, done, offset, length); });
+  }
 
 private:
   struct connection;

@@ -7,6 +7,7 @@
 #include "node/node.hpp"
 #include "tools/process/child_process.hpp"
 
+#include <boost/asio/use_future.hpp>
 #include <boost/json.hpp>
 #include <catch2/catch.hpp>
 #include <fmt/format.h>
@@ -203,6 +204,17 @@ TEST_CASE("cluster: a service connects again after a restart of the controller",
   REQUIRE(works());
   const auto next = on.replace_controller();
   REQUIRE(soon(works));
+}
+
+TEST_CASE("cluster: the calls of a service take completion tokens", "[system][cluster]") {
+  using boost::asio::use_future;
+  const test_cluster on{1, 1};
+  runtime shared{2, cluster::configure};
+  const auto client = on.connect(shared);
+  CHECK(client->execute("node-1", {"help"}, use_future).get());
+  const auto cid = client->put("node-1", as_bytes("hello"), "a", "text/plain", use_future).get().value();
+  CHECK(client->get("node-1", cid, use_future, 1, 3).get().value() == "ell");
+  CHECK_FALSE(client->publish("no-such-node", "news", as_bytes("a"), use_future).get());
 }
 
 TEST_CASE("cluster: foreign workers are refused, and disturb nobody", "[system][cluster]") {

@@ -68,7 +68,8 @@ TEST_CASE("files: an upload of unknown size is told how to get room on a full di
 }
 
 TEST_CASE("files: a disk that has no room for a manifest is reported as full", "[actor][blocks]") {
-  const auto method = GENERATE(&files::find, &files::fetch);
+  using lookup = void (files::*)(const content_id&, files::answer<manifest>) const;
+  const auto method = GENERATE(lookup{&files::find}, lookup{&files::fetch});
   std::optional<found_file> told;
   scene now;
   const remote_file file{"text"};
