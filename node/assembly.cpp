@@ -86,7 +86,7 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   for (const auto& line : made->stored_.remarks)
     made->context_.line(log_level::warn, line);
   made->trace_start();
-  made->start_tree(config, std::move(*services));
+  made->start_tree(with, std::move(*services));
   if (const auto up = await_tree(made->handles_, start_limit); !up)
     return unexpected(explained{"the node cannot start: " + up.error().text});
   made->network_->start(*made->bridge_); // only now: peers that connect earlier would find no protocols
@@ -185,7 +185,8 @@ expected<void, explained> assembly::open_network(const node_config& config) {
   return {};
 }
 
-void assembly::start_tree(const node_config& config, std::vector<running_service> services) {
+void assembly::start_tree(const node::options& with, std::vector<running_service> services) {
+  const auto& config = with.config;
   unit_ = std::make_shared<io_unit>(*links_.system, [network = network_.get()] { network->post([] {}); });
   network_->at_turn_end([unit = unit_] { unit->run(); });
 
@@ -206,6 +207,7 @@ void assembly::start_tree(const node_config& config, std::vector<running_service
   parts.peers.counters = counters_;
   parts.peers.address_of = [addresses = addresses_](const peer_id& who) { return addresses->of(who); };
   parts.restarts = restarts_;
+  parts.service_gave_up = with.service_gave_up;
   parts.crypto.counted = signatures_;
   parts.remember_peers = data_.has_value();
   parts.peers.memory->remembered = peer::remembered_peers{known_};

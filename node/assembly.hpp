@@ -50,7 +50,7 @@ private:
   /// Starts to send traces to the configured collector, if there is one.
   expected<void, explained> open_collector(const node_config& config, const std::vector<service>& services);
   void trace_start() const; ///< writes the trace lines about the node itself
-  void start_tree(const node_config& config, std::vector<running_service> services);
+  void start_tree(const node::options& with, std::vector<running_service> services);
 
   node_context context_;
   key_pair key_;

@@ -2,6 +2,7 @@
 #include "node/node.hpp"
 
 #include "actors/peer/guarded_handler.hpp"
+#include "actors/peer/stream.hpp"
 #include "node/assembly.hpp"
 #include "node/deprecated/names.hpp"
 #include "node/node_metrics.hpp"
@@ -85,6 +86,8 @@ void node::set_peers(const std::vector<multiaddr>& all) {
 }
 
 void node::ping(const peer_id& peer, answer<expected<duration, explained>> done) {
+  if (const auto why = why_given_up(links().peers))
+    return done(unexpected(explained{*why}));
   open_stream({peer, {}, ping_protocol}, ping_once(links().context, std::move(done)));
 }
 
@@ -155,7 +158,7 @@ void node::open_stream(open_stream_request what, transport::lane_handler_ptr han
   post(links().peers, peer::open_stream{what.peer,
                                         std::move(what.addresses),
                                         {std::move(what.protocol)},
-                                        std::make_shared<transport::lane_handler_ptr>(std::move(handler))});
+                                        peer::closed_if_dropped(std::move(handler))});
 }
 
 } // namespace troupe

@@ -58,6 +58,9 @@ public:
     /// Of durable actors: `troupe::kinds<account, order>` (docs/durable-actors.md). durable::actors calls
     /// them.
     std::vector<durable::kind> kinds = {};
+    /// Called each time that the supervisor of a service has given up. The node goes on, and starts the
+    /// service anew after a pause. Called on a thread of the runtime. May be null.
+    std::function<void(const std::string& service, const std::string& why)> service_gave_up = nullptr;
   };
 
   /// Opens the data directory (or makes a new key), listens, and starts the tree. The error

@@ -67,6 +67,8 @@ void group::execute_all(std::vector<command> what, answer<std::vector<std::strin
                         brb::answer_when when) const {
   if (!replica_)
     return done(std::vector<std::string>(what.size(), is_off));
+  if (const auto why = why_given_up(replica_))
+    return done(std::vector<std::string>(what.size(), *why));
   // The caller actor runs `done`, so that it cannot hold up or crash the replica.
   post(replica_, brb::make_execute(std::move(what), when,
                                    [caller = caller_, done = std::move(done)](brb::executed result) mutable {

@@ -119,7 +119,8 @@ http_response failed_command_response(const std::string& error) {
   if (is(brb::name(brb_errc::overloaded), brb::name(brb_errc::source_already_has_pending_msg),
          brb::name(brb_errc::checkpoint_damaged)))
     return try_again_response(error);
-  if (is(brb::name(brb_errc::store_failed), brb::replica_restarted, brb::no_answer_in_time))
+  if (is(brb::name(brb_errc::store_failed), brb::replica_restarted, brb::no_answer_in_time) ||
+      error.starts_with(supervisor_gave_up))
     return http_error(503, error + " (the operation may still happen: if you send it again, maybe twice)");
   return http_error(409, mended_utf8(error));
 }

@@ -27,6 +27,8 @@ void messenger::submit(std::optional<peer_id> to, byte_view content, submission:
   };
   if (!parts_.at)
     return refuse("this node runs without broadcasts");
+  if (const auto why = why_given_up(parts_.at))
+    return refuse(*why);
   if (content.size() > content_max)
     return refuse(fmt::format("a message has at most {} bytes", content_max));
   if (auto who = submission::begin(parts_.desk, content.size(), std::move(done)))

@@ -93,10 +93,22 @@ void stream_handler::closed(transport::transport_errc why) {
     events_.closed(why);
 }
 
+std::shared_ptr<transport::lane_handler_ptr> closed_if_dropped(transport::lane_handler_ptr handler) {
+  // `peers` replaces the handler with a guarded one when it takes the order.
+  const auto release = [untaken = handler.get()](transport::lane_handler_ptr* slot) {
+    const std::unique_ptr<transport::lane_handler_ptr> owner{slot};
+    try {
+      if (untaken && slot->get() == untaken)
+        untaken->closed(transport::transport_errc::stopped);
+    } catch (...) { // NOLINT(bugprone-empty-catch): the stream has ended anyway, and there is no log here
+    }
+  };
+  return {new transport::lane_handler_ptr{std::move(handler)}, release};
+}
+
 open_stream open_stream_to(const peer_id& who, std::vector<multiaddr> addresses,
                            std::vector<std::string> protocols, stream_events events, stream_rules rules) {
-  auto handler =
-    std::make_shared<transport::lane_handler_ptr>(std::make_unique<stream_handler>(std::move(events), rules));
+  auto handler = closed_if_dropped(std::make_unique<stream_handler>(std::move(events), rules));
   return {who, std::move(addresses), std::move(protocols), std::move(handler)};
 }
 

@@ -95,6 +95,10 @@ private:
   std::array<std::uint8_t, 4096> piece_;
 };
 
+/// For open_stream::handler. If the order is dropped, as the actor `peers` is down, the handler is closed on
+/// the thread that drops it.
+std::shared_ptr<transport::lane_handler_ptr> closed_if_dropped(transport::lane_handler_ptr handler);
+
 /// For peers_handle: opens a stream to `who`, and dials first if necessary.
 open_stream open_stream_to(const peer_id& who, std::vector<multiaddr> addresses,
                            std::vector<std::string> protocols, stream_events events, stream_rules rules = {});

@@ -73,6 +73,8 @@ void topics::publish(std::string topic, byte_view data, submission::answer done)
   };
   if (!parts_.at)
     return refuse("this node runs without pubsub");
+  if (const auto why = why_given_up(parts_.at))
+    return refuse(*why);
   if (const auto valid = check_topic_name(topic); !valid)
     return refuse(valid.error().text);
   if (data.size() > parameters{}.message_max)

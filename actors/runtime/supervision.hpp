@@ -78,6 +78,8 @@ public:
     bool stopping;
   };
   state snapshot() const;
+  /// Why it has given up. Empty if it has not.
+  const std::string& escalated() const { return escalated_; }
 
 private:
   enum class phase : std::uint8_t { idle, running, asked, killed, waiting };

@@ -11,14 +11,15 @@
 namespace troupe::store {
 
 /// Makes the callback run exactly once, and logs its exceptions. Returns false, after calling it, if the node
-/// runs without the service.
+/// runs without the service, or its supervisor has given up.
 template <class Service, class T, class Problem>
 bool admit(const std::shared_ptr<const Service>& service, std::function<void(expected<T, Problem>)>& done) {
   if (service)
     done = guarded(service->links.context, std::move(done));
-  else
-    done(unexpected(Problem{503, Service::absent}));
-  return service != nullptr;
+  const auto refusal = service ? why_given_up(service->store) : Service::absent;
+  if (refusal)
+    done(unexpected(Problem{503, *refusal}));
+  return !refusal;
 }
 
 /// An error of the store goes to `done`, and a result to `then(done, result)`, on the node's caller.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/api/api_handler.hpp"
 
+#include "actors/runtime/sure_answer.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 #include "node/config/nearest_word.hpp"
@@ -151,7 +152,15 @@ private:
       return reply(http_error(400, query.error().text));
     request.query = *std::move(query);
     request.path = path;
-    route.serve(request, reply);
+    // A route may pass its reply to an actor that is down. If it throws, the server answers first.
+    const auto once = std::make_shared<sure_answer<std::optional<http_response>>>(
+      [reply](std::optional<http_response> answer) {
+        reply(answer ? *std::move(answer)
+                     : http_error(503, "the request was dropped without an answer, and may have been carried "
+                                       "out or not: see the node's log"));
+      },
+      std::nullopt);
+    route.serve(request, [once](http_response answer) { once->end(std::move(answer)); });
   }
 
   static void answer_method(const http_request& asked, const std::string& allowed, const http_reply& reply) {

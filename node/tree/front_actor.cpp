@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/tree/front_actor.hpp"
 
+#include "actors/runtime/shell/proxy.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -49,6 +51,8 @@ bool connected(self_pointer self, const address_table& addresses, const multiadd
 
 void on_connect(self_pointer self, const peer::peers_handle& peers, const address_table& addresses,
                 const front_connect& order) {
+  if (const auto why = why_given_up(peers))
+    return order.done(unexpected(explained{*why}));
   if (self->state.waiting.size() == front_connects_max)
     return order.done(
       unexpected(explained{"256 connects are waiting for their answer: try again in a second"}));
@@ -60,9 +64,10 @@ void on_connect(self_pointer self, const peer::peers_handle& peers, const addres
   send_after(self, handle<takes<connect_late>>{self}, order.limit, connect_late{number});
 }
 
-void on_late(self_pointer self, const connect_late& which) {
+void on_late(self_pointer self, const peer::peers_handle& peers, const connect_late& which) {
   if (const auto late = self->state.waiting.extract(which.number))
-    late.mapped().done(unexpected(explained{"no answer yet: it is dialled again until it answers"}));
+    late.mapped().done(unexpected(
+      explained{why_given_up(peers).value_or("no answer yet: it is dialled again until it answers")}));
 }
 
 /// Passes the peer's entry in the peer list to `then`, if there is one.
@@ -105,7 +110,7 @@ inside::behavior_type front_actor(self_pointer self, node_context context, peer:
       changed();
   };
   return {[=](const front_connect& order) { on_connect(self, peers, *addresses, order); },
-          [self](const connect_late& which) { on_late(self, which); },
+          [=](const connect_late& which) { on_late(self, peers, which); },
           [=](const peer::joined& event) {
             self->state.sessions.insert(event.peer);
             on_reached(self, context, peers, addresses, event.peer);

@@ -154,11 +154,18 @@ node_handles start_tree(service_links links, node_parts parts, std::vector<runni
   std::vector<child> all_services;
   for (const auto& one : services)
     all_services.push_back(child_of(one, links, parts.restarts->services[one.name], parts.restarts));
-  children.push_back(make_child({"services"}, [all_services](caf::actor_system& on, const node_context& as) {
-    supervision_options one_for_one;
-    one_for_one.intensity = 100; // a service that keeps failing must not stop the others
-    return spawn_supervisor(on, as, one_for_one, all_services, {});
-  }));
+  supervisor_hooks service_hooks;
+  if (parts.service_gave_up)
+    service_hooks.down = [told = parts.service_gave_up, context = links.context](const child_down& down) {
+      if (down.comes_back) // the others have ended with the node
+        run_guarded(context, [&] { told(down.key, down.why); });
+    };
+  children.push_back(
+    make_child({"services"}, [all_services, service_hooks](caf::actor_system& on, const node_context& as) {
+      supervision_options one_for_one;
+      one_for_one.intensity = 100; // a service that keeps failing must not stop the others
+      return spawn_supervisor(on, as, one_for_one, all_services, service_hooks);
+    }));
 
   supervision_options options;
   options.plan = strategy::rest_for_one;
@@ -207,7 +214,7 @@ std::vector<caf::actor> service_actors(const node_handles& tree) {
 }
 
 /// Every actor that has started answers CAF's built-in question for its name. An address without a running
-/// actor answers `restarting`.
+/// actor answers `restarting` or `escalated`.
 void ask_next(caller_handle::pointer self, const std::shared_ptr<roll_call>& asked) {
   if (asked->left.empty())
     return asked->done();
@@ -219,7 +226,7 @@ void ask_next(caller_handle::pointer self, const std::shared_ptr<roll_call>& ask
     .then(
       [=](caf::ok_atom, const std::string&, const caf::strong_actor_ptr&, const std::string&) { go_on(); },
       [=](const caf::error& why) {
-        if (!asked->wants_all && is(why, runtime_errc::restarting))
+        if (!asked->wants_all && (is(why, runtime_errc::restarting) || is(why, runtime_errc::escalated)))
           return go_on();
         send_after(self, caller_handle{self}, ask_again,
                    call{[=](caller_handle::pointer again) { ask_next(again, asked); }});
@@ -250,9 +257,14 @@ void ask_services(const node_handles& tree, std::function<void()> done) {
 
 void when_given_up(const node_handles& tree, std::function<void(const std::string& why)> told) {
   caf::actor_cast<caf::abstract_actor*>(tree.root)->attach_functor(
-    [told = std::move(told)](const caf::error& reason) {
-      if (const auto cause = cause_of(reason); cause.abnormal)
-        told(cause.text);
+    [told = std::move(told), addresses = service_actors(tree)](const caf::error& reason) {
+      const auto cause = cause_of(reason);
+      if (!cause.abnormal)
+        return;
+      // If the services were waiting for a restart, none of their supervisors was there to say it.
+      for (const auto& address : addresses)
+        caf::anon_send(address, proxy_target{.escalation = cause.text});
+      told(cause.text);
     });
 }
 

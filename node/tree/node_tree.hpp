@@ -36,6 +36,8 @@ struct node_parts {
   bool remember_peers = false; ///< store the peers to look for after a restart
   /// Changes a service's lane before it is mounted; null: no change. The laboratory uses it to listen.
   std::function<peer::lane_spec(peer::lane_spec)> mounted_as = nullptr;
+  /// See node::options.
+  std::function<void(const std::string& service, const std::string& why)> service_gave_up = nullptr;
 };
 
 struct node_handles {

@@ -31,6 +31,18 @@ caf::error escalation_error(const std::string& why) {
           caf::make_message(why)};
 }
 
+caf::error stop_after_escalation(const std::string& why) {
+  const caf::error stop = caf::exit_reason::user_shutdown;
+  return {stop.code(), stop.category(), caf::make_message(why)};
+}
+
+std::string escalation_in(const caf::error& reason) {
+  const bool may_have_one = is(reason, runtime_errc::escalated) || reason == caf::exit_reason::user_shutdown;
+  return may_have_one && reason.context().match_elements<std::string>()
+           ? reason.context().get_as<std::string>(0)
+           : std::string{};
+}
+
 exit_cause cause_of(const caf::error& reason) {
   if (!failed(reason))
     return {false, "normal", std::nullopt};

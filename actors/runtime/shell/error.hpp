@@ -63,6 +63,10 @@ void add_error_domain(caf::actor_system_config& config) {
 caf::error crash_error(const std::string& what, const peer_id& charged);
 /// The exit reason of a supervisor that gives up.
 caf::error escalation_error(const std::string& why);
+/// Asks an actor to stop, as a supervisor above it has given up. For the actor, this is an ordinary stop.
+caf::error stop_after_escalation(const std::string& why);
+/// The reason in one of the two errors above. Empty for all others.
+std::string escalation_in(const caf::error& reason);
 
 /// Why an actor ended.
 struct exit_cause {

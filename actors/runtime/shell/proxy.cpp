@@ -7,6 +7,7 @@
 #include <caf/monitorable_actor.hpp>
 #include <caf/system_messages.hpp>
 
+#include <deque>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -15,6 +16,20 @@ namespace troupe {
 namespace {
 
 constexpr std::size_t waiting_max = 256; // messages for a child that is about to start
+constexpr std::size_t passed_on_max = 1024; // requests that are remembered
+
+/// A request that the child has got. Its answer does not pass the proxy, so it may have one by now.
+struct passed_request {
+  caf::weak_actor_ptr sender;
+  caf::message_id id;
+};
+
+void fail_request(const caf::error& why, const caf::strong_actor_ptr& sender, caf::message_id request_id,
+                  caf::execution_unit* by) {
+  if (sender)
+    sender->enqueue(caf::make_mailbox_element(nullptr, request_id.response_id(), {}, caf::make_message(why)),
+                    by);
+}
 
 /// Has no mailbox of its own: the sender's thread puts the message directly into the target's mailbox.
 class proxy_actor final : public caf::monitorable_actor {
@@ -36,6 +51,8 @@ public:
       if (!target_ && holds_ && !ended_ && waiting_.size() < waiting_max)
         return waiting_.push_back(std::move(what));
       target = target_;
+      if (target)
+        remember(*what);
     }
     if (target)
       return target->enqueue(std::move(what), by);
@@ -44,37 +61,64 @@ public:
 
   void on_destroy() override { end(caf::exit_reason::unreachable, nullptr); }
 
+  std::optional<std::string> given_up() const {
+    const std::scoped_lock lock{guard_};
+    return given_up_;
+  }
+
 private:
+  /// Needs the lock.
+  void remember(const caf::mailbox_element& what) {
+    if (!what.mid.is_request() || !what.sender)
+      return;
+    if (passed_on_.size() == passed_on_max)
+      passed_on_.pop_front();
+    passed_on_.push_back({caf::actor_cast<caf::weak_actor_ptr>(what.sender), what.mid});
+  }
+
   void refuse(const caf::mailbox_element& what, caf::execution_unit* by) {
+    const auto why = given_up();
     if (const auto& cause = current_trace().context; cause.valid())
-      record_moment(context_, cause, "message", "dropped: the actor is being restarted");
+      record_moment(context_, cause, "message", "dropped: " + why.value_or("the actor is being restarted"));
     if (what.mid.is_request() && what.sender)
-      what.sender->enqueue(caf::make_mailbox_element(nullptr, what.mid.response_id(), {},
-                                                     caf::make_message(error_of(runtime_errc::restarting))),
-                           by);
+      fail_request(why ? escalation_error(*why) : error_of(runtime_errc::restarting), what.sender, what.mid,
+                   by);
     else if (dropped_)
       dropped_->fetch_add(1, std::memory_order_relaxed);
   }
 
   void stand_before(const proxy_target& now, caf::execution_unit* by) {
     std::vector<caf::mailbox_element_ptr> left;
+    std::deque<passed_request> passed;
     {
       const std::scoped_lock lock{guard_};
       if (ended_)
         return;
       target_ = now.target;
       started_ = started_ || target_;
-      holds_ = now.is_starting || !started_;
+      if (target_ || now.is_starting) {
+        given_up_.reset();
+      } else if (!now.escalation.empty()) {
+        given_up_ = supervisor_gave_up + now.escalation;
+        passed.swap(passed_on_);
+      }
+      holds_ = now.is_starting || (!started_ && !given_up_);
       if (!holds_)
         left = std::exchange(waiting_, {});
       // Under the lock, so that no new message overtakes these. It is held only briefly: enqueue() puts them
       // into the mailbox, and does not run the actor.
       if (target_)
-        for (auto& one : std::exchange(left, {}))
+        for (auto& one : std::exchange(left, {})) {
+          remember(*one);
           target_->enqueue(std::move(one), by);
+        }
     }
     for (auto& one : left)
       refuse(*one, by);
+    // CAF does not tell anybody when a response promise is destroyed. A sender that has its answer ignores
+    // this one, as it ignores the timeout.
+    for (const auto& one : passed)
+      fail_request(escalation_error(supervisor_gave_up + now.escalation), one.sender.lock(), one.id, by);
   }
 
   void end(caf::error reason, caf::execution_unit* by) {
@@ -95,15 +139,22 @@ private:
 
   const node_context context_;
   const drop_counter dropped_;
-  std::mutex guard_;
+  mutable std::mutex guard_;
   caf::strong_actor_ptr target_;
   bool started_ = false; // there was a target before
   bool holds_ = true;    // messages wait for the next target
   bool ended_ = false;
   std::vector<caf::mailbox_element_ptr> waiting_;
+  std::deque<passed_request> passed_on_; // the latest ones, also to earlier targets
+  std::optional<std::string> given_up_;  // the error for requests
 };
 
 } // namespace
+
+std::optional<std::string> why_untyped_given_up(const caf::abstract_actor* address) {
+  const auto* proxy = dynamic_cast<const proxy_actor*>(address);
+  return proxy ? proxy->given_up() : std::nullopt;
+}
 
 caf::actor spawn_untyped_proxy(caf::actor_system& system, node_context context, drop_counter dropped) {
   caf::actor_config config;

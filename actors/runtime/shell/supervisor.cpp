@@ -30,12 +30,12 @@ struct supervisor::kill_list {
   std::map<std::string, caf::strong_actor_ptr> children;
   std::map<std::string, caf::actor> addresses;
 
-  void kill_all(caf::local_actor& by) const {
+  void kill_all(caf::local_actor& by, const caf::error& reason) const {
     for (auto at = children.rbegin(); at != children.rend(); ++at)
       by.send_exit(at->second, caf::exit_reason::kill);
     // The addresses outlive this supervisor. If it is restarted, the new one uses them again.
     for (const auto& [key, address] : addresses)
-      caf::anon_send(address, proxy_target{});
+      caf::anon_send(address, proxy_target{.escalation = escalation_in(reason)});
   }
 };
 
@@ -59,7 +59,8 @@ supervisor::supervisor(caf::scheduled_actor* self, node_context context, supervi
     brain_.stop(context_.clock->now());
     drain();
   });
-  self_->attach_functor([list = kills_, self = self_] { list->kill_all(*self); });
+  self_->attach_functor(
+    [list = kills_, self = self_](const caf::error& reason) { list->kill_all(*self, reason); });
 }
 
 void supervisor::start() {
@@ -163,7 +164,10 @@ void supervisor::serve(const supervision::start_child& order) {
 }
 
 void supervisor::serve(const supervision::ask_child_to_stop& order) {
-  self_->send_exit(runners_.at(order.key).actor, caf::exit_reason::user_shutdown);
+  // A child may be a supervisor, which passes the reason on to the addresses of its own children.
+  const auto why = brain_.escalated().empty() ? escalation_in(exit_) : brain_.escalated();
+  self_->send_exit(runners_.at(order.key).actor,
+                   why.empty() ? caf::error{caf::exit_reason::user_shutdown} : stop_after_escalation(why));
 }
 
 void supervisor::serve(const supervision::kill_child& order) {

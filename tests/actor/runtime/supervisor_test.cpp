@@ -263,7 +263,7 @@ TEST_CASE("supervisor: gives up with an error that its own supervisor receives",
   REQUIRE(above.size() == 1);
   REQUIRE(above[0].why == "more than 1 restarts in 5 s, the last of a: worker broke");
   REQUIRE(in.read() == words{"-a", "-b"});
-  REQUIRE(ask(in, "b") == "restarting");
+  REQUIRE(ask(in, "b") == "the supervisor has given up: " + above[0].why);
   in.on.pass(10ms);
   REQUIRE(in.read() == words{"+a", "+b"});
   in.tell("a", act::count);
@@ -366,6 +366,45 @@ TEST_CASE("supervisor: requests through a proxy keep their sender and priority",
   REQUIRE(answers == words{"5", "5", "5"});
   for (const auto& one : askers)
     in.on.stop(one);
+}
+
+TEST_CASE("supervisor: when it gives up, callers learn why, also further down", "[actor][runtime]") {
+  scene in;
+  const auto start_team = [below = in.make("b")](caf::actor_system& system, const node_context& context) {
+    return spawn_supervisor(system, context, {}, {below});
+  };
+  in.raise(strategy::one_for_one, {in.make("a"), make_child({.key = "team"}, start_team)}, 0);
+  in.tell("a", act::crash);
+  for (const auto* key : {"a", "b"})
+    CHECK(ask(in, key) ==
+          "the supervisor has given up: more than 0 restarts in 5 s, the last of a: worker broke");
+  REQUIRE(in.downs.size() == 2);
+  CHECK(in.downs[1].why == "stopped");
+}
+
+TEST_CASE("supervisor: when it gives up, requests that wait end at once", "[actor][runtime]") {
+  scene in;
+  const auto keeps_promises = [](self_ptr<worker, worker_state> self, node_context) -> worker::behavior_type {
+    return {[](perform) {}, [self](how_many) { return self->make_response_promise<int>(); }};
+  };
+  const bool starts = GENERATE(true, false);
+  CAPTURE(starts);
+  auto silent = in.make("b");
+  silent.start = [=](caf::actor_system& system, const node_context& context) {
+    return starts ? caf::actor_cast<caf::strong_actor_ptr>(spawn(system, context, keeps_promises)) : nullptr;
+  };
+  in.raise(strategy::one_for_one, {in.make("a"), silent}, 1);
+  words answers;
+  const auto by = spawn(in.on.system(), in.on.context("asker"), asker_actor, in.at.at("b"), &answers);
+  in.on.run();
+  CHECK(answers.empty());
+  for (int i = 0; i < 2; ++i) {
+    in.tell("a", act::crash);
+    in.on.pass(10ms);
+  }
+  in.on.stop(by);
+  REQUIRE(answers.size() == 1);
+  CHECK_THAT(answers[0], Catch::StartsWith("the supervisor has given up: more than 1 restarts"));
 }
 
 TEST_CASE("supervisor: an address that was told to end drops waiting and new messages", "[actor][runtime]") {

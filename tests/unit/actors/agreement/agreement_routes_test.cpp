@@ -18,6 +18,7 @@ TEST_CASE("agreement routes: only a command that cannot happen is to be repeated
   CHECK(status_after("SourceAlreadyHasPendingMsg") == "503 Retry-After");
   CHECK(status_after("StoreFailed") == "503");
   CHECK(status_after("restarting") == "503");
+  CHECK(status_after("the supervisor has given up: more than 3 restarts in 5 s") == "503");
   CHECK(status_after("no answer in time") == "503");
 }
 
