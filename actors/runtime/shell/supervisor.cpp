@@ -20,8 +20,7 @@ std::vector<child_spec> specs_of(const std::vector<child>& children) {
 }
 
 void point_address(const caf::actor& address, const proxy_target& to) {
-  if (address)
-    caf::anon_send(address, to);
+  post(address, to);
 }
 
 } // namespace
@@ -35,7 +34,7 @@ struct supervisor::kill_list {
       by.send_exit(at->second, caf::exit_reason::kill);
     // The addresses outlive this supervisor. If it is restarted, the new one uses them again.
     for (const auto& [key, address] : addresses)
-      caf::anon_send(address, proxy_target{.escalation = escalation_in(reason)});
+      post(address, proxy_target{.escalation = escalation_in(reason)});
   }
 };
 
