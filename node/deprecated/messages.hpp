@@ -23,7 +23,7 @@ struct message_list {};
 
 /// Covers the named types that actors/runtime/shell/message_types.hpp does not.
 template <class Signal>
-  requires(!troupe::signal_name<Signal>.empty() && !(std::is_class_v<Signal> && std::is_aggregate_v<Signal>))
+  requires(!troupe::signal_name<Signal>.empty() && !troupe::local_message::declared_struct<Signal>)
 struct caf::allowed_unsafe_message_type<Signal> : std::true_type {};
 
 // A peer::subscriber of 2271f87 has a handler for `identified`, and one of 01d6d71 has none. CAF refuses both

@@ -63,9 +63,11 @@ concept unconverted =
   std::is_same_v<Part, typename caf::unbox_message_element<caf::detail::strip_and_convert_t<Part>>::type> &&
   caf::is_serializable_or_whitelisted<Part>::value && alignof(Part) <= alignof(std::max_align_t);
 
-/// One of the parts cannot be serialised, so no other process can get this message.
+/// One of the parts cannot be serialised, so no other process can get this message. Asking this declares
+/// the parts, which matters if the receiver has no typed interface.
 template <class... Parts>
-concept fits = (caf::allowed_unsafe_message_type<std::remove_cvref_t<Parts>>::value || ...) &&
+concept fits = (declare<std::remove_cvref_t<Parts>>::value && ...) &&
+               (caf::allowed_unsafe_message_type<std::remove_cvref_t<Parts>>::value || ...) &&
                (unconverted<std::remove_cvref_t<Parts>> && ...) && sizeof...(Parts) <= parts_max;
 
 /// Moves or copies the arguments into a new message, with one allocation.

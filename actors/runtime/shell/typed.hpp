@@ -16,17 +16,19 @@ namespace troupe {
 template <class... Signatures>
 using handle = caf::typed_actor<Signatures...>;
 
-/// The actor accepts one-way messages of these types.
+/// The actor accepts one-way messages of these types. A plain struct that is named here, in `answers` or in
+/// `reply` can be sent within the process, although CAF cannot serialise it.
 template <class... Inputs>
-using takes = caf::reacts_to<Inputs...>;
+using takes = local_message::declaring<caf::reacts_to<Inputs...>, Inputs...>;
 
 /// The actor answers a request of `Inputs` with `Output`.
 template <class Output, class... Inputs>
-using answers = typename caf::replies_to<Inputs...>::template with<Output>;
+using answers =
+  local_message::declaring<typename caf::replies_to<Inputs...>::template with<Output>, Output, Inputs...>;
 
 /// The return type of a request handler: the output or an error (error_of).
 template <class Output>
-using reply = caf::result<Output>;
+using reply = local_message::declaring<caf::result<Output>, Output>;
 
 /// The first argument of a behaviour function. `self->state` is a State.
 template <class Interface, class State>

@@ -14,6 +14,7 @@ using namespace troupe;
 struct parcel {
   std::shared_ptr<int> content;
 };
+using parcel_taker = handle<answers<int, parcel>>;
 
 caf::mailbox_element_ptr message_with(parcel first, const std::string& second) {
   return local_message::make(
@@ -57,7 +58,7 @@ TEST_CASE("local message: a request to nobody is answered with an error", "[acto
   test::stage stage;
   const caf::scoped_actor self{stage.system()};
   caf::error failure;
-  request(self.ptr(), handle<answers<int, parcel>>{}, std::chrono::seconds{1}, parcel{})
+  request(self.ptr(), parcel_taker{}, std::chrono::seconds{1}, parcel{})
     .receive([](int) { FAIL("nobody can have answered"); },
              [&](const caf::error& error) { failure = error; });
   CHECK(failure == caf::sec::invalid_argument);
