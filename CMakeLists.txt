@@ -9,6 +9,7 @@ project(troupe VERSION 0.1.0 LANGUAGES CXX DESCRIPTION "Actor-model distributed 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 include(TroupeSettings)
 include(TroupeDependencies)
+include(TroupeHeaders)
 include(TroupePrecompiled)
 include(TroupeSchema)
 

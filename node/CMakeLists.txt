@@ -7,7 +7,7 @@ target_link_libraries(troupe_node PUBLIC troupe_actors CAF::io
   PRIVATE troupe_page tomlplusplus::tomlplusplus Boost::json PkgConfig::troupe_prometheus PkgConfig::troupe_edit)
 troupe_precompile(actor troupe_node)
 # The paths that headers had in earlier releases.
-target_include_directories(troupe_node INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/deprecated/include>)
+target_include_directories(troupe_node INTERFACE $<BUILD_INTERFACE:${troupe_internal}/node/deprecated/include>)
 
 file(CONFIGURE OUTPUT project_version.hpp CONTENT "#define TROUPE_VERSION \"@PROJECT_VERSION@\"\n" @ONLY)
 # What the OpenAPI document says about each route becomes a C++ constant, so that the binary needs no file beside it.

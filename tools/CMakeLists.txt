@@ -9,7 +9,6 @@ foreach(file report/timeline run/drawn_time run/observation run/run_record)
 endforeach()
 add_library(troupe_test STATIC ${kit_sources})
 add_library(troupe::test ALIAS troupe_test)
-target_include_directories(troupe_test PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 target_link_libraries(troupe_test PUBLIC troupe::node PRIVATE tomlplusplus::tomlplusplus Boost::json)
 troupe_schema(troupe_test lab/services/durable/ledger.fbs)
 

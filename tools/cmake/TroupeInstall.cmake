@@ -5,7 +5,7 @@ include(CMakePackageConfigHelpers)
 
 set_target_properties(troupe_shared troupe_node PROPERTIES EXPORT_NAME node)
 
-# The headers include each other by their paths in this repository.
+# Programs may include the internal headers by their paths in this repository, and by those of earlier releases.
 set(internal ${CMAKE_INSTALL_INCLUDEDIR}/troupe/internal)
 set(include_paths ${CMAKE_INSTALL_INCLUDEDIR} ${internal} ${internal}/node/deprecated/include)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/troupe)
@@ -18,9 +18,8 @@ foreach(export troupe-static troupe-shared)
   install(EXPORT ${export} NAMESPACE troupe:: DESTINATION ${package} COMPONENT development)
 endforeach()
 
-install(DIRECTORY include/troupe DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development)
-install(DIRECTORY messages transport actors node ${PROJECT_BINARY_DIR}/generated/wire
-  DESTINATION ${internal} COMPONENT development FILES_MATCHING PATTERN "*.hpp" PATTERN "*_generated.h" PATTERN schema EXCLUDE)
+install(DIRECTORY ${troupe_header_copy}/troupe DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development)
+install(DIRECTORY ${troupe_generated}/wire DESTINATION ${internal} COMPONENT development FILES_MATCHING PATTERN "*_generated.h")
 
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupe-config-version.cmake COMPATIBILITY SameMinorVersion)
 set(cmake_files ${PROJECT_SOURCE_DIR}/tools/cmake)
