@@ -99,6 +99,10 @@ if(TROUPE_TESTS)
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties("install: projects outside of this one" PROPERTIES LABELS install TIMEOUT 900
       PROCESSORS ${whole_core} COST 100)
+    add_test(NAME "install: FetchContent builds all of troupe" COMMAND install/outside_projects ${CMAKE_BINARY_DIR}
+      WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties("install: FetchContent builds all of troupe" PROPERTIES LABELS "install;full" TIMEOUT 5400
+      RUN_SERIAL ON ENVIRONMENT TROUPE_WHOLE_BUILD=1)
   endif()
 
   # Interop: one fixture installs and builds the foreign peers, the tests drive them.

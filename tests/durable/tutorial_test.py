@@ -36,7 +36,7 @@ def shell(commands: str, exit_code: int = 0) -> str:
 
 
 def follow_tutorial() -> None:
-    [schema], [project], [program, check, fix] = blocks("fbs"), blocks("cmake"), blocks("cpp")
+    [schema], [project], [program, check, fix] = blocks("fbs"), blocks("cmake", "project("), blocks("cpp")
     # So the first program needs no build here.
     for name, text in (("bank.fbs", schema), ("bank.cpp", program)):
         expect(re.sub(r"\A(//.*\n)+", "", (REPOSITORY / "examples/bank" / name).read_text()), text)
