@@ -46,7 +46,8 @@ std::vector<metric> metrics_of(const worker& service) {
     counters.commit_seconds.as_metric("commit_seconds", "time that a commit takes in the store"),
     counters.commit_records.as_metric("commit_records", "records that one commit writes or erases")};
   for (std::size_t i = 0; i < call_endings.size(); ++i)
-    all.push_back(counter("calls_total", "calls by how they ended", counters.calls.at(i),
+    all.push_back(counter("calls_total", "calls by how they ended",
+                          counters.calls.sum([i](const auto& each) { return each.at(i).load(); }),
                           {{"outcome", call_endings.at(i).name}}));
   return all;
 }
@@ -63,7 +64,7 @@ open_calls::outlets outlets_of(const worker& service) {
           },
           [&service](const open_calls::callback& done, call_outcome outcome, time_point begun) {
             const auto& context = service.links.context;
-            ++service.counters.calls.at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
+            ++service.counters.calls.local().at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
             service.counters.call_seconds.add(in_seconds(context.clock->now() - begun));
             run_guarded(context, [&] { done(std::move(outcome)); });
           }};
@@ -117,7 +118,9 @@ make_parts(const std::vector<kind>& kinds, const std::optional<simulation>& simu
 } // namespace
 
 void worker::refuse(call_error error, open_calls::callback done) const {
-  ++counters.calls.at(static_cast<std::size_t>(error.code));
+  if (const auto why = error.code == call_errc::unavailable ? why_given_up(keeper) : std::nullopt)
+    error.text += ": " + *why;
+  ++counters.calls.local().at(static_cast<std::size_t>(error.code));
   // Not at once, as a callback that calls again would never return. It also runs if the message is dropped.
   std::shared_ptr<void> at_its_end{nullptr, [context = links.context, error, done](void*) {
                                      run_guarded(context, [&] { done(unexpected(error)); });

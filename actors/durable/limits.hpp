@@ -15,7 +15,7 @@ constexpr std::size_t kind_name_max = 64;
 constexpr std::size_t key_max = 256;
 constexpr std::size_t tag_max = 256; ///< also for the name of a timer, and for an idempotency key
 
-// Each change writes the whole state, and all turns of a shard wait meanwhile.
+// States are kept small, as each change encodes and writes the whole state while the rest of its shard waits.
 constexpr std::size_t state_max = 1U << 20U;
 constexpr std::size_t message_max = 1U << 20U; ///< also for an answer and a task
 constexpr std::size_t timers_max = 100;        ///< of one actor; their names are stored with its state

@@ -29,11 +29,19 @@ public:
 struct refusal {
   std::string reason;
 };
-/// The answer of a handler, or the result of a task, that returns nothing.
+/// Stands for the answer when a handler or a task returns void.
 struct done {};
 
 constexpr std::string_view refusal_table = "troupe.refusal";
 constexpr std::string_view done_table = "troupe.done";
+
+/// One builder for each thread, which keeps its memory unless a message was large.
+inline flatbuffers::FlatBufferBuilder& cleared_builder() {
+  constexpr std::size_t kept_bytes_max = 64U << 10U;
+  static thread_local flatbuffers::FlatBufferBuilder builder;
+  builder.GetSize() > kept_bytes_max ? builder.Reset() : builder.Clear();
+  return builder;
+}
 
 template <class Message>
 concept from_schema = requires { Message::TableType::GetFullyQualifiedName(); };
@@ -52,7 +60,7 @@ struct codec<Message> {
   static constexpr std::string_view table = table_type::GetFullyQualifiedName();
 
   static std::string pack(const Message& message) {
-    flatbuffers::FlatBufferBuilder builder{initial_size};
+    auto& builder = cleared_builder();
     builder.Finish(table_type::Pack(builder, &message));
     std::string body{reinterpret_cast<const char*>(builder.GetBufferPointer()), builder.GetSize()};
     if (!is_valid(body)) // otherwise it could be stored, and never be read again
@@ -70,8 +78,6 @@ struct codec<Message> {
   }
 
 private:
-  static constexpr std::size_t initial_size = 256;
-
   static bool is_valid(std::string_view body) {
     flatbuffers::Verifier verifier{reinterpret_cast<const std::uint8_t*>(body.data()), body.size()};
     return verifier.VerifyBuffer<table_type>(nullptr);

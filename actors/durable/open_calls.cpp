@@ -11,12 +11,44 @@ std::size_t memory_of(const call_request& request) {
   return overhead + request.message.body.size();
 }
 
+/// Each lane has this share of waiting_bytes_max to itself, so most calls touch no counter of all threads.
+constexpr std::size_t lane_own_bytes = 64U << 10U;
+
+std::size_t beyond_own_share(std::size_t lane_bytes) {
+  return lane_bytes - std::min(lane_bytes, lane_own_bytes);
+}
+
 const call_error& closed_error() {
   static const call_error error{call_errc::unavailable, "the durable actors of this node are not running"};
   return error;
 }
 
 } // namespace
+
+bool open_calls::reserve(lane& of, std::size_t size) {
+  const auto needed = beyond_own_share(of.bytes + size) - beyond_own_share(of.bytes);
+  if (needed > 0 && (shared_bytes_ += needed) > waiting_bytes_max - lanes_.size() * lane_own_bytes) {
+    shared_bytes_ -= needed;
+    return false;
+  }
+  of.bytes += size;
+  return true;
+}
+
+void open_calls::release(lane& of, std::size_t size) {
+  if (const auto freed = beyond_own_share(of.bytes) - beyond_own_share(of.bytes - size); freed > 0)
+    shared_bytes_ -= freed;
+  of.bytes -= size;
+}
+
+std::size_t open_calls::waiting_bytes() const {
+  std::size_t sum = 0;
+  for (const auto& each : lanes_) {
+    const std::scoped_lock lock{each.guard};
+    sum += each.bytes;
+  }
+  return sum;
+}
 
 bool open_calls::offer(lane& to, std::uint64_t number, const open_call& call) const {
   to.untaken.push_back({call.request, session_, number, to.calls.begin()->first, call.deadline});
@@ -39,10 +71,8 @@ expected<void, call_error> open_calls::start(shard_id shard, call_request&& requ
   std::unique_lock lock{to.guard};
   if (is_closed_) // under the lock, so that set_closed() misses no call
     return unexpected(closed_error());
-  if (bytes_.fetch_add(size) + size > waiting_bytes_max || to.calls.size() >= shard_calls_max) {
-    bytes_ -= size;
+  if (to.calls.size() >= shard_calls_max || !reserve(to, size))
     return unexpected(call_error{call_errc::overloaded, "too many calls wait: try again later"});
-  }
   const auto added = to.calls.emplace_hint(to.calls.end(), ++to.last_number,
                                            open_call{std::move(shared), now, now + timeout, std::move(done)});
   const bool is_first = offer(to, added->first, added->second);
@@ -71,9 +101,9 @@ void open_calls::end(shard_id shard, attempt_ended ended) {
     return is_first ? out_.wake_shard(shard) : void();
   }
   const auto gone = to.calls.extract(found);
-  lock.unlock();
   const auto& call = gone.mapped();
-  bytes_ -= memory_of(*call.request);
+  release(to, memory_of(*call.request));
+  lock.unlock();
   if (call.done)
     out_.tell(call.done, *std::move(ended.outcome), call.begun);
 }
@@ -83,7 +113,8 @@ std::uint64_t open_calls::begin_run(shard_id shard) {
   const std::scoped_lock lock{to.guard};
   std::erase_if(to.calls, [&](const auto& numbered) {
     const auto& call = numbered.second;
-    bytes_ -= call.done ? 0 : memory_of(*call.request);
+    if (!call.done)
+      release(to, memory_of(*call.request));
     return !call.done;
   });
   to.untaken.clear();

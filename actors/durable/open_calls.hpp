@@ -39,7 +39,7 @@ public:
   void set_closed(bool is_closed);
 
   std::uint64_t session() const { return session_; }
-  std::size_t waiting_bytes() const { return bytes_; }
+  std::size_t waiting_bytes() const;
 
 private:
   /// It stays after its deadline until the shard has answered, so that the limits also hold for the shard's
@@ -51,13 +51,17 @@ private:
     callback done; ///< null once the caller was told
   };
   struct alignas(64) lane { // in a cache line of its own
-    std::mutex guard;
+    mutable std::mutex guard;
     std::map<std::uint64_t, open_call> calls;
     std::vector<attempt> untaken;
+    std::size_t bytes = 0; ///< of its calls
     std::uint64_t last_number = 0;
     std::uint64_t run = 0;
   };
 
+  /// These three need the lock of the lane. The first returns false if there is no room.
+  bool reserve(lane& of, std::size_t size);
+  void release(lane& of, std::size_t size);
   /// Returns whether the shard has to be woken.
   bool offer(lane& to, std::uint64_t number, const open_call& call) const;
   time_point give_up(time_point now, const call_error& error);
@@ -68,7 +72,7 @@ private:
   const outlets out_;
   std::atomic<time_point> alarm_{time_point::max()};
   std::atomic<bool> is_closed_{false};
-  alignas(64) std::atomic<std::size_t> bytes_{0}; // each call writes it, and only reads the other members
+  std::atomic<std::size_t> shared_bytes_{0}; // what the lanes have beyond their own shares
 };
 
 } // namespace troupe::durable

@@ -67,7 +67,7 @@ struct head_record {
     std::uint64_t session; ///< of the process that has tried it last
     std::uint16_t tries;
   };
-  /// A letter is known by the shard that has stored it, and by its serial there.
+  /// Identifies a letter: the shard in whose outbox or agenda it is, and the serial that this shard gave it.
   using letter_id = std::pair<shard_id, std::uint64_t>;
 
   std::uint64_t serial = 0; ///< the last one that this shard has given to a letter

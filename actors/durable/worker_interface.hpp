@@ -76,7 +76,7 @@ struct durable_counters {
   histogram commit_records{{1, 4, 16, 64, 256, 1024, 4096, 16384}};
   std::atomic<std::uint64_t> failed_commits{0};
   std::atomic<std::uint64_t> blocked_handlers{0};
-  std::array<std::atomic<std::uint64_t>, call_endings.size()> calls{}; ///< like call_endings
+  per_thread<std::array<std::atomic<std::uint64_t>, call_endings.size()>> calls; ///< like call_endings
 };
 
 /// What the actors of the service and its callers share. It outlives restarts of those actors. Any thread may

@@ -8,7 +8,8 @@
 
 namespace troupe {
 
-/// Of routes with the same path and method it describes the first, which is the one that is served.
+/// Returns the document as JSON. If several routes have the same path and method, it describes the first one,
+/// as the server uses that.
 std::string openapi_document(const std::vector<guarded_route>& routes,
                              const std::vector<durable::kind>& kinds, bool needs_token);
 

@@ -263,7 +263,7 @@ void when_given_up(const node_handles& tree, std::function<void(const std::strin
         return;
       // If the services were waiting for a restart, none of their supervisors was there to say it.
       for (const auto& address : addresses)
-        caf::anon_send(address, proxy_target{.escalation = cause.text});
+        post(address, proxy_target{.escalation = cause.text});
       told(cause.text);
     });
 }

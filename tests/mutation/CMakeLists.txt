@@ -58,7 +58,7 @@ troupe_mutation(answer_before_commit SOURCE actors/durable/shard/shard.cpp
   FIND "if (is_in_memory)" REPLACE "if (is_in_memory || is_change)"
   SCENARIO durable-crashes CHECK linearizable SEEDS 20)
 troupe_mutation(message_before_commit SOURCE actors/durable/shard/shard.cpp
-  FIND "hold(std::move(messages));" REPLACE "effects_.push(std::move(messages));"
+  FIND "hold(std::move(messages));" REPLACE "effects_.emplace_back(std::move(messages));"
   SCENARIO durable-crashes CHECK exactly-once SEEDS 50)
 troupe_mutation(epoch_unchecked SOURCE actors/durable/store/local_store.cpp
   FIND "is_current(lease_of(each.shard), each.epoch)" REPLACE "true"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The contract of the stores of durable actors, and what only the embedded one does.
 #include "actors/durable/store/embedded_store.hpp"
+#include "actors/durable/store/journal.hpp"
 #include "actors/durable/store/memory_store.hpp"
 #include "tools/lab/services/durable/actor_database.hpp"
 #include "tools/process/child_process.hpp"
@@ -47,6 +48,19 @@ struct store_scene {
   void reopen(const std::filesystem::path& at) {
     store = nullptr;
     store = open_embedded_store(at, clock).value();
+  }
+  /// Goes on with the files as kill -9 would leave them.
+  void kill() {
+    const auto left = folder.string() + "-killed";
+    std::filesystem::copy(folder, left);
+    store = nullptr;
+    folder = left;
+  }
+  void damage(const std::string& name, std::string_view text) const {
+    std::fstream file{folder / name, std::ios::in | std::ios::out | std::ios::binary};
+    const std::string content{std::istreambuf_iterator<char>{file}, {}};
+    REQUIRE(content.find(text) != std::string::npos);
+    file.seekp(static_cast<std::streamoff>(content.find(text))).put('!').flush();
   }
   std::string refusal() {
     store = nullptr;
@@ -141,10 +155,82 @@ TEST_CASE("embedded store: the next process takes the leases at once, and it gro
   CHECK((now.load("k") == large));
 }
 
+TEST_CASE("embedded store: it has what a map has, through checkpoints and kills", "[system][durable]") {
+  store_scene now;
+  random_stream rng{1};
+  std::map<std::string, std::string> model;
+  auto epoch = now.claim("a").epoch;
+  for (int round = 0; round < 600; ++round) {
+    record_changes changes;
+    for (auto left = rng.below(4); left > 0; --left) {
+      const auto key = "k" + std::to_string(rng.below(20));
+      // The large values fill the journal several times.
+      const auto value = std::to_string(round) + std::string(rng.below(4) == 0 ? 400'000 : 0, 'x');
+      changes[key] = rng.below(3) == 0 ? std::nullopt : std::optional{value};
+      changes[key] ? void(model[key] = value) : void(model.erase(key));
+    }
+    REQUIRE(now.commit(epoch, changes) == commit_outcome::done);
+    if (round % 47 == 0) {
+      now.kill();
+      now.reopen(now.folder);
+      epoch = now.claim("a").epoch;
+    }
+    const auto from = "k" + std::to_string(rng.below(20));
+    const auto page = now.store->scan(1, {from, "l", SIZE_MAX}).value();
+    REQUIRE((page.records == decltype(page.records){model.lower_bound(from), model.end()}));
+    REQUIRE((now.load(from) == (model.contains(from) ? std::optional{model[from]} : std::nullopt)));
+  }
+  CHECK(std::filesystem::file_size(now.folder / "journal") > journal::size_max / 2);
+  CHECK(std::filesystem::file_size(now.folder / "journal") <= journal::size_max);
+}
+
+TEST_CASE("embedded store: a large table gets a checkpoint before the journal is full", "[system][durable]") {
+  store_scene now;
+  const auto epoch = now.claim("a").epoch;
+  const auto fill = [&](std::size_t count, std::size_t size) {
+    record_changes changes;
+    for (std::size_t i = 0; i < count; ++i)
+      changes[std::to_string(i)] = std::string(size, 'x');
+    REQUIRE(now.commit(epoch, std::move(changes)) == commit_outcome::done);
+  };
+  fill(20'000, 1'000);
+  fill(GENERATE(4'095U, 4'096U), 1);
+  const bool is_at_limit = now.load("4095") == "x";
+  REQUIRE(now.commit(epoch, {{"k", "the needle"}}) == commit_outcome::done);
+  const auto table = store::read_file(now.folder / "data.mdb", SIZE_MAX).value();
+  CHECK((as_text(table).find("the needle") != std::string_view::npos) == is_at_limit);
+}
+
+TEST_CASE("embedded store: only the last entry of the journal may be torn", "[system][durable]") {
+  store_scene now;
+  const auto epoch = now.claim("a").epoch;
+  REQUIRE(now.commit(epoch, {{"a", "first"}}) == commit_outcome::done);
+  REQUIRE(now.commit(epoch, {{"a", "second"}, {"b", "last"}}) == commit_outcome::done);
+  now.kill();
+  SECTION("a torn commit is gone as a whole, and the next one takes its place") {
+    now.damage("journal", "last");
+    now.reopen(now.folder);
+    CHECK(now.load("a") == "first");
+    CHECK_FALSE(now.load("b"));
+    REQUIRE(now.commit(now.claim("b").epoch, {{"c", "next"}}) == commit_outcome::done);
+    now.kill();
+    now.reopen(now.folder);
+    CHECK(now.load("c") == "next");
+  }
+  SECTION("damage before it") {
+    now.damage("journal", "first");
+    CHECK(now.refusal().find("journal that is damaged") != std::string::npos);
+  }
+  SECTION("no journal") {
+    std::filesystem::remove(now.folder / "journal");
+    CHECK(now.refusal().find("journal that is missing") != std::string::npos);
+  }
+}
+
 TEST_CASE("embedded store: a copy opens, and replaces nothing", "[system][durable]") {
   store_scene now;
   REQUIRE(now.commit(now.claim("a").epoch, {{"k", "kept"}}) == commit_outcome::done);
-  now.store = nullptr;
+  GENERATE(false, true) ? now.kill() : now.store.reset();
   CHECK(copy_embedded_store(now.folder, now.data.path() + "/copy/"));
   CHECK_FALSE(copy_embedded_store(now.folder, now.data.path() + "/copy"));
   CHECK_FALSE(copy_embedded_store(now.data.path() + "/nothing", now.data.path() + "/other"));
@@ -154,13 +240,16 @@ TEST_CASE("embedded store: a copy opens, and replaces nothing", "[system][durabl
 
 TEST_CASE("embedded store: its file may lack free pages at its end", "[system][durable]") {
   store_scene now;
-  const auto epoch = now.claim("a").epoch;
+  const auto checkpoint = [&](const std::string& value) {
+    REQUIRE(now.commit(now.claim("a").epoch, {{"k", value}}) == commit_outcome::done);
+    now.reopen(now.folder);
+  };
   const auto rewrite = [&] {
     for (int i = 0; i < 10; ++i) // so that LMDB has free pages at the front, and uses them
-      REQUIRE(now.commit(epoch, {{"k", "kept"}}) == commit_outcome::done);
+      checkpoint("kept");
   };
   rewrite();
-  REQUIRE(now.commit(epoch, {{"k", std::string(1U << 20U, 'x')}}) == commit_outcome::done);
+  checkpoint(std::string(1U << 20U, 'x'));
   rewrite();
   now.store = nullptr;
   const auto file = now.folder / "data.mdb";
@@ -175,9 +264,7 @@ TEST_CASE("embedded store: damage is found", "[system][durable]") {
   now.store = nullptr;
   const auto file = now.folder / "data.mdb";
   SECTION("a changed value") {
-    std::fstream data{file, std::ios::in | std::ios::out | std::ios::binary};
-    const std::string content{std::istreambuf_iterator<char>{data}, {}};
-    data.seekp(static_cast<std::streamoff>(content.find("needle"))).put('N').flush();
+    now.damage("data.mdb", "needle");
     now.reopen(now.folder);
     CHECK(now.load("k") == "");
     CHECK(now.load("good") == "whole");

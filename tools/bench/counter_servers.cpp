@@ -30,7 +30,7 @@ counter_server start_rival(const char* name, const std::string& folder) {
 } // namespace
 
 const counter_system troupe_counters{
-  "troupe", "embedded", 10'000, [](const std::string& folder) {
+  "troupe", "embedded", SIZE_MAX, [](const std::string& folder) {
     return started({own_path(), "bench", "durable-node", folder},
                    {.prefix = "/api/v1/durable/counter/", .add = "/Add", .get = "/Get"});
   }};

@@ -102,7 +102,7 @@ void add_durable_bench(CLI::App& bench, std::function<int()>& chosen) {
   command->add_option("--seconds", options->seconds, "time of each run")
     ->check(CLI::Range(0.1, 60.0))
     ->capture_default_str();
-  command->add_option("--keys", options->keys, "actors in the runs with many; over HTTP at most 10,000")
+  command->add_option("--keys", options->keys, "actors in the runs with many; rivals get at most 10,000")
     ->check(CLI::Range(1, 100'000'000))
     ->capture_default_str();
   command->callback([&chosen, options] { chosen = [options] { return run_bench_durable(*options); }; });

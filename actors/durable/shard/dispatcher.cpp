@@ -74,14 +74,19 @@ void dispatcher::drop_memory_actors(time_point unused_since) {
 dispatcher::call_result dispatcher::take_turn(shard_data& data, const letter& message, bool is_call,
                                               time_point now) {
   const auto key = actor_key(message.to);
-  const bool in_memory = is_in_memory(message.to);
-  if (in_memory && memory_actors_.size() >= shard_memory_actors_max && !memory_actors_.contains(key))
+  const auto* const of = find_kind(*kinds_, message.to.kind);
+  const bool in_memory = of != nullptr && !of->is_stored();
+  auto resident = in_memory ? memory_actors_.find(hashed_key(key)) : memory_actors_.end();
+  const bool is_new_resident = in_memory && resident == memory_actors_.end();
+  if (is_new_resident && memory_actors_.size() >= shard_memory_actors_max)
     return {call_failed(call_errc::overloaded,
                         "there are too many actors in memory: try again when some are idle")};
   // The turn of an actor in memory cannot be undone, so it must not begin.
   if (is_call && in_memory && std::max(data.head()->messages, data.head()->tasks) >= backlog_max)
     return {call_failed(call_errc::overloaded, backlog_text)};
-  auto& entry = in_memory ? memory_actors_[key] : *data.actor(key, now);
+  if (is_new_resident)
+    resident = memory_actors_.emplace(hashed_key(key), shard_data::actor_entry{}).first;
+  auto& entry = in_memory ? resident->second : *data.actor(key, now);
   entry.used = now;
   if (entry.is_damaged)
     return {call_failed(call_errc::failed, damaged_state_text)};
@@ -99,7 +104,7 @@ dispatcher::call_result dispatcher::take_turn(shard_data& data, const letter& me
     entry.record.object = nullptr;
   if (in_memory) // it has no timers, and no record
     std::erase_if(result->orders, [](const auto& order) { return order.role == letter_role::cancel_timer; });
-  data.apply(key, entry, find_kind(*kinds_, message.to.kind)->version, *result);
+  data.apply(key, entry, of->version, *result);
   return {std::move(result->answer), is_change, result->trace};
 }
 
@@ -123,8 +128,9 @@ dispatcher::call_result dispatcher::answer(shard_data& data, const attempt& call
     return answer_once(data, call, has_room, now);
   if (request.asks == action::handle)
     return take_turn(data, request.message, true, now);
-  if (request.asks == action::forget)
-    memory_actors_.erase(actor_key(request.message.to));
+  if (const auto found = memory_actors_.find(hashed_key(actor_key(request.message.to)));
+      found != memory_actors_.end() && request.asks == action::forget)
+    memory_actors_.erase(found);
   return {encode(state_record{})};
 }
 

@@ -55,7 +55,7 @@ private:
   const std::vector<kind>* kinds_;
   turn_host* host_;
   turn_runner runner_;
-  std::unordered_map<std::string, shard_data::actor_entry> memory_actors_;
+  record_map<shard_data::actor_entry> memory_actors_;
   std::vector<note> notes_;
 };
 

@@ -21,6 +21,17 @@ attempt_ended failed_attempt(const attempt& call, call_errc code, std::string te
 
 } // namespace
 
+std::optional<shard::effect> shard::poll() {
+  constexpr std::size_t kept_effects_max = 64;
+  if (polled_ < effects_.size())
+    return std::move(effects_[polled_++]);
+  polled_ = 0;
+  effects_.clear();
+  if (effects_.capacity() > kept_effects_max)
+    effects_.shrink_to_fit();
+  return std::nullopt;
+}
+
 // ---- leases
 
 void shard::handle(const lease_granted& granted, time_point now) {
@@ -54,7 +65,7 @@ void shard::forget_tenure(bool is_disk_full) {
   for (auto* effects : {&tenure_.committing, &tenure_.held})
     for (auto& [waiting, is_change] : *effects)
       if (const auto* ended = std::get_if<attempt_ended>(&waiting)) {
-        effects_.push(
+        effects_.emplace_back(
           is_disk_full && is_change
             ? attempt_ended{ended->number, unexpected(call_error{call_errc::no_space, "the disk is full"})}
             : attempt_ended{ended->number, std::nullopt});
@@ -151,18 +162,19 @@ void shard::handle(const job_ended& ended, time_point now) {
     // Only a new epoch settles an unknown commit, which could otherwise be written after the next load.
     forget_tenure(false);
     epoch_ = 0;
-    return effects_.push(lease_wanted{options_.id});
+    effects_.emplace_back(lease_wanted{options_.id});
+    return;
   }
   for (auto& committed : tenure_.committing)
-    effects_.push(std::move(committed.waiting));
+    effects_.emplace_back(std::move(committed.waiting));
   tenure_.committing.clear();
   std::erase_if(tenure_.task_results, [&](const auto& result) { return result.first <= ended.number; });
   const bool was_damaged = tenure_.data.is_head_damaged();
   for (const auto& key : tenure_.data.take_result(ended.result))
-    effects_.push(
+    effects_.emplace_back(
       note{note::level::error, "a stored message, timer or task is damaged: " + to_hex(as_bytes(key))});
   if (tenure_.data.is_head_damaged() && !was_damaged)
-    effects_.push(note{note::level::error, "the head of this shard is damaged: restore a backup"});
+    effects_.emplace_back(note{note::level::error, "the head of this shard is damaged: restore a backup"});
   leave_floor_if(tenure_.suspect_steps.committed(ended.number));
   advance(now);
   tenure_.data.limit_memory(options_.loaded_max);
@@ -194,11 +206,12 @@ void shard::advance(time_point now) {
 /// Returns false if the call has to wait.
 bool shard::try_call(const attempt& call, time_point now) {
   if (now >= call.deadline) {
-    effects_.push(failed_attempt(call, call_errc::timed_out, "no answer came in time"));
+    effects_.emplace_back(failed_attempt(call, call_errc::timed_out, "no answer came in time"));
     return true;
   }
   if (epoch_ != 0 && tenure_.data.is_head_damaged()) {
-    effects_.push(failed_attempt(call, call_errc::unavailable, "the store is damaged: restore a backup"));
+    effects_.emplace_back(
+      failed_attempt(call, call_errc::unavailable, "the store is damaged: restore a backup"));
     return true;
   }
   const bool is_in_memory = dispatcher_.is_in_memory(call.request->message.to);
@@ -208,7 +221,7 @@ bool shard::try_call(const attempt& call, time_point now) {
   auto [outcome, is_change, trace] = dispatcher_.answer(tenure_.data, call, now >= full_until_, now);
   attempt_ended answer{call.number, std::move(outcome), trace};
   if (is_in_memory)
-    effects_.push(std::move(answer));
+    effects_.emplace_back(std::move(answer));
   else
     hold(std::move(answer), is_change);
   return true;
@@ -243,7 +256,7 @@ bool shard::try_letter(const stored_letter& stored, time_point now) {
 bool shard::may_handle_suspect(const stored_letter& stored) {
   const auto need = tenure_.suspect_steps.before_turn(jobs_ + 1);
   if (need == quarantine::need::ask_for_floor)
-    effects_.push(floor_wanted{options_.id, true});
+    effects_.emplace_back(floor_wanted{options_.id, true});
   else if (need == quarantine::need::record_try)
     quarantine::record_try(tenure_.data.change_head(), stored.id, options_.session);
   return need == quarantine::need::nothing;
@@ -251,7 +264,7 @@ bool shard::may_handle_suspect(const stored_letter& stored) {
 
 void shard::leave_floor_if(bool is_due) {
   if (is_due)
-    effects_.push(floor_wanted{options_.id, false});
+    effects_.emplace_back(floor_wanted{options_.id, false});
 }
 
 void shard::take_due_letters(time_point now) {
@@ -302,7 +315,7 @@ void shard::send_job() {
   job.commit.epoch = epoch_;
   tenure_.has_job = true;
   tenure_.committing.swap(tenure_.held);
-  effects_.push(job_sent{++jobs_, std::move(job)});
+  effects_.emplace_back(job_sent{++jobs_, std::move(job)});
 }
 
 /// While a job is at the store, its end serves as the alarm.
@@ -330,7 +343,7 @@ void shard::set_alarm(time_point now) {
   const auto at = std::max(now + std::max<duration>(wait, std::chrono::milliseconds{1}), full_until_);
   if (!alarm_ || at < *alarm_) {
     alarm_ = at;
-    effects_.push(arm{alarm_timer, at - now});
+    effects_.emplace_back(arm{alarm_timer, at - now});
   }
 }
 
@@ -348,7 +361,7 @@ std::vector<busy_actor> shard::busiest(std::size_t count) const {
   for (const auto* actors : {&tenure_.data.actors().entries(), &dispatcher_.memory_actors()})
     for (const auto& [key, entry] : *actors)
       if (entry.record.turns > 0)
-        ranked.emplace_back(entry.record.turns, &key);
+        ranked.emplace_back(entry.record.turns, &std::get<std::string>(key));
   const auto end = ranked.begin() + static_cast<std::ptrdiff_t>(std::min(count, ranked.size()));
   std::ranges::partial_sort(ranked, end, std::greater{}, [](const auto& each) { return each.first; });
   std::vector<busy_actor> busy;

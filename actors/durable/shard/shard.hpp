@@ -53,7 +53,7 @@ public:
   void handle(const lease_renewed& renewed, time_point now);
   void handle(floor_given, time_point now);
   void expire(timer_id, time_point now);
-  std::optional<effect> poll() { return effects_.poll(); }
+  std::optional<effect> poll();
   shard_status snapshot() const;
   /// The loaded actors with the most turns, in descending order.
   std::vector<busy_actor> busiest(std::size_t count) const;
@@ -106,7 +106,8 @@ private:
   shard_options options_;
   turn_host* host_;
   dispatcher dispatcher_;
-  effect_queue<effect> effects_;
+  std::vector<effect> effects_; // unlike effect_queue, it keeps its memory between batches
+  std::size_t polled_ = 0;
   fifo<std::variant<attempt, stored_letter>> inbox_;
   tenure tenure_;
   // Results of tasks that a full disk has refused. Without them, the tasks would run again and again.

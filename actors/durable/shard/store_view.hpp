@@ -6,11 +6,13 @@
 #pragma once
 
 #include "actors/durable/records.hpp"
+#include "messages/coding/crc32c.hpp"
+#include "messages/types/assert.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <memory>
-#include <unordered_map>
+#include <tuple>
 
 namespace troupe::durable {
 
@@ -24,6 +26,13 @@ struct job_result {
   std::vector<std::pair<std::string, std::optional<std::string>>> loaded = {};
   std::vector<std::pair<std::string, record_page>> pages = {}; ///< with the keys at which they begin
 };
+
+/// A map by the key of a record. It is ordered by a hash first, so a lookup reads only one key's text.
+template <class Value>
+using record_map = std::map<std::tuple<std::uint32_t, std::string>, Value, std::less<>>;
+inline std::tuple<std::uint32_t, std::string_view> hashed_key(std::string_view key) {
+  return {crc32c(as_bytes(key)), key};
+}
 
 /// Records that are loaded when they are needed, and written with the next job.
 template <class Record>
@@ -40,14 +49,16 @@ public:
 
   /// Returns null until the record is loaded. One that does not exist is loaded as an empty one.
   entry* find(const std::string& key, store_job& next, time_point now) {
-    const auto [at, is_new] = entries_.try_emplace(key);
-    if (is_new)
+    auto at = entries_.find(hashed_key(key));
+    if (at == entries_.end()) {
+      at = entries_.emplace(hashed_key(key), entry{}).first;
       next.loads.push_back(key);
+    }
     at->second.used = now;
     return at->second.is_loaded ? &at->second : nullptr;
   }
   void take_loaded(const std::string& key, const std::optional<std::string>& value) {
-    auto& found = entries_.at(key);
+    auto& found = known(key);
     auto record = value ? decode<typename Record::stored>(*value) : typename Record::stored{};
     found.is_loaded = true;
     found.is_damaged = !record;
@@ -62,7 +73,7 @@ public:
   bool has_changes() const { return !dirty_.empty(); }
   void write(record_changes& changes) {
     for (auto& key : dirty_) {
-      auto& changed = entries_.at(key);
+      auto& changed = known(key);
       auto value = changed.record.empty() ? std::nullopt : std::optional{encode(changed.record)};
       changed.is_dirty = false;
       resize(changed, value ? value->size() : 0);
@@ -96,14 +107,19 @@ public:
     }
   }
 
-  const std::unordered_map<std::string, entry>& entries() const { return entries_; }
+  const record_map<entry>& entries() const { return entries_; }
 
 private:
+  entry& known(std::string_view key) {
+    const auto found = entries_.find(hashed_key(key));
+    TROUPE_ASSERT(found != entries_.end());
+    return found->second;
+  }
   void resize(entry& changed, std::size_t size) {
     bytes_ = bytes_ - std::exchange(changed.size, size) + size;
   }
 
-  std::unordered_map<std::string, entry> entries_;
+  record_map<entry> entries_;
   std::vector<std::string> dirty_;
   std::size_t bytes_ = 0;
 };

@@ -28,8 +28,8 @@ constexpr auto store_data_file = lmdb_table::file_name;
 constexpr auto store_journal_file = "journal";
 /// The record with the salt of the last checkpoint, in the shard 65,533.
 constexpr std::string_view salt_key = "\xff\xfdsalt";
-/// A checkpoint may need a page of memory for each record.
-constexpr std::size_t recent_records_max = 16'384;
+/// A checkpoint holds each page that it changes in memory, and commits wait until all are written.
+constexpr std::size_t checkpoint_pages_max = 4'096;
 
 bool is_on_network(const fs::path& folder) {
   // NFS, SMB, SMB 2, CIFS, Ceph, 9P, AFS and Lustre.
@@ -131,8 +131,8 @@ private:
       return settled;
     journal::entry entry;
     for_each_change(commits, [&](const std::string& key, const auto& value) { entry.add(key, value); });
-    const bool is_logged =
-      recent_.size() < recent_records_max && !needs_checkpoint_ && journal_.append(entry);
+    const bool has_room = std::min(recent_.size(), table_.pages()) < checkpoint_pages_max;
+    const bool is_logged = has_room && !needs_checkpoint_ && journal_.append(entry);
     record_changes unlogged;
     for_each_change(commits, [&](std::string key, const auto& value) {
       (is_logged ? recent_ : unlogged).insert_or_assign(std::move(key), value);

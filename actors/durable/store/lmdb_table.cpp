@@ -169,6 +169,8 @@ int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_d
   int failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
   if (failed == 0)
     failed = work(begun, table);
+  if (MDB_stat about{}; failed == 0 && ::mdb_stat(begun, table, &about) == 0)
+    pages_ = about.ms_leaf_pages;
   return failed != 0 || flags == MDB_RDONLY ? failed : ::mdb_txn_commit(transaction.release());
 }
 

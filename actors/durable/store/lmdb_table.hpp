@@ -27,6 +27,8 @@ public:
   static int copy(const std::filesystem::path& folder, const std::filesystem::path& to_folder);
   static std::string error_text(int code);
 
+  /// How many pages have records.
+  std::size_t pages() const { return pages_; }
   /// Visits the records from this key on.
   actor_store::result<> walk(std::string_view from, const visitor& visit);
   /// Makes the changes in this order, durably, and all or none. Only after no_space is it certain that it
@@ -45,6 +47,7 @@ private:
 
   std::filesystem::path folder_;
   environment environment_; // null after an error, until it is needed
+  std::size_t pages_ = 0;   // as of the last transaction
 };
 
 } // namespace troupe::durable

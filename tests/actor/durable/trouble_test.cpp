@@ -177,6 +177,38 @@ TEST_CASE("durable: callers learn when the store does not answer, and when the s
   }
 }
 
+TEST_CASE("durable: a shard that takes no messages does not hold up those for others", "[actor][durable]") {
+  scene now{3};
+  const auto key_in = [](shard_id shard) {
+    std::string key = "k";
+    while (shard_of({"counter", key}, 3) != shard)
+      key += 'k';
+    return key;
+  };
+  std::vector<std::int64_t> sums;
+  scripts["got"] = [&](NoteT& state, turn&) { sums.push_back(state.number); };
+  scripts["send"] = [&](NoteT&, turn& current) {
+    for (std::int64_t i = 0; i < 999; ++i) // more than the window holds
+      current.send<counter_actor>(key_in(1), NoteT{"got", i});
+    current.send<counter_actor>(key_in(2), NoteT{"", 7});
+  };
+  const std::string head{'\0', '\1', head_prefix};
+  now.store->table[head] = "";
+  now.restart();
+  now.ask(key_in(0), NoteT{"send", 0});
+  now.on.pass(5s);
+  CHECK(now.number(key_in(2)) == 7);
+  CHECK(sums.empty());
+
+  now.store->table.erase(head);
+  post(now.service().keeper, lease_wanted{1}); // so that only this shard loads again
+  now.on.pass(5s);
+  REQUIRE(sums.size() == 999);
+  for (std::int64_t i = 0; i < 999; ++i)
+    REQUIRE(sums[static_cast<std::size_t>(i)] == i * (i + 1) / 2);
+  CHECK(now.records(outbox_prefix).empty());
+}
+
 TEST_CASE("durable: a damaged state fails only its own actor, until that is deleted", "[actor][durable]") {
   scene now{1};
   scripts["later"] = [](NoteT&, turn& current) { current.set_timer("t", 1min, NoteT{"", 100}); };

@@ -15,9 +15,9 @@ class actor_database : public std::enable_shared_from_this<actor_database> {
 public:
   explicit actor_database(std::shared_ptr<const node_clock> clock) : records_(std::move(clock)) {}
 
-  /// The store as one life of a node sees it; for any thread. The faults of the node's disk strike it: it is
-  /// full, or does not answer, or loses its answers. So does a share of `lost_per_million` of the answers at
-  /// other times.
+  /// Returns a connection for one run of a node; any thread may use it. While the node's disk has a fault,
+  /// the store is full, does not answer, or loses its answers. At other times it loses `lost_per_million` of
+  /// a million answers.
   std::shared_ptr<durable::actor_store> connect(std::shared_ptr<disk> faults, std::uint32_t lost_per_million,
                                                 random_stream rng);
 
