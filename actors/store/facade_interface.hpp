@@ -70,29 +70,6 @@ void check_store(const Service& service, const check_report& so_far,
   });
 }
 
-/// Pieces of a body, in order. An error or an empty piece can only be the last one.
-using body_pieces = std::vector<expected<std::string, explained>>;
-
-/// Reads several pieces on the body's own thread, as waking an actor for each would take longer than storing
-/// it. It stops early when the upload has ended, and does not keep the body alive while it waits.
-inline void gather_pieces(const std::shared_ptr<http_body>& body, std::weak_ptr<const void> ticket,
-                          std::shared_ptr<body_pieces> pieces,
-                          reply_promise<expected<body_pieces, explained>> done) {
-  constexpr std::size_t pieces_max = 16;
-  constexpr std::size_t bytes_max = 1U << 20U;
-  body->next([=, weak = std::weak_ptr{body}](expected<std::string, explained> piece) {
-    const bool is_last = !piece || piece->empty();
-    pieces->push_back(std::move(piece));
-    std::size_t size = 0;
-    for (const auto& each : *pieces)
-      size += each ? each->size() : 0;
-    const auto source = ticket.expired() ? nullptr : weak.lock();
-    if (is_last || !source || pieces->size() == pieces_max || size >= bytes_max)
-      return done(std::move(*pieces));
-    gather_pieces(source, ticket, pieces, done);
-  });
-}
-
 /// Reads a body, and sends orders to a store for its pieces. The store undoes an upload that is abandoned
 /// before it is finished (upload_table.hpp).
 /// Derived classes cut the body. After start(), only the actor `on` uses the object. `Problem` has a status
@@ -144,19 +121,16 @@ protected:
     is_paused_ = orders_ >= orders_max;
     if (is_paused_ || !ticket_)
       return;
-    const auto came = [this, self = this->shared_from_this()](expected<body_pieces, explained> pieces) {
-      for (const auto& piece : pieces ? *std::move(pieces) : body_pieces{unexpected(pieces.error())}) {
-        if (!ticket_)
-          return;
-        if (!piece)
-          return end(unexpected(unreadable(piece.error())));
-        take(as_bytes(*piece));
-        if (piece->empty())
-          return;
-      }
-      read();
+    const auto came = [this, self = this->shared_from_this()](expected<std::string, explained> piece) {
+      if (!ticket_)
+        return;
+      if (!piece)
+        return end(unexpected(unreadable(piece.error())));
+      take(as_bytes(*piece));
+      if (!piece->empty())
+        read();
     };
-    gather_pieces(body_, ticket_, std::make_shared<body_pieces>(), {on_, came});
+    body_->next(reply_promise<expected<std::string, explained>>{on_, came});
   }
   void end(outcome result) {
     ticket_ = nullptr; // first, so that the user's next order finds the upload undone

@@ -103,7 +103,8 @@ void http_answer::write(std::string head, std::string body, std::string_view tai
                                              boost::asio::const_buffer{tail.data(), tail.size()}}};
   written_ = then;
   writing_ = true;
-  // Most answers fit into the socket's buffer, and need no timer. write_rest() meets an error again.
+  // Most answers fit into the socket's buffer, and need no timer. An error is left to write_rest(), which
+  // gets it, too.
   boost::system::error_code ignored;
   rest_.consume(socket_->write_some(rest_, ignored));
   if (boost::beast::buffer_bytes(rest_) > 0)

@@ -27,6 +27,8 @@ constexpr std::chrono::hours any_time{24 * 365}; // for steps that something els
 constexpr std::size_t piece_bytes = 65'536;      // of a body
 constexpr std::uint64_t discarded_bytes_max = 65'536; // of a body that the handler did not want
 constexpr int unsent_bytes_max = 131'072;             // in the socket's buffer
+// An upload gets what has arrived in larger pieces, as waking its actor costs more than storing a small one.
+constexpr std::size_t upload_piece_bytes = 8 * piece_bytes;
 
 std::string_view view(beast::string_view text) {
   return {text.data(), text.size()};
@@ -121,7 +123,7 @@ void http_connection::step(phase next, std::chrono::steady_clock::duration limit
     watch_deadline();
 }
 
-/// Most steps move the deadline back. Then the timer stays as it is, and is set again when it has run out.
+/// Most steps postpone the deadline. The timer then stays as it is, and is set again when it fires too early.
 void http_connection::watch_deadline() {
   is_timer_set_ = true;
   timer_.expires_at(deadline_);
@@ -262,12 +264,13 @@ void http_connection::read_piece(std::uint64_t number, take_piece take) {
   read_some();
 }
 
-void http_connection::read_some() {
+void http_connection::read_some(std::size_t filled) {
   reading_ = true;
-  piece_.resize(
-    std::min<std::uint64_t>(piece_bytes, parser_->content_length_remaining().value_or(piece_bytes)));
-  buffer_.reserve(piece_.size()); // otherwise Beast reads small pieces
-  parser_->get().body() = {piece_.data(), piece_.size(), true};
+  const auto room =
+    std::min<std::uint64_t>(piece_bytes, parser_->content_length_remaining().value_or(piece_bytes));
+  piece_.resize(filled + room);
+  buffer_.reserve(room); // otherwise Beast reads small pieces
+  parser_->get().body() = {piece_.data() + filled, room, true};
   http::async_read_some(socket_, buffer_, *parser_,
                         done([this](error_code failed, std::size_t) { piece_read(failed); }));
 }
@@ -292,6 +295,12 @@ void http_connection::piece_read(error_code failed) {
     return read_some();
   if (piece_.size() > body_left_)
     return refuse(413, "the request's body is too large");
+  if (error_code ignored; piece_time_ == any_time && !parser_->is_done() &&
+                          piece_.size() + piece_bytes <= upload_piece_bytes &&
+                          socket_.available(ignored) >= piece_bytes / 4) {
+    piece_.reserve(upload_piece_bytes);
+    return read_some(piece_.size());
+  }
   body_left_ -= piece_.size();
   body_time_left_ -= std::chrono::steady_clock::now() - asked_at_;
   step(phase::answering, piece_time_);

@@ -60,7 +60,8 @@ private:
   void read_header();
   void header_read();
   void call_handler(bool with_body);
-  void read_some();
+  /// Keeps the first `filled` bytes of the piece.
+  void read_some(std::size_t filled = 0);
   void piece_read(error_code failed);
   void give_piece(expected<std::string, explained> piece);
 
