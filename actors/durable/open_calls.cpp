@@ -50,17 +50,23 @@ std::size_t open_calls::waiting_bytes() const {
   return sum;
 }
 
-bool open_calls::offer(lane& to, std::uint64_t number, const open_call& call) const {
-  to.untaken.push_back({call.request, session_, number, to.calls.begin()->first, call.deadline});
-  return to.untaken.size() == 1;
-}
-
-void open_calls::take(shard_id shard, std::uint64_t run, std::vector<attempt>& calls) {
-  calls.clear();
+bool open_calls::take(shard_id shard, std::uint64_t run, std::size_t count, std::vector<attempt>& calls) {
   auto& from = lanes_.at(shard);
   const std::scoped_lock lock{from.guard};
-  if (run == from.run)
-    calls.swap(from.untaken);
+  if (run != from.run)
+    return false;
+  const auto add = [&](std::uint64_t number, const open_call& call) {
+    calls.push_back({call.request, session_, number, from.calls.begin()->first, call.deadline});
+  };
+  for (; count > 0 && !from.to_repeat.empty(); --count)
+    if (const auto found = from.calls.find(from.to_repeat.extract(from.to_repeat.begin()).value());
+        found != from.calls.end())
+      add(found->first, found->second);
+  for (auto next = from.calls.upper_bound(from.last_taken); count > 0 && next != from.calls.end();
+       --count, ++next)
+    add(from.last_taken = next->first, next->second);
+  from.is_woken = count == 0 && (!from.to_repeat.empty() || from.last_taken < from.last_number);
+  return from.is_woken;
 }
 
 expected<void, call_error> open_calls::start(shard_id shard, call_request&& request, time_point now,
@@ -73,9 +79,9 @@ expected<void, call_error> open_calls::start(shard_id shard, call_request&& requ
     return unexpected(closed_error());
   if (to.calls.size() >= shard_calls_max || !reserve(to, size))
     return unexpected(call_error{call_errc::overloaded, "too many calls wait: try again later"});
-  const auto added = to.calls.emplace_hint(to.calls.end(), ++to.last_number,
-                                           open_call{std::move(shared), now, now + timeout, std::move(done)});
-  const bool is_first = offer(to, added->first, added->second);
+  to.calls.emplace_hint(to.calls.end(), ++to.last_number,
+                        open_call{std::move(shared), now, now + timeout, std::move(done)});
+  const bool is_first = !std::exchange(to.is_woken, true);
   lock.unlock();
   if (is_first)
     out_.wake_shard(shard);
@@ -96,7 +102,8 @@ void open_calls::end(shard_id shard, attempt_ended ended) {
   if (found == to.calls.end())
     return;
   if (!ended.outcome && found->second.done) {
-    const bool is_first = offer(to, found->first, found->second);
+    to.to_repeat.insert(ended.number);
+    const bool is_first = !std::exchange(to.is_woken, true);
     lock.unlock();
     return is_first ? out_.wake_shard(shard) : void();
   }
@@ -117,9 +124,8 @@ std::uint64_t open_calls::begin_run(shard_id shard) {
       release(to, memory_of(*call.request));
     return !call.done;
   });
-  to.untaken.clear();
-  for (const auto& [number, call] : to.calls)
-    offer(to, number, call);
+  to.to_repeat.clear();
+  to.last_taken = 0;
   return ++to.run;
 }
 

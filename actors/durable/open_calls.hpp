@@ -9,6 +9,7 @@
 #include <atomic>
 #include <functional>
 #include <mutex>
+#include <set>
 
 namespace troupe::durable {
 
@@ -28,8 +29,9 @@ public:
   /// After an error, the call was not made, and `done` is as it was.
   expected<void, call_error> start(shard_id shard, call_request&& request, time_point now, duration timeout,
                                    callback& done);
-  /// Replaces `calls` with those that the shard has not taken yet. An earlier run of its actor gets none.
-  void take(shard_id shard, std::uint64_t run, std::vector<attempt>& calls);
+  /// Adds up to `count` calls that the shard has not taken yet. Returns whether there are more; then it is
+  /// not woken for them. An earlier run of its actor gets none.
+  bool take(shard_id shard, std::uint64_t run, std::size_t count, std::vector<attempt>& calls);
   void end(shard_id shard, attempt_ended ended);
   /// The shard's actor has started, and must take all open calls. Returns the number of this run.
   std::uint64_t begin_run(shard_id shard);
@@ -53,17 +55,17 @@ private:
   struct alignas(64) lane { // in a cache line of its own
     mutable std::mutex guard;
     std::map<std::uint64_t, open_call> calls;
-    std::vector<attempt> untaken;
+    std::set<std::uint64_t> to_repeat;
+    std::uint64_t last_taken = 0;
+    bool is_woken = false; ///< the shard will call take()
     std::size_t bytes = 0; ///< of its calls
     std::uint64_t last_number = 0;
     std::uint64_t run = 0;
   };
 
-  /// These three need the lock of the lane. The first returns false if there is no room.
+  /// These two need the lock of the lane. Returns false if there is no room.
   bool reserve(lane& of, std::size_t size);
   void release(lane& of, std::size_t size);
-  /// Returns whether the shard has to be woken.
-  bool offer(lane& to, std::uint64_t number, const open_call& call) const;
   time_point give_up(time_point now, const call_error& error);
   void lower_alarm(time_point deadline);
 

@@ -220,6 +220,8 @@ TEST_CASE("embedded store: only the last entry of the journal may be torn", "[sy
   SECTION("damage before it") {
     now.damage("journal", "first");
     CHECK(now.refusal().find("journal that is damaged") != std::string::npos);
+    CHECK(copy_embedded_store(now.folder, now.data.path() + "/copy").error().text == now.refusal());
+    CHECK_FALSE(std::filesystem::exists(now.data.path() + "/copy"));
   }
   SECTION("no journal") {
     std::filesystem::remove(now.folder / "journal");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The steps in which a shard handles a letter that may have crashed the last process (docs/protocols/
-// durable.md, "Leases"). It gets the floor, so that no other shard tries such a letter meanwhile. It commits
-// that it tries this one, handles it, commits the turn, and gives the floor back. Pure.
+// durable.md, "Leases"). It gets the floor, a lock that keeps the other shards from trying such a letter
+// meanwhile. It commits that it tries this one, handles it, commits the turn, and gives the floor back. Pure.
 #pragma once
 
 #include "actors/durable/records.hpp"

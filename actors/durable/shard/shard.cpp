@@ -262,8 +262,8 @@ bool shard::may_handle_suspect(const stored_letter& stored) {
   return need == quarantine::need::nothing;
 }
 
-void shard::leave_floor_if(bool is_due) {
-  if (is_due)
+void shard::leave_floor_if(bool is_finished) {
+  if (is_finished)
     effects_.emplace_back(floor_wanted{options_.id, false});
 }
 

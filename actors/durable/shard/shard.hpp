@@ -91,7 +91,7 @@ private:
   bool try_call(const attempt& call, time_point now);
   bool try_letter(const stored_letter& stored, time_point now);
   bool may_handle_suspect(const stored_letter& stored);
-  void leave_floor_if(bool is_due);
+  void leave_floor_if(bool is_finished);
   void take_due_letters(time_point now);
   void start_tasks();
   void end_task(task_ran ran, const letter& work);

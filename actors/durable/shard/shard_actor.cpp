@@ -13,6 +13,10 @@ namespace troupe::durable {
 namespace {
 
 constexpr std::size_t busiest_per_shard = 10;
+// The calls of a batch share one look at the clock, and their answers wait for the last one. So batches only
+// grow while handlers are quick.
+constexpr std::size_t batch_calls_max = 16;
+constexpr duration quick_batch = std::chrono::milliseconds{1};
 
 using shard_inside = with_timers<shard_handle>::extend<takes<resume>>;
 
@@ -44,9 +48,18 @@ public:
     core_->feed(std::forward<Input>(input));
   }
   void take_calls() {
-    service_->calls->take(id_, run_, calls_);
+    const bool has_more = service_->calls->take(id_, run_, batch_size_, calls_);
+    const auto begun = core_->now();
     feed(std::span{calls_});
+    batch_size_ =
+      core_->now() - begun > quick_batch ? 1 : std::min(batch_size_ + calls_.size(), batch_calls_max);
     calls_.clear();
+    if (has_more)
+      send_untraced(shard_handle{self_}, calls_waiting{});
+  }
+  void take(const lease_granted& granted) {
+    feed(granted);
+    take_calls(); // the shard's address may have dropped calls_waiting while this actor was starting
   }
   void take(const lease_renewed& renewed) {
     feed(renewed);
@@ -129,6 +142,7 @@ private:
   shard_id id_ = 0;
   std::uint64_t run_ = 0;
   std::vector<attempt> calls_; // kept for its memory
+  std::size_t batch_size_ = 1;
   std::optional<trace_step> step_;
   std::optional<shell<shard, shard_inside, std::reference_wrapper<shard_wiring>>> core_;
 };
@@ -140,7 +154,7 @@ shard_inside::behavior_type shard_actor(self_ptr<shard_inside, shard_wiring> sel
   return {[&state](calls_waiting) { state.take_calls(); },
           [&state](const transfer& messages) { state.feed(messages); },
           [&state](const receipt& received) { state.feed(received); },
-          [&state](const lease_granted& granted) { state.feed(granted); },
+          [&state](const lease_granted& granted) { state.take(granted); },
           [&state](const lease_renewed& renewed) { state.take(renewed); },
           [&state](floor_given given) { state.feed(given); },
           [&state](task_ran& ran) { state.feed(std::move(ran)); },

@@ -97,14 +97,12 @@ public:
   embedded_store(const embedded_store&) = delete;
   embedded_store& operator=(const embedded_store&) = delete;
   ~embedded_store() override {
-    if (settle_checkpoint() && !recent_.empty())
+    if (!recent_.empty())
       static_cast<void>(checkpoint({})); // if it fails, the next process reads the journal
   }
 
 private:
   result<> walk(std::string_view from, const visitor& visit) override {
-    if (const auto settled = settle_checkpoint(); !settled)
-      return settled;
     auto next = recent_.lower_bound(from);
     bool goes_on = true;
     // Visits the recent records up to this key, and returns whether it is one of them.
@@ -127,12 +125,10 @@ private:
   }
 
   result<> write(std::span<const shard_commit* const> commits) override {
-    if (const auto settled = settle_checkpoint(); !settled)
-      return settled;
     journal::entry entry;
     for_each_change(commits, [&](const std::string& key, const auto& value) { entry.add(key, value); });
     const bool has_room = std::min(recent_.size(), table_.pages()) < checkpoint_pages_max;
-    const bool is_logged = has_room && !needs_checkpoint_ && journal_.append(entry);
+    const bool is_logged = has_room && !is_in_doubt_ && journal_.append(entry);
     record_changes unlogged;
     for_each_change(commits, [&](std::string key, const auto& value) {
       (is_logged ? recent_ : unlogged).insert_or_assign(std::move(key), value);
@@ -148,44 +144,64 @@ private:
 
   /// Writes the recent changes, these further ones and a new salt to the table, in one transaction.
   result<> checkpoint(record_changes further) {
-    std::string salt(journal::salt_size, '\0');
-    if (::getrandom(salt.data(), salt.size(), 0) !=
-        std::ssize(salt)) // no user's bytes may look like an entry
-      return unexpected(store_errc::io_failed);
-    further[std::string{salt_key}] = salt;
-    const auto written = table_.write({&recent_, &further});
+    std::string salt(journal::salt_size, '\0'); // random, so that no stored data can imitate an entry
+    const bool has_salt = ::getrandom(salt.data(), salt.size(), 0) == std::ssize(salt);
+    const record_changes marker{{std::string{salt_key}, salt}};
+    const auto written =
+      has_salt ? table_.write({&recent_, &further, &marker}) : unexpected(store_errc::io_failed);
     if (written) {
-      needs_checkpoint_ = false;
-      forget_journal(std::move(salt));
+      recent_.clear();
+      journal_.restart(std::move(salt));
+      is_in_doubt_ = false;
       return {};
     }
-    is_unsettled_ = written.error() != store_errc::no_space;
-    needs_checkpoint_ = needs_checkpoint_ || is_unsettled_ || journal_.is_in_doubt();
-    return unexpected(needs_checkpoint_ ? store_errc::io_failed : store_errc::no_space);
-  }
-
-  /// A checkpoint that has failed may be in the table all the same.
-  result<> settle_checkpoint() {
-    if (!is_unsettled_)
-      return {};
-    return salt_in(table_).map([&](std::string salt) {
-      is_unsettled_ = false;
-      if (salt != journal_.salt())
-        forget_journal(std::move(salt));
-    });
-  }
-
-  void forget_journal(std::string salt) {
-    recent_.clear();
-    journal_.restart(std::move(salt));
+    if (written.error() == store_errc::no_space && !is_in_doubt_ && !journal_.is_in_doubt())
+      return written;
+    // The disk may have the changes or not. The next checkpoint makes sure that it has.
+    is_in_doubt_ = true;
+    further.merge(recent_);
+    recent_ = std::move(further);
+    return unexpected(store_errc::io_failed);
   }
 
   lmdb_table table_;
   journal journal_;
-  record_changes recent_;         // what the journal has, by the keys of the table
-  bool is_unsettled_ = false;     // it is unknown whether the table has the last checkpoint
-  bool needs_checkpoint_ = false; // after a failed sync, only a checkpoint makes certain what is on the disk
+  record_changes recent_;    // what the table lacks, by its keys
+  bool is_in_doubt_ = false; // it is unknown what the disk has, so nothing is written but a checkpoint
 };
+
+struct recovered_store {
+  lmdb_table table;
+  journal log;
+  record_changes recent;
+};
+
+/// The error completes "the durable actors in FOLDER ...".
+expected<recovered_store, std::string> recover_store(const fs::path& folder) {
+  auto table = lmdb_table::open(folder);
+  if (!table)
+    return unexpected(table.error());
+  const auto salt = salt_in(*table);
+  if (!salt)
+    return unexpected(fmt::format("cannot be read: {} (restore a backup)", describe(salt.error())));
+  record_changes recent;
+  auto log = journal::open(folder / store_journal_file, *salt, recent);
+  if (!log)
+    return unexpected("have a journal that " + log.error());
+  return recovered_store{*std::move(table), *std::move(log), std::move(recent)};
+}
+
+/// The journal goes first. If a checkpoint happens in between, the table has its entries, and a new salt that
+/// makes recovery skip them. Returns an error of LMDB.
+int copy_store_files(const fs::path& folder, const fs::path& draft) {
+  std::error_code ignored;
+  fs::remove(draft / store_journal_file, ignored);
+  const auto entries = store::read_file(folder / store_journal_file, journal::size_max);
+  if (!entries && entries.error() != ENOENT) // recovery says whether it may be missing
+    return entries.error();
+  const int failed = entries ? store::create_whole(draft / store_journal_file, *entries) : 0;
+  return failed != 0 ? failed : lmdb_table::copy(folder, draft);
+}
 
 } // namespace
 
@@ -203,18 +219,11 @@ open_embedded_store(const fs::path& folder, std::shared_ptr<const node_clock> cl
   }
   if (const auto known = check_format(folder); !known)
     return unusable(known.error());
-  auto table = lmdb_table::open(folder);
-  if (!table)
-    return unusable(table.error());
-  auto salt = salt_in(*table);
-  if (!salt)
-    return unusable(fmt::format("cannot be read: {} (restore a backup)", describe(salt.error())));
-  record_changes recent;
-  auto log = journal::open(folder / store_journal_file, *std::move(salt), recent);
-  if (!log)
-    return unusable("have a journal that " + log.error());
-  return std::make_shared<embedded_store>(*std::move(table), *std::move(log), std::move(recent),
-                                          std::move(clock));
+  auto parts = recover_store(folder);
+  if (!parts)
+    return unusable(parts.error());
+  return std::make_shared<embedded_store>(std::move(parts->table), std::move(parts->log),
+                                          std::move(parts->recent), std::move(clock));
 }
 
 expected<void, explained> copy_embedded_store(const fs::path& folder, const fs::path& copy) {
@@ -229,13 +238,21 @@ expected<void, explained> copy_embedded_store(const fs::path& folder, const fs::
     target = target.parent_path();
   if (fs::exists(fs::symlink_status(target, ignored)))
     return unexpected(explained{fmt::format("{} exists already (name a new folder)", copy.string())});
+  std::string damage;
   const int failed = create_store(target, [&](const fs::path& draft) {
-    // The journal first. If a checkpoint follows, the table has all of it and another salt, and it is
-    // ignored.
-    const auto entries = journal::read_complete_part(folder / store_journal_file);
-    const int code = entries ? store::create_whole(draft / store_journal_file, *entries) : entries.error();
-    return code != 0 ? code : lmdb_table::copy(folder, draft);
+    // A journal that is read while it is written can look damaged.
+    for (int tries = 0; tries < 3; ++tries) {
+      if (const int code = copy_store_files(folder, draft))
+        return code;
+      const auto recovered = recover_store(draft);
+      damage = recovered ? "" : recovered.error();
+      if (recovered)
+        return 0;
+    }
+    return EIO;
   });
+  if (!damage.empty())
+    return unexpected(explained{fmt::format("the durable actors in {} {}", folder.string(), damage)});
   if (failed != 0)
     return unexpected(
       explained{fmt::format("cannot write {}: {}", copy.string(), lmdb_table::error_text(failed))});

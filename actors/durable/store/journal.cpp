@@ -74,7 +74,7 @@ void journal::entry::add(std::string_view key, const std::optional<std::string>&
   append_journal_field(changes_, value ? std::string_view{*value} : std::string_view{});
 }
 
-expected<journal, std::string> journal::open(const std::filesystem::path& file, std::string salt,
+expected<journal, std::string> journal::open(const std::filesystem::path& file, const std::string& salt,
                                              record_changes& changes) {
   const auto unreadable = [](int code) {
     return unexpected(code == ENOENT ? "is missing (restore a backup)"
@@ -95,22 +95,15 @@ expected<journal, std::string> journal::open(const std::filesystem::path& file, 
     }
   if (has_later_journal_entry(rest, salt))
     return unexpected(std::string{"is damaged (restore a backup)"});
-  // The last process may have been killed between a write and its sync.
-  if (::fdatasync(opened->get()) != 0)
+  journal log{*std::move(opened), salt, content->size() - rest.size(), content->size()};
+  // The last process may have ended before its last sync. If that sync has failed, the system only syncs
+  // these pages after they are written again.
+  static_cast<void>(log.write_at(0, as_text(*content).substr(0, log.end_)));
+  if (::fdatasync(log.file_.get()) != 0)
     return unreadable(errno);
   if (const int failed = salt.empty() ? store::sync_folder(file.parent_path()) : 0)
     return unreadable(failed);
-  return journal{*std::move(opened), std::move(salt), content->size() - rest.size(), content->size()};
-}
-
-expected<bytes, int> journal::read_complete_part(const std::filesystem::path& file) {
-  return store::read_file(file, size_max).map([](bytes content) {
-    auto rest = as_text(content);
-    for (const auto salt = rest.substr(0, salt_size); take_journal_entry(rest, salt);)
-      continue;
-    content.resize(content.size() - rest.size());
-    return content;
-  });
+  return log;
 }
 
 bool journal::write_at(std::size_t offset, std::string_view data) const {

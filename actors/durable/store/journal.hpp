@@ -26,10 +26,8 @@ public:
 
   /// Reads the entries with this salt into `changes`, and makes sure that they are durable. Without a salt,
   /// the file is made if it is missing. The error completes "the journal ...".
-  static expected<journal, std::string> open(const std::filesystem::path& file, std::string salt,
+  static expected<journal, std::string> open(const std::filesystem::path& file, const std::string& salt,
                                              record_changes& changes);
-  /// The complete entries at the start of a journal that another process may be writing. The error is errno.
-  static expected<bytes, int> read_complete_part(const std::filesystem::path& file);
 
   /// Returns false if the entry is not durable, for example as the journal or the disk is full.
   bool append(const entry& commit);

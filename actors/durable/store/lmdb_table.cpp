@@ -130,6 +130,9 @@ expected<lmdb_table, std::string> lmdb_table::open(const fs::path& folder) {
     return unexpected("cannot be opened: " + error_text(opened.error()));
   if (is_cut_short(opened->get(), folder))
     return unexpected(std::string{"are damaged: data.mdb is too short (restore a backup)"});
+  // The last process may have left a commit that was taken back only in the system's cache.
+  if (const int failed = ::mdb_env_sync(opened->get(), 1))
+    return unexpected("cannot be synced: " + error_text(failed));
   return lmdb_table{folder, *std::move(opened)};
 }
 
@@ -214,8 +217,9 @@ actor_store::result<> lmdb_table::write(std::initializer_list<const record_chang
   const bool is_full =
     failed == ENOSPC || failed == EDQUOT || failed == EFBIG || (failed == EIO && !can_grow());
   environment_.reset();
-  return unexpected(is_full && before && last_transaction() == before ? store_errc::no_space
-                                                                      : store_errc::io_failed);
+  const bool is_unchanged =
+    before && last_transaction() == before && ::mdb_env_sync(environment_.get(), 1) == 0;
+  return unexpected(is_full && is_unchanged ? store_errc::no_space : store_errc::io_failed);
 }
 
 /// The number of the latest commit.

@@ -177,6 +177,21 @@ TEST_CASE("durable: callers learn when the store does not answer, and when the s
   }
 }
 
+TEST_CASE("durable: a slow handler answers the first calls, and never gets those that are late",
+          "[actor][durable]") {
+  scene now{1};
+  auto& clock = dynamic_cast<caf::scheduler::test_coordinator&>(now.on.system().scheduler()).clock();
+  scripts["slow"] = [&](NoteT&, turn&) { clock.current_time += 100ms; };
+  std::vector<std::shared_ptr<std::optional<note_outcome>>> outcomes;
+  for (int i = 0; i < 100; ++i)
+    outcomes.push_back(now.begin<memory_counter>("m", NoteT{"slow", 1}, "", 1s));
+  now.on.pass(1s);
+  const auto answered =
+    std::ranges::count_if(outcomes, [](const auto& each) { return each->value().has_value(); });
+  CHECK(answered == 10);
+  CHECK(now.ask<memory_counter>("m", NoteT{})->number == answered);
+}
+
 TEST_CASE("durable: a shard that takes no messages does not hold up those for others", "[actor][durable]") {
   scene now{3};
   const auto key_in = [](shard_id shard) {
