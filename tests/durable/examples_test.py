@@ -178,6 +178,17 @@ class Routes(Bank):
 
         eventually(deposit_descends_from_payment)
 
+    def test_only_100_calls_in_a_second_begin_a_trace(self):
+        begun = time.monotonic()
+        with contextlib.closing(http.client.HTTPConnection(self.node.api, timeout=PATIENCE_S)) as connection:
+            for _ in range(600):
+                connection.request("POST", "/api/v1/durable/account/ada/Balance")
+                expect(json.load(connection.getresponse()), {"total": 0})
+        seconds = int(time.monotonic() - begun) + 1
+        traces = self.node.get("/api/v1/trace?limit=1000&search=ada/Balance")["traces"]
+        self.assertGreaterEqual(len(traces), 100)
+        self.assertLessEqual(len(traces), 100 * seconds)
+
 
 class Commands(Bank):
     def test_call(self):

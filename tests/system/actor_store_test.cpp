@@ -194,8 +194,8 @@ TEST_CASE("embedded store: a large table gets a checkpoint before the journal is
     REQUIRE(now.commit(epoch, std::move(changes)) == commit_outcome::done);
   };
   fill(20'000, 1'000);
-  fill(GENERATE(4'095U, 4'096U), 1);
-  const bool is_at_limit = now.load("4095") == "x";
+  fill(GENERATE(2'047U, 2'048U), 1);
+  const bool is_at_limit = now.load("2047") == "x";
   REQUIRE(now.commit(epoch, {{"k", "the needle"}}) == commit_outcome::done);
   const auto table = store::read_file(now.folder / "data.mdb", SIZE_MAX).value();
   CHECK((as_text(table).find("the needle") != std::string_view::npos) == is_at_limit);

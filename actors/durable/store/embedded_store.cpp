@@ -29,7 +29,7 @@ constexpr auto store_journal_file = "journal";
 /// The record with the salt of the last checkpoint, in the shard 65,533.
 constexpr std::string_view salt_key = "\xff\xfdsalt";
 /// A checkpoint holds each page that it changes in memory, and commits wait until all are written.
-constexpr std::size_t checkpoint_pages_max = 4'096;
+constexpr std::size_t checkpoint_pages_max = 2'048;
 
 bool is_on_network(const fs::path& folder) {
   // NFS, SMB, SMB 2, CIFS, Ceph, 9P, AFS and Lustre.
