@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """examples_test.py PROGRAMS [CLASS[.TEST]]: the examples with durable actors, used over HTTP and from a shell."""
 
+import contextlib
 import itertools
 import json
 import re
@@ -180,7 +181,7 @@ class Routes(Bank):
 
     def test_only_100_calls_in_a_second_begin_a_trace(self):
         begun = time.monotonic()
-        with contextlib.closing(http.client.HTTPConnection(self.node.api, timeout=PATIENCE_S)) as connection:
+        with contextlib.closing(self.node.connect()) as connection:
             for _ in range(600):
                 connection.request("POST", "/api/v1/durable/account/ada/Balance")
                 expect(json.load(connection.getresponse()), {"total": 0})
