@@ -182,6 +182,7 @@ TEST_CASE("durable: a slow handler answers the first calls, and never gets those
   scene now{1};
   auto& clock = dynamic_cast<caf::scheduler::test_coordinator&>(now.on.system().scheduler()).clock();
   scripts["slow"] = [&](NoteT&, turn&) { clock.current_time += 100ms; };
+  now.ask<memory_counter>("m", NoteT{});
   std::vector<std::shared_ptr<std::optional<note_outcome>>> outcomes;
   for (int i = 0; i < 100; ++i)
     outcomes.push_back(now.begin<memory_counter>("m", NoteT{"slow", 1}, "", 1s));
