@@ -7,7 +7,7 @@ set(machines ${all_sources})
 list(FILTER machines EXCLUDE REGEX "(_(actor|service|console|facade|routes)\\.cpp|/runtime/shell/.*)$")
 
 add_library(troupe_machines STATIC ${machines})
-target_link_libraries(troupe_machines PUBLIC troupe_messages PRIVATE PkgConfig::troupe_lmdb Boost::json)
+target_link_libraries(troupe_machines PUBLIC troupe_messages PRIVATE PkgConfig::troupe_lmdb PkgConfig::troupe_pq Boost::json)
 add_library(troupe_actors STATIC ${shells})
 target_link_libraries(troupe_actors PUBLIC troupe_machines troupe_transport CAF::core)
 troupe_precompile(plain troupe_machines)

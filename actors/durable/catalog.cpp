@@ -5,6 +5,7 @@
 #include "actors/durable/lease_keeper.hpp"
 #include "actors/durable/limits.hpp"
 #include "actors/durable/message.hpp"
+#include "actors/durable/store/store_copy.hpp"
 #include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>
@@ -125,6 +126,12 @@ expected<void, explained> enter_kinds(const std::vector<kind>& kinds, actor_stor
     return unexpected(
       explained{fmt::format("the versions of the durable actors cannot be checked: {}", why)});
   };
+  const auto marker = store.load(catalog_shard, std::array{std::string{unfinished_copy_key}});
+  if (marker && marker->front())
+    return unexpected(
+      explained{"the store has an unfinished copy of durable actors (run `durable copy` again)"});
+  if (!marker)
+    return unusable(describe(marker.error()));
   shard_commit entries{catalog_shard};
   for (const auto& each : kinds) {
     const std::string key{each.name};

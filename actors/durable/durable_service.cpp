@@ -6,6 +6,7 @@
 #include "actors/durable/limits.hpp"
 #include "actors/durable/store/embedded_store.hpp"
 #include "actors/durable/store/memory_store.hpp"
+#include "actors/durable/store/postgres_store.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
 
 #include <fmt/format.h>
@@ -70,16 +71,20 @@ open_calls::outlets outlets_of(const worker& service) {
           }};
 }
 
-expected<std::shared_ptr<actor_store>, explained> open_store(const std::vector<kind>& kinds,
-                                                             const service_links& links,
-                                                             const stored_state& state,
-                                                             const std::string& owner) {
-  if (state.directory == nullptr)
+expected<std::shared_ptr<actor_store>, explained>
+open_store(const std::vector<kind>& kinds, const std::string& url, const service_links& links,
+           const stored_state& state, const std::string& owner) {
+  if (url.empty() && state.directory == nullptr)
     return std::make_shared<memory_store>(links.context.clock);
-  return open_embedded_store(state.directory->path() / embedded_store_folder, links.context.clock)
-    .and_then([&](const std::shared_ptr<actor_store>& opened) {
-      return enter_kinds(kinds, *opened, owner).map([&] { return opened; });
-    });
+  const auto warn = [context = links.context](const std::string& line) {
+    context.line(log_level::warn, line);
+  };
+  const auto records =
+    url.empty() ? open_embedded_store(state.directory->path() / embedded_store_folder, links.context.clock)
+                : open_postgres_store(url, warn);
+  return records.and_then([&](const std::shared_ptr<actor_store>& opened) {
+    return enter_kinds(kinds, *opened, owner).map([&] { return opened; });
+  });
 }
 
 expected<std::optional<service_parts>, explained>
@@ -87,7 +92,7 @@ make_parts(const std::vector<kind>& kinds, const std::optional<simulation>& simu
            const service_links& links, const section_values& with, const stored_state& state) {
   const auto session = links.context.rng.split("durable session").next();
   const auto owner = fmt::format("{}-{:016x}", links.context.name, session);
-  auto records = simulated ? simulated->store : open_store(kinds, links, state, owner);
+  auto records = simulated ? simulated->store : open_store(kinds, with.text("store"), links, state, owner);
   if (!records)
     return unexpected(records.error());
   const auto shards = simulated ? simulated->shards : shard_count;
@@ -162,7 +167,9 @@ service durable_service(std::vector<kind> kinds, std::optional<simulation> simul
   using number = std::uint64_t;
   service durable{
     service_name,
-    {setting{"loaded_max", "stored actors that stay in memory", number{100'000}}.range(shard_count,
+    {setting{"store", "URL of a database of PostgreSQL; empty: the data directory", std::string{}}.with_flag(
+       "URL"),
+     setting{"loaded_max", "stored actors that stay in memory", number{100'000}}.range(shard_count,
                                                                                        1'000'000'000),
      setting{"idle_s", "seconds after which an actor without messages leaves the memory", number{300}}.range(
        1, 31'536'000),

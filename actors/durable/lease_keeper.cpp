@@ -6,7 +6,6 @@
 namespace troupe::durable {
 namespace {
 
-constexpr auto controller_lease = "controller";
 /// A process holds it for its first seconds. If it was abandoned, that process has ended soon after its
 /// start, which is what a stored message does that crashes its handler.
 constexpr auto newcomer_lease = "newcomer";

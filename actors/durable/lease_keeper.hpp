@@ -13,6 +13,7 @@
 
 namespace troupe::durable {
 
+constexpr auto controller_lease = "controller";
 constexpr duration lease_term = std::chrono::seconds{3};
 
 /// The store does these in this order, and stops at an error.

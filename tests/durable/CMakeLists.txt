@@ -16,6 +16,7 @@ endfunction()
 
 durable_test("the examples, over HTTP and from a shell" examples_test.py $<TARGET_FILE_DIR:bank>)
 durable_test("actors that crash or block, and calls from C++" trouble_test.py $<TARGET_FILE_DIR:trouble>)
+durable_test("a bank in PostgreSQL" postgres_test.py $<TARGET_FILE_DIR:bank>)
 durable_test("a bank survives 15 kills" kills_test.py $<TARGET_FILE:bank> 15)
 durable_test("a bank survives 500 kills" kills_test.py $<TARGET_FILE:bank> 500)
 set_tests_properties("durable: a bank survives 500 kills" PROPERTIES LABELS full TIMEOUT 3600 PROCESSORS ${whole_core})

@@ -36,8 +36,8 @@ def exchange(
 
 
 class DurableNode(Node):
-    def __init__(self, program: Path, folder: Path) -> None:
-        super().__init__(program, folder)
+    def __init__(self, program: Path, folder: Path, *flags: str) -> None:
+        super().__init__(program, folder, *flags)
         self.program = program
 
     def connect(self) -> http.client.HTTPConnection:

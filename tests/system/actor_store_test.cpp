@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The contract of the stores of durable actors, and what only the embedded one does.
+#include "actors/durable/catalog.hpp"
+#include "actors/durable/records.hpp"
 #include "actors/durable/store/embedded_store.hpp"
 #include "actors/durable/store/journal.hpp"
 #include "actors/durable/store/memory_store.hpp"
+#include "actors/durable/store/postgres_connection.hpp"
+#include "actors/durable/store/postgres_store.hpp"
+#include "actors/durable/store/store_copy.hpp"
 #include "tools/lab/services/durable/actor_database.hpp"
 #include "tools/process/child_process.hpp"
+#include "tools/process/source_tree.hpp"
 
 #include <catch2/catch.hpp>
 
+#include <csignal>
 #include <fstream>
+#include <future>
 
 namespace actor_store_test {
 
@@ -22,10 +30,30 @@ struct hand_clock final : node_clock {
   std::uint64_t wall_ms() const override { return 0; }
 };
 
+struct postgres_server {
+  explicit postgres_server(const std::string& folder)
+    : url("postgresql://postgres@/postgres?host=" + folder),
+      process({in_source_tree("tests/support/postgres_server"), folder}) {
+    const auto is_ready = process.read_until("ready to accept connections", 120s).has_value();
+    INFO(process.output());
+    REQUIRE(is_ready);
+  }
+  ~postgres_server() {
+    process.signal(SIGQUIT);
+    process.wait();
+  }
+  postgres_connection connect() const { return postgres_connection::to(url).value(); }
+
+  std::string url;
+  child_process process;
+};
+
 struct store_scene {
   explicit store_scene(std::string_view type = "embedded") {
     if (type == "embedded")
       store = open_embedded_store(folder, clock).value();
+    else if (type == "postgres")
+      store = open_postgres_store(server.emplace(folder).url, [](const auto&) {}).value();
     else if (type == "memory")
       store = std::make_shared<memory_store>(clock);
     else
@@ -33,11 +61,18 @@ struct store_scene {
                                                                     random_stream{1});
   }
 
+  void pass(std::chrono::seconds time) const {
+    clock->at += time;
+    const auto sql =
+      "UPDATE troupe_leases SET expires = expires - interval '" + std::to_string(time.count()) + " s'";
+    if (server)
+      REQUIRE(server->connect().run_script(sql.c_str()));
+  }
   claim_result claim(const std::string& owner, shard_id shard = 1) const {
-    return store->claim(owner, std::array{lease_of(shard)}, 3s).value().at(0);
+    return store->claim(owner, std::array{lease_of(shard)}, 3min).value().at(0);
   }
   bool renew(std::uint64_t epoch) const {
-    return store->renew(std::array{lease{lease_of(1), epoch}}, 3s).value().at(0);
+    return store->renew(std::array{lease{lease_of(1), epoch}}, 3min).value().at(0);
   }
   commit_outcome commit(std::uint64_t epoch, record_changes changes = {}) const {
     return store->commit(std::array{shard_commit{1, epoch, std::move(changes)}}).at(0);
@@ -71,20 +106,21 @@ struct store_scene {
   temporary_directory data;
   std::filesystem::path folder = data.path() + "/durable";
   std::shared_ptr<hand_clock> clock = std::make_shared<hand_clock>();
+  std::optional<postgres_server> server;
   std::shared_ptr<actor_store> store;
 };
 
 TEST_CASE("actor store: a lease has one owner until it expires or is released", "[system][durable]") {
-  store_scene now{GENERATE("embedded", "memory", "simulated")};
+  store_scene now{GENERATE("embedded", "memory", "simulated", "postgres")};
   CHECK(now.claim("a").epoch == 1);
   CHECK(now.claim("b").epoch == 0);
   CHECK(now.claim("a").epoch == 2);
   CHECK_FALSE(now.renew(1));
-  now.clock->at += 4s;
+  now.pass(4min);
   CHECK(now.renew(2));
-  now.clock->at += 2s;
+  now.pass(2min);
   CHECK(now.claim("b").epoch == 0);
-  now.clock->at += 2s;
+  now.pass(2min);
   const auto taken = now.claim("b");
   CHECK((taken.epoch == 3 && taken.was_abandoned));
   CHECK_FALSE(now.renew(2));
@@ -97,7 +133,7 @@ TEST_CASE("actor store: a lease has one owner until it expires or is released", 
 }
 
 TEST_CASE("actor store: each shard of a commit needs its own epoch", "[system][durable]") {
-  store_scene now{GENERATE("embedded", "memory", "simulated")};
+  store_scene now{GENERATE("embedded", "memory", "simulated", "postgres")};
   CHECK(now.commit(0, {{"k", "never claimed"}}) == commit_outcome::fenced);
   now.claim("a", 1);
   now.claim("a", 2);
@@ -107,13 +143,13 @@ TEST_CASE("actor store: each shard of a commit needs its own epoch", "[system][d
         std::vector{commit_outcome::done, commit_outcome::fenced});
   CHECK(now.load("k", 1) == "one");
   CHECK_FALSE(now.load("k", 2));
-  now.clock->at += 1h; // only a claim ends an epoch
+  now.pass(1h); // only a claim ends an epoch
   CHECK(now.commit(1, {{"k", std::nullopt}}) == commit_outcome::done);
   CHECK_FALSE(now.load("k"));
 }
 
 TEST_CASE("actor store: pages have the records of one shard and range in order", "[system][durable]") {
-  store_scene now{GENERATE("embedded", "memory", "simulated")};
+  store_scene now{GENERATE("embedded", "memory", "simulated", "postgres")};
   const std::vector<std::string> keys{
     "m", {"m\0", 2}, "m\x7f", "m\x80", "m" + std::string(record_key_max - 1, '\xff')};
   record_changes changes{{"l", "before"}, {"n", "behind"}};
@@ -131,6 +167,105 @@ TEST_CASE("actor store: pages have the records of one shard and range in order",
   CHECK(found == keys);
   CHECK(pages == 3);
   CHECK(now.store->scan(0, {"a", "z", 1}).value().records.empty());
+}
+
+TEST_CASE("actor store: one call commits a shard twice, and reads several", "[system][durable]") {
+  store_scene now{GENERATE("embedded", "memory", "simulated", "postgres")};
+  now.claim("a", 1);
+  now.claim("a", 2);
+  record_changes many;
+  for (std::uint64_t i = 0; i < 2'500; ++i) // more than a page of PostgreSQL has
+    many[serial_key('m', i)] = "x";
+  CHECK(now.store->commit(std::array{shard_commit{1, 1, {{"k", "old"}, {"gone", "soon"}}},
+                                     shard_commit{2, 1, many},
+                                     shard_commit{1, 1, {{"k", "new"}, {"gone", std::nullopt}}}}) ==
+        std::vector(3, commit_outcome::done));
+  const std::array<std::string, 2> keys{"gone", "k"};
+  const std::array ranges{range_of("k", SIZE_MAX), range_of("m", SIZE_MAX)};
+  const auto found = now.store->read(std::array{shard_reads{1, keys, ranges}, shard_reads{2, keys, ranges}});
+  using values = std::vector<std::optional<std::string>>;
+  CHECK(found.at(0).value().values == values{std::nullopt, "new"});
+  CHECK(found.at(1).value().values == values(2));
+  CHECK(found[0]->pages.at(0).records.size() == 1);
+  CHECK(found[0]->pages.at(1).records.empty());
+  record_changes scanned;
+  for (auto page = found[1]->pages.at(1);; page = now.store->scan(2, {page.next, "n", SIZE_MAX}).value()) {
+    scanned.insert(page.records.begin(), page.records.end());
+    if (page.next == "n")
+      break;
+  }
+  CHECK((scanned == many));
+}
+
+TEST_CASE("postgres store: a claim and a commit wait for each other", "[system][durable]") {
+  store_scene now{"postgres"};
+  REQUIRE(now.commit(now.claim("a").epoch, {{"k", "old"}}) == commit_outcome::done);
+  now.pass(1h);
+  auto blocker = now.server->connect();
+  auto observer = now.server->connect();
+  const auto await_waiters = [&](std::int64_t count, const auto& pending) {
+    constexpr auto sql = "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'";
+    while (sql_number(observer.run(sql).value().at(0).at(0)) < count)
+      REQUIRE(pending.wait_for(1ms) == std::future_status::timeout);
+  };
+  const auto other = open_postgres_store(now.server->url, [](const auto&) {}).value();
+  const auto commit = [&] { return now.commit(1, {{"k", "new"}}); };
+  SECTION("the commit has passed its check, so the new owner reads it") {
+    REQUIRE(blocker.run_script("BEGIN; SELECT FROM troupe_records FOR UPDATE"));
+    auto committed = std::async(std::launch::async, commit);
+    await_waiters(1, committed);
+    auto claimed =
+      std::async(std::launch::async, [&] { return other->claim("b", std::array{lease_of(1)}, 3s); });
+    await_waiters(2, claimed);
+    REQUIRE(blocker.run_script("COMMIT"));
+    CHECK(claimed.get().value().at(0).epoch == 2);
+    CHECK(other->load(1, std::array{std::string{"k"}}).value().at(0) == "new");
+    CHECK(committed.get() == commit_outcome::done);
+  }
+  SECTION("the claim is under way, so the commit is fenced") {
+    REQUIRE(blocker.run_script("BEGIN; UPDATE troupe_leases SET epoch = 2"));
+    auto committed = std::async(std::launch::async, commit);
+    await_waiters(1, committed);
+    REQUIRE(blocker.run_script("COMMIT"));
+    CHECK(committed.get() == commit_outcome::fenced);
+    CHECK(now.load("k") == "old");
+  }
+  SECTION("a frozen owner keeps its lock, so its connection is ended") {
+    REQUIRE(blocker.run_script(
+      "SET idle_in_transaction_session_timeout = 0; BEGIN; SELECT FROM troupe_leases FOR SHARE"));
+    CHECK_FALSE(other->claim("b", std::array{lease_of(1)}, 3s));
+    CHECK(other->claim("b", std::array{lease_of(1)}, 3s).value().at(0).epoch == 2);
+  }
+}
+
+TEST_CASE("postgres store: tables of a later release are refused", "[system][durable]") {
+  const store_scene now{"postgres"};
+  REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 2"));
+  CHECK_THAT(open_postgres_store(now.server->url, nullptr).error().text,
+             Catch::Contains("use the newer one"));
+}
+
+TEST_CASE("store copy: one that was cut short is marked, and the next one replaces it", "[system][durable]") {
+  store_scene from{"memory"};
+  store_scene to{"memory"};
+  REQUIRE(from.commit(from.claim("a").epoch, {{"sgone", "1"}}) == commit_outcome::done);
+  from.claim("a", 2);
+  REQUIRE(from.store->commit(std::array{shard_commit{2, 1, {{"skept", "2"}}}}).at(0) == commit_outcome::done);
+  from.pass(1h);
+  const auto interrupted = copy_store(*from.store, *to.store, "first", [&](std::size_t) {
+    from.pass(1h);
+    from.claim("intruder");
+  });
+  CHECK_THAT(interrupted.error().text, Catch::Contains("another process uses it"));
+  CHECK(to.load("sgone") == "1");
+  CHECK_THAT(enter_kinds({}, *to.store, "node").error().text, Catch::Contains("unfinished copy"));
+
+  REQUIRE(from.commit(from.claim("intruder").epoch, {{"sgone", std::nullopt}}) == commit_outcome::done);
+  from.pass(1h);
+  CHECK(copy_store(*from.store, *to.store, "second", [](std::size_t) {}).value() == 1);
+  CHECK_FALSE(to.load("sgone"));
+  CHECK(to.load("skept", 2) == "2");
+  CHECK(enter_kinds({}, *to.store, "node"));
 }
 
 TEST_CASE("actor store: a full one in memory only takes what does not make it grow", "[system][durable]") {

@@ -52,7 +52,8 @@ int run_config_show(const config_options& options) {
   for (const auto& each : settings()) {
     const auto value = each.get(loaded->config);
     const auto& origin = loaded->origins.at(std::string{each.key});
-    const bool secret = each.key == "node.api_token" && !loaded->config.api_token.empty();
+    const bool secret =
+      (each.key == "node.api_token" || each.key == "durable.store") && !std::get<std::string>(value).empty();
     if (options.json)
       all[each.key] = {{"value", secret ? json::value("***") : as_json(value)}, {"origin", origin}};
     else

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `call` and `durable ...`: all but the backup ask the HTTP API of a running node.
+// `call` and `durable ...`: those that ask the HTTP API of a running node.
 #include "tools/cli/durable_flags.hpp"
 
 #include "actors/durable/limits.hpp"
-#include "actors/durable/store/embedded_store.hpp"
 #include "messages/codec/percent_encoding.hpp"
 #include "messages/codec/utf8.hpp"
 #include "tools/cli/commands.hpp"
@@ -165,17 +164,6 @@ int run_dead_resend(const durable_options& options) {
 
 int run_dead_delete(const durable_options& options) {
   return print_done("durable dead delete", options, "DELETE", {"dead-letters", options.id});
-}
-
-int run_durable_backup(const durable_options& options) {
-  const auto folder = std::filesystem::path{options.data} / durable::embedded_store_folder;
-  if (const auto copied = durable::copy_embedded_store(folder, options.copy); !copied)
-    return fail("durable backup", copied.error().text);
-  if (options.json)
-    std::cout << json_object{{"copy", mended_utf8(options.copy)}} << '\n';
-  else
-    std::cout << "copied to " << options.copy << '\n';
-  return exit_ok;
 }
 
 } // namespace troupe::cli

@@ -76,6 +76,10 @@ void add_durable(CLI::App& app, std::function<int()>& chosen) {
     .with("--data", &durable_options::data, "DIR", "the data directory")
     .with("copy", &durable_options::copy, "DIR",
           "a new folder; to restore it, put it in place of DATA/durable");
+  durable_command{durable, "copy", "copy all actors to another store, while no node uses either",
+                  run_durable_copy, chosen}
+    .with("from", &durable_options::data, "STORE", "a data directory, or a URL of PostgreSQL")
+    .with("to", &durable_options::copy, "STORE", "the same; it must have no durable actors");
 
   auto& dead = *durable.add_subcommand("dead", "messages, timers and tasks that could not be handled")
                   ->require_subcommand(1);

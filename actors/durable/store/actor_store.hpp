@@ -51,11 +51,21 @@ enum class commit_outcome : std::uint8_t {
 struct key_range {
   std::string from;
   std::string until;     ///< not included
-  std::size_t bytes_max; ///< a page ends with the record that reaches this size
+  std::size_t bytes_max; ///< a page ends with the record that reaches this size, or earlier
 };
 struct record_page {
   std::vector<std::pair<std::string, std::string>> records; ///< ascending by key
   std::string next; ///< where the next page begins; `until` after the last one
+};
+
+struct shard_reads {
+  shard_id shard;
+  std::span<const std::string> loads;
+  std::span<const key_range> scans;
+};
+struct read_records {
+  std::vector<std::optional<std::string>> values = {};
+  std::vector<record_page> pages = {};
 };
 
 class actor_store {
@@ -79,6 +89,8 @@ public:
   virtual result<std::vector<std::optional<std::string>>> load(shard_id shard,
                                                                std::span<const std::string> keys) = 0;
   virtual result<record_page> scan(shard_id shard, const key_range& range) = 0;
+  /// The loads and scans of several shards. A store on another machine makes them with few round trips.
+  virtual std::vector<result<read_records>> read(std::span<const shard_reads> reads);
 
   /// Writes the changes of several shards, in this order and with as few syncs as it can.
   virtual std::vector<commit_outcome> commit(std::span<const shard_commit> commits) = 0;

@@ -95,10 +95,22 @@ private:
     const auto outcomes = service_->records->commit(commits);
     if (changes > 0)
       count_commit(outcomes, changes, context_->clock->now() - begun);
+    std::vector<std::size_t> readers;
+    std::vector<shard_reads> reads;
     for (std::size_t i = 0; i < orders.size(); ++i)
-      answer<job_result>(orders[i].done, outcomes[i] == commit_outcome::done
-                                           ? read(commits[i].shard, orders[i].job)
-                                           : job_result{outcomes[i]});
+      if (const auto& job = orders[i].job;
+          outcomes[i] != commit_outcome::done || (job.loads.empty() && job.scans.empty())) {
+        answer<job_result>(orders[i].done, job_result{outcomes[i]});
+      } else {
+        readers.push_back(i);
+        reads.push_back({commits[i].shard, job.loads, job.scans});
+      }
+    auto found = service_->records->read(reads);
+    for (std::size_t i = 0; i < readers.size(); ++i) {
+      auto& order = orders[readers[i]];
+      answer<job_result>(order.done, found[i] ? result_of(order.job, *std::move(found[i]))
+                                              : unreadable(found[i].error()));
+    }
   }
 
   void count_commit(const std::vector<commit_outcome>& outcomes, std::size_t changes, duration taken) {
@@ -116,20 +128,12 @@ private:
                : "it is unknown whether a commit was written: its actors are loaded again");
   }
 
-  job_result read(shard_id shard, store_job& job) {
+  static job_result result_of(store_job& job, read_records found) {
     job_result result{commit_outcome::done};
-    auto values = job.loads.empty() ? std::vector<std::optional<std::string>>{}
-                                    : service_->records->load(shard, job.loads);
-    if (!values)
-      return unreadable(values.error());
     for (std::size_t i = 0; i < job.loads.size(); ++i)
-      result.loaded.emplace_back(std::move(job.loads[i]), std::move((*values)[i]));
-    for (const auto& range : job.scans) {
-      auto page = service_->records->scan(shard, range);
-      if (!page)
-        return unreadable(page.error());
-      result.pages.emplace_back(range.from, *std::move(page));
-    }
+      result.loaded.emplace_back(std::move(job.loads[i]), std::move(found.values[i]));
+    for (std::size_t i = 0; i < job.scans.size(); ++i)
+      result.pages.emplace_back(job.scans[i].from, std::move(found.pages[i]));
     return result;
   }
 

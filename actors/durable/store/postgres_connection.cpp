@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/store/postgres_connection.hpp"
+
+#include "actors/durable/records.hpp"
+#include "messages/codec/utf8.hpp"
+
+#include <fmt/format.h>
+#include <libpq-fe.h>
+#include <poll.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+namespace troupe::durable {
+namespace {
+
+/// Longer than statement_timeout, so only a server that is frozen or cut off is silent for so long.
+constexpr int server_silence_max_ms = 7'000;
+
+/// The store relies on these, whatever the server or the URL say. remote_apply is stronger than `on`.
+constexpr auto session_settings_sql = R"(
+  SELECT set_config(name, value, false) FROM (VALUES
+    ('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END),
+    ('default_transaction_isolation', 'read committed'), ('lock_timeout', '2s'), ('statement_timeout', '5s'),
+    ('idle_in_transaction_session_timeout', '5s'), ('plan_cache_mode', 'force_generic_plan'), ('jit', 'off'))
+  settings(name, value))";
+
+std::string sql_int32(std::size_t number) {
+  return big_endian(number).substr(sizeof(std::uint32_t));
+}
+
+std::string first_line_of(const char* message) {
+  const std::string_view text = message == nullptr ? "" : message;
+  return printable(text.substr(0, text.find('\n')), 400);
+}
+
+} // namespace
+
+std::int64_t sql_number(std::string_view column) {
+  return static_cast<std::int64_t>(number_in(column));
+}
+
+void sql_array::add(std::string_view item) {
+  items_.append(sql_int32(item.size())).append(item);
+  ++count_;
+}
+
+void sql_array::add(std::uint64_t number) {
+  add(big_endian(number));
+}
+
+std::string sql_array::encoded() const {
+  // One dimension, no NULL, the type, the length, and the first index.
+  return sql_int32(1) + sql_int32(0) + sql_int32(static_cast<std::size_t>(type_)) + sql_int32(count_) +
+         sql_int32(1) + items_;
+}
+
+postgres_connection::postgres_connection(std::string url, std::string name)
+  : url_(std::move(url)), name_(std::move(name)), link_(nullptr, ::PQfinish) {}
+
+expected<postgres_connection, explained> postgres_connection::to(const std::string& url) {
+  const auto malformed = unexpected(
+    explained{"this is no URL of PostgreSQL (write postgresql://USER:PASSWORD@HOST:PORT/DATABASE, and "
+              "percent-encode characters such as @, / and % in the password)"});
+  if (!url.starts_with("postgresql://") && !url.starts_with("postgres://"))
+    return malformed;
+  const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> options{
+    ::PQconninfoParse(url.c_str(), nullptr), ::PQconninfoFree};
+  if (!options)
+    return malformed;
+  const auto value_of = [&](std::string_view keyword) {
+    for (const auto* option = options.get(); option->keyword != nullptr; ++option)
+      if (keyword == option->keyword && option->val != nullptr)
+        return std::string{option->val};
+    return std::string{};
+  };
+  const auto name = value_of("host") + "/" + value_of("dbname");
+  // A password that is not encoded ends up in these parts, and libpq would print them.
+  if (name.find('@') != std::string::npos ||
+      value_of("port").find_first_not_of("0123456789,") != std::string::npos)
+    return malformed;
+  return postgres_connection{url, printable(name, 200)};
+}
+
+expected<void, sql_error> postgres_connection::connect() {
+  if (link_)
+    return {};
+  // The URL overrides what stands before it. A replica would give old states.
+  const std::array<const char*, 5> keywords{"connect_timeout", "fallback_application_name", "dbname",
+                                            "target_session_attrs", nullptr};
+  const std::array<const char*, 5> values{"3", "troupe", url_.c_str(), "read-write", nullptr};
+  link_.reset(::PQconnectdbParams(keywords.data(), values.data(), 1));
+  prepared_.clear();
+  if (::PQstatus(link_.get()) != CONNECTION_OK || ::PQsetnonblocking(link_.get(), 1) != 0)
+    return disconnect({first_line_of(::PQerrorMessage(link_.get()))});
+  ::PQsetNoticeProcessor(link_.get(), [](void*, const char*) {}, nullptr);
+  if (const auto set = finish(::PQsendQuery(link_.get(), session_settings_sql)); !set)
+    return disconnect(set.error());
+  return {};
+}
+
+expected<void, sql_error> postgres_connection::run_script(const char* sql) {
+  return connect().and_then([&] { return finish(::PQsendQuery(link_.get(), sql)); }).map([](const auto&) {});
+}
+
+expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
+                                                       std::span<const std::string> parameters) {
+  if (const auto connected = connect(); !connected)
+    return unexpected(connected.error());
+  const auto place = std::ranges::find(prepared_, sql) - prepared_.begin();
+  const auto statement = fmt::format("troupe_{}", place);
+  if (place == std::ssize(prepared_)) {
+    if (const auto prepared = finish(::PQsendPrepare(link_.get(), statement.c_str(), sql, 0, nullptr));
+        !prepared)
+      return prepared;
+    prepared_.push_back(sql);
+  }
+  std::vector<const char*> values;
+  std::vector<int> sizes;
+  for (const auto& parameter : parameters) {
+    values.push_back(parameter.data());
+    sizes.push_back(static_cast<int>(parameter.size()));
+  }
+  const std::vector<int> binary(parameters.size(), 1);
+  return finish(::PQsendQueryPrepared(link_.get(), statement.c_str(), static_cast<int>(values.size()),
+                                      values.data(), sizes.data(), binary.data(), 1));
+}
+
+/// Reads to the very end, as the rows can come before the transaction is committed.
+expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
+  auto* const link = link_.get();
+  std::optional<sql_error> failure;
+  const auto broken = [&] {
+    const auto said = first_line_of(::PQerrorMessage(link));
+    // Even after an error of the server, the state is left out: this one may have come after the commit.
+    return disconnect({failure ? failure->text : said.empty() ? "the server does not answer" : said});
+  };
+  if (is_sent == 0)
+    return broken();
+  while (const int unsent = ::PQflush(link))
+    if (unsent < 0 || !wait_for_socket(POLLIN | POLLOUT))
+      return broken();
+  sql_rows rows;
+  for (;;) {
+    while (::PQisBusy(link) != 0)
+      if (!wait_for_socket(POLLIN))
+        return broken();
+    const std::unique_ptr<PGresult, decltype(&::PQclear)> result{::PQgetResult(link), ::PQclear};
+    const auto* const part = result.get();
+    if (part == nullptr)
+      break;
+    if (::PQresultStatus(part) == PGRES_FATAL_ERROR && !failure)
+      failure = {first_line_of(::PQresultErrorMessage(part)),
+                 first_line_of(::PQresultErrorField(part, PG_DIAG_SQLSTATE))};
+    for (int row = 0; row < ::PQntuples(part); ++row) {
+      auto& columns = rows.emplace_back();
+      for (int column = 0; column < ::PQnfields(part); ++column)
+        columns.emplace_back(::PQgetvalue(part, row, column),
+                             static_cast<std::size_t>(::PQgetlength(part, row, column)));
+    }
+  }
+  if (::PQstatus(link) != CONNECTION_OK)
+    return broken();
+  if (failure && failure->state == "25006") // it has become read-only, so another host may be the primary now
+    return disconnect(*failure);
+  if (failure)
+    return unexpected(*failure);
+  return rows;
+}
+
+/// Also takes what the server has sent.
+bool postgres_connection::wait_for_socket(short events) {
+  pollfd socket{::PQsocket(link_.get()), events, 0};
+  const int ready = ::poll(&socket, 1, server_silence_max_ms);
+  return (ready > 0 || (ready < 0 && errno == EINTR)) && ::PQconsumeInput(link_.get()) != 0;
+}
+
+unexpected<sql_error> postgres_connection::disconnect(sql_error why) {
+  link_.reset();
+  return unexpected(std::move(why));
+}
+
+} // namespace troupe::durable

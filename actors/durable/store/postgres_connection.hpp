@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// One connection to PostgreSQL, with parameters and results in its binary format. Each statement is a
+// transaction of its own. Blocking, but never for longer than a time limit. Used by one thread at a time.
+#pragma once
+
+#include "messages/types/expected.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+struct pg_conn;
+
+namespace troupe::durable {
+
+struct sql_error {
+  std::string text;       ///< one line, without a password
+  std::string state = {}; ///< the SQLSTATE; empty if the server has said nothing
+};
+/// NULL is an empty text.
+using sql_rows = std::vector<std::vector<std::string>>;
+
+/// A value of an integer column.
+std::int64_t sql_number(std::string_view column);
+
+/// A parameter that is an array.
+class sql_array {
+public:
+  /// The numbers are PostgreSQL's ids of these types.
+  enum class of : std::uint8_t { bytea = 17, bigint = 20, text = 25 };
+
+  explicit sql_array(of type) : type_(type) {}
+  void add(std::string_view item);
+  void add(std::uint64_t number);
+  std::string encoded() const;
+
+private:
+  of type_;
+  std::size_t count_ = 0;
+  std::string items_;
+};
+
+class postgres_connection {
+public:
+  /// Checks the URL, but does not connect. No error repeats a part of the URL.
+  static expected<postgres_connection, explained> to(const std::string& url);
+
+  /// The hosts and the database, for messages.
+  const std::string& name() const { return name_; }
+
+  // Both connect first if there is no connection. After an error, the statement may still take effect.
+
+  /// `sql` is prepared once for each connection, so it must be a constant.
+  expected<sql_rows, sql_error> run(const char* sql, std::span<const std::string> parameters = {});
+  /// Runs several statements in one transaction.
+  expected<void, sql_error> run_script(const char* sql);
+
+private:
+  postgres_connection(std::string url, std::string name);
+
+  expected<void, sql_error> connect();
+  /// `is_sent` is what the PQsend function has returned.
+  expected<sql_rows, sql_error> finish(int is_sent);
+  bool wait_for_socket(short events);
+  unexpected<sql_error> disconnect(sql_error why);
+
+  std::string url_;
+  std::string name_;
+  std::unique_ptr<pg_conn, void (*)(pg_conn*)> link_;
+  std::vector<const char*> prepared_; // a statement is named after its place here
+};
+
+} // namespace troupe::durable

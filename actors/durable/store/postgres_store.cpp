@@ -1,0 +1,351 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/store/postgres_store.hpp"
+
+#include "actors/durable/records.hpp"
+#include "actors/durable/store/postgres_connection.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+namespace troupe::durable {
+namespace {
+
+constexpr std::int64_t postgres_format = 1;
+
+// ---- tables
+
+constexpr auto inspect_server_sql = R"(
+  SELECT current_setting('server_version_num')::bigint, (to_regclass('troupe_format') IS NOT NULL)::int)";
+
+// The lock is for processes that start together. The free space in the pages lets an update stay in its page.
+constexpr auto create_tables_sql = R"(
+  SELECT pg_advisory_xact_lock(hashtext('troupe_format'));
+  CREATE TABLE IF NOT EXISTS troupe_leases (
+    name text COLLATE "C" PRIMARY KEY, owner text, epoch bigint NOT NULL, expires timestamptz NOT NULL,
+    was_abandoned boolean NOT NULL) WITH (fillfactor = 30);
+  CREATE TABLE IF NOT EXISTS troupe_records (
+    shard int, key bytea, value bytea NOT NULL, PRIMARY KEY (shard, key)) WITH (fillfactor = 70);
+  CREATE TABLE IF NOT EXISTS troupe_format (version bigint NOT NULL);
+  INSERT INTO troupe_format SELECT 1 WHERE NOT EXISTS (SELECT FROM troupe_format))";
+
+constexpr auto read_format_sql = "SELECT coalesce(max(version), 0) FROM troupe_format";
+
+constexpr auto risky_settings_sql = R"(
+  SELECT name || ' is off, so a power failure can lose or damage commits' FROM pg_settings
+  WHERE name IN ('fsync', 'full_page_writes') AND setting = 'off'
+  UNION ALL
+  SELECT 'its replicas are asynchronous, so promoting one loses commits (set synchronous_standby_names)'
+  WHERE current_setting('synchronous_standby_names') = '' AND EXISTS (SELECT FROM pg_stat_replication))";
+
+// ---- leases. All statements lock them in the order of their names, so they cannot deadlock
+
+constexpr auto claim_sql = R"(
+  INSERT INTO troupe_leases AS held
+  SELECT name, $2::text, 1, clock_timestamp() + $3::bigint * interval '1 ms', false
+  FROM unnest($1::text[]) name ORDER BY name COLLATE "C"
+  ON CONFLICT (name) DO UPDATE
+  SET owner = $2, epoch = held.epoch + 1, expires = excluded.expires, was_abandoned = coalesce(held.owner <> $2, false)
+  WHERE held.owner IS NULL OR held.owner = $2 OR held.expires <= clock_timestamp()
+  RETURNING name, epoch, was_abandoned::int)";
+
+constexpr auto renew_sql = R"(
+  WITH owned AS MATERIALIZED (
+    SELECT name, place FROM troupe_leases
+    JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
+    WHERE owner IS NOT NULL ORDER BY troupe_leases.name FOR UPDATE OF troupe_leases),
+  renewed AS (
+    UPDATE troupe_leases SET expires = clock_timestamp() + $3::bigint * interval '1 ms'
+    WHERE name = ANY(ARRAY(SELECT name FROM owned)))
+  SELECT place FROM owned)";
+
+constexpr auto release_sql = R"(
+  UPDATE troupe_leases SET owner = NULL WHERE name = ANY(ARRAY(
+    SELECT name FROM troupe_leases WHERE name = ANY($1::text[]) AND owner = $2::text ORDER BY name FOR UPDATE)))";
+
+// A server keeps the locks of a client that has frozen just before the end of a statement, and no timeout of
+// PostgreSQL 15 ends that.
+constexpr auto evict_frozen_sql = R"(
+  SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+  WHERE datname = current_database() AND usename = current_user AND wait_event_type = 'Client'
+    AND xact_start < clock_timestamp() - interval '1 s'
+    AND pid = ANY(ARRAY(SELECT pid FROM pg_locks WHERE relation = 'troupe_leases'::regclass
+                                                   AND mode IN ('RowShareLock', 'RowExclusiveLock'))))";
+
+// ---- records
+
+// FOR SHARE conflicts with the lock of a claim. So either the claim waits, and the loads after it see this
+// commit, or this commit waits, and then finds another epoch. IS TRUE makes the server look a place up in a
+// hash table.
+constexpr auto commit_sql = R"(
+  WITH owned AS MATERIALIZED (
+    SELECT place FROM troupe_leases
+    JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
+    WHERE owner IS NOT NULL ORDER BY troupe_leases.name FOR SHARE OF troupe_leases),
+  changes AS MATERIALIZED (
+    SELECT * FROM unnest($3::bigint[], $4::bigint[], $5::bytea[], $6::bytea[]) change(place, shard, key, value)
+    WHERE (place IN (SELECT place FROM owned)) IS TRUE),
+  written AS (
+    INSERT INTO troupe_records SELECT shard, key, value FROM changes WHERE value <> ''
+    ON CONFLICT (shard, key) DO UPDATE SET value = excluded.value),
+  erased AS (
+    DELETE FROM troupe_records WHERE ctid = ANY(ARRAY(
+      SELECT (SELECT ctid FROM troupe_records WHERE shard = changes.shard::int AND key = changes.key)
+      FROM changes WHERE value = '')))
+  SELECT place FROM owned)";
+
+// Without changes no lock is needed, and so no write.
+constexpr auto check_epochs_sql = R"(
+  SELECT place FROM troupe_leases
+  JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
+  WHERE owner IS NOT NULL)";
+
+constexpr auto load_sql = R"(
+  SELECT (SELECT value FROM troupe_records WHERE shard = wanted.shard::int AND key = wanted.key)
+  FROM unnest($1::bigint[], $2::bytea[]) WITH ORDINALITY wanted(shard, key, place) ORDER BY place)";
+
+// A page has at most 1,000 records. The last column says whether another record follows.
+constexpr auto scan_sql = R"(
+  SELECT place, key, value, is_followed::int
+  FROM unnest($1::bigint[], $2::bytea[], $3::bytea[], $4::bigint[]) WITH ORDINALITY wanted(shard, low, high, bytes_max, place),
+  LATERAL (
+    SELECT key, value, sum(size) OVER by_key - size AS before, row_number() OVER by_key AS number,
+           lead(key) OVER by_key IS NOT NULL AS is_followed
+    FROM (SELECT key, value, octet_length(key) + octet_length(value) AS size FROM troupe_records
+          WHERE shard = wanted.shard::int AND key >= low AND key < high ORDER BY key LIMIT 1001) first
+    WINDOW by_key AS (ORDER BY key ROWS UNBOUNDED PRECEDING)) page
+  WHERE number = 1 OR (before < bytes_max AND number <= 1000) ORDER BY place, key)";
+
+std::string sql_milliseconds(duration term) {
+  return big_endian(static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(term).count()));
+}
+
+std::string sql_names(std::span<const std::string> names) {
+  sql_array array{sql_array::of::text};
+  for (const auto& name : names)
+    array.add(name);
+  return array.encoded();
+}
+
+/// The column `place` counts from 1.
+std::size_t index_in(const std::vector<std::string>& row) {
+  return static_cast<std::size_t>(sql_number(row.front()) - 1);
+}
+
+class postgres_store final : public actor_store {
+public:
+  postgres_store(postgres_connection connection, std::function<void(const std::string&)> warn)
+    : connection_(std::move(connection)), warn_(std::move(warn)) {}
+
+  result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
+                                          duration term) override {
+    if (names.empty())
+      return {};
+    return run(claim_sql, std::array{sql_names(names), owner, sql_milliseconds(term)})
+      .map([&](const sql_rows& rows) {
+        std::map<std::string_view, claim_result> won;
+        for (const auto& row : rows)
+          won[row[0]] = {static_cast<std::uint64_t>(sql_number(row[1])), sql_number(row[2]) != 0};
+        std::vector<claim_result> results;
+        for (const auto& name : names)
+          results.push_back(won[name]);
+        return results;
+      });
+  }
+
+  result<std::vector<bool>> renew(std::span<const lease> leases, duration term) override {
+    if (leases.empty())
+      return {};
+    sql_array names{sql_array::of::text};
+    sql_array epochs{sql_array::of::bigint};
+    for (const auto& [name, epoch] : leases) {
+      names.add(name);
+      epochs.add(epoch);
+    }
+    return run(renew_sql, std::array{names.encoded(), epochs.encoded(), sql_milliseconds(term)})
+      .map([&](const sql_rows& rows) {
+        std::vector<bool> renewed(leases.size());
+        for (const auto& row : rows)
+          renewed.at(index_in(row)) = true;
+        return renewed;
+      });
+  }
+
+  result<> release(const std::string& owner, std::span<const std::string> names) override {
+    if (names.empty())
+      return {};
+    return run(release_sql, std::array{sql_names(names), owner}).map([](const sql_rows&) {});
+  }
+
+  result<std::vector<std::optional<std::string>>> load(shard_id shard,
+                                                       std::span<const std::string> keys) override {
+    return std::move(read(std::array{shard_reads{shard, keys, {}}}).front()).map([](read_records found) {
+      return std::move(found.values);
+    });
+  }
+
+  result<record_page> scan(shard_id shard, const key_range& range) override {
+    return std::move(read(std::array{shard_reads{shard, {}, {&range, 1}}}).front())
+      .map([](read_records found) { return std::move(found.pages.front()); });
+  }
+
+  std::vector<result<read_records>> read(std::span<const shard_reads> reads) override {
+    auto values = load_all(reads);
+    auto pages = values ? scan_all(reads) : unexpected(values.error());
+    if (!pages)
+      return {reads.size(), unexpected(pages.error())};
+    std::vector<result<read_records>> results;
+    auto next_value = values->begin();
+    auto next_page = pages->begin();
+    for (const auto& each : reads) {
+      auto& found = *results.emplace_back();
+      for (std::size_t i = 0; i < each.loads.size(); ++i, ++next_value)
+        found.values.push_back(next_value->front().empty() ? std::nullopt
+                                                           : std::optional{std::move(next_value->front())});
+      for (std::size_t i = 0; i < each.scans.size(); ++i)
+        found.pages.push_back(std::move(*next_page++));
+    }
+    return results;
+  }
+
+  std::vector<commit_outcome> commit(std::span<const shard_commit> commits) override {
+    std::vector<commit_outcome> outcomes;
+    while (!commits.empty()) { // one statement cannot change a row twice
+      std::set<shard_id> shards;
+      const auto repeated =
+        std::ranges::find_if(commits, [&](const auto& each) { return !shards.insert(each.shard).second; });
+      std::ranges::copy(commit_together({commits.begin(), repeated}), std::back_inserter(outcomes));
+      commits = {repeated, commits.end()};
+    }
+    return outcomes;
+  }
+
+private:
+  result<sql_rows> run(const char* sql, std::span<const std::string> parameters) {
+    constexpr std::string_view disk_full = "53100";
+    constexpr std::string_view lock_not_available = "55P03";
+    auto rows = connection_.run(sql, parameters);
+    if (rows) {
+      last_trouble_.clear();
+      return *std::move(rows);
+    }
+    const auto& [text, state] = rows.error();
+    if (std::exchange(last_trouble_, text) != text)
+      warn_(fmt::format("PostgreSQL at {}: {}", connection_.name(), text));
+    if (state == lock_not_available)
+      static_cast<void>(connection_.run(evict_frozen_sql)); // the caller tries again
+    return unexpected(state == disk_full ? store::store_errc::no_space : store::store_errc::io_failed);
+  }
+
+  std::vector<commit_outcome> commit_together(std::span<const shard_commit> commits) {
+    using enum sql_array::of;
+    sql_array names{text}, epochs{bigint}, places{bigint}, shards{bigint}, keys{bytea}, values{bytea};
+    bool has_changes = false;
+    for (std::size_t i = 0; i < commits.size(); ++i) {
+      names.add(lease_of(commits[i].shard));
+      epochs.add(commits[i].epoch);
+      for (const auto& [key, value] : commits[i].changes) {
+        has_changes = true;
+        places.add(i + 1);
+        shards.add(commits[i].shard);
+        keys.add(key);
+        values.add(value ? std::string_view{*value} : std::string_view{});
+      }
+    }
+    const std::array parameters{names.encoded(),  epochs.encoded(), places.encoded(),
+                                shards.encoded(), keys.encoded(),   values.encoded()};
+    const auto leases = std::span{parameters}.first(2);
+    auto owned = has_changes ? run(commit_sql, parameters) : run(check_epochs_sql, leases);
+    const bool is_full = !owned && owned.error() == store::store_errc::no_space;
+    if (is_full) // those that only read can go on
+      owned = run(check_epochs_sql, leases);
+    std::vector outcomes(commits.size(), owned ? commit_outcome::fenced : commit_outcome::unknown);
+    for (const auto& row : owned.value_or(sql_rows{}))
+      outcomes.at(index_in(row)) =
+        is_full && !commits[index_in(row)].changes.empty() ? commit_outcome::no_space : commit_outcome::done;
+    return outcomes;
+  }
+
+  /// One row for each key, with its value.
+  result<sql_rows> load_all(std::span<const shard_reads> reads) {
+    sql_array shards{sql_array::of::bigint};
+    sql_array keys{sql_array::of::bytea};
+    bool has_keys = false;
+    for (const auto& each : reads)
+      for (const auto& key : each.loads) {
+        has_keys = true;
+        shards.add(each.shard);
+        keys.add(key);
+      }
+    return has_keys ? run(load_sql, std::array{shards.encoded(), keys.encoded()}) : sql_rows{};
+  }
+
+  result<std::vector<record_page>> scan_all(std::span<const shard_reads> reads) {
+    using enum sql_array::of;
+    sql_array shards{bigint}, lows{bytea}, highs{bytea}, sizes{bigint};
+    std::vector<record_page> pages;
+    for (const auto& each : reads)
+      for (const auto& range : each.scans) {
+        shards.add(each.shard);
+        lows.add(range.from);
+        highs.add(range.until);
+        sizes.add(std::min<std::uint64_t>(range.bytes_max, INT64_MAX));
+        pages.push_back({{}, range.until});
+      }
+    if (pages.empty())
+      return pages;
+    return run(scan_sql, std::array{shards.encoded(), lows.encoded(), highs.encoded(), sizes.encoded()})
+      .map([&](sql_rows rows) {
+        for (auto row = rows.begin(); row != rows.end(); ++row) {
+          auto& page = pages.at(index_in(*row));
+          const bool is_last = row + 1 == rows.end() || index_in(row[1]) != index_in(*row);
+          if (is_last && sql_number(row->at(3)) != 0)
+            page.next = row->at(1) + '\0';
+          page.records.emplace_back(std::move(row->at(1)), std::move(row->at(2)));
+        }
+        return std::move(pages);
+      });
+  }
+
+  postgres_connection connection_;
+  std::function<void(const std::string&)> warn_;
+  std::string last_trouble_; // is not logged again
+};
+
+/// Returns the warnings.
+expected<sql_rows, sql_error> prepare_database(postgres_connection& connection) {
+  constexpr std::int64_t oldest_server = 150'000;
+  const auto server = connection.run(inspect_server_sql);
+  if (!server)
+    return server;
+  if (sql_number(server->at(0).at(0)) < oldest_server)
+    return unexpected(sql_error{"it is older than version 15"});
+  if (sql_number(server->at(0).at(1)) == 0) // otherwise the role needs no right to make tables
+    if (const auto created = connection.run_script(create_tables_sql); !created)
+      return unexpected(created.error());
+  const auto format = connection.run(read_format_sql);
+  if (format && sql_number(format->at(0).at(0)) != postgres_format)
+    return unexpected(
+      sql_error{"its tables have a format that this program does not know (use the newer one)"});
+  return format ? connection.run(risky_settings_sql) : format;
+}
+
+} // namespace
+
+expected<std::shared_ptr<actor_store>, explained>
+open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn) {
+  auto connection = postgres_connection::to(url);
+  if (!connection)
+    return unexpected(connection.error());
+  const auto warnings = prepare_database(*connection);
+  if (!warnings)
+    return unexpected(explained{
+      fmt::format("PostgreSQL at {} cannot be used: {}", connection->name(), warnings.error().text)});
+  for (const auto& row : *warnings)
+    warn(fmt::format("PostgreSQL at {}: {}", connection->name(), row.front()));
+  return std::make_shared<postgres_store>(*std::move(connection), std::move(warn));
+}
+
+} // namespace troupe::durable

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The store in a database of PostgreSQL 15 or later, which processes on several machines can share
+// (docs/protocols/durable.md, "PostgreSQL").
+#pragma once
+
+#include "actors/durable/store/actor_store.hpp"
+
+#include <functional>
+#include <memory>
+
+namespace troupe::durable {
+
+/// Connects, makes the tables if they are missing, and refuses those of later releases. `warn` gets a line
+/// for each setting that can lose commits, and later for each new trouble. No text has the password.
+expected<std::shared_ptr<actor_store>, explained>
+open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn);
+
+} // namespace troupe::durable
