@@ -95,6 +95,11 @@ make_parts(const std::vector<kind>& kinds, const std::optional<simulation>& simu
   auto records = simulated ? simulated->store : open_store(kinds, with.text("store"), links, state, owner);
   if (!records)
     return unexpected(records.error());
+  for (const auto& each : kinds)
+    if (!each.is_stored() && !simulated)
+      links.context.line(
+        log_level::info,
+        fmt::format("the kind {} has no member `state`, so nothing of it is stored", each.name));
   const auto shards = simulated ? simulated->shards : shard_count;
   const shard_options options{0, shards, session,
                               simulated ? simulated->loaded_max : with.number("loaded_max") / shards,

@@ -7,12 +7,14 @@ import json
 import re
 import resource
 import shutil
+import socket
+import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote, unquote_to_bytes
 
-from durable_node import Case, eventually, expect, run
+from durable_node import PATIENCE_S, Case, eventually, expect, run
 
 MIB = 1 << 20
 
@@ -192,6 +194,16 @@ class Routes(Bank):
 
 
 class Commands(Bank):
+    def test_it_says_why_no_node_runs(self):
+        command = [self.program, "node", "--api", "off"]
+        ended = subprocess.run(command, input="", capture_output=True, text=True, timeout=PATIENCE_S, check=True)
+        self.assertIn("--no-repl", ended.stderr)
+        self.node.stop()
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            self.node.api = f"127.0.0.1:{closed.getsockname()[1]}"
+            self.assertIn("`bank node`", self.node.failing_command("call", "account", "ada", "Balance"))
+
     def test_call(self):
         node = self.node
         expect(node.command("call", "account", "ada", "Deposit", '{"amount": 50}'), '{"total":50}\n')

@@ -5,6 +5,7 @@
 #include "actors/durable/limits.hpp"
 #include "messages/codec/percent_encoding.hpp"
 #include "messages/codec/utf8.hpp"
+#include "node/program.hpp"
 #include "tools/cli/commands.hpp"
 
 #include <boost/json.hpp>
@@ -29,8 +30,12 @@ expected<std::string, explained> ask_durable(const durable_options& options, htt
     request.body = body.empty() ? nullptr : whole_body(body);
     return transfer(options, request, answer_limit);
   });
-  if (!answer)
-    return unexpected(answer.error());
+  if (!answer) {
+    auto text = answer.error().text;
+    if (const auto advice = text.find("`troupe node`"); advice != std::string::npos) // it has no kinds
+      text.replace(advice + 1, std::string_view{"troupe"}.size(), program_name());
+    return unexpected(explained{std::move(text)});
+  }
   if (answer->status == 200)
     return answer->body;
   const auto overview = answer->status == 404 ? transfer(options, {"GET", "/durable"}, answer_limit) : answer;

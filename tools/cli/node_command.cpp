@@ -6,6 +6,7 @@
 #include "actors/trace/trace_interface.hpp"
 #include "node/api/api_server.hpp"
 #include "node/console/console.hpp"
+#include "node/program.hpp"
 #include "node/repl/line_source.hpp"
 #include "node/repl/repl_session.hpp"
 #include "node/unsent_messages.hpp"
@@ -145,6 +146,9 @@ expected<int, explained> run(const config_options& options, const node_config& c
   if (config.repl) {
     code = read_commands(running, *out, stop);
     wait_for_acknowledgements(running);
+    if (!this_program().kinds.empty() && !stop.raised() && !::isatty(STDIN_FILENO))
+      complain(
+        "the node stops, as it has no more commands to read (start it with --no-repl to keep it running)");
   } else {
     stop.wait();
   }

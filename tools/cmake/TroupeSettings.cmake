@@ -13,6 +13,9 @@ add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUT
 if(NOT PROJECT_IS_TOP_LEVEL)
   # The project around this one chooses the flags. It builds what it links, and nothing else.
   set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON SYSTEM ON)
+  if(NOT DEFINED CMAKE_UNITY_BUILD) # only for troupe's own targets
+    set(CMAKE_UNITY_BUILD ON)
+  endif()
   return()
 endif()
 

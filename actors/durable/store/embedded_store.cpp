@@ -63,7 +63,7 @@ int create_store(const fs::path& folder, const std::function<int(const fs::path&
   int failed = ::mkdir(draft.c_str(), 0700) == 0 ? fill(draft) : errno;
   if (failed == 0) {
     const auto data = store::open_file(draft / store_data_file, O_RDWR);
-    failed = !data ? data.error() : ::fsync(data->get()) == 0 ? 0 : errno;
+    failed = !data ? data.error() : ::fchmod(data->get(), 0600) == 0 && ::fsync(data->get()) == 0 ? 0 : errno;
   }
   if (failed == 0)
     failed = store::create_whole(draft / store_format_file, as_bytes(store_format));
