@@ -96,6 +96,37 @@ bool is_kind_name(std::string_view name) {
          });
 }
 
+unexpected<explained> catalog_unusable(std::string_view why) {
+  return unexpected(explained{fmt::format("the versions of the durable actors cannot be checked: {}", why)});
+}
+
+/// The records of the kinds that differ from the stored ones.
+expected<record_changes, explained> catalog_changes(const std::vector<kind>& kinds, actor_store& store) {
+  std::vector<std::string> keys;
+  for (const auto& each : kinds)
+    keys.emplace_back(each.name);
+  keys.emplace_back(unfinished_copy_key);
+  const auto values = store.load(catalog_shard, keys);
+  if (!values)
+    return catalog_unusable(describe(values.error()));
+  if (values->back())
+    return unexpected(
+      explained{"the store has an unfinished copy of durable actors (run `durable copy` again)"});
+  record_changes changes;
+  for (std::size_t i = 0; i < kinds.size(); ++i) {
+    const auto& value = (*values)[i];
+    const auto before = value ? decode<kind_record>(*value) : kind_record{};
+    if (!before)
+      return catalog_unusable("their record is damaged (restore a backup)");
+    const auto now = merged(kinds[i], *before, *layout_of(kinds[i]));
+    if (!now)
+      return unexpected(now.error());
+    if (encode(*now) != value)
+      changes[keys[i]] = encode(*now);
+  }
+  return changes;
+}
+
 } // namespace
 
 expected<void, explained> check_kinds(const std::vector<kind>& kinds) {
@@ -122,45 +153,27 @@ expected<void, explained> check_kinds(const std::vector<kind>& kinds) {
 
 expected<void, explained> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
                                       const std::string& owner) {
-  const auto unusable = [](std::string_view why) {
-    return unexpected(
-      explained{fmt::format("the versions of the durable actors cannot be checked: {}", why)});
-  };
-  const auto marker = store.load(catalog_shard, std::array{std::string{unfinished_copy_key}});
-  if (marker && marker->front())
-    return unexpected(
-      explained{"the store has an unfinished copy of durable actors (run `durable copy` again)"});
-  if (!marker)
-    return unusable(describe(marker.error()));
-  shard_commit entries{catalog_shard};
-  for (const auto& each : kinds) {
-    const std::string key{each.name};
-    const auto loaded = store.load(catalog_shard, {&key, 1});
-    if (!loaded)
-      return unusable(describe(loaded.error()));
-    const auto& value = loaded->front();
-    const auto before = value ? decode<kind_record>(*value) : kind_record{};
-    if (!before)
-      return unusable("their record is damaged (restore a backup)");
-    const auto now = merged(each, *before, *layout_of(each));
-    if (!now)
-      return unexpected(now.error());
-    if (encode(*now) != value)
-      entries.changes[key] = encode(*now);
-  }
-  if (entries.changes.empty())
-    return {};
+  if (const auto changes = catalog_changes(kinds, store); !changes || changes->empty())
+    return changes.map([](const auto&) {});
+  constexpr int claims_max = 2'000; // a process that starts at the same time holds the lease for one commit
   const auto name = lease_of(catalog_shard);
-  const auto claimed = store.claim(owner, {&name, 1}, lease_term);
-  if (!claimed)
-    return unusable(describe(claimed.error()));
-  entries.epoch = claimed->front().epoch;
-  const auto outcome = store.commit({&entries, 1}).front();
+  std::uint64_t epoch = 0;
+  for (int tries = 0; epoch == 0; ++tries) {
+    const auto claimed = store.claim(owner, {&name, 1}, lease_term);
+    if (!claimed || tries == claims_max)
+      return catalog_unusable(claimed ? "another process is changing them (start again)"
+                                      : describe(claimed.error()));
+    epoch = claimed->front().epoch;
+  }
+  // Again, as that process may have changed the catalog.
+  const auto outcome = catalog_changes(kinds, store).map([&](record_changes changes) {
+    return store.commit(std::array{shard_commit{catalog_shard, epoch, std::move(changes)}}).front();
+  });
   static_cast<void>(store.release(owner, {&name, 1})); // otherwise it expires
-  if (outcome != commit_outcome::done)
-    return unusable(outcome == commit_outcome::no_space ? "the disk is full"
-                                                        : "the store does not take them");
-  return {};
+  if (outcome && *outcome != commit_outcome::done)
+    return catalog_unusable(*outcome == commit_outcome::no_space ? "the disk is full"
+                                                                 : "the store does not take them");
+  return outcome.map([](commit_outcome) {});
 }
 
 } // namespace troupe::durable

@@ -76,6 +76,12 @@ open_store(const std::vector<kind>& kinds, const std::string& url, const service
            const stored_state& state, const std::string& owner) {
   if (url.empty() && state.directory == nullptr)
     return std::make_shared<memory_store>(links.context.clock);
+  if (std::error_code ignored;
+      !url.empty() && state.directory != nullptr &&
+      std::filesystem::exists(state.directory->path() / embedded_store_folder, ignored))
+    return unexpected(
+      explained{"the data directory has durable actors of its own (copy them to the database with "
+                "`durable copy`, and then move its folder `durable` away)"});
   const auto warn = [context = links.context](const std::string& line) {
     context.line(log_level::warn, line);
   };

@@ -90,6 +90,8 @@ class Postgres(Case):
         self.embedded.stop()
         expect(json.loads(run(self.program, *copy, "--json")), {"actors": 2})
         self.assertIn("name an empty one", self.complaint(*copy))
+        both = ("node", "--api", "off", "--data", self.embedded.folder, "--store", self.url)
+        self.assertIn("move its folder `durable` away", self.complaint(*both))
 
         node = self.start_on_postgres("node")
         expect(node.call("account/ada/Pay", {"to": "bob", "amount": 2}, once="rent"), {"total": 3})
@@ -100,9 +102,15 @@ class Postgres(Case):
         run(self.program, *back)
         expect(self.start("back").totals(), {"ada": 3, "bob": 3})
 
+    def test_processes_that_start_together_all_run(self):
+        with ThreadPoolExecutor(4) as starters:
+            nodes = list(starters.map(self.start_on_postgres, "abcd"))
+        eventually(lambda: expect(sum(node.metric("shards") for node in nodes), 256))
+
     def test_no_message_has_the_password(self):
         for url in (f"{self.url}/nothing", "postgresql://u:a@s3cret@h/db", "postgresql://u:s3cret%@h",
-                    "postgresql://u:s3cret/x@h/db", "mysql://u:s3cret@h/db"):  # fmt: skip
+                    "postgresql://u:s3cret/x@h/db", "mysql://u:s3cret@h/db", "postgresql://u@h/db&password=s3cret",
+                    "postgresql:/u:s3cret@h/db", "host=h password=s3cret"):  # fmt: skip
             self.assertIn("PostgreSQL", self.complaint("node", "--api", "off", "--store", url))
             self.complaint("durable", "copy", url, self.folder / "copy")
         self.assertNotIn("s3cret", run(self.program, "config", "show", "--store", self.url))

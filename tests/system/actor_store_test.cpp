@@ -238,6 +238,28 @@ TEST_CASE("postgres store: a claim and a commit wait for each other", "[system][
   }
 }
 
+TEST_CASE("postgres store: a commit with a warning is unknown", "[system][durable]") {
+  const store_scene now{"postgres"};
+  const auto epoch = now.claim("a").epoch;
+  REQUIRE(now.server->connect().run_script(R"(
+    CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE WARNING ''no replica''; RETURN NULL; END';
+    CREATE TRIGGER warns AFTER INSERT ON troupe_records EXECUTE FUNCTION warn())"));
+  CHECK(now.commit(epoch, {{"k", "written"}}) == commit_outcome::unknown);
+}
+
+TEST_CASE("postgres store: a table that has grown is not read as a whole", "[system][durable]") {
+  const store_scene now{"postgres"};
+  const auto epoch = now.claim("a").epoch;
+  auto admin = now.server->connect();
+  REQUIRE(now.commit(epoch, {{"k", "small"}}) == commit_outcome::done);
+  REQUIRE(
+    admin.run_script("ALTER TABLE troupe_records SET (autovacuum_enabled = off); ANALYZE troupe_records"));
+  REQUIRE(now.load("k") == "small");
+  REQUIRE(admin.run_script(
+    "INSERT INTO troupe_records SELECT 1, int4send(i), 'x' FROM generate_series(1, 50000) i"));
+  CHECK(now.store->load(1, std::vector<std::string>(20'000, "absent"))); // within the 5 s of a statement
+}
+
 TEST_CASE("postgres store: tables of a later release are refused", "[system][durable]") {
   const store_scene now{"postgres"};
   REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 2"));
@@ -249,10 +271,19 @@ TEST_CASE("store copy: one that was cut short is marked, and the next one replac
   store_scene from{"memory"};
   store_scene to{"memory"};
   REQUIRE(from.commit(from.claim("a").epoch, {{"sgone", "1"}}) == commit_outcome::done);
-  from.claim("a", 2);
-  REQUIRE(from.store->commit(std::array{shard_commit{2, 1, {{"skept", "2"}}}}).at(0) == commit_outcome::done);
   from.pass(1h);
-  const auto interrupted = copy_store(*from.store, *to.store, "first", [&](std::size_t) {
+  CHECK_THAT(copy_store(*from.store, *to.store, "early", nullptr).error().text,
+             Catch::Contains("no program"));
+  const auto catalog = from.claim("a", catalog_shard).epoch;
+  REQUIRE(from.store->commit(std::array{shard_commit{catalog_shard, catalog, {{"kind", "1"}}}}).at(0) ==
+          commit_outcome::done);
+  const auto epoch = from.claim("a", 2).epoch;
+  REQUIRE(from.store->commit(std::array{shard_commit{2, epoch, {{"skept", "2"}}}}).at(0) ==
+          commit_outcome::done);
+  from.pass(1h);
+  const auto interrupted = copy_store(*from.store, *to.store, "first", [&](std::size_t size) {
+    if (size != std::string_view{"sgone1"}.size())
+      return;
     from.pass(1h);
     from.claim("intruder");
   });

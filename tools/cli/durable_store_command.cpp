@@ -30,7 +30,9 @@ struct opened_actor_store {
 };
 
 expected<opened_actor_store, explained> open_actor_store(const std::string& place, bool must_exist) {
-  if (place.find("://") != std::string::npos)
+  if (place.find_first_of(":=") != std::string::npos && !place.starts_with('/') &&
+      !place.starts_with("./")) // also a mistyped URL
+
     return durable::open_postgres_store(place,
                                         [](const std::string& line) { complain("durable copy: " + line); })
       .map([](auto records) { return opened_actor_store{std::nullopt, std::move(records)}; });

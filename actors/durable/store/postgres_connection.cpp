@@ -18,12 +18,14 @@ namespace {
 /// Longer than statement_timeout, so only a server that is frozen or cut off is silent for so long.
 constexpr int server_silence_max_ms = 7'000;
 
-/// The store relies on these, whatever the server or the URL say. remote_apply is stronger than `on`.
+/// The store relies on these, whatever the server or the URL say. remote_apply is stronger than `on`. Plans
+/// are made once, perhaps for an empty table, so they must use the index.
 constexpr auto session_settings_sql = R"(
   SELECT set_config(name, value, false) FROM (VALUES
     ('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END),
     ('default_transaction_isolation', 'read committed'), ('lock_timeout', '2s'), ('statement_timeout', '5s'),
-    ('idle_in_transaction_session_timeout', '5s'), ('plan_cache_mode', 'force_generic_plan'), ('jit', 'off'))
+    ('idle_in_transaction_session_timeout', '5s'), ('plan_cache_mode', 'force_generic_plan'), ('jit', 'off'),
+    ('enable_seqscan', 'off'), ('enable_bitmapscan', 'off'), ('client_min_messages', 'warning'))
   settings(name, value))";
 
 std::string sql_int32(std::size_t number) {
@@ -76,8 +78,8 @@ expected<postgres_connection, explained> postgres_connection::to(const std::stri
     return std::string{};
   };
   const auto name = value_of("host") + "/" + value_of("dbname");
-  // A password that is not encoded ends up in these parts, and libpq would print them.
-  if (name.find('@') != std::string::npos ||
+  // A password that is mistyped ends up in these parts, and libpq would print them.
+  if (name.find_first_of("@=") != std::string::npos ||
       value_of("port").find_first_not_of("0123456789,") != std::string::npos)
     return malformed;
   return postgres_connection{url, printable(name, 200)};
@@ -94,7 +96,10 @@ expected<void, sql_error> postgres_connection::connect() {
   prepared_.clear();
   if (::PQstatus(link_.get()) != CONNECTION_OK || ::PQsetnonblocking(link_.get(), 1) != 0)
     return disconnect({first_line_of(::PQerrorMessage(link_.get()))});
-  ::PQsetNoticeProcessor(link_.get(), [](void*, const char*) {}, nullptr);
+  const auto keep_warning = [](void* warning, const char* text) {
+    *static_cast<std::string*>(warning) = first_line_of(text);
+  };
+  ::PQsetNoticeProcessor(link_.get(), keep_warning, warning_.get());
   if (const auto set = finish(::PQsendQuery(link_.get(), session_settings_sql)); !set)
     return disconnect(set.error());
   return {};
@@ -131,9 +136,10 @@ expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
 expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
   auto* const link = link_.get();
   std::optional<sql_error> failure;
+  warning_->clear();
   const auto broken = [&] {
     const auto said = first_line_of(::PQerrorMessage(link));
-    // Even after an error of the server, the state is left out: this one may have come after the commit.
+    // It has no SQLSTATE, as the error may have come after the commit.
     return disconnect({failure ? failure->text : said.empty() ? "the server does not answer" : said});
   };
   if (is_sent == 0)
@@ -166,6 +172,8 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
     return disconnect(*failure);
   if (failure)
     return unexpected(*failure);
+  if (!warning_->empty()) // such as that the wait for a synchronous replica was cancelled
+    return unexpected(sql_error{*warning_});
   return rows;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // One connection to PostgreSQL, with parameters and results in its binary format. Each statement is a
-// transaction of its own. Blocking, but never for longer than a time limit. Used by one thread at a time.
+// transaction of its own. Blocking: connecting may take 3 s for each address, and the server may be silent
+// for 7 s. Looking up a name has no limit. Used by one thread at a time.
 #pragma once
 
 #include "messages/types/expected.hpp"
@@ -44,7 +45,7 @@ private:
 
 class postgres_connection {
 public:
-  /// Checks the URL, but does not connect. No error repeats a part of the URL.
+  /// Checks the URL, but does not connect. The error does not quote the URL.
   static expected<postgres_connection, explained> to(const std::string& url);
 
   /// The hosts and the database, for messages.
@@ -68,6 +69,7 @@ private:
 
   std::string url_;
   std::string name_;
+  std::unique_ptr<std::string> warning_ = std::make_unique<std::string>(); // libpq keeps its address
   std::unique_ptr<pg_conn, void (*)(pg_conn*)> link_;
   std::vector<const char*> prepared_; // a statement is named after its place here
 };

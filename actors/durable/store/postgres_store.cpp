@@ -77,8 +77,8 @@ constexpr auto evict_frozen_sql = R"(
 // ---- records
 
 // FOR SHARE conflicts with the lock of a claim. So either the claim waits, and the loads after it see this
-// commit, or this commit waits, and then finds another epoch. IS TRUE makes the server look a place up in a
-// hash table.
+// commit, or this commit waits, and then finds another epoch. `place` is the index of a commit in the arrays.
+// IS TRUE makes the IN a hashed subplan, not a join.
 constexpr auto commit_sql = R"(
   WITH owned AS MATERIALIZED (
     SELECT place FROM troupe_leases

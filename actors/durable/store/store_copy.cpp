@@ -97,6 +97,16 @@ private:
   std::vector<lease> leases_;
 };
 
+/// Otherwise a mistyped source would give an empty copy.
+copy_step require_kinds(claimed_store& source) {
+  bool has_kinds = false;
+  const auto read = source.each_page(catalog_shard, [&](const record_changes&) {
+    has_kinds = true;
+    return copy_step{};
+  });
+  return !read || has_kinds ? read : source.failure("no program with durable actors has run on it");
+}
+
 /// Leaves only the marker of an unfinished copy in the target.
 copy_step clear_target(claimed_store& target) {
   const auto is_unfinished = target.has_unfinished_copy();
@@ -122,7 +132,7 @@ copy_step clear_target(claimed_store& target) {
 expected<std::uint64_t, explained> copy_store(actor_store& source, actor_store& target,
                                               const std::string& owner,
                                               const std::function<void(std::size_t)>& progress) {
-  // With two owners, a store cannot be copied to itself.
+  // The owners differ, so the second claim fails if both are the same store.
   claimed_store from{source, "source", owner + "-source"};
   claimed_store to{target, "target", owner + "-target"};
   auto step = from.claim()
@@ -130,6 +140,7 @@ expected<std::uint64_t, explained> copy_store(actor_store& source, actor_store& 
                 .and_then([&](bool is_unfinished) {
                   return is_unfinished ? from.failure("it is an unfinished copy") : to.claim();
                 })
+                .and_then([&] { return require_kinds(from); })
                 .and_then([&] { return clear_target(to); });
   std::uint64_t actors = 0;
   const auto renew_both = [&] { return from.renew().and_then([&] { return to.renew(); }); };
