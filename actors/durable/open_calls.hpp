@@ -18,7 +18,7 @@ public:
   using callback = std::function<void(call_outcome)>;
   struct outlets {
     std::function<void(shard_id)> wake_shard; ///< take() must be called for it
-    std::function<void(time_point)> wake_at; ///< expire() must be called then
+    std::function<void(time_point)> wake_at;  ///< expire() must be called then
     /// Must pass the outcome to the callback, and catch its exceptions.
     std::function<void(const callback&, call_outcome, time_point begun)> tell;
   };

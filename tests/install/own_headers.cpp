@@ -7,4 +7,4 @@
 #include <troupe/node.hpp>
 
 static_assert(has_own_runtime);
-static_assert(sizeof(troupe::runtime) > 0);
+static_assert(std::is_destructible_v<troupe::runtime>);

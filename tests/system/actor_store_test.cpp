@@ -357,7 +357,7 @@ TEST_CASE("embedded store: a large table gets a checkpoint before the journal is
     record_changes changes;
     for (std::size_t i = 0; i < count; ++i)
       changes[std::to_string(i)] = std::string(size, 'x');
-    REQUIRE(now.commit(epoch, std::move(changes)) == commit_outcome::done);
+    REQUIRE(now.commit(epoch, changes) == commit_outcome::done);
   };
   fill(20'000, 1'000);
   fill(GENERATE(2'047U, 2'048U), 1);

@@ -180,7 +180,8 @@ TEST_CASE("tokens: a deferred call starts later, and owns its arguments", "[syst
   text = "other";
   for (int i = 0; i < 30 && !result_of(on.self->connect(other->listen_addresses().front(), use_future)); ++i)
     continue;
-  CHECK(result_of(std::move(later)(use_future)));
+  const auto late_result = result_of(std::move(later)(use_future));
+  CHECK(late_result);
   CHECK(result_of(came.get_future()) == "first");
 }
 
@@ -195,7 +196,8 @@ TEST_CASE("tokens: a callback runs on its executor, and may be one that only mov
   std::promise<bool> told;
   auto waiting = told.get_future();
   on.group.read([mine = std::move(told)](const auto& all) mutable { mine.set_value(all.has_value()); });
-  CHECK(result_of(std::move(waiting)));
+  const auto awaited = result_of(std::move(waiting));
+  CHECK(awaited);
   on.group.retry(asio::detached);
 }
 
@@ -233,7 +235,8 @@ TEST_CASE("tokens: a call that waits ends when the node stops", "[system][tokens
   auto waiting = on.group.add(1, use_future, brb::answer_when::delivered);
   REQUIRE(waiting.wait_for(50ms) == std::future_status::timeout);
   on.self->stop();
-  CHECK_FALSE(result_of(std::move(waiting)));
+  const auto awaited = result_of(std::move(waiting));
+  CHECK_FALSE(awaited);
 }
 
 } // namespace completion_tokens_test

@@ -319,7 +319,7 @@ expected<sql_rows, sql_error> prepare_database(postgres_connection& connection) 
   constexpr std::int64_t oldest_server = 150'000;
   const auto server = connection.run(inspect_server_sql);
   if (!server)
-    return server;
+    return unexpected(server.error());
   if (sql_number(server->at(0).at(0)) < oldest_server)
     return unexpected(sql_error{"it is older than version 15"});
   if (sql_number(server->at(0).at(1)) == 0) // otherwise the role needs no right to make tables

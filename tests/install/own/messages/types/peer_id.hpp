@@ -2,4 +2,4 @@
 // A header of the outside project, with a path that nearly all of troupe's sources need.
 #pragma once
 
-#error "troupe has included a header of the project that uses it"
+// It is empty, so troupe does not compile if it takes this file for its own.
