@@ -6,5 +6,7 @@
 #include "node/runtime.hpp"
 #include <troupe/node.hpp>
 
+#ifndef __clang_analyzer__ // the linter does not have the include paths of this project
 static_assert(has_own_runtime);
+#endif
 static_assert(std::is_destructible_v<troupe::runtime>);
