@@ -9,8 +9,8 @@
 
 namespace troupe {
 
-/// A std::function can hold it, and loses nothing. We cannot ask whether it converts to one, as `use_future`
-/// and `deferred` can be called, too.
+/// A copyable callback without an executor of its own. Convertibility to std::function would be the wrong
+/// test, as `use_future` and `deferred` are callable, too.
 template <class Token>
 concept plain_callback =
   std::is_same_v<typename boost::asio::async_result<Token, void(int)>::completion_handler_type, Token> &&

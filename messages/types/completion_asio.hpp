@@ -15,8 +15,8 @@
 
 namespace troupe {
 
-/// The executor of an `io_context`, a pool or a strand, also behind `any_io_executor`. That of `use_future`
-/// is none: to post to it would start Asio's own pool of threads.
+/// Matches the executor of an `io_context`, a pool or a strand, also inside an `any_io_executor`. It excludes
+/// the executor of `use_future`, as posting to that would start Asio's own pool of threads.
 template <class Executor>
 concept queueing_executor = requires(const Executor& executor) { executor.running_in_this_thread(); } ||
                             requires(const Executor& executor) { executor.target_type(); };
@@ -40,7 +40,8 @@ auto complete_with(Token&& token, Start start) {
         auto complete = [run = std::move(finish), value = std::move(result)]() mutable {
           std::move(run)(std::move(value));
         };
-        // An error may come during `start`. If the handler ran there, a loop of calls would fill the stack.
+        // A call can fail before `start` returns. If the handler ran at once and called again, the calls
+        // would nest until the stack overflows.
         if constexpr (queueing_executor<decltype(executor)>)
           asio::post(executor, std::move(complete));
         else

@@ -261,7 +261,8 @@ void when_given_up(const node_handles& tree, std::function<void(const std::strin
       const auto cause = cause_of(reason);
       if (!cause.abnormal)
         return;
-      // If the services were waiting for a restart, none of their supervisors was there to say it.
+      // Tell the services' proxies why. Their own supervisors cannot do that if they were down, waiting for a
+      // restart.
       for (const auto& address : addresses)
         post(address, proxy_target{.escalation = cause.text});
       told(cause.text);

@@ -191,8 +191,9 @@ expected<recovered_store, std::string> recover_store(const fs::path& folder) {
   return recovered_store{*std::move(table), *std::move(log), std::move(recent)};
 }
 
-/// The journal goes first. If a checkpoint happens in between, the table has its entries, and a new salt that
-/// makes recovery skip them. Returns an error of LMDB.
+/// Copies the journal, and then the table. If the node makes a checkpoint in between, the copied table
+/// already contains the journal's changes, and recovery skips the journal because of its old salt. Returns an
+/// error code of LMDB, or 0.
 int copy_store_files(const fs::path& folder, const fs::path& draft) {
   std::error_code ignored;
   fs::remove(draft / store_journal_file, ignored);

@@ -58,7 +58,8 @@ std::optional<std::string_view> take_journal_entry(std::string_view& from, std::
   return changes;
 }
 
-/// Only the last entry can be torn, as each one is durable before the next one is written.
+/// Whether a valid entry follows the invalid one at the start of `rest`. That means damage: a crash can only
+/// leave the last entry incomplete, as each one is synced before the next one is written.
 bool has_later_journal_entry(std::string_view rest, std::string_view salt) {
   for (auto at = rest.find(salt, 1); !salt.empty() && at != std::string_view::npos;
        at = rest.find(salt, at + 1))

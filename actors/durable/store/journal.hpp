@@ -34,7 +34,8 @@ public:
   /// A sync has failed, so the last entry may or may not survive. Nothing is appended until restart().
   bool is_in_doubt() const { return is_in_doubt_; }
   const std::string& salt() const { return salt_; }
-  /// Forgets all entries, as a checkpoint with this salt has them.
+  /// Call it after a checkpoint has stored all entries. New entries get this salt, and overwrite the old
+  /// ones.
   void restart(std::string salt);
 
 private:

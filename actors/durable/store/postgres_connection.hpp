@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// One connection to PostgreSQL, with parameters and results in its binary format. Each statement is a
-// transaction of its own. Blocking: connecting may take 3 s for each address, and the server may be silent
-// for 7 s. Looking up a name has no limit. Used by one thread at a time.
+// A connection to PostgreSQL. Parameters and results are sent in binary, not as text. Each statement runs in
+// its own transaction. All calls block: up to 3 s for each address while connecting, and up to 7 s whenever
+// the server is silent. Looking up a host name has no time limit. Used by one thread at a time.
 #pragma once
 
 #include "messages/types/expected.hpp"

@@ -12,8 +12,9 @@ namespace troupe::durable {
 /// The catalog has this record while a copy into the store is incomplete. No kind can have such a name.
 constexpr auto unfinished_copy_key = "!unfinished copy";
 
-/// No process may use either store. The target must be empty, or hold an unfinished copy, which is replaced.
-/// `owner` is unique to this run. `progress` gets the bytes of each record. Returns the number of actors.
+/// Fails if another process is using either store. The target must be empty; if an earlier copy into it was
+/// interrupted, that is deleted first. `owner` names this run in the leases, and must be unique. `progress`
+/// is called with the size of each copied record. Returns the number of actors.
 expected<std::uint64_t, explained> copy_store(actor_store& source, actor_store& target,
                                               const std::string& owner,
                                               const std::function<void(std::size_t)>& progress);

@@ -63,8 +63,8 @@ concept unconverted =
   std::is_same_v<Part, typename caf::unbox_message_element<caf::detail::strip_and_convert_t<Part>>::type> &&
   caf::is_serializable_or_whitelisted<Part>::value && alignof(Part) <= alignof(std::max_align_t);
 
-/// One of the parts cannot be serialised, so no other process can get this message. Asking this declares
-/// the parts, which matters if the receiver has no typed interface.
+/// One of the parts cannot be serialised, so no other process can get this message. Checking this concept
+/// also allows the parts as messages (message_types.hpp). For an untyped receiver, no takes<T> has done so.
 template <class... Parts>
 concept fits = (declare<std::remove_cvref_t<Parts>>::value && ...) &&
                (caf::allowed_unsafe_message_type<std::remove_cvref_t<Parts>>::value || ...) &&

@@ -16,8 +16,9 @@
 
 namespace troupe::local_message {
 
-// An alias such as takes<T> cannot specialise CAF's trait. But it can instantiate declaration<T>, which gives
-// the function was_declared(key<T>) its body. Until then it has no return type and cannot be called.
+// An alias such as takes<T> cannot specialise CAF's trait, so it marks T in another way. key<T> only declares
+// the function was_declared(), and instantiating declaration<T> defines it. Its return type is `auto`, so a
+// call only compiles after that. The concept declared_struct tests whether it does.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wunused-function"
 #ifndef __clang__
@@ -44,7 +45,7 @@ struct declare<Holder<Parts...>>
 template <class Result, class>
 using first_of = Result;
 
-/// The type `Result`. Naming it declares `Parts` as messages.
+/// An alias of `Result`. As a side effect, using it allows `Parts` as messages.
 template <class Result, class... Parts>
 using declaring = first_of<Result, typename declare<caf::detail::type_list<Parts...>>::type>;
 

@@ -18,7 +18,8 @@ namespace {
 constexpr std::size_t waiting_max = 256; // messages for a child that is about to start
 constexpr std::size_t passed_on_max = 1024; // requests that are remembered
 
-/// A request that the child has got. Its answer does not pass the proxy, so it may have one by now.
+/// A request that was passed on to the child. The child answers the sender directly, so the proxy does not
+/// know whether it is still open.
 struct passed_request {
   caf::weak_actor_ptr sender;
   caf::message_id id;
