@@ -52,7 +52,13 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
                             : troupe::services();
   if (!with.kinds.empty())
     all.push_back(durable::durable_service(with.kinds));
-  all.insert(all.end(), with.services.begin(), with.services.end());
+  for (const auto& own : with.services)
+    // A worker of a cluster gives its nodes their durable actors.
+    if (const auto same = std::ranges::find(all, own.name, &service::name);
+        same != all.end() && own.name == durable::service_name && with.kinds.empty())
+      *same = own;
+    else
+      all.push_back(own);
   if (const auto problems = check_start(config, all); !problems.empty())
     return unexpected(problems.front());
   auto key = read_configured_key(config);

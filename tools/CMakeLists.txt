@@ -21,6 +21,11 @@ add_library(troupe::main ALIAS troupe_tools)
 target_link_libraries(troupe_tools PUBLIC troupe_test
   PRIVATE tomlplusplus::tomlplusplus Boost::json OpenSSL::SSL OpenSSL::Crypto CLI11::CLI11)
 troupe_schema(troupe_tools bench/counter.fbs)
+file(READ process/postgres_server postgres_server)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS process/postgres_server)
+file(CONFIGURE OUTPUT embedded/postgres_server_script.hpp @ONLY
+  CONTENT "#pragma once\nconstexpr const char* postgres_server_script = R\"sh(@postgres_server@)sh\";\n")
+target_include_directories(troupe_tools PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded)
 set_source_files_properties(cli/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(process/source_tree.cpp PROPERTIES COMPILE_DEFINITIONS TROUPE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 set_source_files_properties(bench/rivals.cpp PROPERTIES COMPILE_DEFINITIONS

@@ -22,6 +22,8 @@ class actor_ref;
 class actors {
 public:
   explicit actors(const service_host& node);
+  /// For cluster::client.
+  explicit actors(std::shared_ptr<const worker> service) : service_(std::move(service)) {}
 
   /// The actor always exists.
   template <class Kind>

@@ -24,7 +24,11 @@ enum class call_errc : std::uint8_t {
 struct call_error {
   call_errc code;
   std::string text; ///< one line for people
-  bool may_have_happened() const { return code == call_errc::timed_out || code == call_errc::unavailable; }
+  bool is_untouched = false; ///< no handler has got the call, whatever the code is
+
+  bool may_have_happened() const {
+    return !is_untouched && (code == call_errc::timed_out || code == call_errc::unavailable);
+  }
 };
 
 /// The bytes of the answer.

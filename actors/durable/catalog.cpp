@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/catalog.hpp"
 
+#include "actors/durable/cluster/lease_job.hpp"
 #include "actors/durable/json/table_schema.hpp"
-#include "actors/durable/lease_keeper.hpp"
 #include "actors/durable/limits.hpp"
 #include "actors/durable/message.hpp"
+#include "actors/durable/records.hpp"
 #include "actors/durable/store/store_copy.hpp"
 #include "messages/codec/utf8.hpp"
 
@@ -96,12 +97,13 @@ bool is_kind_name(std::string_view name) {
          });
 }
 
-unexpected<explained> catalog_unusable(std::string_view why) {
-  return unexpected(explained{fmt::format("the versions of the durable actors cannot be checked: {}", why)});
+unexpected<catalog_error> catalog_unusable(std::string_view why, bool is_refusal = false) {
+  return unexpected(catalog_error{
+    {fmt::format("the versions of the durable actors cannot be checked: {}", why)}, is_refusal});
 }
 
 /// The records of the kinds that differ from the stored ones.
-expected<record_changes, explained> catalog_changes(const std::vector<kind>& kinds, actor_store& store) {
+expected<record_changes, catalog_error> catalog_changes(const std::vector<kind>& kinds, actor_store& store) {
   std::vector<std::string> keys;
   for (const auto& each : kinds)
     keys.emplace_back(each.name);
@@ -111,16 +113,16 @@ expected<record_changes, explained> catalog_changes(const std::vector<kind>& kin
     return catalog_unusable(describe(values.error()));
   if (values->back())
     return unexpected(
-      explained{"the store has an unfinished copy of durable actors (run `durable copy` again)"});
+      catalog_error{{"the store has an unfinished copy of durable actors (run `durable copy` again)"}});
   record_changes changes;
   for (std::size_t i = 0; i < kinds.size(); ++i) {
     const auto& value = (*values)[i];
     const auto before = value ? decode<kind_record>(*value) : kind_record{};
     if (!before)
-      return catalog_unusable("their record is damaged (restore a backup)");
+      return catalog_unusable("their record is damaged (restore a backup)", true);
     const auto now = merged(kinds[i], *before, *layout_of(kinds[i]));
     if (!now)
-      return unexpected(now.error());
+      return unexpected(catalog_error{now.error()});
     if (encode(*now) != value)
       changes[keys[i]] = encode(*now);
   }
@@ -151,8 +153,12 @@ expected<void, explained> check_kinds(const std::vector<kind>& kinds) {
   return {};
 }
 
-expected<void, explained> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
-                                      const std::string& owner) {
+expected<void, catalog_error> fit_kinds(const std::vector<kind>& kinds, actor_store& store) {
+  return catalog_changes(kinds, store).map([](const auto&) {});
+}
+
+expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
+                                          const std::string& owner) {
   if (const auto changes = catalog_changes(kinds, store); !changes || changes->empty())
     return changes.map([](const auto&) {});
   constexpr int claims_max = 2'000; // a process that starts at the same time holds the lease for one commit

@@ -14,10 +14,15 @@ constexpr std::string_view dead_letters_segment = "dead-letters";
 /// Finds bad and repeated names, and tables without a schema.
 expected<void, explained> check_kinds(const std::vector<kind>& kinds);
 
-/// Fails, and changes nothing, if a kind is older than the store knows it, or its schema has changed in a way
-/// that its version does not allow. Otherwise the store remembers these versions. The kinds must have passed
-/// check_kinds().
-expected<void, explained> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
-                                      const std::string& owner);
+struct catalog_error : explained {
+  bool is_refusal = true; ///< false: the store has failed, and may work later
+};
+
+/// Fails if a kind is older than the store knows it, or its schema has changed in a way that its version does
+/// not allow. The kinds must have passed check_kinds().
+expected<void, catalog_error> fit_kinds(const std::vector<kind>& kinds, actor_store& store);
+/// The same, and if they fit, the store remembers these versions.
+expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
+                                          const std::string& owner);
 
 } // namespace troupe::durable

@@ -34,8 +34,9 @@ http_response json_of(const json::value& value) {
 /// `can_repeat`: the request has no effect, or an idempotency key.
 http_response response_to(const call_error& error, bool can_repeat) {
   const bool is_doubtful = error.may_have_happened() && !can_repeat;
-  auto response = http_error(call_endings.at(static_cast<std::size_t>(error.code)).http_status,
-                             error.text + (is_doubtful ? " (it may have happened)" : ""));
+  const auto status = call_endings.at(static_cast<std::size_t>(error.code)).http_status;
+  const auto* const effect = error.may_have_happened() ? " (it may have happened)" : " (it has not happened)";
+  auto response = http_error(status, error.text + (status == 503 ? effect : ""));
   if (response.status == 429 || (response.status == 503 && !is_doubtful))
     response.headers.emplace_back("Retry-After", "1");
   return response;
@@ -162,10 +163,14 @@ json::object overview_of(const worker& service) {
     kinds.push_back(kind_json(each));
   json::array shards;
   std::vector<busy_actor> busy;
+  const auto plan = service.place().plan;
   for (auto& board : service.boards) {
     const std::scoped_lock lock{board.guard};
     const auto& status = board.status;
+    const auto* const owner = service.link ? plan->owner_of(static_cast<shard_id>(shards.size())) : nullptr;
     shards.push_back(json::object{{"shard", shards.size()},
+                                  {"worker", owner == nullptr ? json::value{} : json::value(owner->name)},
+                                  {"elsewhere", owner != nullptr && owner->name != service.self.name},
                                   {"epoch", status.epoch},
                                   {"loaded", status.loaded},
                                   {"turns", board.turns},
@@ -219,7 +224,7 @@ void serve_listing(const worker& service, listing_request wanted, const http_req
   wanted.count_max = *limit;
   const auto answer = [=](const actor_store::result<listing>& found) {
     if (!found)
-      return reply(response_to({call_errc::unavailable, describe(found.error())}, true));
+      return reply(response_to({call_errc::unavailable, describe(found.error()), true}, true));
     json::array entries;
     std::ranges::transform(found->records, std::back_inserter(entries), entry);
     reply(json_of(

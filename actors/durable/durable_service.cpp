@@ -7,7 +7,6 @@
 #include "actors/durable/store/embedded_store.hpp"
 #include "actors/durable/store/memory_store.hpp"
 #include "actors/durable/store/postgres_store.hpp"
-#include "actors/runtime/trace/active_trace.hpp"
 
 #include <fmt/format.h>
 
@@ -30,7 +29,12 @@ std::vector<metric> metrics_of(const worker& service) {
     sum.dead_letters += board.status.dead_letters;
   }
   const auto& counters = service.counters;
+  const auto place = service.place();
   std::vector<metric> all{
+    gauge("workers", "processes that share the store, as far as this one knows",
+          static_cast<std::uint64_t>(std::ranges::count(place.plan->members, false, &member::is_gone))),
+    gauge("controller", "1 if this process decides where the shards are",
+          place.controller_epoch != 0 ? 1U : 0U),
     gauge("shards", "shards whose lease this node holds", held),
     gauge("loaded_actors", "actors in memory", sum.loaded),
     gauge("waiting_messages", "messages between actors that have no receipt yet", sum.messages),
@@ -55,25 +59,28 @@ std::vector<metric> metrics_of(const worker& service) {
 
 /// The worker owns these functions, so it outlives them.
 open_calls::outlets outlets_of(const worker& service) {
-  return {[&service](shard_id shard) {
-            const trace_scope none{{}}; // each call carries its own trace
-            post(service.shards[shard], calls_waiting{});
-          },
-          [&service](time_point at) {
-            const trace_scope none{{}};
-            post(service.keeper, deadline_added{at});
-          },
-          [&service](const open_calls::callback& done, call_outcome outcome, time_point begun) {
-            const auto& context = service.links.context;
-            ++service.counters.calls.local().at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
-            service.counters.call_seconds.add(in_seconds(context.clock->now() - begun));
-            run_guarded(context, [&] { done(std::move(outcome)); });
-          }};
+  return {
+    [&service](shard_id shard) {
+      if (!service.boards[shard].has_lease)
+        return service.route(shard);
+      const trace_scope none{{}}; // each call carries its own trace
+      post(service.shards[shard], calls_waiting{});
+    },
+    [&service](time_point at) {
+      const trace_scope none{{}};
+      post(service.router, deadline_added{at});
+    },
+    [&service](const open_calls::callback& done, call_outcome outcome, time_point begun) {
+      const auto& context = service.links.context;
+      ++service.counters.calls.local().at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
+      service.counters.call_seconds.add(in_seconds(context.clock->now() - begun));
+      run_guarded(context, [&] { done(std::move(outcome)); });
+    },
+    [&service](remote_answer answer) { service.mail(&router_outbox::mail::answers, std::move(answer)); }};
 }
 
 expected<std::shared_ptr<actor_store>, explained>
-open_store(const std::vector<kind>& kinds, const std::string& url, const service_links& links,
-           const stored_state& state, const std::string& owner) {
+open_store(const std::string& url, const service_links& links, const stored_state& state) {
   if (url.empty() && state.directory == nullptr)
     return std::make_shared<memory_store>(links.context.clock);
   if (std::error_code ignored;
@@ -85,22 +92,26 @@ open_store(const std::vector<kind>& kinds, const std::string& url, const service
   const auto warn = [context = links.context](const std::string& line) {
     context.line(log_level::warn, line);
   };
-  const auto records =
-    url.empty() ? open_embedded_store(state.directory->path() / embedded_store_folder, links.context.clock)
-                : open_postgres_store(url, warn);
-  return records.and_then([&](const std::shared_ptr<actor_store>& opened) {
-    return enter_kinds(kinds, *opened, owner).map([&] { return opened; });
-  });
+  return url.empty()
+           ? open_embedded_store(state.directory->path() / embedded_store_folder, links.context.clock)
+           : open_postgres_store(url, warn);
 }
 
+/// A seat without a link is that of a node that runs alone.
 expected<std::optional<service_parts>, explained>
-make_parts(const std::vector<kind>& kinds, const std::optional<simulation>& simulated,
+make_parts(const std::vector<kind>& kinds, cluster_seat seat, const std::optional<simulation>& simulated,
            const service_links& links, const section_values& with, const stored_state& state) {
-  const auto session = links.context.rng.split("durable session").next();
-  const auto owner = fmt::format("{}-{:016x}", links.context.name, session);
-  auto records = simulated ? simulated->store : open_store(kinds, with.text("store"), links, state, owner);
+  const auto session = seat.self.process = links.context.rng.split("durable session").next();
+  const auto owner = fmt::format("{}-{:016x}", seat.link ? seat.self.name : links.context.name, session);
+  describe_kinds(kinds, seat.self);
+  auto records = seat.store ? seat.store : open_store(with.text("store"), links, state);
   if (!records)
     return unexpected(records.error());
+  // In a cluster, the versions come into use later, when no worker has older ones.
+  if (!simulated)
+    if (const auto fit = seat.link ? fit_kinds(kinds, **records) : enter_kinds(kinds, **records, owner);
+        !fit && (fit.error().is_refusal || !seat.link))
+      return unexpected<explained>(fit.error());
   for (const auto& each : kinds)
     if (!each.is_stored() && !simulated)
       links.context.line(
@@ -110,20 +121,33 @@ make_parts(const std::vector<kind>& kinds, const std::optional<simulation>& simu
   const shard_options options{0, shards, session,
                               simulated ? simulated->loaded_max : with.number("loaded_max") / shards,
                               std::chrono::seconds{with.number("idle_s")}};
-  const std::shared_ptr<worker> service{
-    new worker{links, kinds, *std::move(records), simulated, owner, options, with.number("task_threads")}};
+  const std::shared_ptr<worker> service{new worker{links,
+                                                   kinds,
+                                                   *std::move(records),
+                                                   simulated,
+                                                   seat.self,
+                                                   owner,
+                                                   options,
+                                                   with.number("task_threads"),
+                                                   seat.link,
+                                                   {},
+                                                   seat.changed}};
   const auto address = [&]<class Handle>(Handle& of, const std::string& name) {
     of = spawn_proxy<Handle>(*links.system, links.context.named("durable-" + name + "-address"));
   };
   address(service->store, "store");
   address(service->keeper, "leases");
+  address(service->router, "router");
   for (std::size_t id = 0; id < shards; ++id)
     address(service->shards.emplace_back(), fmt::format("shard-{}", id));
-  service->calls = std::make_unique<open_calls>(shards, session, outlets_of(*service));
+  service->open();
 
   service_parts parts;
   parts.supervision.plan = strategy::rest_for_one; // a new keeper gives all shards new leases
-  parts.children = {make_store(service), make_shards(service), make_keeper(service)};
+  parts.children = {make_store(service), make_shards(service), make_keeper(service),
+                    make_child({"router"}, service->router, [service](auto& system, const auto& context) {
+                      return spawn_router(system, context, service);
+                    })};
   parts.save = save_json([] { return "{}"; }); // the store has the state
   parts.metrics = [service] { return metrics_of(*service); };
   parts.routes = durable_routes(service);
@@ -133,8 +157,28 @@ make_parts(const std::vector<kind>& kinds, const std::optional<simulation>& simu
 
 } // namespace
 
+void worker::open() {
+  calls = std::make_unique<open_calls>(for_shards.shards, for_shards.session, outlets_of(*this));
+}
+
+membership worker::place() const {
+  const std::scoped_lock lock{place_guard};
+  return latest_place;
+}
+
+void worker::publish(membership now) const {
+  std::unique_lock lock{place_guard};
+  const auto before = std::exchange(latest_place, now);
+  lock.unlock();
+  if (link && !is_client() && before.plan != now.plan)
+    post(router, plan_changed{now.plan});
+  if (before.plan != now.plan || before.controller_epoch != now.controller_epoch ||
+      before.refusal != now.refusal || before.self.shards != now.self.shards)
+    changed();
+}
+
 void worker::refuse(call_error error, open_calls::callback done) const {
-  if (const auto why = error.code == call_errc::unavailable ? why_given_up(keeper) : std::nullopt)
+  if (const auto why = error.code == call_errc::unavailable ? why_given_up(router) : std::nullopt)
     error.text += ": " + *why;
   ++counters.calls.local().at(static_cast<std::size_t>(error.code));
   // Not at once, as a callback that calls again would never return. It also runs if the message is dropped.
@@ -157,7 +201,7 @@ void worker::call(call_request&& request, duration timeout, open_calls::callback
   const auto invalid = [&](call_errc code, std::string text) {
     refuse({code, std::move(text)}, std::move(done));
   };
-  if (request.asks == call_request::action::handle)
+  if (request.asks == call_request::action::handle && !is_client())
     if (auto handler = find_handler(kinds, message); !handler)
       return refuse(std::move(handler.error()), std::move(done));
   if (message.to.key.empty() || message.to.key.size() > key_max)
@@ -170,11 +214,16 @@ void worker::call(call_request&& request, duration timeout, open_calls::callback
   if (message.body.size() > message_max)
     return invalid(call_errc::too_large, fmt::format("the message has {} bytes, but the limit is {}",
                                                      message.body.size(), message_max));
-  const auto shard = shard_of(message.to, shards.size());
+  const auto shard = shard_of(message.to, for_shards.shards);
   call(shard, std::move(request), timeout, std::move(done));
 }
 
 service durable_service(std::vector<kind> kinds, std::optional<simulation> simulated) {
+  const auto store = simulated ? simulated->store : nullptr;
+  return seated_service(std::move(kinds), {{"node"}, nullptr, store}, std::move(simulated));
+}
+
+service seated_service(std::vector<kind> kinds, cluster_seat seat, std::optional<simulation> simulated) {
   using number = std::uint64_t;
   service durable{
     service_name,
@@ -185,8 +234,9 @@ service durable_service(std::vector<kind> kinds, std::optional<simulation> simul
      setting{"idle_s", "seconds after which an actor without messages leaves the memory", number{300}}.range(
        1, 31'536'000),
      setting{"task_threads", "tasks that run at the same time", number{16}}.range(1, 1'024)},
-    [kinds, simulated](const service_links& links, const section_values& with, const stored_state& state) {
-      return make_parts(kinds, simulated, links, with, state);
+    [kinds, seat, simulated](const service_links& links, const section_values& with,
+                             const stored_state& state) {
+      return make_parts(kinds, seat, simulated, links, with, state);
     }};
   durable.check = [kinds](const section_values&) { return check_kinds(kinds); };
   return durable;

@@ -3,13 +3,13 @@
 // folder.
 #pragma once
 
-#include "actors/durable/durable_interface.hpp"
-#include "actors/durable/lease_keeper.hpp"
+#include "actors/durable/cluster/seat_interface.hpp"
 #include "actors/durable/listing.hpp"
 #include "actors/durable/open_calls.hpp"
 #include "actors/durable/shard/shard.hpp"
 #include "actors/runtime/histogram.hpp"
 #include "actors/runtime/shell/promise.hpp"
+#include "actors/runtime/trace/active_trace.hpp"
 
 namespace troupe::durable {
 
@@ -35,15 +35,53 @@ struct calls_waiting {};
 using shard_handle = handle<takes<calls_waiting>, takes<transfer>, takes<receipt>, takes<lease_granted>,
                             takes<lease_renewed>, takes<floor_given>, takes<task_ran>>;
 
+using keeper_handle = handle<takes<lease_wanted>, takes<floor_wanted>, takes<task_due>, takes<plan_hinted>,
+                             takes<leave_wanted>, takes<links_broken>, takes<plan_wishes>>;
+
 /// A call has a deadline that is earlier than all others.
 struct deadline_added {
   time_point at;
 };
-using keeper_handle =
-  handle<takes<lease_wanted>, takes<floor_wanted>, takes<deadline_added>, takes<task_due>>;
+/// The router has to empty the outbox.
+struct mail_waiting {};
+struct plan_changed {
+  std::shared_ptr<const cluster_plan> plan;
+};
+using router_handle = handle<takes<deadline_added>, takes<mail_waiting>, takes<plan_changed>>;
+
+/// What waits for the router. All that gathers here until the router runs goes out in one packet for each
+/// process. The limits of the calls and of the shards' windows also bound it.
+class router_outbox {
+public:
+  struct mail {
+    std::vector<shard_id> shards; ///< that have calls
+    std::vector<remote_answer> answers;
+    std::vector<transfer> transfers;
+    std::vector<receipt> receipts;
+  };
+
+  /// Returns whether the router has to be woken.
+  template <class Item>
+  bool add(std::vector<Item> mail::* list, Item item) {
+    const std::scoped_lock lock{guard_};
+    (waiting_.*list).push_back(std::move(item));
+    return !std::exchange(is_woken_, true);
+  }
+  mail take() {
+    const std::scoped_lock lock{guard_};
+    is_woken_ = false;
+    return std::exchange(waiting_, {});
+  }
+
+private:
+  std::mutex guard_;
+  mail waiting_;
+  bool is_woken_ = false;
+};
 
 /// What other threads may know of a shard.
 struct shard_board {
+  std::atomic<bool> has_lease{false}; ///< needs no lock
   std::mutex guard;
   shard_status status;
   std::vector<busy_actor> busiest;  ///< as of the last renewal of its lease
@@ -83,20 +121,48 @@ struct durable_counters {
 /// use it.
 struct worker {
   service_links links;
-  std::vector<kind> kinds;
-  std::shared_ptr<actor_store> records; ///< only for the store's actor
-  std::optional<simulation> simulated;
-  std::string owner; ///< of the leases
+  std::vector<kind> kinds = {};
+  std::shared_ptr<actor_store> records = nullptr; ///< only for the store's actor; null in a client
+  std::optional<simulation> simulated = std::nullopt;
+  member self;
+  std::string owner = {}; ///< of the leases
   shard_options for_shards;
-  std::size_t task_threads;
+  std::size_t task_threads = 0;
+  std::shared_ptr<worker_link> link = nullptr; ///< null if the node runs alone
+  std::set<std::string> seeds = {};            ///< where a client asks for the plan
+  std::function<void()> changed = [] {};       ///< as in cluster_seat
   store_handle store = {};
   std::vector<shard_handle> shards = {};
   keeper_handle keeper = {};
+  router_handle router = {};
   std::unique_ptr<open_calls> calls = nullptr;
   mutable std::vector<shard_board> boards = std::vector<shard_board>(for_shards.shards);
+  mutable router_outbox outbox = {};
   mutable durable_counters counters = {};
+  mutable std::atomic<bool> is_leaving{false};
+  mutable std::atomic<std::uint64_t> plan_known_to_all{0}; ///< its version; only set while the worker leaves
   /// A killed run of the store's actor may still be in a commit when the next one starts.
   mutable std::mutex records_guard = {};
+  mutable std::mutex place_guard = {};
+  mutable membership latest_place = {};
+
+  /// Makes `calls`.
+  void open();
+  bool is_client() const { return records == nullptr; }
+  membership place() const;
+  void publish(membership now) const;
+
+  // These pass something for a shard of another worker to the router.
+  void route(shard_id with_calls) const { mail(&router_outbox::mail::shards, with_calls); }
+  void route(transfer messages) const { mail(&router_outbox::mail::transfers, std::move(messages)); }
+  void route(const receipt& received) const { mail(&router_outbox::mail::receipts, received); }
+  template <class Item>
+  void mail(std::vector<Item> router_outbox::mail::* list, Item item) const {
+    if (link && outbox.add(list, std::move(item))) {
+      const trace_scope none{{}};
+      post(router, mail_waiting{});
+    }
+  }
 
   /// Calls `done` once, on another thread than this one unless the node has stopped.
   void call(shard_id shard, call_request&& request, duration timeout, open_calls::callback&& done) const;
@@ -114,6 +180,8 @@ using worker_pointer = std::shared_ptr<const worker>;
 child make_store(const worker_pointer& service);
 child make_shards(const worker_pointer& service);
 child make_keeper(const worker_pointer& service);
+router_handle spawn_router(caf::actor_system& system, const node_context& context,
+                           const worker_pointer& service);
 std::vector<api_route> durable_routes(const worker_pointer& service);
 
 } // namespace troupe::durable

@@ -2,6 +2,7 @@
 #include "actors/store/data_directory.hpp"
 
 #include "actors/store/directory_format.hpp"
+#include "actors/store/directory_lock.hpp"
 #include "actors/store/folder_storage.hpp"
 #include "actors/store/key_file.hpp"
 #include "actors/store/lmdb_record_store.hpp"
@@ -211,6 +212,7 @@ expected<data_directory, explained> data_directory::open(const fs::path& path,
     return unexpected(key.error());
   if (const auto owned = check_owner(path, *key, identity); !owned)
     return unexpected(owned.error());
+  mark_lock(*lock);
   return data_directory{path, *std::move(lock), *std::move(key)};
 }
 
@@ -275,7 +277,7 @@ expected<void, explained> data_directory::record(purpose of, std::string_view na
 }
 
 expected<opened_promises, explained> data_directory::open_promises() const {
-  return promise_log::open(std::make_shared<folder_storage>(path_ / "promises"), identity_.id());
+  return promise_log::open(std::make_shared<folder_storage>(path_ / "promises", path_), identity_.id());
 }
 
 expected<std::shared_ptr<record_store>, explained> data_directory::open_records(bool compacted) const {
@@ -289,7 +291,11 @@ expected<std::shared_ptr<record_store>, explained> data_directory::open_records(
     if (const auto made = lmdb_record_store::make(folder, identity_.id()); !made)
       return unexpected(made.error());
   }
-  return lmdb_record_store::open(folder, identity_.id());
+  return lmdb_record_store::open(folder, identity_.id())
+    .map([this](auto records) -> std::shared_ptr<record_store> {
+      records->depend_on_lock(path_);
+      return records;
+    });
 }
 
 } // namespace troupe::store

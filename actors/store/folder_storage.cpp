@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/store/folder_storage.hpp"
 
+#include "actors/store/directory_lock.hpp"
+
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -75,10 +77,12 @@ expected<std::uint64_t, store_errc> folder_storage::size(const std::string& name
 }
 
 expected<void, store_errc> folder_storage::create(const std::string& name, byte_view content) {
-  return outcome(create_whole(folder_ / name, content));
+  return outcome(may_write_in(locked_) ? create_whole(folder_ / name, content) : ENOLCK);
 }
 
 expected<void, store_errc> folder_storage::begin(const std::string& name) {
+  if (!may_write_in(locked_))
+    return outcome(ENOLCK);
   const auto file = open_file(folder_ / name, O_WRONLY | O_CREAT | O_EXCL);
   if (!file)
     return outcome(file.error());
@@ -124,6 +128,8 @@ expected<void, store_errc> folder_storage::sync(const std::string& name) {
 }
 
 expected<void, store_errc> folder_storage::remove(const std::string& name) {
+  if (!may_write_in(locked_))
+    return outcome(ENOLCK);
   if (open_name_ == name) {
     open_file_ = {};
     open_name_.clear();
@@ -137,6 +143,9 @@ expected<void, store_errc> folder_storage::remove(const std::string& name) {
 }
 
 int folder_storage::keep_open(const std::string& name) {
+  // Also before a sync. So data only counts as durable if it was written before another process came.
+  if (!may_write_in(locked_))
+    return ENOLCK;
   if (open_file_ && open_name_ == name)
     return 0;
   auto file = open_file(folder_ / name, O_WRONLY | O_APPEND);

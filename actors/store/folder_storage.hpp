@@ -15,8 +15,9 @@ constexpr std::size_t stored_file_max = 256u << 20; ///< size limit; longer file
 
 class folder_storage : public storage {
 public:
-  /// The folder must exist.
-  explicit folder_storage(std::filesystem::path folder) : folder_(std::move(folder)) {}
+  /// The folder must exist. Nothing is changed once another process has the lock of the directory `locked`.
+  explicit folder_storage(std::filesystem::path folder, std::filesystem::path locked = {})
+    : folder_(std::move(folder)), locked_(std::move(locked)) {}
 
   expected<std::vector<std::string>, store_errc> list() override;
   expected<bytes, store_errc> read(const std::string& name) override;
@@ -37,6 +38,7 @@ private:
   void start_writing();
 
   std::filesystem::path folder_;
+  std::filesystem::path locked_;
   std::set<std::string> listed_; // files whose names are durable
   std::string open_name_;        // the last file appended to stays open
   unique_fd open_file_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/store/lmdb_record_store.hpp"
 
+#include "actors/store/directory_lock.hpp"
 #include "actors/store/posix_file.hpp"
 
 #include <fcntl.h>
@@ -311,6 +312,8 @@ expected<void, store_errc> lmdb_record_store::walk(byte_view from, const visitor
 }
 
 expected<void, store_errc> lmdb_record_store::commit(const sealed_changes& changes) {
+  if (!may_write_in(locked_))
+    return unexpected(store_errc::io_failed);
   for (;;) {
     const int code = in_->apply(changes);
     if (code == 0)

@@ -27,6 +27,9 @@ public:
 
   ~lmdb_record_store() override;
 
+  /// Nothing is written once another process has the lock of this data directory.
+  void depend_on_lock(std::filesystem::path directory) { locked_ = std::move(directory); }
+
 private:
   struct environment;
 
@@ -36,6 +39,7 @@ private:
   expected<void, store_errc> commit(const sealed_changes& changes) override;
 
   std::unique_ptr<environment> in_;
+  std::filesystem::path locked_;
 };
 
 } // namespace troupe::store

@@ -215,7 +215,10 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
       explained{fmt::format("the API on {} needs a token: set node.api_token", with.address)});
 
   const auto counted = std::make_shared<transport::http_counters>();
-  auto routes = node_routes(sources_of(shared, nodes, counted));
+  auto sources = sources_of(shared, nodes, counted);
+  if (with.ready)
+    sources.ready = [of_nodes = sources.ready, further = with.ready] { return of_nodes() && further(); };
+  auto routes = node_routes(sources);
   for (const auto& one : nodes.front()->services())
     for (auto each : one.parts.routes) {
       each.path = fmt::format("/api/v1/{}{}", one.name, each.path);
@@ -228,7 +231,7 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
   std::erase_if(routes, [&](const guarded_route& one) { return gives_way(one.route, with.routes); });
   for (auto& each : with.routes)
     routes.push_back({.route = std::move(each), .is_embedders = true});
-  for (auto& each : page_routes())
+  for (auto& each : page_routes(with.front_page))
     routes.push_back(std::move(each));
   *document = openapi_document(routes, durable::kinds_running_on(*nodes.front()), !with.token.empty());
   for (auto& guarded : routes) {
@@ -252,6 +255,10 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
   std::unique_ptr<api_server> made{new api_server};
   made->impl_ = std::make_unique<impl>(impl{std::move(*at), std::move(*server)});
   return made;
+}
+
+void api_server::finish(duration limit) {
+  impl_->server->finish(limit);
 }
 
 std::string api_server::url() const {

@@ -14,6 +14,8 @@ public:
     std::string address = "auto";
     std::string token = {};             ///< required unless the address is on loopback
     std::vector<api_route> routes = {}; ///< in addition to those of the nodes; with full paths
+    std::function<bool()> ready = nullptr; ///< a further condition of /readyz; it must not block
+    std::string front_page = "/";          ///< the file of the web page that is shown first
   };
 
   /// Begins to serve. At least one node; all must exist for longer than the server. /api/v1/network and
@@ -22,6 +24,9 @@ public:
   static expected<std::unique_ptr<api_server>, explained> start(runtime& shared, std::vector<node*> nodes,
                                                                 options with);
   ~api_server(); ///< closes all connections
+
+  /// Takes no more connections, and waits until the requests under way are answered, but at most `limit`.
+  void finish(duration limit);
 
   std::string url() const; ///< "http://127.0.0.1:4080"
 

@@ -32,10 +32,14 @@ http_handler serve_file(const page_file& file) {
   };
 }
 
-std::vector<guarded_route> page_routes() {
+std::vector<guarded_route> page_routes(std::string_view front) {
   std::vector<guarded_route> all;
-  for (const auto& each : page_files())
-    all.push_back({{std::string{each.path}, serve_file(each)}, api_guard::host});
+  for (const auto& each : page_files()) {
+    const bool gives_way = each.path == "/" && front != "/";
+    all.push_back({{std::string{gives_way ? "/node" : each.path}, serve_file(each)}, api_guard::host});
+    if (each.path == front && front != "/")
+      all.push_back({{"/", serve_file(each)}, api_guard::host});
+  }
   return all;
 }
 

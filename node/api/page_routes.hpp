@@ -11,6 +11,7 @@ namespace troupe {
 http_handler serve_file(const page_file& file);
 
 /// The page needs no token: it holds no data, and a browser cannot send one with the first request.
-std::vector<guarded_route> page_routes();
+/// With another file in `front`, the page of the node is at /node.
+std::vector<guarded_route> page_routes(std::string_view front = "/");
 
 } // namespace troupe

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/cluster/cluster_client.hpp"
 
+#include "actors/durable/cluster/seat_interface.hpp"
 #include "actors/runtime/shell/clock.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
 #include "messages/codec/traceparent.hpp"
 #include "messages/crypto/random.hpp"
+#include "node/cluster/gateway_actor.hpp"
 #include "node/cluster/node_calls.hpp"
 
 #include <future>
 #include <map>
+#include <mutex>
+#include <sstream>
 
 namespace troupe::cluster {
 namespace {
@@ -25,7 +29,38 @@ call_result read_answer(const flat<wire::ClusterAnswer>& told) {
   return text_of(told->text());
 }
 
+expected<std::vector<http_address>, explained> parse_addresses(const std::string& list) {
+  std::vector<http_address> all;
+  std::istringstream rest{list + ','};
+  for (std::string text; std::getline(rest, text, ',');) {
+    const auto address = transport::parse_http_address(text);
+    if (!address)
+      return unexpected(address.error());
+    all.push_back(*address);
+  }
+  return all;
+}
+
+/// The machine of a worker may only have that worker's certificate.
+std::string certificate_in(const std::filesystem::path& folder) {
+  std::error_code failed;
+  if (!std::filesystem::exists(folder / "service.key", failed))
+    for (const auto& each : std::filesystem::directory_iterator{folder, failed})
+      if (each.path().extension() == ".key" && is_worker_name(each.path().stem().string()))
+        return each.path().stem();
+  return "service";
+}
+
 } // namespace
+
+/// What calls durable actors. It is started when it is first needed.
+struct client::actor_session {
+  service_links links;
+  std::set<std::string> seeds;
+  std::once_flag started = {};
+  std::shared_ptr<gateway> link = nullptr;
+  std::optional<durable::cluster_member> member = std::nullopt;
+};
 
 /// The connection to the controller, and the calls that wait for it or for an answer.
 struct client::connection {
@@ -37,24 +72,28 @@ struct client::connection {
     std::chrono::steady_clock::time_point until;
   };
   const plane* through;
-  http_address at;
+  std::vector<http_address> addresses; ///< the first one is tried first
   controller_handle controller = {}; ///< null: there is no connection
   bool connecting = false;
   std::map<std::uint64_t, waiting_call> calls = {};
   std::uint64_t last_call = 0;
 
   /// Calls `done` with the reason if it fails, or an empty text.
-  void connect(self_pointer self, const std::function<void(const std::string& failed)>& done) {
+  void connect(self_pointer self, const std::function<void(const std::string& failed)>& done,
+               std::size_t tried = 1) {
     connecting = true;
     cluster::connect(
-      self, *through, at,
+      self, *through, addresses.front(),
       [this, self, done](const controller_handle& found) {
         connecting = false;
         controller = found;
         self->monitor(found);
         done({});
       },
-      [this, done](const std::string& why) {
+      [this, self, done, tried](const std::string& why) {
+        std::ranges::rotate(addresses, addresses.begin() + 1);
+        if (tried < addresses.size())
+          return connect(self, done, tried + 1);
         connecting = false;
         done(why);
       });
@@ -70,7 +109,7 @@ struct client::connection {
     if (!connecting) // otherwise, it is sent with those that wait already
       connect(self, [this, self](const std::string& failed) {
         if (!failed.empty())
-          return fail_all(failed);
+          return fail_all(failed, wire::ClusterFailure::not_running);
         for (const auto& [each, one] : calls)
           send(self, each);
       });
@@ -87,9 +126,9 @@ struct client::connection {
     if (const auto waiting = calls.extract(which))
       waiting.mapped().done(how);
   }
-  void fail_all(const std::string& why) {
+  void fail_all(const std::string& why, wire::ClusterFailure code = wire::ClusterFailure::unknown) {
     for (const auto& [which, one] : std::exchange(calls, {}))
-      one.done(unexpected(call_error{{why}}));
+      one.done(unexpected(call_error{{why}, code}));
   }
   void lost(const caf::down_msg& down) {
     if (!controller || down.source != controller.address())
@@ -102,17 +141,23 @@ struct client::connection {
 expected<std::unique_ptr<client>, explained> client::connect(runtime& on, const std::filesystem::path& folder,
                                                              const std::string& controller,
                                                              std::shared_ptr<log_sink> log) {
-  const auto at = transport::parse_http_address(controller);
+  const auto at = parse_addresses(controller);
   if (!at)
     return unexpected(at.error());
-  const auto is_controller = [](std::string_view name) { return name == "controller"; };
-  auto through = plane::open(on, folder, "service", is_controller, log);
+  const auto is_server = [](std::string_view name) { return name == "controller" || is_worker_name(name); };
+  auto through = plane::open(on, folder, certificate_in(folder), is_server, log);
   if (!through)
     return unexpected(through.error());
   std::unique_ptr<client> made{new client};
   made->through_ = std::move(*through);
-  made->caller_ = spawn_caller(on.actors(), {make_system_clock(on.actors()), std::move(log),
-                                             random_stream{seed_from_system()}, "client"});
+  service_links links;
+  links.system = &on.actors();
+  links.context = {make_system_clock(on.actors()), std::move(log), random_stream{seed_from_system()},
+                   "client"};
+  links.caller = made->caller_ = spawn_caller(on.actors(), links.context);
+  made->session_.reset(new actor_session{links, {}});
+  for (const auto& address : *at)
+    made->session_->seeds.insert(address.text());
   made->connection_ = std::make_unique<connection>(connection{made->through_.get(), *at});
   const auto ended = std::make_shared<std::promise<std::string>>();
   auto failed = ended->get_future();
@@ -125,10 +170,36 @@ expected<std::unique_ptr<client>, explained> client::connect(runtime& on, const 
   return made;
 }
 
+client::client() = default;
+
 client::~client() {
+  if (session_ && session_->member) {
+    session_->member->stop_client();
+    session_->link->stop();
+  }
   end_and_wait(caller_);
   if (connection_)
     connection_->fail_all("the client was closed during the call, which may have been carried out or not");
+}
+
+durable::actors client::actors() const {
+  auto& session = *session_;
+  std::call_once(session.started, [&] {
+    session.link =
+      std::make_shared<gateway>(*session.links.system, session.links.context.named("gateway"), *through_);
+    session.member =
+      durable::cluster_member::client(session.links, session.link, machine_id(), session.seeds);
+  });
+  return durable::actors{session.member->shared()};
+}
+
+void client::administer(const std::string& order, const std::string& subject, answer done) const {
+  call(order_call(order, subject), std::move(done));
+}
+
+void client::call(const flat<wire::ClusterCall>& request, answer done) const {
+  post(caller_, troupe::call{[through = connection_.get(), done = std::move(done),
+                              request](caller_handle::pointer self) { through->call(self, request, done); }});
 }
 
 template <class Request>
@@ -137,10 +208,7 @@ void client::call(const std::string& node, flatbuffers::FlatBufferBuilder& b, wi
   const auto to = b.CreateString(node);
   const auto& trace = current_trace().context;
   const auto traceparent = b.CreateString(trace.valid() ? write_traceparent(trace) : std::string{});
-  post(caller_,
-       troupe::call{[through = connection_.get(), done = std::move(done),
-                     what = finished(b, wire::CreateClusterCall(b, to, traceparent, kind, request.Union()))](
-                      caller_handle::pointer self) { through->call(self, what, done); }});
+  call(finished(b, wire::CreateClusterCall(b, to, traceparent, kind, request.Union())), std::move(done));
 }
 
 void client::execute(const std::string& node, const std::vector<std::string>& words, answer done) const {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Calls nodes of a cluster from another process (docs/cluster.md, "Call nodes from a service"). Methods may
-// be called from any thread. Each answer comes within 35 seconds, on a thread of the runtime, and must not
-// block it. If the controller is lost, all waiting calls fail at once, and the next one connects again.
+// Calls the durable actors and the nodes of a cluster from another process (docs/cluster.md, "Calling from
+// C++"). Methods may be called from any thread. Each answer of a node comes within 35 seconds, on a thread of
+// the runtime, and must not block it. If the connection is lost, all waiting calls of nodes fail at once, and
+// the next one connects again.
 #pragma once
 
+#include "actors/durable/actors.hpp"
 #include "actors/runtime/completion_token.hpp"
 #include "actors/runtime/shell/caller.hpp"
 #include "node/cluster/plane.hpp"
@@ -20,8 +22,10 @@ public:
   /// Gets the output of a command, a CID, or the content of a file. The error is one line for the user.
   using answer = std::function<void(call_result)>;
 
-  /// Connects to the controller with the certificate "service" in `folder`, which also has authority.pem.
-  /// `on` must have been made with cluster::configure. Blocks for at most five seconds.
+  /// Connects with the certificate "service" in `folder`, which also has authority.pem. `controller` is the
+  /// address of the controller, or of any worker with a store, or several of these with commas between them.
+  /// `on` must have been made with cluster::configure. Blocks for some seconds for each address that is
+  /// silent.
   static expected<std::unique_ptr<client>, explained> connect(runtime& on,
                                                               const std::filesystem::path& folder,
                                                               const std::string& controller,
@@ -29,6 +33,12 @@ public:
   ~client(); ///< fails all waiting calls, on this thread. Not to be called from within an answer.
   client(const client&) = delete;
   client& operator=(const client&) = delete;
+
+  /// The durable actors of a cluster with a store. Each call goes straight to the worker that has the actor,
+  /// and follows it if it moves. Calls fail once this client is gone.
+  durable::actors actors() const;
+  /// Gives an order to the controller, such as "status", or "drain" with "worker-2". The answer is JSON.
+  void administer(const std::string& order, const std::string& subject, answer done) const;
 
   /// Runs a command of the node's console, such as {"add", "3"}, and answers with its output.
   void execute(const std::string& node, const std::vector<std::string>& words, answer done) const;
@@ -67,7 +77,9 @@ public:
 
 private:
   struct connection;
-  client() = default;
+  struct actor_session;
+  client();
+  void call(const flat<wire::ClusterCall>& request, answer done) const;
   template <class Request>
   void call(const std::string& node, flatbuffers::FlatBufferBuilder& b, wire::ClusterRequest kind,
             flatbuffers::Offset<Request> request, answer done) const;
@@ -75,6 +87,7 @@ private:
   std::unique_ptr<plane> through_;
   std::unique_ptr<connection> connection_; ///< only the caller uses it
   caller_handle caller_;
+  std::unique_ptr<actor_session> session_;
 };
 
 } // namespace troupe::cluster

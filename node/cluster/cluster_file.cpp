@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
+#include "node/cluster/cluster_file.hpp"
+
 #include "actors/store/posix_file.hpp"
 #include "actors/store/text_file.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/crypto/random.hpp"
-#include "node/cluster/controller.hpp"
 #include "transport/tls/cluster_authority.hpp"
 #include "transport/tls/cluster_socket.hpp"
 
@@ -134,6 +135,39 @@ expected<void, explained> write_drained(const fs::path& folder, const std::strin
   if (failed)
     return unexpected(explained{fmt::format("{} cannot be changed: {}", file.string(), failed.message())});
   return {};
+}
+
+expected<roster, explained> read_roster(const fs::path& folder) {
+  constexpr std::size_t roster_bytes_max = 64U << 20U;
+  const auto path = folder / "roster.json";
+  const auto text = store::read_file(path, roster_bytes_max);
+  if (!text && text.error() != ENOENT)
+    return unexpected(
+      explained{fmt::format("{} cannot be read: {}", path.string(), store::error_text(text.error()))});
+  auto content = roster_from(text ? as_text(*text) : "");
+  if (!content)
+    return unexpected(explained{fmt::format("{} is damaged: {}", path.string(), content.error().text)});
+  content->drained = read_drained(folder);
+  return content;
+}
+
+expected<void, explained> write_roster(const fs::path& folder, const roster& content) {
+  auto workers = read_drained(folder);
+  workers.insert(content.drained.begin(), content.drained.end());
+  for (const auto& worker : workers)
+    if (const auto written = write_drained(folder, worker, content.drained.contains(worker)); !written)
+      return written;
+  return replace_file(folder / "roster.json", to_text({content.nodes}));
+}
+
+std::string read_controller_address(const fs::path& folder) {
+  const auto text = store::read_text_file((folder / "controller.json").string());
+  boost::system::error_code failed;
+  json::parse_options options;
+  options.allow_invalid_utf8 = true; // it has a path
+  const auto whole = json::parse(text.value_or(""), failed, {}, options);
+  const auto* const listen = whole.is_object() ? whole.get_object().if_contains("listen") : nullptr;
+  return listen != nullptr && listen->is_string() ? std::string{listen->get_string()} : "";
 }
 
 } // namespace troupe::cluster

@@ -6,6 +6,7 @@
 #include "actors/runtime/shell/typed.hpp"
 
 #include "wire/cluster_generated.h"
+#include "wire/workers_generated.h"
 
 #include <string_view>
 
@@ -28,12 +29,16 @@ template <>
 inline constexpr const char* flat_name<wire::ClusterCall> = "cl.call";
 template <>
 inline constexpr const char* flat_name<wire::ClusterAnswer> = "cl.answer";
+template <>
+inline constexpr const char* flat_name<wire::WorkerPacket> = "cl.packet";
 
 using worker_handle = handle<takes<flat<wire::ClusterOrders>>, takes<flat<wire::ClusterQuit>>,
                              answers<flat<wire::ClusterAnswer>, flat<wire::ClusterCall>>>;
 using controller_handle =
   handle<answers<flat<wire::ClusterWelcome>, flat<wire::ClusterJoin>>, takes<flat<wire::ClusterReport>>,
          answers<flat<wire::ClusterAnswer>, flat<wire::ClusterCall>>>;
+/// What a worker with a store publishes.
+using gateway_handle = controller_handle::extend<takes<flat<wire::WorkerPacket>>>;
 
 /// Wraps a handler of messages from other processes. CAF turns damaged ones into null. One-way messages of
 /// that kind are dropped; requests get an error.
@@ -58,6 +63,14 @@ flat<Table> finished(flatbuffers::FlatBufferBuilder& buffer, flatbuffers::Offset
 /// The text of an optional field.
 inline std::string text_of(const flatbuffers::String* field) {
   return field ? field->str() : std::string{};
+}
+inline std::vector<std::string>
+texts_of(const flatbuffers::Vector<flatbuffers::Offset<flatbuffers::String>>* field) {
+  std::vector<std::string> all;
+  if (field)
+    for (const auto* each : *field)
+      all.push_back(each->str());
+  return all;
 }
 
 } // namespace troupe::cluster

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/cluster/controller.hpp"
 
-#include "actors/runtime/shell/caller.hpp"
 #include "actors/runtime/shell/clock.hpp"
 #include "actors/store/posix_file.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/api/page_routes.hpp"
+#include "node/cluster/cluster_routes.hpp"
 #include "node/cluster/controller_actor.hpp"
+#include "node/cluster/folder_probe.hpp"
 #include "transport/http/http_server.hpp"
 
-#include <boost/json.hpp>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cerrno>
 
 #include <fcntl.h>
@@ -21,53 +20,9 @@
 namespace troupe::cluster {
 namespace {
 
-namespace json = boost::json;
 using transport::http_server;
 
-constexpr std::chrono::seconds view_limit{5};
 const http_address usual_api{"127.0.0.1", 4080};
-
-std::string_view state_name(node_state of) {
-  constexpr std::string_view names[]{"starting", "running", "stopping"};
-  return names[static_cast<std::size_t>(of)];
-}
-
-json::object to_json(const placement::view& view, const std::string& cluster, std::uint64_t refused) {
-  json::array nodes;
-  for (const auto& one : view.nodes)
-    nodes.push_back(
-      {{"name", one.now.name},
-       {"state", state_name(one.now.state)},
-       {"worker", one.worker},
-       {"peer", one.now.peer},
-       {"address", one.now.address},
-       {"why", one.now.why.empty() && one.worker.empty() ? "no worker has it yet" : one.now.why},
-       {"moves", one.moves},
-       {"moved_why", one.moved_why}});
-  json::array workers;
-  for (const auto& one : view.workers)
-    workers.push_back({{"name", one.name},
-                       {"host", one.host},
-                       {"state", !one.present  ? "lost"
-                                 : one.drained ? "drained"
-                                               : "connected"},
-                       {"why", one.gone_why},
-                       {"losses", one.losses},
-                       {"nodes", one.nodes}});
-  return {{"cluster", cluster},
-          {"nodes", std::move(nodes)},
-          {"workers", std::move(workers)},
-          {"connections_refused", refused}};
-}
-
-/// The page of the cluster in place of that of a node.
-std::vector<guarded_route> cluster_page() {
-  auto routes = page_routes();
-  std::erase_if(routes, [](const auto& one) { return one.route.path == "/"; });
-  const auto page = std::ranges::find(page_files(), "/page/cluster.html", &page_file::path);
-  routes.push_back({{"/", serve_file(*page)}, api_guard::host});
-  return routes;
-}
 
 /// Two controllers would take the workers' nodes from each other.
 expected<store::unique_fd, explained> lock_cluster(const std::filesystem::path& folder) {
@@ -86,39 +41,23 @@ expected<store::unique_fd, explained> lock_cluster(const std::filesystem::path& 
 
 struct controller::impl {
   store::unique_fd lock; ///< held as long as the controller runs
-  std::string cluster;
+  std::optional<folder_probe> probe;
   std::unique_ptr<plane> through;
   caller_handle caller;
-  controller_inside actor;
+  controller_handle actor;
   std::uint16_t port = 0;
   http_address api;
   std::unique_ptr<http_server> server;
 
-  void view(const http_reply& reply) const {
-    request_from<placement::view>(
-      caller, actor, view_limit, get_view{},
-      [this, reply](const placement::view& now) {
-        reply(json_response(json::serialize(to_json(now, cluster, through->refused()->count()))));
-      },
-      [reply](const std::string& why) { reply(http_error(503, why)); });
-  }
-  http_handler order(worker_order::kind what) const {
-    return [actor = actor, what](const http_request& asked, const http_reply& reply) {
-      post(actor, worker_order{what, std::string{asked.last_segment()},
-                               [reply](const expected<void, explained>& how) {
-                                 reply(how ? json_response("{}") : http_error(404, how.error().text));
-                               }});
-    };
-  }
   std::vector<guarded_route> routes() const {
-    using kind = worker_order::kind;
-    auto all = cluster_page();
-    all.push_back({{"/api/v1/cluster", [this](const auto&, const auto& reply) { view(reply); }}});
-    all.push_back({{"/api/v1/cluster/drain/*", order(kind::drain), "POST"}});
-    all.push_back({{"/api/v1/cluster/resume/*", order(kind::resume), "POST"}});
-    all.push_back({{"/api/v1/cluster/kill/*", order(kind::kill), "POST"}});
-    all.push_back({{"/api/v1/cluster/balance", order(kind::balance), "POST"}});
-    all.push_back({{"/api/v1/cluster/end", order(kind::end), "POST"}});
+    auto all = page_routes(cluster_page_path);
+    const auto alive = [](const http_request&, const http_reply& reply) {
+      reply({200, "text/plain", "ok\n"});
+    };
+    all.push_back({{"/livez", alive}, api_guard::none});
+    all.push_back({{"/readyz", alive}, api_guard::none});
+    for (auto& each : cluster_routes(caller, actor))
+      all.push_back({std::move(each)});
     return all;
   }
 };
@@ -129,12 +68,13 @@ expected<std::unique_ptr<controller>, explained> controller::start(runtime& on, 
   const auto file = read_cluster_file(with.folder);
   if (!file)
     return unexpected(file.error());
-  const auto is_known = [](std::string_view name) {
-    return name.starts_with("worker-") || name == "service";
-  };
+  const auto is_known = [](std::string_view name) { return is_worker_name(name) || name == "service"; };
   auto lock = lock_cluster(with.folder);
   if (!lock)
     return unexpected(lock.error());
+  const auto known = read_roster(with.folder);
+  if (!known)
+    return unexpected(known.error());
   auto through = plane::open(on, with.folder / "certificates", "controller", is_known, with.log);
   if (!through)
     return unexpected(through.error());
@@ -142,18 +82,24 @@ expected<std::unique_ptr<controller>, explained> controller::start(runtime& on, 
   made->impl_ = std::make_unique<impl>();
   auto& parts = *made->impl_;
   parts.lock = *std::move(lock);
-  parts.cluster = file->id;
+  parts.probe.emplace(with.folder, "controller");
   parts.through = std::move(*through);
   const node_context context{make_system_clock(on.actors()), with.log, random_stream{seed_from_system()},
                              "controller"};
   parts.caller = spawn_caller(on.actors(), context.named("caller"));
-  const auto remember = [folder = with.folder](const std::string& worker, bool drained) {
-    return write_drained(folder, worker, drained);
-  };
-  parts.actor = spawn_controller(
-    on.actors(), context,
-    {file->id, {file->nodes, with.workers, read_drained(with.folder)}, remember, parts.through->refused()});
-  const auto port = parts.through->publish(controller_handle{parts.actor}, with.listen);
+  controller_setup setup{
+    .cluster = file->id,
+    .nodes = {.nodes = file->nodes,
+              .workers = with.workers,
+              .drained = known->drained,
+              .records = known->nodes},
+    .save = [folder = with.folder](const roster& content,
+                                   const auto& done) { done(write_roster(folder, content)); },
+    .refused = parts.through->refused(),
+    .probe = parts.probe->is_in_place() ? parts.probe->name() : "",
+    .ended = with.ended};
+  parts.actor = spawn_controller(on.actors(), context, setup);
+  const auto port = parts.through->publish(parts.actor, with.listen);
   if (!port)
     return unexpected(port.error());
   parts.port = *port;
@@ -179,7 +125,7 @@ expected<std::unique_ptr<controller>, explained> controller::start(runtime& on, 
 controller::~controller() {
   impl_->server.reset();
   end_and_wait(impl_->caller); // its answers use the other parts
-  ask_to_stop(impl_->actor);
+  end_and_wait(impl_->actor);
 }
 
 std::uint16_t controller::port() const {

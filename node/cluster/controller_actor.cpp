@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/cluster/controller_actor.hpp"
 
+#include "actors/runtime/shell/promise.hpp"
 #include "actors/runtime/shell/shell.hpp"
+#include "node/cluster/cluster_status.hpp"
 #include "node/cluster/node_calls.hpp"
-#include "node/version.hpp"
 
 #include <caf/typed_response_promise.hpp>
 #include <fmt/format.h>
@@ -11,7 +12,11 @@
 namespace troupe::cluster {
 namespace {
 
-using inside = controller_inside::extend<takes<persisted>, takes<verified>, takes<signed_off>>;
+constexpr std::chrono::seconds save_again_after{1};
+constexpr std::chrono::milliseconds last_answers_time{500};
+
+using inside = with_timers<controller_handle>::extend<takes<resume>>;
+using answer_promise = caf::typed_response_promise<flat<wire::ClusterAnswer>>;
 using self_pointer = self_ptr<inside, struct controller_state>;
 
 /// Carries out the machine's effects.
@@ -24,23 +29,32 @@ struct controller_state {
   struct connection {
     worker_handle at;
     std::uint64_t process; ///< that the worker has chosen
+    std::string api;
   };
   std::optional<shell<placement, inside, controller_wiring>> core;
   std::map<std::string, connection> workers;
   struct waiting_call {
     std::string worker;
     std::size_t bytes;
-    caf::typed_response_promise<flat<wire::ClusterAnswer>> answer;
+    answer_promise answer;
   };
   std::map<std::uint64_t, waiting_call> calls;
   std::uint64_t last_call = 0;
   bool ending = false; ///< workers have been told to end
-  decltype(controller_setup::remember) remember;
+  std::optional<controller_setup> setup;
+  bool is_saving = false;
+  std::string save_error;                 ///< of the last try
+  std::vector<answer_promise> after_save; ///< for orders that have changed the roster
   static inline const char* name = "controller";
 
-  bool is_taken(const wire::ClusterJoin& who) const;
-  std::string join(self_pointer self, const wire::ClusterJoin& who, const std::string& cluster);
-  void order(self_pointer self, const worker_order& what);
+  flat<wire::ClusterWelcome> welcome(self_pointer self, const wire::ClusterJoin& who);
+  std::string join(self_pointer self, const wire::ClusterJoin& who);
+  std::string obey(self_pointer self, const std::string& order, const std::string& subject);
+  std::string remove(const std::string& subject);
+  reply<flat<wire::ClusterAnswer>> administer(self_pointer self, const std::string& order,
+                                              const std::string& subject);
+  void save(self_pointer self);
+  void end_if_alone(self_pointer self) const;
   void lost(const std::string& worker);
   reply<flat<wire::ClusterAnswer>> call(self_pointer self, const flat<wire::ClusterCall>& what);
   void answer(std::uint64_t which, const flat<wire::ClusterAnswer>& how);
@@ -61,69 +75,166 @@ void controller_wiring::operator()(const placement::orders& what) const {
   flatbuffers::FlatBufferBuilder b;
   const auto nodes = b.CreateVectorOfStrings(what.nodes);
   const auto peers = b.CreateVectorOfStrings(what.peers);
-  send(self, to->second.at, finished(b, wire::CreateClusterOrders(b, nodes, peers)));
+  const auto identities = b.CreateVectorOfStrings(what.identities);
+  const auto probes = b.CreateVectorOfStrings(what.probes);
+  send(self, to->second.at, finished(b, wire::CreateClusterOrders(b, nodes, peers, identities, probes)));
 }
 
-/// Another process with this name is connected. Perhaps it has just ended, and this is its successor.
-bool controller_state::is_taken(const wire::ClusterJoin& who) const {
-  const auto known = workers.find(who.worker()->str());
-  return known != workers.end() && known->second.process != who.process();
+flat<wire::ClusterWelcome> controller_state::welcome(self_pointer self, const wire::ClusterJoin& who) {
+  const auto worker = who.worker()->str();
+  flatbuffers::FlatBufferBuilder b;
+  // Workers of earlier releases have no probe, and are trusted as they were then.
+  if (who.probe() && !setup->probe.empty() && text_of(who.found_probe()) != setup->probe) {
+    if (who.found_probe()) // it has looked
+      setup->refused->add(worker, "it does not see the files and locks of the controller's folder");
+    return finished(
+      b, wire::CreateClusterWelcomeDirect(b, "its folder has to be checked", true, setup->probe.c_str()));
+  }
+  // Another process with this name is connected. Perhaps it has just ended, and this is its successor.
+  const auto known = workers.find(worker);
+  const bool is_taken = known != workers.end() && known->second.process != who.process();
+  const auto refused = is_taken
+                         ? fmt::format("{} is connected already: choose another name for this one", worker)
+                         : join(self, who);
+  if (!refused.empty())
+    setup->refused->add(worker, refused);
+  return finished(b, wire::CreateClusterWelcomeDirect(b, refused.c_str(), is_taken));
 }
 
 /// Returns why the worker is refused, or an empty text.
-std::string controller_state::join(self_pointer self, const wire::ClusterJoin& who,
-                                   const std::string& cluster) {
+std::string controller_state::join(self_pointer self, const wire::ClusterJoin& who) {
   const auto worker = who.worker()->str();
-  if (who.cluster()->str() != cluster)
+  if (who.cluster()->str() != setup->cluster)
     return fmt::format("it belongs to another cluster ({})", who.cluster()->str());
-  if (who.version()->str() != source_revision())
-    return fmt::format("it has version {}, and the controller {}: use the same", who.version()->str(),
-                       source_revision());
+  if (who.protocol_min() > durable::newest_protocol || who.protocol_max() < durable::oldest_protocol)
+    return fmt::format(
+      "it has version {}, whose protocol the controller does not speak: upgrade in smaller steps",
+      who.version()->str());
   if (ending)
     return "the cluster is being ended";
-  if (is_taken(who))
-    return fmt::format("{} is connected already: choose another name for this one", worker);
   const auto address = caf::actor_cast<worker_handle>(self->current_sender());
   if (const auto known = workers.find(worker); known != workers.end())
     self->demonitor(known->second.at.address());
-  workers[worker] = {address, who.process()};
+  workers[worker] = {address, who.process(), text_of(who.api())};
   self->monitor(address);
-  auto refused = core->feed(placement::joined{worker, text_of(who.host()), read_nodes(who.nodes())});
+  const auto stored = texts_of(who.stored());
+  auto refused = core->feed(placement::joined{worker,
+                                              text_of(who.host()),
+                                              read_nodes(who.nodes()),
+                                              text_of(who.machine()),
+                                              text_of(who.probe()),
+                                              texts_of(who.listed()),
+                                              {stored.begin(), stored.end()}});
   if (!refused.empty())
     workers.erase(worker);
   else
     core->context().line(log_level::info, fmt::format("{} has joined from {}", worker, text_of(who.host())));
+  save(self);
   return refused;
 }
 
-void controller_state::order(self_pointer self, const worker_order& what) {
-  using kind = worker_order::kind;
-  const bool all = what.what == kind::end || what.what == kind::balance;
-  if (what.what == kind::resume && !core->machine().is_drained(what.worker))
-    return what.done(
-      unexpected(explained{fmt::format("{} is not drained (see troupe cluster status)", what.worker)}));
-  if (!all && what.what != kind::resume && !workers.contains(what.worker))
-    return what.done(unexpected(
-      explained{fmt::format("there is no worker '{}' now (see troupe cluster status)", what.worker)}));
-  if (what.what == kind::drain || what.what == kind::resume) {
-    const bool drained = what.what == kind::drain;
-    if (const auto kept = remember(what.worker, drained); !kept)
-      core->context().line(log_level::warn, kept.error().text + " (so a new controller will not know of it)");
-    if (drained)
-      core->feed(placement::drain{what.worker});
-    else
-      core->feed(placement::resume{what.worker});
-  } else if (what.what == kind::balance) {
-    core->feed(placement::balance{});
-  } else {
-    ending |= what.what == kind::end;
-    flatbuffers::FlatBufferBuilder b;
-    const auto quit = finished(b, wire::CreateClusterQuit(b, what.what == kind::kill));
+reply<flat<wire::ClusterAnswer>> controller_state::administer(self_pointer self, const std::string& order,
+                                                              const std::string& subject) {
+  if (order == "status") {
+    cluster_view view{setup->cluster, core->snapshot(), {}, setup->refused->count(), save_error};
     for (const auto& [worker, one] : workers)
-      if (all || what.worker == worker)
-        send(self, one.at, quit);
+      view.connections[worker] = {one.process, one.api};
+    if (setup->member)
+      view.place = setup->member->place();
+    return call_succeeded(status_json(view));
   }
-  what.done({});
+  if (after_save.size() >= calls_max)
+    return call_failed(no_room);
+  const auto before = core->machine().wanted_roster();
+  if (const auto refused = obey(self, order, subject); !refused.empty())
+    return call_failed(refused, wire::ClusterFailure::command);
+  if (core->machine().wanted_roster() == before)
+    return call_succeeded("{}");
+  auto promise = after_save.emplace_back(self->make_response_promise<flat<wire::ClusterAnswer>>());
+  save(self);
+  return promise;
+}
+
+/// Returns why the order is refused, or an empty text.
+std::string controller_state::obey(self_pointer self, const std::string& order, const std::string& subject) {
+  if (order == "add")
+    return core->feed(placement::add{subject});
+  if (order == "remove")
+    return remove(subject);
+  if (order == "resume" && !core->machine().is_drained(subject))
+    return fmt::format("{} is not drained (see troupe cluster status)", subject);
+  if ((order == "drain" || order == "kill") && !workers.contains(subject))
+    return fmt::format("there is no worker '{}' now (see troupe cluster status)", subject);
+  if (order == "drain") {
+    core->feed(placement::drain{subject});
+  } else if (order == "resume") {
+    core->feed(placement::resume{subject});
+  } else if (order == "balance") {
+    core->feed(placement::balance{});
+  } else if (order == "kill" || order == "end") {
+    ending |= order == "end";
+    flatbuffers::FlatBufferBuilder b;
+    const auto quit = finished(b, wire::CreateClusterQuit(b, order == "kill"));
+    for (const auto& [worker, one] : workers)
+      if (order == "end" || subject == worker)
+        send(self, one.at, quit);
+    end_if_alone(self);
+  } else {
+    return fmt::format("the controller does not know the order '{}'", order);
+  }
+  return {};
+}
+
+std::string controller_state::remove(const std::string& subject) {
+  if (!subject.starts_with("worker-"))
+    return core->feed(placement::remove{subject});
+  const auto plan = setup->member ? setup->member->place().plan : durable::membership{}.plan;
+  const auto* const entry = plan->find(subject);
+  if (workers.contains(subject) || (entry != nullptr && !entry->is_gone()))
+    return fmt::format("{} still runs: stop it first", subject);
+  if (entry == nullptr &&
+      std::ranges::count(core->snapshot().workers, subject, &placement::worker_view::name) == 0)
+    return fmt::format("there is no worker '{}' (see troupe cluster status)", subject);
+  core->feed(placement::forget{subject});
+  if (setup->member)
+    setup->member->wish({core->machine().wanted_roster().drained, {subject}});
+  return {};
+}
+
+/// Saves the roster if it has changed, and then answers the orders that have changed it.
+void controller_state::save(self_pointer self) {
+  if (is_saving)
+    return;
+  if (core->machine().is_saved()) {
+    for (auto& waiting : std::exchange(after_save, {}))
+      waiting.deliver(call_succeeded("{}"));
+    return;
+  }
+  is_saving = true;
+  const auto content = core->machine().wanted_roster();
+  const auto go_on = [this, self] {
+    is_saving = false;
+    save(self);
+  };
+  const auto ended = [this, self, content, go_on](const expected<void, explained>& outcome) {
+    const auto before = std::exchange(save_error, outcome ? "" : outcome.error().text);
+    if (outcome) {
+      core->feed(placement::saved{content});
+      return go_on();
+    }
+    if (before != save_error)
+      core->context().line(log_level::warn, save_error);
+    for (auto& waiting : std::exchange(after_save, {}))
+      waiting.deliver(
+        call_failed(save_error + " (this controller obeys, but the next one may not know of it)"));
+    send_after(self, asker{self}, save_again_after, resume{go_on});
+  };
+  setup->save(content, reply_promise<expected<void, explained>>{asker{self}, ended});
+}
+
+void controller_state::end_if_alone(self_pointer self) const {
+  if (ending && workers.empty())
+    send_after(self, asker{self}, last_answers_time, resume{setup->ended});
 }
 
 void controller_state::lost(const std::string& worker) {
@@ -141,6 +252,8 @@ void controller_state::lost(const std::string& worker) {
 /// Passes the call on to the worker that runs the node.
 reply<flat<wire::ClusterAnswer>> controller_state::call(self_pointer self,
                                                         const flat<wire::ClusterCall>& what) {
+  if (const auto* order = what->request_as_ClusterAdminister())
+    return administer(self, order->order()->str(), what->node()->str());
   const auto to = workers.find(core->machine().worker_of(what->node()->str()));
   if (to == workers.end())
     return core->machine().has_node(what->node()->str())
@@ -172,40 +285,35 @@ inside::behavior_type controller_actor(self_pointer self, node_context context, 
   auto& state = self->state;
   auto& core =
     state.core.emplace(self, context, ticket_desk{}, placement{with.nodes}, controller_wiring{self});
-  state.remember = with.remember;
-  self->set_down_handler([&state](const caf::down_msg& down) {
+  state.setup = with;
+  self->set_down_handler([&state, self](const caf::down_msg& down) {
     if (const auto worker = state.worker_at(down.source); !worker.empty())
       state.lost(worker);
+    state.end_if_alone(self);
   });
   core.start();
   return {
-    checked<wire::ClusterJoin>([&state, self, cluster = with.cluster, counted = with.refused](
-                                 const flat<wire::ClusterJoin>& who) -> reply<flat<wire::ClusterWelcome>> {
-      const bool try_again = state.is_taken(*who);
-      const auto refused = state.join(self, *who, cluster);
-      if (!refused.empty())
-        counted->add(who->worker()->str(), refused);
-      flatbuffers::FlatBufferBuilder b;
-      return finished(b, wire::CreateClusterWelcomeDirect(b, refused.c_str(), try_again));
-    }),
+    checked<wire::ClusterJoin>([&state, self](const flat<wire::ClusterJoin>& who)
+                                 -> reply<flat<wire::ClusterWelcome>> { return state.welcome(self, *who); }),
     checked<wire::ClusterReport>([&state, &core, self](const flat<wire::ClusterReport>& news) {
-      if (const auto worker = state.worker_at(caf::actor_cast<caf::actor_addr>(self->current_sender()));
-          !worker.empty())
-        core.feed(placement::reported{worker, read_nodes(news->nodes())});
+      placement::reported report{state.worker_at(caf::actor_cast<caf::actor_addr>(self->current_sender())),
+                                 read_nodes(news->nodes())};
+      for (const auto& probe : texts_of(news->found_probes()))
+        report.probes[probe] = true;
+      for (const auto& probe : texts_of(news->missed_probes()))
+        report.probes[probe] = false;
+      if (!report.worker.empty())
+        core.feed(report);
+      state.save(self);
     }),
     checked<wire::ClusterCall>(
       [&state, self](const flat<wire::ClusterCall>& what) { return state.call(self, what); }),
-    [&core](timer_fired fired) { core.wake(fired); },
-    [&core](get_view) { return core.snapshot(); },
-    [&state, self](const worker_order& what) { state.order(self, what); },
-    [](const persisted&) {},
-    [](const verified&) {},
-    [](const signed_off&) {}};
+    [&core](timer_fired fired) { core.wake(fired); }, resumes};
 }
 
 } // namespace
 
-controller_inside spawn_controller(caf::actor_system& system, const node_context& context,
+controller_handle spawn_controller(caf::actor_system& system, const node_context& context,
                                    const controller_setup& with) {
   return spawn(system, context, controller_actor, with);
 }
@@ -215,7 +323,8 @@ std::vector<node_status> read_nodes(const flatbuffers::Vector<flatbuffers::Offse
   if (from)
     for (const auto* each : *from)
       all.push_back({each->name()->str(), static_cast<node_state>(each->state()), text_of(each->peer()),
-                     text_of(each->address()), text_of(each->why())});
+                     text_of(each->address()), text_of(each->why()), each->failures(),
+                     text_of(each->group())});
   return all;
 }
 
@@ -223,9 +332,9 @@ flatbuffers::Offset<flatbuffers::Vector<flatbuffers::Offset<wire::ClusterNode>>>
 write_nodes(flatbuffers::FlatBufferBuilder& to, const std::vector<node_status>& all) {
   std::vector<flatbuffers::Offset<wire::ClusterNode>> made;
   for (const auto& one : all)
-    made.push_back(wire::CreateClusterNodeDirect(to, one.name.c_str(),
-                                                 static_cast<wire::ClusterNodeState>(one.state),
-                                                 one.peer.c_str(), one.address.c_str(), one.why.c_str()));
+    made.push_back(wire::CreateClusterNodeDirect(
+      to, one.name.c_str(), static_cast<wire::ClusterNodeState>(one.state), one.peer.c_str(),
+      one.address.c_str(), one.why.c_str(), one.failures, one.group.c_str()));
   return to.CreateVector(made);
 }
 

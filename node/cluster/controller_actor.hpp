@@ -3,6 +3,7 @@
 // `placement`, notices lost workers, and passes calls on to the worker that runs the node.
 #pragma once
 
+#include "actors/durable/cluster/seat_interface.hpp"
 #include "actors/runtime/shell/spawn.hpp"
 #include "node/cluster/cluster_interface.hpp"
 #include "node/cluster/placement.hpp"
@@ -10,32 +11,21 @@
 
 namespace troupe::cluster {
 
-struct get_view {};
-/// What the user wants to happen to a worker. `done` gets an error if there is no such worker.
-struct worker_order {
-  enum class kind : std::uint8_t {
-    drain,
-    resume, ///< end of drain
-    kill,
-    balance, ///< all workers
-    end      ///< all workers
-  };
-  kind what;
-  std::string worker; ///< not used for orders to all
-  std::function<void(expected<void, explained>)> done;
-};
-using controller_inside =
-  with_timers<controller_handle>::extend<answers<placement::view, get_view>, takes<worker_order>>;
-
 struct controller_setup {
+  using saved = std::function<void(expected<void, explained>)>;
+
   std::string cluster; ///< its id
   placement::options nodes;
-  /// Keeps in mind, also for the next controller, whether a worker is drained. Blocks only for a moment.
-  std::function<expected<void, explained>(const std::string& worker, bool drained)> remember;
+  /// Keeps the roster for the next controller. Blocks only for a moment, and may answer on any thread.
+  std::function<void(const roster&, const saved&)> save;
   std::shared_ptr<refusals> refused = std::make_shared<refusals>();
+  std::string probe = {}; ///< not empty: each worker has to find it
+  std::optional<durable::cluster_member> member =
+    std::nullopt;                      ///< the worker that has this role, with a store
+  std::function<void()> ended = [] {}; ///< the operator has ended the cluster, and all workers have gone
 };
 
-controller_inside spawn_controller(caf::actor_system& system, const node_context& context,
+controller_handle spawn_controller(caf::actor_system& system, const node_context& context,
                                    const controller_setup& with);
 
 // Between the wire and `placement`.

@@ -145,10 +145,19 @@ void carry_out(node& on, const flat<wire::ClusterCall>& what, const call_answer&
     return put(on, *what->request_as_ClusterPut(), done);
   case wire::ClusterRequest::ClusterGet:
     return get(on, *what->request_as_ClusterGet(), done);
+  case wire::ClusterRequest::ClusterAdminister:
   case wire::ClusterRequest::NONE:
     break;
   }
   done(call_failed("this node does not know the request"));
+}
+
+flat<wire::ClusterCall> order_call(const std::string& order, const std::string& subject) {
+  flatbuffers::FlatBufferBuilder b;
+  const auto request = wire::CreateClusterAdministerDirect(b, order.c_str());
+  const auto named = b.CreateString(subject);
+  return finished(
+    b, wire::CreateClusterCall(b, named, 0, wire::ClusterRequest::ClusterAdminister, request.Union()));
 }
 
 flat<wire::ClusterAnswer> call_failed(const std::string& why, wire::ClusterFailure code) {

@@ -33,6 +33,10 @@ bool has_room(const Calls& waiting, const flat<wire::ClusterCall>& next) {
 /// Calls `done` once, on any thread, unless the node ends before. Does not block.
 void carry_out(node& on, const flat<wire::ClusterCall>& what, const call_answer& done);
 
+/// An order of the operator for the controller: "status", "balance" and "end", or with the name of a worker
+/// or node as its subject "drain", "resume", "kill", "add" and "remove".
+flat<wire::ClusterCall> order_call(const std::string& order, const std::string& subject = {});
+
 flat<wire::ClusterAnswer> call_failed(const std::string& why,
                                       wire::ClusterFailure code = wire::ClusterFailure::unknown);
 flat<wire::ClusterAnswer> not_running(const std::string& node);

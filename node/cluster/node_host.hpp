@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Runs the nodes of a worker. Starting and stopping a node blocks, so a thread of its own does it. A node
-// that cannot start, or gives up, is tried again with growing pauses (actors/runtime/backoff.hpp).
-// Thread-safe.
+// that cannot start, gives up or loses its lock is tried again with growing pauses
+// (actors/runtime/backoff.hpp). Thread-safe.
 #pragma once
 
 #include "actors/runtime/backoff.hpp"
@@ -23,19 +23,24 @@ public:
     std::function<expected<node_config, explained>(const std::string& node)> config;
     std::shared_ptr<log_sink> log;
     std::function<void()> changed; ///< something in report() is new. On any thread.
+    std::vector<service> services = {}; ///< as in node::options
   };
 
   node_host(runtime& on, options with);
-  ~node_host(); ///< stops all nodes
+  ~node_host() { stop(); }
   node_host(const node_host&) = delete;
   node_host& operator=(const node_host&) = delete;
 
   /// Starts those that are missing, and stops all others. All connect to the nodes at these addresses.
-  void want(std::vector<std::string> nodes, std::vector<std::string> peers);
+  /// A node with an identity only starts with the data of that peer id.
+  void want(std::vector<std::string> nodes, std::vector<std::string> peers,
+            const std::vector<std::string>& identities = {});
+  /// Stops all nodes for good. Blocks.
+  void stop();
   std::vector<node_status> report() const;
   /// Calls `use`, which must not block, and keeps the node from being stopped meanwhile. Returns false if it
-  /// does not run here.
-  bool with_node(const std::string& name, const std::function<void(node&)>& use) const;
+  /// does not run here. Before the node stops, it waits a moment for all copies of the second argument to go.
+  bool with_node(const std::string& name, const std::function<void(node&, std::shared_ptr<void>)>& use) const;
 
 private:
   struct place {
@@ -43,6 +48,10 @@ private:
     std::unique_ptr<node> running = nullptr;
     std::vector<std::string> told = {}; ///< the last addresses that it was told to connect to
     node_status now = {};
+    std::string identity = {};
+    std::filesystem::path data = {};
+    std::shared_ptr<void> in_use = nullptr;
+    std::future<void> unused = {}; ///< is ready when the last copy of `in_use` has gone
     bool wanted = true;
     bool gave_up = false;
     backoff wait;
@@ -54,7 +63,11 @@ private:
   void run(const std::stop_token& ended);
   bool start_one(std::unique_lock<std::mutex>& hold);
   bool stop_one(std::unique_lock<std::mutex>& hold, bool all);
-  void failed(place& one, std::string why);
+  expected<std::unique_ptr<node>, explained> launch(const std::string& name, const std::string& identity,
+                                                    std::filesystem::path& data);
+  void give_up(const std::string& name, const std::string& why);
+  void inspect_all(std::unique_lock<std::mutex>& hold);
+  void failed(place& one, std::string why, bool counts = true);
   std::chrono::steady_clock::time_point next_due() const;
 
   runtime& runtime_;
@@ -65,6 +78,7 @@ private:
   bool news_ = false; ///< the thread should look again
   std::map<std::string, place> places_;
   std::vector<std::string> peers_;
+  std::chrono::steady_clock::time_point next_inspection_{};
   std::jthread thread_; // last: it uses the others
 };
 

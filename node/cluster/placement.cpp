@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/cluster/placement.hpp"
 
+#include "node/cluster/addresses.hpp"
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -13,9 +16,17 @@ constexpr std::size_t peers_told = 3; // enough for a node that starts to find a
 
 } // namespace
 
-placement::placement(options how) : is_(std::move(how)) {
+placement::placement(options how) : is_(std::move(how)), saved_{is_.records, is_.drained} {
+  for (const auto& [name, record] : is_.records)
+    if (!record.is_removed)
+      nodes_[name].now = {name, node_state::starting, record.peer};
   for (const auto& name : is_.nodes)
-    nodes_[name].now.name = name;
+    enter(name);
+}
+
+void placement::enter(const std::string& node) {
+  if (nodes_.size() < nodes_max && is_.records.try_emplace(node).second)
+    nodes_[node].now.name = node;
 }
 
 void placement::start(time_point) {
@@ -27,41 +38,90 @@ void placement::expire(timer_id, time_point) {
   place_all();
 }
 
+// ---- what workers say
+
 std::string placement::handle(const joined& one, time_point now) {
   if (!workers_.contains(one.worker) && workers_.size() >= workers_max)
     return fmt::format("this cluster has had {} workers already: restart the controller", workers_max);
-  workers_[one.worker] = {.host = one.host, .losses = workers_[one.worker].losses};
+  auto& worker = workers_[one.worker];
+  worker = {one.host, one.machine, one.probe, one.stored, {}, true, false, {}, worker.losses, worker.load};
+  for (const auto& name : one.listed)
+    enter(name);
   for (const auto& each : one.nodes) {
     const auto known = nodes_.find(each.name);
     if (known == nodes_.end() || each.state != node_state::running)
       continue;
     // It went on running the node while it was not connected, so nobody else can have started it.
     auto& place = known->second;
-    if (place.worker != one.worker && place.now.state != node_state::running) {
-      place.worker = one.worker;
+    const bool is_same = place.now.peer.empty() || place.now.peer == each.peer;
+    if (place.worker != one.worker && place.now.state != node_state::running && is_same) {
+      assign(place, one.worker);
       place.moved_why.clear(); // after all, it has not moved
     }
   }
   const auto present = std::ranges::count_if(workers_, [](const auto& each) { return each.second.present; });
   settled_ |= is_.workers > 0 && static_cast<std::size_t>(present) >= is_.workers;
   handle(reported{one.worker, one.nodes}, now);
-  place_all();
   give_orders(one.worker, true);
   return {};
 }
 
 void placement::handle(const reported& news, time_point) {
+  workers_.at(news.worker).probes = news.probes;
   for (const auto& each : news.nodes)
-    if (const auto known = nodes_.find(each.name);
-        known != nodes_.end() && known->second.worker == news.worker) {
-      if (!each.why.empty() && each.why != known->second.now.why)
-        effects_.push(note{note::level::warn,
-                           fmt::format("{} does not run on {}: {}", each.name, news.worker, each.why)});
-      known->second.now = each;
-    }
-  for (const auto& [name, one] : workers_)
-    if (one.peers < peers_told) // so that the first nodes hear of each other
-      give_orders(name, false);
+    take_status(news.worker, each);
+  std::erase_if(nodes_, [&](const auto& named) {
+    return named.second.is_removed && named.second.worker == news.worker &&
+           std::ranges::count(news.nodes, named.first, &node_status::name) == 0;
+  });
+  for (const auto& [name, place] : nodes_)
+    update_holders(place);
+  place_all();
+}
+
+void placement::take_status(const std::string& worker, const node_status& status) {
+  const auto known = nodes_.find(status.name);
+  if (known == nodes_.end() || known->second.worker != worker || known->second.is_removed)
+    return;
+  auto& place = known->second;
+  auto& record = is_.records.at(status.name);
+  if (!status.why.empty() && status.why != place.now.why)
+    effects_.push(
+      note{note::level::warn, fmt::format("{} does not run on {}: {}", status.name, worker, status.why)});
+  const auto group =
+    status.group.empty() && status.state != node_state::running ? place.now.group : status.group;
+  place.now = status;
+  place.now.group = group;
+  if (status.failures >= failures_max)
+    place.failed_on.insert(worker);
+  if (status.state == node_state::running && record.peer.empty())
+    record.peer = status.peer;
+  place.now.peer = record.peer;
+  if (status.state != node_state::running)
+    return;
+  // So the fault was with those workers, and not with the node.
+  for (const auto& name : std::exchange(place.failed_on, {}))
+    if (const auto failed = workers_.find(name); failed != workers_.end())
+      failed->second.is_failing = name != worker;
+}
+
+/// A worker that is away stays a holder, as it cannot be asked.
+void placement::update_holders(const known_node& node) {
+  if (is_.is_shared || node.is_removed || is_.records.at(node.now.name).peer.empty())
+    return;
+  auto& holders = is_.records.at(node.now.name).holders;
+  const bool runs = node.now.state == node_state::running;
+  if (runs)
+    holders.insert(node.worker);
+  for (const auto& holder : runs ? std::set{node.worker} : holders)
+    if (const auto known = workers_.find(holder); known != workers_.end() && known->second.present)
+      for (const auto& [name, other] : workers_) {
+        const auto found = other.probes.find(known->second.probe);
+        if (found != other.probes.end() && found->second)
+          holders.insert(name);
+        else if (found != other.probes.end() && runs)
+          holders.erase(name);
+      }
 }
 
 void placement::handle(const left& one, time_point) {
@@ -71,13 +131,16 @@ void placement::handle(const left& one, time_point) {
   known->second.present = false;
   ++known->second.losses;
   known->second.gone_why = one.why;
-  known->second.ordered.clear();
   effects_.push(note{note::level::warn, fmt::format("{} is lost: {}", one.worker, one.why)});
+  std::erase_if(
+    nodes_, [&](const auto& named) { return named.second.is_removed && named.second.worker == one.worker; });
   for (auto& [name, place] : nodes_)
     if (place.worker == one.worker)
-      place.now = {name, node_state::starting, place.now.peer, {}, "its worker is lost"};
+      place.now = {name, node_state::starting, place.now.peer, {}, "its worker is lost", 0, place.now.group};
   place_all();
 }
+
+// ---- what the operator wants
 
 void placement::handle(const drain& order, time_point) {
   if (workers_.contains(order.worker))
@@ -91,60 +154,162 @@ void placement::handle(const resume& order, time_point) {
 }
 
 void placement::handle(balance, time_point) {
-  for (;;) {
-    const auto to = least_loaded();
-    const auto from = std::ranges::max_element(
-      workers_, {}, [&](const auto& one) { return one.second.present ? load_of(one.first) : 0; });
-    if (to.empty() || load_of(from->first) <= load_of(to) + 1)
-      return place_all();
-    const auto node =
-      std::ranges::find_if(nodes_, [&](const auto& one) { return one.second.worker == from->first; });
-    move(node->second, to, from->first + " had more nodes");
-  }
+  for (bool has_moved = true; std::exchange(has_moved, false);)
+    for (auto& [name, place] : nodes_) {
+      const auto from = workers_.find(place.worker);
+      const auto to = best_worker(place);
+      if (from == workers_.end() || to.empty() || place.is_removed || workers_.at(to).is_failing ||
+          place.failed_on.contains(to) || workers_.at(to).load + 1 >= from->second.load ||
+          other_voters(to, place) > other_voters(place.worker, place))
+        continue;
+      move(place, to, from->first + " had more nodes");
+      has_moved = true;
+    }
+  place_all();
 }
 
-void placement::move(node_view& node, const std::string& to, const std::string& why) {
+std::string placement::handle(const add& order, time_point) {
+  if (const auto valid = check_node_name(order.node); !valid)
+    return valid.error().text;
+  if (nodes_.contains(order.node))
+    return fmt::format("there is a node {} already", order.node);
+  if (nodes_.size() >= nodes_max)
+    return fmt::format("a cluster has at most {} nodes", nodes_max);
+  is_.records.erase(order.node);
+  enter(order.node);
+  place_all();
+  return {};
+}
+
+std::string placement::handle(const remove& order, time_point) {
+  const auto known = nodes_.find(order.node);
+  if (known == nodes_.end() || known->second.is_removed)
+    return fmt::format("there is no node {} (see troupe cluster status)", order.node);
+  is_.records[order.node] = {.is_removed = true};
+  auto& place = known->second;
+  place.is_removed = true;
+  place.now.state = node_state::stopping;
+  const auto worker = workers_.find(place.worker);
+  if (worker != workers_.end())
+    --worker->second.load;
+  if (worker == workers_.end() || !worker->second.present)
+    nodes_.erase(known);
+  place_all();
+  return {};
+}
+
+void placement::handle(const forget& order, time_point) {
+  workers_.erase(order.worker);
+  is_.drained.erase(order.worker);
+  for (auto& [name, place] : nodes_)
+    if (place.worker == order.worker)
+      place.worker.clear();
+}
+
+void placement::handle(saved done, time_point) {
+  saved_ = std::move(done.content);
+  place_all();
+}
+
+// ---- decisions
+
+void placement::assign(known_node& node, const std::string& to) {
+  if (const auto before = workers_.find(node.worker); before != workers_.end())
+    --before->second.load;
+  node.worker = to;
+  ++workers_.at(to).load;
+}
+
+void placement::move(known_node& node, const std::string& to, const std::string& why) {
   if (!node.worker.empty()) {
     node.moved_why = why;
     ++node.moves;
   }
-  node.worker = to;
-  node.now = {node.now.name, node_state::starting, node.now.peer};
+  assign(node, to);
+  node.now = {.name = node.now.name, .peer = node.now.peer, .group = node.now.group};
 }
 
-/// Moves the nodes that are nowhere, or at a worker that is gone or drained.
+/// Moves the nodes that are nowhere, or at a worker that is gone, is drained, or cannot start them.
 void placement::place_all() {
   if (!settled_)
     return;
   for (auto& [name, place] : nodes_) {
     const auto at = workers_.find(place.worker);
-    if (at != workers_.end() && at->second.present && !is_drained(place.worker))
+    const bool is_there = at != workers_.end() && at->second.present;
+    const bool fails = place.failed_on.contains(place.worker);
+    if (place.is_removed || (is_there && !fails && !is_drained(place.worker)))
       continue;
-    const auto to = least_loaded();
-    if (to.empty())
+    const auto to = best_worker(place);
+    if (to.empty() || (is_there && place.failed_on.contains(to)))
       continue; // it stays where it is until there is another worker
     move(place, to,
-         place.worker + (at != workers_.end() && at->second.present ? " was drained" : " was lost"));
+         place.worker + (!is_there ? " was lost"
+                         : fails   ? " could not start it"
+                                   : " was drained"));
   }
+  spread_voters();
   for (const auto& [name, one] : workers_)
     give_orders(name, false);
 }
 
-std::string placement::least_loaded() const {
+/// Moves at most one voter of each group, and only while all its other voters run.
+void placement::spread_voters() {
+  std::map<std::string, std::vector<known_node*>> groups;
+  for (auto& [name, place] : nodes_)
+    if (!place.now.group.empty() && !place.is_removed)
+      groups[place.now.group].push_back(&place);
+  for (const auto& [group, voters] : groups) {
+    if (!std::ranges::all_of(voters, [this](const known_node* each) { return is_running(*each); }))
+      continue;
+    const auto neighbours = [&](const known_node* each) {
+      return std::ranges::count(voters, each->worker, &known_node::worker) - 1;
+    };
+    for (auto* voter : voters)
+      if (const auto to = neighbours(voter) > 0 ? best_worker(*voter) : "";
+          !to.empty() && !workers_.at(to).is_failing &&
+          other_voters(to, *voter) < other_voters(voter->worker, *voter)) {
+        move(*voter, to, voter->worker + " had other voters of its group");
+        break;
+      }
+  }
+}
+
+bool placement::can_take(const std::string& worker, const known_node& node) const {
+  const auto& known = workers_.at(worker);
+  const auto& name = node.now.name;
+  const auto& record = is_.records.at(name);
+  if (!known.present || is_drained(worker))
+    return false;
+  if (is_.is_shared || !record.holders.empty())
+    return is_.is_shared || record.holders.contains(worker);
+  // It may have run before this cluster had a store.
+  return known.stored.contains(name) || std::ranges::none_of(workers_, [&](const auto& other) {
+           return other.second.stored.contains(name);
+         });
+}
+
+/// Empty if none can take it.
+std::string placement::best_worker(const known_node& node) const {
   std::string best;
-  std::size_t least = 0;
+  std::tuple<bool, bool, std::size_t, std::size_t> least;
   for (const auto& [name, one] : workers_)
-    if (one.present && !is_drained(name))
-      if (const auto load = load_of(name); best.empty() || load < least) {
+    if (can_take(name, node))
+      if (const std::tuple cost{node.failed_on.contains(name), one.is_failing, other_voters(name, node),
+                                one.load};
+          best.empty() || cost < least) {
         best = name;
-        least = load;
+        least = cost;
       }
   return best;
 }
 
-std::size_t placement::load_of(const std::string& worker) const {
-  return static_cast<std::size_t>(
-    std::ranges::count_if(nodes_, [&](const auto& one) { return one.second.worker == worker; }));
+std::size_t placement::other_voters(const std::string& worker, const known_node& node) const {
+  if (node.now.group.empty())
+    return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(nodes_, [&](const auto& named) {
+    return &named.second != &node && named.second.worker == worker &&
+           named.second.now.group == node.now.group;
+  }));
 }
 
 /// Tells the worker which nodes it should run, if that has changed.
@@ -152,34 +317,68 @@ void placement::give_orders(const std::string& to, bool again) {
   auto& one = workers_.at(to);
   if (!one.present)
     return;
-  orders made{to, {}, {}};
+  orders next{to, {}, {}};
   for (const auto& [name, place] : nodes_) {
-    if (place.worker == to)
-      made.nodes.push_back(name);
-    if (place.now.state == node_state::running && made.peers.size() < peers_told)
-      made.peers.push_back(place.now.address);
+    if (place.worker == to && !place.is_removed) {
+      next.nodes.push_back(name);
+      next.identities.push_back(place.now.peer);
+    }
+    if (place.now.state == node_state::running && next.peers.size() < peers_told &&
+        (!is_loopback_multiaddr(place.now.address) || workers_.at(place.worker).machine == one.machine))
+      next.peers.push_back(place.now.address);
   }
-  if (!again && made.nodes == one.ordered && made.peers.size() <= one.peers)
+  if (!is_.is_shared && !nodes_.empty())
+    for (const auto& [name, other] : workers_)
+      if (other.present && name != to)
+        next.probes.push_back(other.probe);
+  const auto& last = one.ordered;
+  if (!again && next.nodes == last.nodes && next.identities == last.identities &&
+      next.probes == last.probes && next.peers.size() <= last.peers.size())
     return;
-  one.ordered = made.nodes;
-  one.peers = made.peers.size();
-  effects_.push(std::move(made));
+  one.ordered = next;
+  effects_.push(std::move(next));
+}
+
+// ---- what others may see
+
+bool placement::is_running(const known_node& node) const {
+  const auto saved_record = saved_.nodes.find(node.now.name);
+  return node.now.state == node_state::running &&
+         node.now.peer == (saved_record == saved_.nodes.end() ? "" : saved_record->second.peer);
 }
 
 placement::view placement::snapshot() const {
-  view made;
-  for (const auto& [name, place] : nodes_)
-    made.nodes.push_back(place);
-  for (const auto& [name, one] : workers_)
-    made.workers.push_back(
-      {name, one.host, one.present, is_drained(name), one.gone_why, load_of(name), one.losses});
-  return made;
+  view all;
+  std::set<std::string> on_loopback;
+  for (const auto& [name, place] : nodes_) {
+    auto& shown = all.nodes.emplace_back(place).now;
+    const auto& holders = is_.records.at(name).holders;
+    const auto worker = workers_.find(place.worker);
+    if (shown.state == node_state::running && !is_running(place))
+      shown.state = node_state::starting;
+    if (!is_.is_shared && !holders.empty() && (worker == workers_.end() || !worker->second.present))
+      shown.why = fmt::format("it waits for {}, where its data is", fmt::join(holders, " or "));
+    if (is_loopback_multiaddr(shown.address))
+      on_loopback.insert(place.worker);
+  }
+  for (const auto& [name, one] : workers_) {
+    const auto is_elsewhere = [&here = one](const auto& other) {
+      return other.second.present && other.second.machine != here.machine;
+    };
+    const auto* const warning =
+      one.is_failing ? "nodes do not start there, so it gets none until it is started again"
+      : on_loopback.contains(name) && std::ranges::any_of(workers_, is_elsewhere)
+        ? "its nodes listen on loopback, where other machines cannot reach them (start it with --address)"
+        : "";
+    all.workers.push_back(
+      {name, one.host, one.present, is_drained(name), one.gone_why, one.load, one.losses, warning});
+  }
+  return all;
 }
 
 std::string placement::worker_of(const std::string& node) const {
   const auto known = nodes_.find(node);
-  return known == nodes_.end() || known->second.now.state != node_state::running ? std::string{}
-                                                                                 : known->second.worker;
+  return known == nodes_.end() || !is_running(known->second) ? std::string{} : known->second.worker;
 }
 
 } // namespace troupe::cluster

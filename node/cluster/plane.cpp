@@ -26,7 +26,7 @@ void add_flats(caf::actor_system_config& config) {
 
 void configure(caf::actor_system_config& config) {
   add_flats<wire::ClusterJoin, wire::ClusterWelcome, wire::ClusterReport, wire::ClusterOrders,
-            wire::ClusterQuit, wire::ClusterCall, wire::ClusterAnswer>(config);
+            wire::ClusterQuit, wire::ClusterCall, wire::ClusterAnswer, wire::WorkerPacket>(config);
   config.set("middleman.heartbeat-interval", caf::timespan{heartbeat_every});
   config.set("middleman.connection-timeout", caf::timespan{silence_max});
   config.load<caf::io::middleman>();
@@ -49,21 +49,22 @@ plane::plane(caf::actor_system& system,
       [log = std::move(log), clock = make_system_clock(system)](const std::string& line) {
         if (log && log->wants(log_level::warn))
           log->write(log_level::warn, "cluster", clock->now(), line);
-      })),
-    middleman_(spawn_tls_middleman(system, credentials_,
-                                   [refused = refused_](const std::string& from, const std::string& why) {
-                                     refused->add("a connection with " + from, why);
-                                   })) {}
+      })) {}
 
-plane::~plane() {
-  caf::anon_send_exit(middleman_, caf::exit_reason::kill);
+caf::io::middleman_actor plane::new_middleman() const {
+  return spawn_tls_middleman(system_, credentials_,
+                             [refused = refused_](const std::string& from, const std::string& why) {
+                               refused->add("a connection with " + from, why);
+                             });
 }
 
 expected<std::uint16_t, explained> plane::publish(const caf::strong_actor_ptr& who,
                                                   const std::set<std::string>& interface,
                                                   const http_address& at) {
-  auto ask_middleman = caf::make_function_view(middleman_, caf::duration{publish_limit});
+  const auto middleman = new_middleman();
+  auto ask_middleman = caf::make_function_view(middleman, caf::duration{publish_limit});
   const auto port = ask_middleman(caf::publish_atom_v, at.port, who, interface, at.host, true);
+  caf::anon_send_exit(middleman, caf::exit_reason::kill); // the broker has the socket now
   if (!port)
     return unexpected(explained{fmt::format(
       "the cluster cannot listen on {}: the address is in use or not of this machine", at.text())});

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "actors/runtime/node_context.hpp"
+#include "node/cluster/addresses.hpp"
 #include "node/cluster/cluster_interface.hpp"
 #include "node/cluster/refusals.hpp"
 #include "node/cluster/tls_middleman.hpp"
 #include "node/runtime.hpp"
-#include "transport/http/http_client.hpp"
 
 #include <future>
 #include <set>
@@ -17,7 +17,10 @@ namespace troupe::cluster {
 /// For the constructor of the runtime: loads the middleman and registers the messages.
 void configure(caf::actor_system_config& config);
 
-using transport::http_address; ///< a host and a port, also of the cluster
+/// Whether a certificate has the name of a worker.
+inline bool is_worker_name(std::string_view name) {
+  return name.starts_with("worker-");
+}
 
 class plane {
 public:
@@ -25,12 +28,13 @@ public:
   static expected<std::unique_ptr<plane>, explained>
   open(runtime& on, const std::filesystem::path& certificates, const std::string& name,
        transport::tls::cluster_credentials::name_check accepts, std::shared_ptr<log_sink> log);
-  ~plane();
   plane(const plane&) = delete;
   plane& operator=(const plane&) = delete;
 
   const std::string& cluster() const { return credentials_->cluster(); }
-  const caf::io::middleman_actor& middleman() const { return middleman_; }
+  const transport::tls::cluster_credentials& credentials() const { return *credentials_; }
+  /// A middleman blocks while it dials, so each attempt gets its own. End it with caf::exit_reason::kill.
+  caf::io::middleman_actor new_middleman() const;
   /// Lets other processes connect to this actor, and returns the port. Port 0 chooses a free one. Blocks:
   /// do not call it on a thread of the runtime.
   template <class Handle>
@@ -48,7 +52,6 @@ private:
   caf::actor_system& system_;
   std::shared_ptr<const transport::tls::cluster_credentials> credentials_;
   std::shared_ptr<refusals> refused_;
-  caf::io::middleman_actor middleman_;
 };
 
 /// Ends an actor, and waits until it uses nothing any more. Never call it from an actor.
@@ -66,11 +69,14 @@ void end_and_wait(const Handle& who) {
 /// a line for the user.
 template <class Handle = controller_handle, class Self, class Then, class Failed>
 void connect(Self* self, const plane& through, const http_address& to, Then then, Failed failed) {
-  constexpr std::chrono::seconds connect_limit{15}; // several may wait for the middleman
-  request(self, through.middleman(), connect_limit, caf::connect_atom_v, to.host, to.port)
+  constexpr std::chrono::seconds connect_limit{15};
+  const auto middleman = through.new_middleman();
+  const std::shared_ptr<void> at_the_end{
+    nullptr, [middleman](void*) { caf::anon_send_exit(middleman, caf::exit_reason::kill); }};
+  request(self, middleman, connect_limit, caf::connect_atom_v, to.host, to.port)
     .then(
-      [self, then, failed, to](const caf::node_id&, const caf::strong_actor_ptr& who,
-                               const std::set<std::string>& interface) {
+      [self, then, failed, to, at_the_end](const caf::node_id&, const caf::strong_actor_ptr& who,
+                                           const std::set<std::string>& interface) {
         if (!who)
           return failed("nothing is published at " + to.text());
         if (!self->system().assignable(interface, self->system().message_types(Handle{})))

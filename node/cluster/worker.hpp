@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A worker: a process that runs nodes for the controller of a cluster (docs/cluster.md). If the
-// connection to the controller is lost, it keeps its nodes running, and connects again.
+// A worker: a process that runs durable actors and whole nodes of a cluster (docs/cluster.md). With a store,
+// all workers are equal, and one of them has the role of the controller. Without one, it joins a controller
+// with which it shares a folder, and only runs nodes.
 #pragma once
 
 #include "node/cluster/node_host.hpp"
@@ -8,27 +9,48 @@
 
 namespace troupe::cluster {
 
+/// In place of a URL: the store in the cluster's folder, for the workers of one machine.
+constexpr std::string_view embedded_store = "embedded";
+
 class worker {
 public:
   struct options {
-    std::filesystem::path folder; ///< of the cluster, on storage that all workers share
+    std::filesystem::path folder; ///< of the cluster; without a store, on storage that all workers share
     std::string name;             ///< that of its certificate
-    http_address controller;
-    std::string listen; ///< multiaddr for the nodes; empty: that of the settings
+    http_address controller;      ///< only without a store
+    std::string listen; ///< multiaddr for the nodes; empty: that of the settings, or else on `address`
     std::shared_ptr<log_sink> log;
-    /// Called once, when the controller has refused this worker, with the reason, or has told it to end, with
-    /// an empty text. On any thread.
+    /// Called when this worker was refused, with the reason, or was told to end, with an empty text. On any
+    /// thread.
     std::function<void(const std::string& refused)> ended;
+
+    std::string store = {};   ///< a URL of PostgreSQL, or embedded_store
+    std::string address = {}; ///< the IP address that others dial; empty: it is looked for
+    http_address accept =
+      {}; ///< where it listens for workers and clients, with a store; by default on `address`
+    std::string api = "off"; ///< as in api_server
+    std::size_t workers = 0; ///< as in controller::options, for a new cluster with a store
+    std::optional<std::vector<durable::kind>> kinds = std::nullopt; ///< in place of those of the program
   };
 
   /// `on` must have been made with cluster::configure.
   static expected<std::unique_ptr<worker>, explained> start(runtime& on, options with);
-  ~worker(); ///< stops all nodes
+  ~worker(); ///< answers the requests that are under way, and stops all nodes
   worker(const worker&) = delete;
   worker& operator=(const worker&) = delete;
 
+  /// Lets other workers take its shards, and waits up to five seconds for that. Call it before the
+  /// destructor, unless the whole cluster ends.
+  void hand_over();
   /// False if its actor has not answered for 30 seconds. Call it regularly, from one thread. Does not block.
   bool is_responsive();
+
+  /// The node of the worker itself, for durable::actors. It has no data directory. Null without a store and
+  /// an API.
+  node* own_node() const;
+  std::string api_url() const; ///< empty without an API
+  /// Where workers with a store listen: this one first, and then the others that it knows of.
+  std::vector<std::string> addresses() const;
 
 private:
   worker();

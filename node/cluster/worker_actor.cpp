@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "actors/runtime/shell/clock.hpp"
+#include "node/cluster/worker_actor.hpp"
+
+#include "actors/runtime/shell/promise.hpp"
 #include "actors/runtime/shell/spawn.hpp"
 #include "messages/crypto/random.hpp"
+#include "node/cluster/cluster_file.hpp"
 #include "node/cluster/controller_actor.hpp"
+#include "node/cluster/folder_probe.hpp"
 #include "node/cluster/node_calls.hpp"
-#include "node/cluster/worker.hpp"
-#include "node/config/config_loader.hpp"
 #include "node/version.hpp"
 
 #include <caf/typed_response_promise.hpp>
 #include <fmt/format.h>
 
-#include <atomic>
 #include <csignal>
 
 #include <unistd.h>
@@ -21,229 +22,257 @@ namespace {
 
 constexpr std::chrono::seconds join_limit{2};
 constexpr std::chrono::milliseconds try_again_after{200};
-constexpr std::chrono::seconds unresponsive_after{30}; // far more than a busy machine needs
+constexpr std::chrono::seconds complain_after{2};    // a controller needs less to move
+constexpr std::chrono::milliseconds quit_after{100}; // so that the controller's answer still gets out
 
-struct look_for_controller {};
-struct nodes_changed {};
-struct probe_worker {
-  std::atomic<bool>* answered;
-};
-struct call_ended {
-  std::uint64_t which;
-  flat<wire::ClusterAnswer> how;
-};
-using worker_inside = worker_handle::extend<takes<look_for_controller>, takes<nodes_changed>,
-                                            takes<probe_worker>, takes<call_ended>>;
-using worker_pointer = self_ptr<worker_inside, struct worker_state>;
-
-/// The worker keeps these until its actor has ended.
-struct worker_parts {
-  const worker::options* with;
-  const plane* through;
-  node_host* nodes;
-};
+using worker_inside = worker_address::extend<takes<resume>>;
 
 struct worker_state {
-  std::optional<worker_parts> parts;
-  node_context context{nullptr, nullptr, random_stream{0}, {}};
-  std::uint64_t process = seed_from_system();
-  controller_handle controller; ///< null: it is looked for
-  std::uint64_t attempt = 0;    ///< to join; answers to earlier ones do not count
+  static inline const char* name = "worker";
+  worker_state() = default;
+
   struct waiting_call {
     caf::typed_response_promise<flat<wire::ClusterAnswer>> answer;
     std::chrono::steady_clock::time_point since;
     std::size_t bytes;
+    bool is_relayed;
   };
+
+  void after(duration delay, std::function<void()> work) const {
+    send_after(self, asker{self}, delay, resume{std::move(work)});
+  }
+  void look();
+  void join(const controller_handle& at);
+  void take_welcome(const controller_handle& at, const wire::ClusterWelcome& welcome);
+  void look_again(const std::string& why, duration pause = try_again_after);
+  void watch_separation();
+  void obey(const wire::ClusterOrders& orders);
+  void report() const;
+  reply<flat<wire::ClusterAnswer>> call(const flat<wire::ClusterCall>& request);
+  void end_call(std::uint64_t number, const flat<wire::ClusterAnswer>& answer);
+
+  worker_inside::pointer self = nullptr;
+  std::optional<worker_setup> setup;
+  node_context context{nullptr, nullptr, random_stream{0}, {}};
+  std::uint64_t process = seed_from_system();
+  std::string api;
+  controller_handle controller; ///< null: it is looked for
+  std::uint64_t attempt = 0;    ///< to join; answers to earlier ones do not count
+  time_point apart_since{};     ///< from a controller that may run
+  time_point joined_until{};
+  std::optional<std::string> found_probe; ///< of the controller; empty if it was not found
+  std::map<std::string, bool> probes;     ///< of other workers
   std::map<std::uint64_t, waiting_call> calls;
   std::uint64_t last_call = 0;
   std::string said; ///< the last reason that was logged why there is no controller
-  static inline const char* name = "worker";
-
-  void look(worker_pointer self);
-  void join(worker_pointer self, const controller_handle& at);
-  void look_again(worker_pointer self, const std::string& why);
-  void report(worker_pointer self) const;
-  reply<flat<wire::ClusterAnswer>> call(worker_pointer self, const flat<wire::ClusterCall>& what);
 };
 
-void worker_state::look(worker_pointer self) {
+void worker_state::look() {
+  const auto address = setup->controller_address();
+  if (address.empty())
+    return look_again("there is no controller now");
+  if (address == setup->own_address)
+    return join(setup->own_gateway);
+  const auto place = transport::parse_http_address(address);
+  if (!place)
+    return look_again(place.error().text);
   connect(
-    self, *parts->through, parts->with->controller,
-    [this, self](const controller_handle& found) { join(self, found); },
-    [this, self](const std::string& why) { look_again(self, why); });
+    self, *setup->through, *place,
+    [this, mine = attempt](const controller_handle& found) {
+      if (mine == attempt)
+        join(found);
+    },
+    [this, mine = attempt](const std::string& why) {
+      if (mine == attempt)
+        look_again(why);
+    });
 }
 
-void worker_state::look_again(worker_pointer self, const std::string& why) {
-  ++attempt;
-  if (controller)
+void worker_state::look_again(const std::string& why, duration pause) {
+  const auto now = context.clock->now();
+  if (controller) {
     self->demonitor(controller.address());
+    apart_since = joined_until = now;
+  }
   controller = controller_handle{};
-  if (std::exchange(said, why) != why)
-    context.line(log_level::warn,
-                 fmt::format("not in the cluster: {} (its nodes go on; it tries again)", why));
-  send_after(self, handle<takes<look_for_controller>>{self}, try_again_after, look_for_controller{});
+  *setup->is_joined = false;
+  for (const auto& [number, waiting] : std::map{calls})
+    if (waiting.is_relayed)
+      end_call(number, call_failed(
+                         "the controller was lost during the call, which may have been carried out or not"));
+  const bool is_usual = !setup->own_address.empty() && now < joined_until + complain_after;
+  if (!is_usual && std::exchange(said, why) != why)
+    context.line(log_level::warn, fmt::format("not in the cluster: {} (it tries again)", why));
+  after(pause, [this, mine = ++attempt] {
+    if (mine == attempt)
+      look();
+  });
 }
 
-void worker_state::join(worker_pointer self, const controller_handle& at) {
-  char host[256] = {};
-  ::gethostname(host, sizeof host - 1);
+void worker_state::join(const controller_handle& at) {
+  const auto listed = read_cluster_file(setup->folder).value_or(cluster_file{}).nodes;
+  std::vector<std::string> stored;
+  std::error_code none;
+  for (std::filesystem::directory_iterator each{setup->folder / "nodes", none}, end; !none && each != end;
+       each.increment(none))
+    stored.push_back(each->path().filename());
   flatbuffers::FlatBufferBuilder b;
-  const auto nodes = write_nodes(b, parts->nodes->report());
-  const auto cluster = b.CreateString(parts->through->cluster());
-  const auto version = b.CreateString(source_revision());
-  const auto worker = b.CreateString(parts->with->name);
-  const auto here = b.CreateString(host);
-  self->monitor(at);
-  controller = at;
-  request(self, at, join_limit,
-          finished(b, wire::CreateClusterJoin(b, cluster, version, worker, process, here, nodes)))
+  const auto text = [&b](std::string_view content) { return b.CreateString(content.data(), content.size()); };
+  const auto join = wire::CreateClusterJoin(
+    b, text(setup->through->cluster()), text(source_revision()), text(setup->name), process,
+    text(host_name()), write_nodes(b, setup->nodes->report()), durable::oldest_protocol,
+    durable::newest_protocol, text(machine_id()), text(api), text(setup->probe),
+    found_probe ? text(*found_probe) : 0, b.CreateVectorOfStrings(listed), b.CreateVectorOfStrings(stored));
+  request(self, at, join_limit, finished(b, join))
     .then(
-      [this, self, mine = attempt](const flat<wire::ClusterWelcome>& welcome) {
-        if (mine != attempt)
-          return;
-        if (const auto refused = welcome ? text_of(welcome->refused()) : std::string{}; !refused.empty())
-          return welcome->try_again() ? look_again(self, refused) : parts->with->ended(refused);
-        said.clear();
-        context.line(log_level::info, fmt::format("joined {}", parts->with->controller.text()));
-        report(self);
-      },
-      [this, self, mine = attempt](const caf::error&) {
+      [this, at, mine = attempt](const flat<wire::ClusterWelcome>& welcome) {
         if (mine == attempt)
-          look_again(self, "it does not answer");
+          welcome ? take_welcome(at, *welcome) : look_again("its answer was damaged");
+      },
+      [this, mine = attempt](const caf::error&) {
+        if (mine == attempt)
+          look_again("it does not answer");
       });
 }
 
-void worker_state::report(worker_pointer self) const {
-  flatbuffers::FlatBufferBuilder b;
-  const auto nodes = write_nodes(b, parts->nodes->report());
-  send(self, controller, finished(b, wire::CreateClusterReport(b, nodes)));
+void worker_state::take_welcome(const controller_handle& at, const wire::ClusterWelcome& welcome) {
+  if (const auto probe = text_of(welcome.probe()); !probe.empty()) {
+    found_probe = is_probe_locked(setup->folder, probe) ? probe : "";
+    if (!found_probe->empty())
+      return join(at);
+    return look_again(
+      fmt::format("{} is not the folder of the controller, or its locks are not shared: mount the "
+                  "same storage on all machines, or use --store",
+                  setup->folder.string()),
+      std::chrono::seconds{1});
+  }
+  if (const auto refused = text_of(welcome.refused()); !refused.empty())
+    return welcome.try_again() ? look_again(refused)
+                               : setup->ended("the controller has refused this worker: " + refused);
+  controller = caf::actor_cast<controller_handle>(self->current_sender()); // a gateway only leads to it
+  self->monitor(controller);
+  found_probe.reset();
+  said.clear();
+  *setup->is_joined = true;
+  setup->joined();
+  context.line(log_level::info, "joined the cluster");
+  report();
 }
 
-reply<flat<wire::ClusterAnswer>> worker_state::call(worker_pointer self,
-                                                    const flat<wire::ClusterCall>& what) {
+/// Otherwise nobody could call the nodes of a worker that is cut off, nor start them elsewhere.
+void worker_state::watch_separation() {
+  const auto now = context.clock->now();
+  if (controller || setup->nodes->report().empty() || !setup->may_have_controller()) {
+    apart_since = now;
+  } else if (now - apart_since >= nodes_given_up_after) {
+    context.line(log_level::warn, "it does not reach the controller, and stops its nodes");
+    setup->nodes->want({}, {});
+    apart_since = now;
+  }
+  after(std::chrono::milliseconds{500}, [this] { watch_separation(); });
+}
+
+void worker_state::obey(const wire::ClusterOrders& orders) {
+  setup->nodes->want(texts_of(orders.nodes()), texts_of(orders.peers()), texts_of(orders.identities()));
+  const auto earlier = std::exchange(probes, {});
+  for (const auto& probe : texts_of(orders.probes()))
+    probes[probe] = earlier.contains(probe) ? earlier.at(probe) : is_probe_locked(setup->folder, probe);
+  report(); // a node that was moved away and back may never have stopped
+}
+
+void worker_state::report() const {
+  std::vector<std::string> found;
+  std::vector<std::string> missed;
+  for (const auto& [probe, is_found] : probes)
+    (is_found ? found : missed).push_back(probe);
+  flatbuffers::FlatBufferBuilder b;
+  const auto news =
+    wire::CreateClusterReport(b, write_nodes(b, setup->nodes->report()), b.CreateVectorOfStrings(found),
+                              b.CreateVectorOfStrings(missed));
+  send(self, controller, finished(b, news));
+}
+
+reply<flat<wire::ClusterAnswer>> worker_state::call(const flat<wire::ClusterCall>& request) {
+  // A controller that has just been replaced counts as any other caller.
+  const bool is_relayed =
+    !controller || caf::actor_cast<caf::actor_addr>(self->current_sender()) != controller.address();
   const auto now = std::chrono::steady_clock::now();
-  while (!calls.empty() && calls.begin()->second.since + call_limit < now)
+  while (!calls.empty() && calls.begin()->second.since + 2 * call_limit < now)
     calls.erase(calls.begin()); // its node has ended, and the controller has given it up
-  if (!has_room(calls, what))
+  if (is_relayed && !controller)
+    return call_failed(setup->name + " does not reach a controller now", wire::ClusterFailure::not_running);
+  if (!has_room(calls, request))
     return call_failed(no_room);
-  const auto which = ++last_call;
+  const auto number = ++last_call;
   auto answer = self->make_response_promise<flat<wire::ClusterAnswer>>();
-  calls.emplace(which, waiting_call{answer, now, what.view().size()});
-  const auto done = [to = handle<takes<call_ended>>{self}, which](flat<wire::ClusterAnswer> how) {
-    post(to, call_ended{which, std::move(how)});
+  calls.emplace(number, waiting_call{answer, now, request.view().size(), is_relayed});
+  const auto carry_out_here = [&](node& on, const std::shared_ptr<void>& in_use) {
+    carry_out(on, request, [this, to = asker{self}, number, in_use](const flat<wire::ClusterAnswer>& told) {
+      post(to, resume{[this, number, told] { end_call(number, told); }});
+    });
   };
-  if (!parts->nodes->with_node(what->node()->str(), [&](node& on) { carry_out(on, what, done); }))
-    done(not_running(what->node()->str()));
+  if (is_relayed)
+    troupe::request(self, controller, call_limit + join_limit, request)
+      .then(
+        [this, number](const flat<wire::ClusterAnswer>& told) {
+          end_call(number, told ? told : call_failed("the answer was damaged"));
+        },
+        [this, number](const caf::error&) {
+          end_call(number, call_failed("the controller does not answer"));
+        });
+  else if (!setup->nodes->with_node(request->node()->str(), carry_out_here))
+    send(self, asker{self},
+         resume{[this, number, request] { end_call(number, not_running(request->node()->str())); }});
   return answer;
 }
 
-std::vector<std::string> texts_of(const flatbuffers::Vector<flatbuffers::Offset<flatbuffers::String>>* from) {
-  std::vector<std::string> all;
-  if (from)
-    for (const auto* each : *from)
-      all.push_back(each->str());
-  return all;
+void worker_state::end_call(std::uint64_t number, const flat<wire::ClusterAnswer>& answer) {
+  if (auto waiting = calls.extract(number))
+    waiting.mapped().answer.deliver(answer);
 }
 
-worker_inside::behavior_type worker_actor(worker_pointer self, node_context context, worker_parts parts) {
+worker_inside::behavior_type worker_actor(self_ptr<worker_inside, worker_state> self, node_context context,
+                                          const worker_setup& setup) {
   auto& state = self->state;
+  state.self = self;
   state.context = context;
-  state.parts = std::move(parts);
-  self->set_down_handler([&state, self](const caf::down_msg& down) {
+  state.setup = setup;
+  state.apart_since = state.joined_until = context.clock->now();
+  self->set_down_handler([&state](const caf::down_msg& down) {
     if (state.controller && down.source == state.controller.address())
-      state.look_again(self, "the connection has ended");
+      state.look_again("the connection has ended");
   });
-  state.look(self);
-  return {checked<wire::ClusterOrders>([&state, self](const flat<wire::ClusterOrders>& what) {
-            state.parts->nodes->want(texts_of(what->nodes()), texts_of(what->peers()));
-            state.report(self); // a node that was moved away and back may never have stopped
-          }),
-          checked<wire::ClusterQuit>([&state](const flat<wire::ClusterQuit>& how) {
-            if (how->crash())
-              ::kill(::getpid(), SIGKILL);
-            state.parts->with->ended({});
-          }),
-          checked<wire::ClusterCall>(
-            [&state, self](const flat<wire::ClusterCall>& what) { return state.call(self, what); }),
-          [&state, self](look_for_controller) { state.look(self); },
-          [&state, self](nodes_changed) { state.report(self); },
-          [](probe_worker asked) { *asked.answered = true; },
-          [&state](call_ended& one) {
-            if (auto waiting = state.calls.extract(one.which))
-              waiting.mapped().answer.deliver(std::move(one.how));
-          }};
-}
-
-/// The settings in FOLDER/node.toml, with a data directory of its own.
-expected<node_config, explained> config_of(const worker::options& with, const std::string& name) {
-  config_sources from;
-  if (const auto file = with.folder / "node.toml"; std::filesystem::exists(file))
-    from.file = file.string();
-  auto loaded = load_config(from);
-  if (!loaded)
-    return unexpected(loaded.error().front());
-  auto config = std::move(loaded->config);
-  if (loaded->origins.at("node.log") == "default")
-    config.log = "warn"; // a worker runs many nodes
-  config.data = (with.folder / "nodes" / name).string();
-  if (!with.listen.empty())
-    config.listen = {with.listen};
-  return config;
+  state.watch_separation();
+  return {
+    checked<wire::ClusterOrders>([&state](const flat<wire::ClusterOrders>& orders) { state.obey(*orders); }),
+    checked<wire::ClusterQuit>([&state](const flat<wire::ClusterQuit>& how) {
+      state.after(quit_after, [&state, crash = how->crash()] {
+        if (crash)
+          ::kill(::getpid(), SIGKILL);
+        state.setup->ended({});
+      });
+    }),
+    checked<wire::ClusterCall>(
+      [&state](const flat<wire::ClusterCall>& request) { return state.call(request); }),
+    [&state](nodes_changed) { state.report(); },
+    [&state](controller_moved) {
+      if (state.attempt > 0)
+        state.look_again("the controller has moved", {});
+    },
+    [](probe_worker asked) { *asked.answered = true; },
+    [&state](api_announced& api) {
+      state.api = std::move(api.url);
+      ++state.attempt;
+      state.look();
+    },
+    resumes};
 }
 
 } // namespace
 
-struct worker::impl {
-  worker::options with;
-  std::unique_ptr<plane> through;
-  std::unique_ptr<node_host> nodes;
-  worker_inside actor;
-  std::atomic<bool> answered{true};
-  std::chrono::steady_clock::time_point probed;
-};
-
-worker::worker() = default;
-
-expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options with) {
-  if (const auto at = multiaddr::parse(with.listen); !with.listen.empty() && !at)
-    return unexpected(at.error());
-  const auto is_controller = [](std::string_view name) { return name == "controller"; };
-  auto through = plane::open(on, with.folder / "certificates", with.name, is_controller, with.log);
-  if (!through)
-    return unexpected(through.error());
-  std::unique_ptr<worker> made{new worker};
-  made->impl_ = std::make_unique<impl>();
-  auto& parts = *made->impl_;
-  parts.with = with;
-  parts.through = std::move(*through);
-  // The actor needs the nodes, and these report to the actor.
-  const auto actor = std::make_shared<std::pair<std::mutex, handle<takes<nodes_changed>>>>();
-  parts.nodes = std::make_unique<node_host>(
-    on, node_host::options{[with](const std::string& name) { return config_of(with, name); }, with.log,
-                           [actor] {
-                             const std::lock_guard hold{actor->first};
-                             post(actor->second, nodes_changed{});
-                           }});
-  const node_context context{make_system_clock(on.actors()), with.log, random_stream{seed_from_system()},
-                             with.name};
-  const std::lock_guard hold{actor->first}; // so that no change is lost before the next lines
-  parts.actor = spawn(on.actors(), context, worker_actor,
-                      worker_parts{&parts.with, parts.through.get(), parts.nodes.get()});
-  actor->second = parts.actor;
-  return made;
-}
-
-bool worker::is_responsive() {
-  const auto now = std::chrono::steady_clock::now();
-  if (impl_->answered.exchange(false)) {
-    impl_->probed = now;
-    post(impl_->actor, probe_worker{&impl_->answered});
-  }
-  return now - impl_->probed < unresponsive_after;
-}
-
-worker::~worker() {
-  end_and_wait(impl_->actor); // it uses the other parts
+worker_address spawn_worker(caf::actor_system& system, const node_context& context,
+                            const worker_setup& setup) {
+  return spawn(system, context, worker_actor, setup);
 }
 
 } // namespace troupe::cluster

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Shows the workers of a cluster, the nodes that each of them runs, and why nodes have moved.
+// Shows the workers of a cluster, the shards and nodes that each of them has, and why nodes have moved.
 import {load} from "./api.js";
 import {button, make, redraw, tile} from "./elements.js";
 import {several} from "./text.js";
@@ -15,11 +15,14 @@ function complain(text) {
 const order = (what, worker) => () =>
   load(`cluster/${what}/${encodeURIComponent(worker)}`, "POST").then(() => complain(""), error => complain(error.message));
 
-function worker_box(one, nodes) {
-  const own = nodes.filter(node => node.worker === one.name);
+function worker_box(one, now) {
+  const own = now.nodes.filter(node => node.worker === one.name);
   return make("div", {class: `worker ${one.state}`},
-    make("h3", {}, one.name),
+    make("h3", {}, one.name, one.name === now.controller ? " (controller)" : ""),
     make("p", {class: "soft"}, `${one.state}${one.host ? ` on ${one.host}` : ""}${one.why ? `: ${one.why}` : ""}`),
+    one.address && make("p", {class: "soft"}, make("code", {}, one.address), one.kinds ? `, ${one.kinds}` : ""),
+    now.shards > 0 && make("p", {}, several(one.shards ?? 0, "shard"),
+      make("meter", {max: now.shards, value: one.shards ?? 0, "aria-label": `Shards of ${one.name}`})),
     make("ul", {class: "marks", "aria-label": `Nodes of ${one.name}`},
       own.map(node => make("li", {class: node.state, title: node.why || node.address}, node.name))),
     one.state !== "lost" && make("div", {class: "tools"},
@@ -31,19 +34,22 @@ function worker_box(one, nodes) {
 function draw(now) {
   const running = now.nodes.filter(node => node.state === "running").length;
   const connected = now.workers.filter(one => one.state !== "lost").length;
-  redraw(place("tiles"), [running, connected, now.connections_refused], () => [
-    tile("Nodes that run", `${running} of ${now.nodes.length}`, running < now.nodes.length ? "bad" : "ok"),
+  redraw(place("tiles"), [running, now.nodes.length, connected, now.workers.length, now.shards_in_place, now.connections_refused], () => [
+    ...now.shards ? [tile("Shards in place", `${now.shards_in_place} of ${now.shards}`, now.shards_in_place < now.shards ? "bad" : "ok")] : [],
+    ...now.nodes.length ? [tile("Nodes that run", `${running} of ${now.nodes.length}`, running < now.nodes.length ? "bad" : "ok")] : [],
     tile("Workers", `${connected} of ${now.workers.length}`),
     tile("Refused connections", String(now.connections_refused))]);
   redraw(place("workers"), now, () => now.workers.length
-    ? now.workers.map(one => worker_box(one, now.nodes))
+    ? now.workers.map(one => worker_box(one, now))
     : make("p", {}, "No worker has joined yet. Start one with: troupe cluster worker"));
   redraw(place("nodes"), now.nodes, () => now.nodes.map(node => make("tr", {},
     make("td", {}, node.name),
     make("td", {class: node.state === "running" ? "ok" : "doubt"}, node.why ? `${node.state}: ${node.why}` : node.state),
     make("td", {}, node.worker), make("td", {}, node.moved_why), make("td", {}, String(node.moves)),
     make("td", {}, make("code", {}, node.address)))));
-  document.title = `${several(running, "node")} - troupe cluster`;
+  place("nodes-section").hidden = !now.nodes.length;
+  place("own-node").hidden = !now.shards;
+  document.title = `${several(connected, "worker")} - troupe cluster`;
 }
 
 async function refresh() {
@@ -54,7 +60,7 @@ async function refresh() {
     state.textContent = "live";
   } catch {
     state.dataset.state = "lost";
-    state.textContent = "The controller does not answer. The nodes go on without it.";
+    state.textContent = "This process or the controller does not answer.";
   }
   setTimeout(refresh, every_ms);
 }

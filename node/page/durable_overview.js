@@ -5,7 +5,7 @@ import {make, redraw, tile} from "./elements.js";
 import {count_text, several} from "./text.js";
 
 /**
- * @typedef {{shard: number, epoch: number, loaded: number, turns: number, messages: number, tasks: number, dead_letters: number}} Shard
+ * @typedef {{shard: number, worker?: string | null, elsewhere?: boolean, epoch: number, loaded: number, turns: number, messages: number, tasks: number, dead_letters: number}} Shard
  * @typedef {Shard & {rate: number, backlog: number}} MeasuredShard `rate` is in turns a second
  * @typedef {import("./durable_elements.js").ActorName & {turns: number}} BusyActor
  * @typedef {{kinds: import("./durable_kind.js").Kind[], shards: Shard[], busiest: BusyActor[]}} Overview
@@ -36,17 +36,17 @@ function measure(shards) {
 const rate_text = rate => Number.isNaN(rate) ? ".." : count_text(Math.round(rate));
 
 /** @param {MeasuredShard} shard */
-function classes_of({epoch, rate, backlog}) {
+function classes_of({epoch, elsewhere, rate, backlog}) {
   if (!epoch)
-    return "shard no-lease";
+    return elsewhere ? "shard elsewhere" : "shard no-lease";
   return ["shard", rate >= hot_rate ? "hot" : rate >= busy_rate ? "busy" : rate > 0 && "calm",
     backlog >= long_backlog ? "long-backlog" : backlog > 0 && "backlog"].filter(Boolean).join(" ");
 }
 
 /** @param {MeasuredShard} shard */
-function tooltip_of({shard, epoch, rate, loaded, messages, tasks, dead_letters}) {
+function tooltip_of({shard, worker, elsewhere, epoch, rate, loaded, messages, tasks, dead_letters}) {
   if (!epoch)
-    return `Shard ${shard}: no lease`;
+    return `Shard ${shard}: ${elsewhere ? `on ${worker}` : "no lease"}`;
   return [`Shard ${shard}`, `turns a second: ${rate_text(rate)}`, `${several(loaded, "actor")} loaded`,
     `${several(messages, "message")} and ${several(tasks, "task")} waiting`, several(dead_letters, "dead letter")].join("\n");
 }
@@ -60,11 +60,13 @@ function first_of(names) {
 function draw_shards(shards) {
   // The squares stay, so that a tooltip can be read while the numbers change.
   d3.select(at("shards")).selectAll("span").data(shards).join("span").attr("class", classes_of).attr("title", tooltip_of);
-  const no_lease = first_of(shards.filter(each => !each.epoch).map(each => each.shard));
+  const no_lease = first_of(shards.filter(each => !each.epoch && !each.elsewhere).map(each => each.shard));
+  const elsewhere = shards.filter(each => !each.epoch && each.elsewhere).length;
   const backlogs = first_of(shards.filter(each => each.backlog).sort((a, b) => b.backlog - a.backlog)
     .map(each => `${each.shard}\u00a0(${count_text(each.backlog)})`));
-  redraw_unless_held(at("shards-text"), [no_lease, backlogs], () => [
-    no_lease ? make("p", {class: "bad"}, `Shards without a lease: ${no_lease}. Their stored actors cannot answer.`) : note("All shards have a lease."),
+  redraw_unless_held(at("shards-text"), [no_lease, backlogs, elsewhere], () => [
+    elsewhere > 0 && note(`${several(elsewhere, "shard")} on other workers: these are pale, and not counted here.`),
+    no_lease ? make("p", {class: "bad"}, `Shards without a lease: ${no_lease}. Their stored actors cannot answer.`) : note(elsewhere ? "All others have a lease." : "All shards have a lease."),
     note(backlogs ? `Shards with a backlog: ${backlogs}.` : "No message or task waits.")]);
 }
 

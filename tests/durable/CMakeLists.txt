@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Durable actors in real processes (docs/durable-actors.md).
-add_executable(trouble trouble.cpp)
-troupe_schema(trouble trouble.fbs)
-target_link_libraries(trouble PRIVATE troupe::main)
-target_compile_options(trouble PRIVATE -O0)
-add_dependencies(system_tests trouble) # a run with a sanitizer builds only what that needs
+foreach(program trouble counting_bank)
+  add_executable(${program} ${program}.cpp)
+  troupe_schema(${program} ${program}.fbs)
+  target_link_libraries(${program} PRIVATE troupe::main)
+  target_compile_options(${program} PRIVATE -O0)
+  add_dependencies(system_tests ${program}) # a run with a sanitizer builds only what that needs
+endforeach()
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 set(python ${Python3_EXECUTABLE} -B)
@@ -19,7 +21,12 @@ durable_test("actors that crash or block, and calls from C++" trouble_test.py $<
 durable_test("a bank in PostgreSQL" postgres_test.py $<TARGET_FILE_DIR:bank>)
 durable_test("a bank survives 15 kills" kills_test.py $<TARGET_FILE:bank> 15)
 durable_test("a bank survives 500 kills" kills_test.py $<TARGET_FILE:bank> 500)
-set_tests_properties("durable: a bank survives 500 kills" PROPERTIES LABELS full TIMEOUT 3600 PROCESSORS ${whole_core})
+durable_test("shards move between workers" cluster_test.py $<TARGET_FILE_DIR:bank> Moves)
+durable_test("a cluster is operated" cluster_test.py $<TARGET_FILE_DIR:bank> Operations)
+durable_test("three machines survive each fault" machines_test.py $<TARGET_FILE:bank> 0)
+durable_test("three machines survive ten minutes of faults" machines_test.py $<TARGET_FILE:bank> 600)
+set_tests_properties("durable: a bank survives 500 kills" "durable: three machines survive ten minutes of faults"
+  PROPERTIES LABELS full TIMEOUT 3600 PROCESSORS ${whole_core})
 
 if(NOT TROUPE_SANITIZE) # these two only compile, or link a program that is not instrumented
   durable_test("the compiler explains mistakes" compile_errors_test.py ${CMAKE_CXX_COMPILER}

@@ -19,6 +19,7 @@ import tempfile
 import threading
 import time
 from collections import Counter
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import asdict, dataclass, replace
@@ -115,24 +116,24 @@ def kill_while_starting(bank: Path, data: Path) -> None:
         expect(process.wait(), -9)
 
 
-def settle(node: DurableNode) -> None:
-    node.wait_for_messages()
+def settle(node: DurableNode, wait_for_messages: Callable[[], None]) -> None:
+    wait_for_messages()
     # The bank cannot tell our kills from crashes that a message causes, so by chance it may blame one.
     for letter in node.dead_letters():
         print("sent again:", letter)
         assert "the process has ended" in letter["reason"]
         node.call(f"dead-letters/{letter['id']}/resend")
-    node.wait_for_messages()
+    wait_for_messages()
     expect(node.dead_letters(), [])
 
 
-def finish(node: DurableNode, load: Load) -> list[Operation]:
+def finish(node: DurableNode, load: Load, wait_for_messages: Callable[[], None]) -> list[Operation]:
     """Checks that each call has happened once. Returns the whole history, which ends with a read of each account."""
     with closing(node.connect()) as connection:
         for operation in load.unanswered():
             operation.try_once(connection)
     expect(load.unanswered(), [])
-    settle(node)
+    settle(node, wait_for_messages)
     settled = time.monotonic_ns()
 
     changes = [operation for operation in load.history if operation.once]
@@ -153,7 +154,7 @@ def finish(node: DurableNode, load: Load) -> list[Operation]:
     for each in deposits + payments + arrivals:
         wanted[each.account] += -each.amount if each.message == "Pay" else each.amount
     expect([(read, wanted[read.account]) for read in reads if read.total != wanted[read.account]], [])
-    print(f"{len(load.history)} calls, {len(payments)} payments, {load.repeated} repeats after a kill")
+    print(f"{len(load.history)} calls, {len(payments)} payments, {load.repeated} repeats")
     assert payments and load.repeated
     return load.history + arrivals + reads
 
@@ -171,9 +172,14 @@ def has_go() -> bool:
     return bool(version and int(version[1]) >= 24)
 
 
-def check_order(history: list[Operation], folder: Path) -> None:
+def build_checker(folder: Path) -> Path:
     checker = folder / "linearizable"
     run("go", "build", "-C", Path(__file__).parent / "linearizable", "-buildvcs=false", "-o", checker, timeout=600)
+    return checker
+
+
+def check_order(history: list[Operation], folder: Path) -> None:
+    checker = build_checker(folder)
 
     def wrong_accounts(operations: list[Operation]) -> list[str]:
         return run(checker, typed=json.dumps([asdict(each) for each in operations]), timeout=600).split()
@@ -197,7 +203,7 @@ def main(bank: Path, kills: int) -> int:
             else:
                 load.run_and_kill(bank, data)
         with DurableNode(bank, data) as node:
-            history = finish(node, load)
+            history = finish(node, load, node.wait_for_messages)
         if not has_go():
             print("no Go >= 1.24: the history is not checked for linearizability")
             return 1 if os.environ.get("CI") == "true" else SKIPPED

@@ -6,7 +6,8 @@ import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from durable_node import PATIENCE_S, REPOSITORY, Case, DurableNode, eventually, expect, run
+from durable_node import PATIENCE_S, Case, DurableNode, eventually, expect, run
+from workers import Server
 
 
 class Postgres(Case):
@@ -15,20 +16,9 @@ class Postgres(Case):
     def setUp(self):
         super().setUp()
         self.embedded = self.node
-        self.url = f"postgresql://postgres:s3cret@/postgres?host={self.folder}/server"
-        self.start_server()
-
-    def start_server(self, *options):
-        log = self.folder / "server.log"
-        with log.open("w") as output:
-            command = [REPOSITORY / "tests/support/postgres_server", self.folder / "server", *options]
-            self.server = subprocess.Popen(command, stderr=output)
-        self.addCleanup(self.crash_server)
-        eventually(lambda: self.assertIn("ready to accept connections", log.read_text()))
-
-    def crash_server(self):
-        self.server.send_signal(signal.SIGQUIT)
-        self.server.wait(PATIENCE_S)
+        self.server = Server(self.folder / "server")
+        self.addCleanup(self.server.kill)
+        self.url = self.server.url
 
     def start_on_postgres(self, name):
         node = DurableNode(self.program, self.folder / name, "--store", self.url)
@@ -73,8 +63,8 @@ class Postgres(Case):
             for wanted in (200, 400, 600):
                 running = [callers.submit(pay, key) for key in payers]
                 eventually(lambda least=wanted - 190: self.assertGreater(max(paid.values()), least))
-                self.crash_server()
-                self.start_server()
+                self.server.kill()
+                self.server.start()
                 for each in running:
                     each.result()
         eventually(lambda: expect(node.totals(), dict.fromkeys(payers, 400) | {"shop": 2400}))
@@ -116,8 +106,9 @@ class Postgres(Case):
         self.assertNotIn("s3cret", run(self.program, "config", "show", "--store", self.url))
 
     def test_a_setting_that_can_lose_commits_is_logged(self):
-        self.crash_server()
-        self.start_server("-c", "fsync=off")
+        self.server.kill()
+        self.server.command += ["-c", "fsync=off"]
+        self.server.start()
         self.start_on_postgres("node").wait_for_line("(fsync is off)")
 
 

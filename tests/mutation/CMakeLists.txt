@@ -61,11 +61,14 @@ troupe_mutation(message_before_commit SOURCE actors/durable/shard/shard.cpp
   FIND "hold(std::move(messages));" REPLACE "effects_.emplace_back(std::move(messages));"
   SCENARIO durable-crashes CHECK exactly-once SEEDS 50)
 troupe_mutation(epoch_unchecked SOURCE actors/durable/store/local_store.cpp
-  FIND "is_current(lease_of(each.shard), each.epoch)" REPLACE "true"
+  FIND "is_current(lease_of(each.shard), each.epoch)" REPLACE "result<bool>{true}"
   SCENARIO durable-takeovers CHECK linearizable SEEDS 20)
 troupe_mutation(read_without_epoch SOURCE actors/durable/shard/shard.cpp
   FIND "if (is_in_memory)" REPLACE "if (is_in_memory || (!is_change && call.request->idempotency_key.empty()))"
   SCENARIO durable-takeovers CHECK linearizable SEEDS 50)
+troupe_mutation(lost_call_counts_as_untouched SOURCE actors/durable/open_calls.cpp
+  FIND "call.latest.is_doubtful |= call.holder != nobody;" REPLACE ""
+  SCENARIO durable-partitions CHECK exactly-once SEEDS 50)
 troupe_mutation(repeats_undetected SOURCE actors/durable/shard/dispatcher.cpp
   FIND "first != kept.answers.end()" REPLACE "first != kept.answers.end() && has_key"
   SCENARIO durable-crashes CHECK exactly-once SEEDS 20)

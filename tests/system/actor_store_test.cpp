@@ -18,6 +18,9 @@
 #include <fstream>
 #include <future>
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 namespace actor_store_test {
 
 using namespace troupe;
@@ -27,13 +30,13 @@ using namespace std::chrono_literals;
 struct hand_clock final : node_clock {
   time_point at{};
   time_point now() const override { return at; }
-  std::uint64_t wall_ms() const override { return 0; }
+  std::uint64_t wall_ms() const override { return static_cast<std::uint64_t>(at.time_since_epoch() / 1ms); }
 };
 
 struct postgres_server {
   explicit postgres_server(const std::string& folder)
     : url("postgresql://postgres@/postgres?host=" + folder),
-      process({in_source_tree("tests/support/postgres_server"), folder}) {
+      process({in_source_tree("tools/process/postgres_server"), folder}) {
     const auto is_ready = process.read_until("ready to accept connections", 120s).has_value();
     INFO(process.output());
     REQUIRE(is_ready);
@@ -52,6 +55,8 @@ struct store_scene {
   explicit store_scene(std::string_view type = "embedded") {
     if (type == "embedded")
       store = open_embedded_store(folder, clock).value();
+    else if (type == "shared")
+      store = open_shared_store(folder, clock).value();
     else if (type == "postgres")
       store = open_postgres_store(server.emplace(folder).url, [](const auto&) {}).value();
     else if (type == "memory")
@@ -111,7 +116,7 @@ struct store_scene {
 };
 
 TEST_CASE("actor store: a lease has one owner until it expires or is released", "[system][durable]") {
-  store_scene now{GENERATE("embedded", "memory", "simulated", "postgres")};
+  store_scene now{GENERATE("embedded", "shared", "memory", "simulated", "postgres")};
   CHECK(now.claim("a").epoch == 1);
   CHECK(now.claim("b").epoch == 0);
   CHECK(now.claim("a").epoch == 2);
@@ -132,8 +137,58 @@ TEST_CASE("actor store: a lease has one owner until it expires or is released", 
   CHECK((released.epoch == 4 && !released.was_abandoned));
 }
 
+TEST_CASE("actor store: notes are those of the leases that run", "[system][durable]") {
+  store_scene now{GENERATE("embedded", "shared", "memory", "simulated", "postgres")};
+  using texts = std::vector<std::string>;
+  const std::string binary{"\0\xff", 2};
+  for (const std::string name : {"worker/a", "worker/b", "worker/c", "workers"}) {
+    CHECK(now.store->claim(name, {&name, 1}, name == "worker/b" ? 1min : 3min));
+    CHECK(now.store->annotate(name, name, name + binary));
+  }
+  CHECK(now.store->annotate("stranger", "worker/a", "ignored"));
+  CHECK(now.store->release("worker/c", texts{"worker/c"}));
+  CHECK(now.store->notes("worker/") == texts{"worker/a" + binary, "worker/b" + binary});
+  now.pass(2min);
+  CHECK(now.store->notes("worker/") == texts{"worker/a" + binary});
+}
+
+TEST_CASE("shared store: processes fence each other, also after the table has grown", "[system][durable]") {
+  store_scene now{"embedded"};
+  CHECK(now.commit(now.claim("alone").epoch, {{"k", "in the journal"}}) == commit_outcome::done);
+  now.kill();
+  now.store = open_shared_store(now.folder, now.clock).value();
+  CHECK(now.load("k") == "in the journal");
+  const auto first = now.claim("a").epoch;
+  now.pass(4min);
+  const auto other = ::fork();
+  if (other == 0) { // LMDB allows no second use of its files in one process
+    const auto store = open_shared_store(now.folder, now.clock).value();
+    const auto epoch = store->claim("b", std::array{lease_of(1)}, 3min).value().at(0).epoch;
+    const shard_commit large{1, epoch, {{"k", "of b"}, {"large", std::string(70U << 20U, 'x')}}};
+    std::_Exit(store->commit({&large, 1}).front() == commit_outcome::done ? 0 : 1);
+  }
+  int status = -1;
+  ::waitpid(other, &status, 0);
+  REQUIRE(status == 0);
+  CHECK(now.commit(first, {{"k", "of a"}}) == commit_outcome::fenced);
+  CHECK(now.claim("a").epoch == 0);
+  now.reopen(now.folder);
+  CHECK(now.load("k") == "of b");
+}
+
+TEST_CASE("postgres store: the tables of format 1 are migrated", "[system][durable]") {
+  store_scene now{"postgres"};
+  CHECK(now.commit(now.claim("a").epoch, {{"k", "old"}}) == commit_outcome::done);
+  REQUIRE(now.server->connect().run_script(
+    "ALTER TABLE troupe_leases DROP note; UPDATE troupe_format SET version = 1"));
+  now.store = open_postgres_store(now.server->url, [](const auto&) {}).value();
+  CHECK(now.load("k") == "old");
+  CHECK(now.store->annotate("a", lease_of(1), "a note"));
+  CHECK(now.store->notes("shard-").value().size() == 1);
+}
+
 TEST_CASE("actor store: each shard of a commit needs its own epoch", "[system][durable]") {
-  store_scene now{GENERATE("embedded", "memory", "simulated", "postgres")};
+  store_scene now{GENERATE("embedded", "shared", "memory", "simulated", "postgres")};
   CHECK(now.commit(0, {{"k", "never claimed"}}) == commit_outcome::fenced);
   now.claim("a", 1);
   now.claim("a", 2);
@@ -149,7 +204,7 @@ TEST_CASE("actor store: each shard of a commit needs its own epoch", "[system][d
 }
 
 TEST_CASE("actor store: pages have the records of one shard and range in order", "[system][durable]") {
-  store_scene now{GENERATE("embedded", "memory", "simulated", "postgres")};
+  store_scene now{GENERATE("embedded", "shared", "memory", "simulated", "postgres")};
   const std::vector<std::string> keys{
     "m", {"m\0", 2}, "m\x7f", "m\x80", "m" + std::string(record_key_max - 1, '\xff')};
   record_changes changes{{"l", "before"}, {"n", "behind"}};
@@ -170,7 +225,7 @@ TEST_CASE("actor store: pages have the records of one shard and range in order",
 }
 
 TEST_CASE("actor store: one call commits a shard twice, and reads several", "[system][durable]") {
-  store_scene now{GENERATE("embedded", "memory", "simulated", "postgres")};
+  store_scene now{GENERATE("embedded", "shared", "memory", "simulated", "postgres")};
   now.claim("a", 1);
   now.claim("a", 2);
   record_changes many;
@@ -262,7 +317,7 @@ TEST_CASE("postgres store: a table that has grown is not read as a whole", "[sys
 
 TEST_CASE("postgres store: tables of a later release are refused", "[system][durable]") {
   const store_scene now{"postgres"};
-  REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 2"));
+  REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 3"));
   CHECK_THAT(open_postgres_store(now.server->url, nullptr).error().text,
              Catch::Contains("use the newer one"));
 }

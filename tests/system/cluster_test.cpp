@@ -5,6 +5,7 @@
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/node_calls.hpp"
 #include "node/node.hpp"
+#include "tools/lab/processes/link_proxy.hpp"
 #include "tools/process/child_process.hpp"
 
 #include <boost/asio/use_future.hpp>
@@ -89,9 +90,12 @@ struct test_cluster {
           return each.at("state").as_string().c_str();
     return {};
   }
-  /// Kills the controller, and starts another one at its address.
-  std::unique_ptr<child_process> replace_controller() const {
-    const auto listen = std::string{file("controller.json").at("listen").as_string()};
+  std::string controller_address() const {
+    return std::string{file("controller.json").at("listen").as_string()};
+  }
+  /// Kills the controller, and starts another one, by default at its address.
+  std::unique_ptr<child_process> replace_controller(const std::string& elsewhere = {}) const {
+    const auto listen = elsewhere.empty() ? controller_address() : elsewhere;
     ::kill(process("controller"), SIGKILL);
     REQUIRE(soon([&] { return cluster({"status"}).code == 1; }));
     auto next = std::make_unique<child_process>(
@@ -160,6 +164,85 @@ TEST_CASE("cluster: workers keep their nodes while the controller is away", "[sy
   REQUIRE(on.node("node-1") == before); // the same address: it was not restarted
   next->signal(SIGTERM);
   REQUIRE(next->wait() == 0);
+}
+
+TEST_CASE("cluster: workers find a controller at another address, which down ends", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  const auto before = on.node("node-1");
+  const auto next = on.replace_controller("127.0.0.1:0");
+  REQUIRE(soon([&] { return on.node("node-1") == before; }));
+  REQUIRE(on.cluster({"down", "--join", on.controller_address()}).code == 0);
+  REQUIRE(next->wait() == 0);
+}
+
+TEST_CASE("cluster: a worker that is cut off gives its nodes up", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  REQUIRE(on.cluster({"init", "--workers", "2"}).code == 0);
+  lab::link_proxy link{transport::parse_http_address(on.controller_address()).value().port};
+  const child_process far{{TROUPE_BINARY, "cluster", "worker", "--folder", on.folder, "--name", "worker-2",
+                           "--join", fmt::format("127.0.0.1:{}", link.port())}};
+  REQUIRE(soon([&] { return on.cluster({"drain", "worker-1"}).code == 0; }));
+  REQUIRE(on.cluster({"resume", "worker-1"}).code == 0);
+  REQUIRE(on.call("node-1", {"trust", "me"}).code == 0);
+  REQUIRE(on.call("node-1", {"add", "3"}).code == 0);
+  link.set({.held = true});
+  REQUIRE(soon([&] { return on.worker_of("node-1") == "worker-1"; }));
+  REQUIRE(soon([&] { return on.call("node-1", {"read"}).output == "{3}\n"; }));
+}
+
+TEST_CASE("cluster: a worker with a copy of the folder is not let in", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  REQUIRE(on.cluster({"init", "--workers", "2"}).code == 0);
+  const temporary_directory copy;
+  std::filesystem::copy(on.folder, copy.path(), std::filesystem::copy_options::recursive);
+  child_process stranger{{TROUPE_BINARY, "cluster", "worker", "--folder", copy.path(), "--name", "worker-2",
+                          "--join", on.controller_address()}};
+  REQUIRE(stranger.read_until("is not the folder of the controller", child_process::seconds{30}));
+  REQUIRE(on.state_of("worker-2").empty());
+}
+
+TEST_CASE("cluster: a node does not start without its data, until it is removed and added",
+          "[system][cluster]") {
+  const test_cluster on{1, 1};
+  const auto peer = on.node("node-1").at("peer");
+  REQUIRE(on.cluster({"down"}).code == 0);
+  std::filesystem::remove_all(on.folder + "/nodes/node-1");
+  const auto up = on.cluster({"up", "--workers", "1", "--listen", "127.0.0.1:0"});
+  REQUIRE(up.code == 3);
+  REQUIRE_THAT(up.output, Catch::Contains("it has run before"));
+  REQUIRE(on.cluster({"remove", "node-1"}).code == 0);
+  REQUIRE(on.node("node-1").empty());
+  REQUIRE(on.cluster({"add", "node-1"}).code == 0);
+  REQUIRE(on.node("node-1").at("peer") != peer);
+  REQUIRE(on.cluster({"add", "../node"}).code == 2);
+}
+
+TEST_CASE("cluster: the voters of a group get different workers", "[system][cluster]") {
+  const test_cluster on{3, 2};
+  REQUIRE(on.worker_of("node-1") == on.worker_of("node-3"));
+  const auto id = [&](const char* node) { return std::string{on.node(node).at("peer").as_string()}; };
+  REQUIRE(on.call("node-1", {"trust", "me"}).code == 0);
+  REQUIRE(on.call("node-3", {"trust", id("node-1")}).code == 0);
+  REQUIRE(on.call("node-1", {"join", id("node-3")}).code == 0);
+  REQUIRE(soon([&] { return on.worker_of("node-1") != on.worker_of("node-3"); }));
+}
+
+TEST_CASE("cluster: a node acknowledges nothing once another process has its lock", "[system][cluster]") {
+  const temporary_directory data;
+  const words command{TROUPE_BINARY, "node", "--data", data.path(), "--api", "off"};
+  child_process first{command};
+  first.write("trust me\nadd 1\nwait read {1}\nread\n");
+  REQUIRE(first.read_until("{1}", child_process::seconds{30}));
+  std::filesystem::remove(data.path() + "/lock");
+  child_process second{command};
+  second.write("add 2\nwait read {1, 2}\nread\n");
+  REQUIRE(second.read_until("{1, 2}", child_process::seconds{30}));
+  first.write("add 3\n");
+  first.close_input();
+  REQUIRE(first.wait(child_process::seconds{30}) == 1);
+  second.close_input();
+  REQUIRE(second.wait(child_process::seconds{30}) == 0);
+  REQUIRE_THAT(run(command, "read\n").output, Catch::Contains("{1, 2}"));
 }
 
 TEST_CASE("cluster: a drained worker stays drained until an operator resumes it", "[system][cluster]") {

@@ -3,10 +3,9 @@
 // worker is killed. Two nodes of Erlang take turns with ours.
 #include "tools/bench/cluster_failover.hpp"
 #include "tools/bench/cluster_member.hpp"
+#include "tools/bench/message_pair.hpp"
 #include "tools/bench/node_process.hpp"
 #include "tools/cli/commands.hpp"
-#include "tools/process/source_tree.hpp"
-#include "transport/tls/cluster_authority.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -27,40 +26,6 @@ constexpr std::size_t large_message = 1u << 20;
 constexpr std::chrono::milliseconds run_time{1'000};
 constexpr child_process::seconds line_within{30};
 
-/// Two processes, one of which sends messages to the other.
-class message_pair {
-public:
-  /// `program` takes the arguments and lines of a cluster member (tools/bench/cluster_member.hpp).
-  message_pair(const std::vector<std::string>& program, const std::string& certificates)
-    : receiver_(command(program, "0"), options(certificates, "0")), port_(line_of(receiver_)),
-      sender_(command(program, port_), options(certificates, port_)) {}
-
-  double messages_s(std::size_t bytes, std::size_t batch) {
-    sender_.write_line(fmt::format("{} {} {}", bytes, batch, run_time.count()));
-    return std::stod(line_of(sender_));
-  }
-
-private:
-  static std::vector<std::string> command(std::vector<std::string> program, const std::string& port) {
-    program.push_back(port);
-    return program;
-  }
-  /// Erlang also needs the port as a flag, and a home directory for its cookie.
-  static process_options options(const std::string& certificates, const std::string& port) {
-    return {false, {{"HOME", certificates}, {"ERL_FLAGS", "-erl_epmd_port " + port}}, certificates};
-  }
-  static std::string line_of(child_process& from) {
-    auto line = from.read_line(line_within);
-    if (!line)
-      throw std::runtime_error{"a process does not answer"};
-    return *line;
-  }
-
-  child_process receiver_;
-  std::string port_;
-  child_process sender_;
-};
-
 /// The figures of one system.
 class message_runs {
 public:
@@ -68,12 +33,12 @@ public:
   message_runs(std::vector<std::string> program, std::vector<std::size_t> batches)
     : program_(std::move(program)), batches_(std::move(batches)) {}
 
-  void take(const std::string& certificates) {
+  void take() {
     if (!pair_)
-      pair_ = std::make_unique<message_pair>(program_, certificates);
+      pair_ = std::make_unique<bench::message_pair>(program_);
     for (const auto batch : batches_)
-      small_[batch].push_back(pair_->messages_s(small_message, batch));
-    large_.push_back(pair_->messages_s(large_message, 1) * large_message / 1e6);
+      small_[batch].push_back(messages_s(small_message, batch));
+    large_.push_back(messages_s(large_message, 1) * large_message / 1e6);
   }
   json::object summary() const {
     json::object best{{"messages_s", 0.0}};
@@ -85,36 +50,27 @@ public:
   }
 
 private:
+  double messages_s(std::size_t bytes, std::size_t batch) {
+    return pair_->ask(fmt::format("{} {} {}", bytes, batch, run_time.count()), line_within);
+  }
+
   std::vector<std::string> program_;
   std::vector<std::size_t> batches_;
-  std::unique_ptr<message_pair> pair_;
+  std::unique_ptr<bench::message_pair> pair_;
   std::map<std::size_t, bench::samples> small_;
   bench::samples large_;
 };
 
-/// Why Erlang cannot take part; empty: it can.
-std::string erlang_missing() {
-  const auto found =
-    run({"erl", "-noinput", "-eval", "{ok, _} = application:ensure_all_started(ssl), halt()."});
-  return found.code == 0 ? std::string{} : "erlang-base and erlang-ssl are not installed";
-}
-
 json::object measure_messages(unsigned samples) {
-  const temporary_directory folder;
-  if (const auto made = transport::tls::make_cluster_authority(folder.path(), "bench").and_then([&] {
-        return transport::tls::issue_cluster_certificate(folder.path(), "localhost");
-      });
-      !made)
-    throw std::runtime_error{made.error().text};
   message_runs ours{{bench::own_path(), "bench", "cluster-member"}, {64, 256, 1'024}};
-  message_runs erlang{{"escript", in_source_tree("tools/bench/erlang_member.escript")}, {1, 64, 256, 1'024}};
-  const auto skipped = erlang_missing();
+  message_runs erlang{bench::erlang_member(), {1, 64, 256, 1'024}};
+  const auto skipped = bench::erlang_missing();
   for (unsigned i = 0; i < samples; ++i) {
-    ours.take(folder.path());
+    ours.take();
     if (!skipped.empty())
       continue;
     try {
-      erlang.take(folder.path());
+      erlang.take();
     } catch (const std::exception& why) {
       throw std::runtime_error{fmt::format("Erlang: {}", why.what())};
     }

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/bench/counter_servers.hpp"
 
+#include "node/cluster/cluster_file.hpp"
 #include "tools/bench/node_process.hpp"
+#include "tools/cli/cluster_api.hpp"
+#include "tools/process/pause.hpp"
 #include "tools/process/source_tree.hpp"
+
+#include <fmt/format.h>
 
 #include <filesystem>
 
@@ -18,7 +23,7 @@ counter_server started(std::vector<std::string> command, counter_server server) 
   const auto line = process.read_until("port ", server_start_limit);
   if (!line || !line->starts_with("port "))
     throw std::runtime_error{"a server has not started: " + process.output()};
-  server.port = static_cast<std::uint16_t>(std::stoul(line->substr(line->find(' '))));
+  server.ports = {static_cast<std::uint16_t>(std::stoul(line->substr(line->find(' '))))};
   return server;
 }
 
@@ -27,13 +32,52 @@ counter_server start_rival(const char* name, const std::string& folder) {
                  {.prefix = "/counter/", .add = "/add", .get = "/get"});
 }
 
+counter_server troupe_paths() {
+  return {.prefix = "/api/v1/durable/counter/", .add = "/Add", .get = "/Get"};
+}
+
+void wait_for_even_shards(const std::string& folder, std::size_t workers) {
+  cli::cluster_options options;
+  options.folder = folder;
+  cli::cluster_line line{options};
+  const auto is_ready = [](const auto& each) {
+    return cli::text_in(each.as_object(), "state") == "connected" &&
+           cli::number_in(each.as_object(), "shards") > 0U;
+  };
+  for (const auto until = std::chrono::steady_clock::now() + server_start_limit;;
+       pause(std::chrono::milliseconds{100})) {
+    const auto status = line.ask();
+    if (status && cli::are_shards_in_place(*status) &&
+        std::cmp_equal(std::ranges::count_if(status->at("workers").as_array(), is_ready), workers))
+      return;
+    if (std::chrono::steady_clock::now() > until)
+      throw std::runtime_error{"the workers have not taken their shards"};
+  }
+}
+
 } // namespace
 
-const counter_system troupe_counters{
-  "troupe", "embedded", SIZE_MAX, [](const std::string& folder) {
-    return started({own_path(), "bench", "durable-node", folder},
-                   {.prefix = "/api/v1/durable/counter/", .add = "/Add", .get = "/Get"});
-  }};
+counter_system troupe_workers(const std::string& store, std::size_t workers) {
+  const auto start = [=](const std::string& folder) {
+    if (const auto made = cluster::make_cluster(folder, 0, workers); !made)
+      throw std::runtime_error{made.error().text};
+    auto server = troupe_paths();
+    for (std::size_t i = 1; i <= workers; ++i)
+      server.ports.push_back(
+        transport::parse_http_address(
+          server.workers.emplace_back(folder, fmt::format("worker-{}", i), store, "bench").address("api"))
+          .value()
+          .port);
+    wait_for_even_shards(folder, workers);
+    return server;
+  };
+  return {"troupe", "postgres", SIZE_MAX, start, workers};
+}
+
+const counter_system troupe_counters{"troupe", "embedded", SIZE_MAX, [](const std::string& folder) {
+                                       return started({own_path(), "bench", "durable-node", folder},
+                                                      troupe_paths());
+                                     }};
 
 expected<std::vector<counter_system>, explained> rival_counters() {
   const auto folder = in_source_tree("tools/bench/counter_rivals");

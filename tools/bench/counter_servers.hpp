@@ -4,8 +4,9 @@
 #pragma once
 
 #include "messages/types/expected.hpp"
-#include "tools/process/child_process.hpp"
+#include "tools/process/worker_process.hpp"
 
+#include <functional>
 #include <list>
 
 namespace troupe::bench {
@@ -13,7 +14,8 @@ namespace troupe::bench {
 /// The destructor kills it. One that is started with the same folder has the same counters.
 struct counter_server {
   std::list<child_process> processes = {};
-  std::uint16_t port = 0;
+  std::list<worker_process> workers = {};
+  std::vector<std::uint16_t> ports = {};
   /// The path that adds 1 is `prefix + KEY + add`. Both answers have the count as their only number.
   std::string prefix;
   std::string add;
@@ -24,10 +26,13 @@ struct counter_system {
   std::string_view name;
   std::string_view store;
   std::size_t keys; ///< for the run with many
-  counter_server (*start)(const std::string& folder);
+  std::function<counter_server(const std::string& folder)> start;
+  std::size_t workers = 1;
 };
 
 extern const counter_system troupe_counters;
+/// Workers with this store. They have spread their shards when `start` returns.
+counter_system troupe_workers(const std::string& store, std::size_t workers);
 /// workerd and Restate, which npm installs in the source tree on first use. The error says why they cannot
 /// run.
 expected<std::vector<counter_system>, explained> rival_counters();

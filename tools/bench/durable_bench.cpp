@@ -3,11 +3,15 @@
 // (docs/benchmarks.md).
 #include "actors/durable/actors.hpp"
 #include "actors/store/posix_file.hpp"
-#include "counter_generated.h"
 #include "node/api/api_server.hpp"
+#include "node/cluster/cluster_client.hpp"
+#include "node/cluster/worker.hpp"
 #include "node/node.hpp"
+#include "tools/bench/counter_kinds.hpp"
 #include "tools/bench/counter_servers.hpp"
 #include "tools/bench/http_load.hpp"
+#include "tools/bench/message_pair.hpp"
+#include "tools/bench/pgbench.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/progress_line.hpp"
 
@@ -22,32 +26,13 @@
 namespace troupe::bench {
 namespace {
 
-using troupe_counter::AddT;
-using troupe_counter::CountT;
-using troupe_counter::GetT;
 using bench_clock = std::chrono::steady_clock;
 
-struct stored_counter {
-  static constexpr auto kind = "counter";
-  using takes = durable::messages<AddT, GetT>;
-  CountT state;
-
-  CountT on(const AddT&, durable::turn&) { return {++state.value}; }
-  CountT on(const GetT&, durable::turn&) const { return state; }
-};
-
-struct memory_counter {
-  static constexpr auto kind = "memory-counter";
-  using takes = durable::messages<AddT, GetT>;
-  CountT count;
-
-  CountT on(const AddT&, durable::turn&) { return {++count.value}; }
-  CountT on(const GetT&, durable::turn&) const { return count; }
-};
-
-std::unique_ptr<node> start_counters(runtime& shared, const std::string& folder) {
-  node::options options{.kinds = durable::kinds<stored_counter, memory_counter>};
+std::unique_ptr<node> start_counters(runtime& shared, const std::string& folder,
+                                     const std::string& store = {}) {
+  node::options options{.kinds = counter_kinds()};
   options.config.data = folder + "/troupe";
+  options.config.services["durable.store"] = store;
   auto started = node::start(shared, std::move(options));
   if (!started)
     throw std::runtime_error{started.error().text};
@@ -107,7 +92,7 @@ call_tally call_over_http(const counter_server& server, const call_load& load) {
   call_tally tally;
   key_source keys{0, 1, load.keys, load.until()};
   post_all(
-    server.port, load.callers,
+    server.ports, load.callers,
     [&] {
       const auto key = keys.next(bench_clock::now());
       return key.empty() ? key : server.prefix + key + (load.adds ? server.add : server.get);
@@ -146,12 +131,11 @@ struct process_caller {
 };
 
 template <class Kind>
-call_tally call_in_process(const node& host, const call_load& load) {
+call_tally call_in_process(const durable::actors& actors, const call_load& load) {
   std::latch finished{static_cast<std::ptrdiff_t>(load.callers)};
   std::vector<process_caller<Kind>> callers;
   for (std::size_t i = 0; i < load.callers; ++i)
-    callers.push_back(
-      {durable::actors{host}, {i, load.callers, load.keys, load.until()}, load.adds, &finished});
+    callers.push_back({actors, {i, load.callers, load.keys, load.until()}, load.adds, &finished});
   for (auto& caller : callers)
     caller.call_next(bench_clock::now());
   finished.wait();
@@ -176,7 +160,7 @@ public:
     std::optional server{system.start(data.path())};
     const auto keys = std::min(system.keys, options_.keys);
     measure(
-      {system.name, system.store, "http"}, {{64, keys}, {64, 1}, {1, keys}},
+      {system.name, system.store, "http", system.workers}, {{64, keys}, {64, 1}, {1, keys}},
       [&](const call_load& load) { return call_over_http(*server, load); },
       [&] {
         server.reset();
@@ -184,21 +168,58 @@ public:
       });
   }
 
-  void measure_process() {
+  /// An empty `store` is the embedded one.
+  void measure_process(const std::string& store) {
     const temporary_directory data;
     runtime shared;
-    auto host = start_counters(shared, data.path());
+    auto host = start_counters(shared, data.path(), store);
     const auto keys = options_.keys;
     measure(
-      {"troupe", "embedded", "process"}, {{1'024, keys}, {64, keys}, {1'024, 1}, {1, keys}},
-      [&](const call_load& load) { return call_in_process<stored_counter>(*host, load); },
+      {"troupe", store.empty() ? "embedded" : "postgres", "process"},
+      {{1'024, keys}, {64, keys}, {1'024, 1}, {1, keys}},
+      [&](const call_load& load) { return call_in_process<stored_counter>(durable::actors{*host}, load); },
       [&] {
         host = nullptr;
-        host = start_counters(shared, data.path());
+        host = start_counters(shared, data.path(), store);
       });
+    if (store.empty())
+      measure(
+        {"troupe", "memory", "process"}, {{1'024, std::min<std::size_t>(keys, 10'000)}},
+        [&](const call_load& load) { return call_in_process<memory_counter>(durable::actors{*host}, load); },
+        [] {});
+  }
+
+  /// From a client in this process to a kind in memory on a worker. Each of Erlang's callers has one counter,
+  /// so there are as many keys as callers.
+  void measure_remote(const std::string& store) {
+    const temporary_directory data;
+    const auto server = troupe_workers(store, 1).start(data.path());
+    runtime shared{0, cluster::configure};
+    const auto client = cluster::client::connect(shared, data.path() + "/certificates",
+                                                 server.workers.front().address("listen"));
+    if (!client)
+      throw std::runtime_error{client.error().text};
     measure(
-      {"troupe", "memory", "process"}, {{1'024, std::min<std::size_t>(keys, 10'000)}},
-      [&](const call_load& load) { return call_in_process<memory_counter>(*host, load); }, [] {});
+      {"troupe", "memory", "tls"}, {{1'024, 1'024}, {64, 64}},
+      [&](const call_load& load) { return call_in_process<memory_counter>((*client)->actors(), load); },
+      [] {});
+  }
+
+  void measure_erlang() {
+    message_pair nodes{erlang_member()};
+    for (const std::size_t callers : {1'024U, 64U})
+      add_run({"erlang", "memory", "tls"}, {callers, callers},
+              nodes.ask(fmt::format("call {} {}", callers, lasts_ / std::chrono::milliseconds{1}),
+                        lasts_ + std::chrono::minutes{1}),
+              {});
+  }
+
+  void measure_pgbench() {
+    const postgres_process server;
+    for (const auto& load : {call_load{64, options_.keys}, {64, 1}, {1, options_.keys}}) {
+      auto done = run_pgbench(server, load.callers, load.keys, options_.seconds);
+      add_run({"pgbench", "postgres", "sql"}, load, done.calls_s, {std::move(done.times_ms)});
+    }
   }
 
   boost::json::array runs;
@@ -208,7 +229,23 @@ private:
     std::string_view system;
     std::string_view store;
     std::string_view via;
+    std::size_t workers = 1;
   };
+
+  void add_run(const subject& of, const call_load& load, double calls_s, call_tally tally) {
+    const auto quantile = [&](double share) {
+      return tally.times_ms.empty() ? boost::json::value{} : boost::json::value(tally.quantile_ms(share));
+    };
+    runs.push_back(boost::json::object{{"system", of.system},
+                                       {"store", of.store},
+                                       {"via", of.via},
+                                       {"workers", of.workers},
+                                       {"callers", load.callers},
+                                       {"keys", load.keys},
+                                       {"calls_s", calls_s},
+                                       {"p50_ms", quantile(0.5)},
+                                       {"p99_ms", quantile(0.99)}});
+  }
 
   /// The first load has the most keys. Each of these is called once before.
   void measure(const subject& of, const std::vector<call_load>& loads,
@@ -224,15 +261,8 @@ private:
       auto tally = call(load);
       const auto count = tally.times_ms.size();
       added += count;
-      runs.push_back(
-        boost::json::object{{"system", of.system},
-                            {"store", of.store},
-                            {"via", of.via},
-                            {"callers", load.callers},
-                            {"keys", load.keys},
-                            {"calls_s", static_cast<double>(count) / in_seconds(bench_clock::now() - begun)},
-                            {"p50_ms", tally.quantile_ms(0.5)},
-                            {"p99_ms", tally.quantile_ms(0.99)}});
+      const auto calls_s = static_cast<double>(count) / in_seconds(bench_clock::now() - begun);
+      add_run(of, load, calls_s, std::move(tally));
     }
     progress.show("the sum after a restart");
     restart();
@@ -261,17 +291,17 @@ double sync_ms() {
 }
 
 void print_durable_runs(const boost::json::array& runs, double sync) {
-  constexpr std::string_view columns = "{:<9}{:<10}{:<9}{:>8}{:>9}{:>11}{:>9}{:>9}\n";
-  std::cout << fmt::format(columns, "system", "store", "via", "callers", "keys", "calls/s", "p50 ms",
-                           "p99 ms");
+  constexpr std::string_view columns = "{:<9}{:<10}{:<9}{:>7}{:>9}{:>9}{:>11}{:>9}{:>9}\n";
+  std::cout << fmt::format(columns, "system", "store", "via", "workers", "callers", "keys", "calls/s",
+                           "p50 ms", "p99 ms");
   for (const auto& run : runs) {
     const auto text = [&](const char* name) { return std::string_view{run.at(name).as_string()}; };
     const auto number = [&](const char* name, int digits) {
-      return fmt::format("{:.{}f}", run.at(name).to_number<double>(), digits);
+      return run.at(name).is_null() ? "-" : fmt::format("{:.{}f}", run.at(name).to_number<double>(), digits);
     };
-    std::cout << fmt::format(columns, text("system"), text("store"), text("via"), number("callers", 0),
-                             number("keys", 0), number("calls_s", 0), number("p50_ms", 2),
-                             number("p99_ms", 2));
+    std::cout << fmt::format(columns, text("system"), text("store"), text("via"), number("workers", 0),
+                             number("callers", 0), number("keys", 0), number("calls_s", 0),
+                             number("p50_ms", 2), number("p99_ms", 2));
   }
   std::cout << fmt::format("a sync of the disk takes {:.2f} ms\n", sync);
 }
@@ -285,17 +315,34 @@ int run_bench_durable(const durable_bench_options& options) {
   bench::durable_bench all{options};
   const auto sync = bench::sync_ms();
   all.measure_http(bench::troupe_counters);
-  all.measure_process();
+  all.measure_process("");
   const auto rivals = options.rivals ? bench::rival_counters() : std::vector<bench::counter_system>{};
   for (const auto& rival : rivals.value_or(std::vector<bench::counter_system>{}))
     all.measure_http(rival);
+  std::vector<std::string> left_out;
+  if (!rivals)
+    left_out.push_back("workerd and Restate are left out: " + rivals.error().text);
+  if (postgres_process::programs().empty()) {
+    left_out.emplace_back("the runs with PostgreSQL are left out: install the package postgresql");
+  } else { // each server lives until the end of its statement
+    for (const std::size_t workers : {1U, 3U})
+      all.measure_http(bench::troupe_workers(postgres_process{}.url(), workers));
+    all.measure_process(postgres_process{}.url());
+    if (options.rivals)
+      all.measure_pgbench();
+  }
+  all.measure_remote(std::string{cluster::embedded_store});
+  if (const auto missing = options.rivals ? bench::erlang_missing() : ""; !missing.empty())
+    left_out.push_back("Erlang is left out: " + missing);
+  else if (options.rivals)
+    all.measure_erlang();
   if (options.json)
     std::cout << boost::json::object{{"runs", all.runs}, {"sync_ms", sync}} << '\n';
   else
     bench::print_durable_runs(all.runs, sync);
-  if (!rivals)
-    complain("bench durable: the rivals are left out: " + rivals.error().text);
-  return rivals ? exit_ok : exit_partial;
+  for (const auto& line : left_out)
+    complain("bench durable: " + line);
+  return left_out.empty() || !options.rivals ? exit_ok : exit_partial;
 }
 
 int run_bench_durable_node(const std::string& folder) {

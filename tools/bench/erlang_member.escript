@@ -2,7 +2,10 @@
 %%! +sbwt none +sbwtdcpu none +sbwtdio none -proto_dist inet_tls -start_epmd false -ssl_dist_opt server_certfile localhost.pem server_keyfile localhost.key server_cacertfile authority.pem server_verify verify_peer server_fail_if_no_peer_cert true client_certfile localhost.pem client_keyfile localhost.key client_cacertfile authority.pem client_verify verify_peer
 %% A process of `troupe bench cluster` that runs Erlang. tools/bench/cluster_member.hpp explains its argument, its
 %% lines, and the limits below. The flag -erl_epmd_port must have the same port as the argument, as there is no epmd.
+%% For `troupe bench durable`, it also takes the line "call CALLERS MILLISECONDS", and answers with calls per second.
+-module(erlang_member).
 -mode(compile).
+-export([main/1, init/1, handle_call/3]).
 -define(BURST_BYTES, 262144).
 -define(BURSTS_MAX, 8).
 -define(RECEIVER, {receiver, 'receiver@localhost'}).
@@ -38,6 +41,10 @@ take_all([], Messages, Sum) -> take(Messages, Sum).
 serve() ->
     case io:get_line("") of
         eof -> halt();
+        "call " ++ Line ->
+            {ok, [Callers, Time], _} = io_lib:fread("~d ~d", Line),
+            io:format("~.1f~n", [calls_per_second(Callers, Time)]),
+            serve();
         Line ->
             {ok, [Bytes, Batch, Time], _} = io_lib:fread("~d ~d ~d", Line),
             Data = binary:copy(<<"x">>, Bytes - 8),
@@ -48,6 +55,25 @@ serve() ->
             io:format("~.1f~n", [Sent * Batch * Bursts * 1000 / Took]),
             serve()
     end.
+
+%% Each caller has a counter of its own on the other node.
+calls_per_second(Callers, Time) ->
+    Counters = [erpc:call('receiver@localhost', gen_server, start, [?MODULE, 0, []]) || _ <- lists:seq(1, Callers)],
+    Parent = self(),
+    Begun = erlang:monotonic_time(millisecond),
+    [spawn_link(fun() -> Parent ! {called, call_until(Counter, Begun + Time)} end) || {ok, Counter} <- Counters],
+    Calls = lists:sum([receive {called, Count} -> Count end || _ <- Counters]),
+    Calls * 1000 / (erlang:monotonic_time(millisecond) - Begun).
+
+call_until(Counter, Until) ->
+    Count = gen_server:call(Counter, add),
+    case erlang:monotonic_time(millisecond) < Until of
+        true -> call_until(Counter, Until);
+        false -> Count
+    end.
+
+init(Count) -> {ok, Count}.
+handle_call(add, _From, Count) -> {reply, Count + 1, Count + 1}.
 
 %% Returns how many bursts were sent, once all have come.
 send(Burst, Until, Sent, Waiting) ->

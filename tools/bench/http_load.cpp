@@ -57,12 +57,13 @@ std::optional<std::string_view> body_of(std::string_view answer) {
 
 } // namespace
 
-void post_all(std::uint16_t loopback_port, std::size_t callers, const std::function<std::string()>& next_path,
+void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t callers,
+              const std::function<std::string()>& next_path,
               const std::function<void(std::string_view, std::chrono::nanoseconds)>& answered) {
   const store::unique_fd poller{::epoll_create1(EPOLL_CLOEXEC)};
   std::vector<http_caller> all;
   for (std::size_t i = 0; i < callers; ++i) {
-    all.push_back({connect_to_loopback(loopback_port)});
+    all.push_back({connect_to_loopback(loopback_ports[i % loopback_ports.size()])});
     epoll_event event{EPOLLIN, {.u64 = i}};
     require_success(::epoll_ctl(poller.get(), EPOLL_CTL_ADD, all.back().socket.get(), &event) == 0, "wait");
   }

@@ -7,12 +7,15 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace troupe::bench {
 
 /// Sends a POST without a body for each path that `next_path` gives, until that is empty. `answered` gets the
 /// body of each answer, and its time. Throws std::runtime_error unless all have the status 200.
-void post_all(std::uint16_t loopback_port, std::size_t callers, const std::function<std::string()>& next_path,
+/// The callers are spread over the ports.
+void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t callers,
+              const std::function<std::string()>& next_path,
               const std::function<void(std::string_view body, std::chrono::nanoseconds taken)>& answered);
 
 } // namespace troupe::bench

@@ -95,10 +95,11 @@ void add_cluster_bench(CLI::App& bench, action& chosen) {
 
 void add_durable_bench(CLI::App& bench, std::function<int()>& chosen) {
   auto options = std::make_shared<durable_bench_options>();
-  auto* command = bench.add_subcommand("durable", "calls of durable actors, over HTTP and within a process");
+  auto* command =
+    bench.add_subcommand("durable", "calls of durable actors: over HTTP, within a process, and in a cluster");
   command->add_flag("--json", options->json, "print JSON only");
   command->add_flag("--rivals", options->rivals,
-                    "measure workerd and Restate in the same run; npm installs them");
+                    "also measure workerd and Restate, which npm installs, pgbench and Erlang");
   command->add_option("--seconds", options->seconds, "time of each run")
     ->check(CLI::Range(0.1, 60.0))
     ->capture_default_str();

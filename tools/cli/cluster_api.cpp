@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/cli/cluster_api.hpp"
 
-#include "node/cluster/controller.hpp"
+#include "actors/durable/cluster/lease_job.hpp"
+#include "actors/durable/store/postgres_store.hpp"
+#include "node/cluster/cluster_file.hpp"
+#include "node/cluster/worker.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <fstream>
@@ -18,6 +23,16 @@ namespace json = boost::json;
 namespace fs = std::filesystem;
 
 namespace {
+
+constexpr std::chrono::seconds failover_limit{10}; // for a call whose node or controller is moving
+
+expected<json::object, explained> object_in(const std::string& answer) {
+  boost::system::error_code failed;
+  auto read = json::parse(answer, failed);
+  if (failed || !read.is_object())
+    return unexpected(explained{"the answer of the controller cannot be read"});
+  return std::move(read.get_object());
+}
 
 /// Whether the file was written as another one, which still exists. That is not so if the folder was renamed,
 /// or has another path on this machine.
@@ -70,42 +85,113 @@ expected<running_controller, explained> find_controller(const cluster_options& o
                             {file.at("pid").to_number<int>(), file.at("started").to_number<std::uint64_t>()}};
 }
 
-expected<json::object, explained> ask_controller(const cluster_options& options, const std::string& method,
-                                                 const std::string& path) {
-  const auto at = find_controller(options);
-  if (!at)
-    return unexpected(at.error());
-  const auto ask_it = [&](const std::string& how,
-                          const std::string& what) -> expected<json::object, explained> {
-    const auto body = ask_node({at->api, {}, false}, how, "/cluster" + what);
-    boost::system::error_code failed;
-    auto read = body ? json::parse(*body, failed) : json::value{};
-    if (body && !failed && read.is_object())
-      return std::move(read.get_object());
-    return unexpected(body ? explained{"the answer of the controller cannot be read"} : body.error());
-  };
-  const auto now = ask_it("GET", "");
-  const auto known = cluster::read_cluster_file(options.folder);
-  // Another program may have the port by now, or the controller runs on another machine.
-  if (!now || !known || !now->contains("cluster") || text_in(*now, "cluster") != known->id)
-    return unexpected(explained{
-      fmt::format("the controller does not answer at {} on this machine (it was started on {}: use this "
-                  "command there, or start it again with: troupe cluster controller --folder {} --listen {})",
-                  at->api, at->host, options.folder, at->listen)});
-  return method == "GET" ? now : ask_it(method, path);
+fs::path file_of_worker(const cluster_options& options, const std::string& worker) {
+  return fs::path{options.folder} / "workers" / (worker + ".json");
+}
+
+/// A controller on this machine takes orders without a certificate, as in earlier releases. Nothing if none
+/// answers.
+std::optional<expected<json::object, explained>> cluster_line::ask_by_http(const std::string& order,
+                                                                           const std::string& subject) const {
+  const auto at = find_controller(options_);
+  if (!at || !options_.join.empty() || at->host != cluster::host_name())
+    return std::nullopt;
+  const auto status = ask_node({at->api, {}, false}, "GET", "/cluster").and_then(object_in);
+  const auto known = cluster::read_cluster_file(options_.folder);
+  if (!status || !known || !status->contains("cluster") || text_in(*status, "cluster") != known->id)
+    return std::nullopt; // another program may have the port by now
+  if (order == "status")
+    return status;
+  const auto path = subject.empty() ? "/cluster/" + order : fmt::format("/cluster/{}/{}", order, subject);
+  return ask_node({at->api, {}, false}, "POST", path).and_then(object_in);
+}
+
+expected<std::vector<std::string>, explained> cluster_line::find_addresses() const {
+  if (!options_.join.empty())
+    return std::vector{options_.join};
+  std::vector<std::string> all;
+  if (!options_.store.empty() && options_.store != cluster::embedded_store) {
+    const auto store = durable::open_postgres_store(options_.store, [](const std::string&) {});
+    if (!store)
+      return unexpected(store.error());
+    for (const auto& each : durable::read_plan(**store).value_or(durable::cluster_plan{}).members)
+      if (!each.address.empty())
+        all.insert(each.is_gone() ? all.end() : all.begin(), each.address);
+    if (all.empty())
+      return unexpected(explained{"no worker has used this store (start one with: troupe cluster worker)"});
+    return all;
+  }
+  if (const auto controller = find_controller(options_))
+    all.push_back(controller->listen);
+  std::error_code none;
+  for (const auto& file : fs::directory_iterator{file_of_worker(options_, "").parent_path(), none})
+    if (const auto known = read_object(file.path()); known.contains("addresses"))
+      for (auto& address : json::value_to<std::vector<std::string>>(known.at("addresses")))
+        if (std::ranges::count(all, address) == 0)
+          all.push_back(std::move(address));
+  if (all.empty())
+    return unexpected(
+      explained{fmt::format("no controller or worker runs in {} (start one with: troupe cluster up, or give "
+                            "--folder, --store or --join)",
+                            options_.folder)});
+  return all;
+}
+
+cluster::call_result
+cluster_line::call(const std::function<void(const cluster::client&, cluster::client::answer)>& request) {
+  if (addresses_.empty()) {
+    auto found = find_addresses();
+    if (!found)
+      return unexpected(cluster::call_error{found.error()});
+    addresses_ = *std::move(found);
+    runtime_.emplace(1, cluster::configure);
+  }
+  const auto until = std::chrono::steady_clock::now() + failover_limit;
+  for (;;) {
+    if (!client_) {
+      auto connected = cluster::client::connect(*runtime_, fs::path{options_.folder} / "certificates",
+                                                fmt::format("{}", fmt::join(addresses_, ",")));
+      if (!connected)
+        return unexpected(cluster::call_error{{connected.error().text + " (is the cluster up?)"}});
+      client_ = *std::move(connected);
+    }
+    auto told = troupe::ask<cluster::call_result>([&](auto done) { request(*client_, done); });
+    if (told || told.error().code != wire::ClusterFailure::not_running ||
+        std::chrono::steady_clock::now() >= until)
+      return told;
+    if (addresses_.size() > 1) { // that worker may be cut off
+      client_.reset();
+      std::ranges::rotate(addresses_, addresses_.begin() + 1);
+    }
+    pause(std::chrono::milliseconds{100});
+  }
+}
+
+expected<json::object, explained> cluster_line::ask(const std::string& order, const std::string& subject) {
+  if (auto answer = client_ ? std::nullopt : ask_by_http(order, subject))
+    return *std::move(answer);
+  const auto give = [&](const cluster::client& to, const auto& done) { to.administer(order, subject, done); };
+  auto answer = call(give);
+  if (!answer && client_ && order == "status") // the controller may have ended just then
+    answer = call(give);
+  return answer ? object_in(*answer) : unexpected<explained>(answer.error());
+}
+
+json::object entry_of(const json::object& status, std::string_view list, const std::string& name) {
+  for (const auto& each : status.at(list).as_array())
+    if (text_in(each.as_object(), "name") == name)
+      return each.as_object();
+  return {};
+}
+
+bool are_shards_in_place(const json::object& status) {
+  return number_in(status, "shards") == number_in(status, "shards_in_place");
 }
 
 std::size_t running_nodes(const json::object& now) {
   const auto& nodes = now.at("nodes").as_array();
   return static_cast<std::size_t>(std::ranges::count_if(
     nodes, [](const auto& one) { return text_in(one.as_object(), "state") == "running"; }));
-}
-
-std::optional<std::size_t> nodes_of(const json::object& now, const std::string& worker) {
-  for (const auto& each : now.at("workers").as_array())
-    if (const auto& one = each.as_object(); text_in(one, "name") == worker && text_in(one, "state") != "lost")
-      return one.at("nodes").to_number<std::size_t>();
-  return std::nullopt;
 }
 
 } // namespace troupe::cli

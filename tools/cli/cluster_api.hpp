@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the commands of `troupe cluster` have in common: FOLDER/controller.json says where the controller
-// runs, and its HTTP API answers questions about the cluster.
+// What the commands of `troupe cluster` have in common: how they find the cluster, and give it orders.
 #pragma once
 
+#include "node/cluster/cluster_client.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/process/background.hpp"
 
@@ -11,6 +11,9 @@
 #include <filesystem>
 
 namespace troupe::cli {
+
+/// Has the URL of the store, as others can see a command line.
+constexpr auto store_variable = "TROUPE_DURABLE_STORE";
 
 /// Prints the error, and returns exit_failed.
 int cluster_failed(const std::string& why);
@@ -31,13 +34,39 @@ std::filesystem::path file_of_controller(const cluster_options& options);
 /// The error says that there is none.
 expected<running_controller, explained> find_controller(const cluster_options& options);
 
-/// Asks the controller for /api/v1/cluster and `path`. Makes sure that it is the one of this cluster.
-expected<boost::json::object, explained> ask_controller(const cluster_options& options,
-                                                        const std::string& method = "GET",
-                                                        const std::string& path = "");
+/// A worker with a store keeps this file up to date. It has the addresses of all workers, its own first, and
+/// the URL of its API.
+std::filesystem::path file_of_worker(const cluster_options& options, const std::string& worker);
+
+/// The way of a command to the controller: directly, or through any worker with a store.
+class cluster_line {
+public:
+  explicit cluster_line(cluster_options options) : options_(std::move(options)) {}
+
+  /// Gives an order as in cluster::order_call(). Waits for a controller that is moving.
+  expected<boost::json::object, explained> ask(const std::string& order = "status",
+                                               const std::string& subject = {});
+  /// Makes a call, and repeats it for some seconds while it is certain that nothing was carried out.
+  cluster::call_result
+  call(const std::function<void(const cluster::client&, cluster::client::answer)>& request);
+
+private:
+  std::optional<expected<boost::json::object, explained>> ask_by_http(const std::string& order,
+                                                                      const std::string& subject) const;
+  expected<std::vector<std::string>, explained> find_addresses() const;
+
+  cluster_options options_;
+  std::vector<std::string> addresses_; // the first one is tried first
+  std::optional<runtime> runtime_;
+  std::unique_ptr<cluster::client> client_;
+};
+
+/// The entry with this name in the list "workers" or "nodes" of a status, or an empty one.
+boost::json::object entry_of(const boost::json::object& status, std::string_view list,
+                             const std::string& name);
+/// Whether each shard is with the worker that should have it.
+bool are_shards_in_place(const boost::json::object& status);
 /// How many nodes run, in an answer of the controller.
 std::size_t running_nodes(const boost::json::object& now);
-/// How many nodes the worker has, or nothing if it is not connected.
-std::optional<std::size_t> nodes_of(const boost::json::object& now, const std::string& worker);
 
 } // namespace troupe::cli

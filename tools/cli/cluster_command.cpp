@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe cluster init`, `status`, `drain`, `resume`, `balance`, `kill` and `call` (docs/cluster.md).
-#include "node/cluster/cluster_client.hpp"
-#include "node/cluster/controller.hpp"
-#include "node/node.hpp"
+// The commands of `troupe cluster` that neither start nor end processes (docs/cluster.md).
+#include "node/cluster/cluster_file.hpp"
+#include "node/program.hpp"
 #include "tools/cli/cluster_api.hpp"
 #include "tools/cli/progress_line.hpp"
 #include "tools/process/pause.hpp"
+#include "transport/tls/cluster_authority.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -20,18 +20,36 @@ namespace json = boost::json;
 namespace fs = std::filesystem;
 
 constexpr std::size_t usual_nodes = 4;
-constexpr std::chrono::seconds drain_limit{60};
+constexpr std::chrono::seconds move_limit{60};
 constexpr std::chrono::milliseconds ask_again_every{50};
-constexpr std::chrono::seconds kill_limit{20};     // a silent worker is lost after five seconds
-constexpr std::chrono::seconds failover_limit{10}; // for a call whose node is moving
+constexpr std::chrono::seconds kill_limit{20}; // a silent worker is lost after five seconds
 
-void print_status(const json::object& now) {
-  std::cout << fmt::format("{:<12}{:<12}{:<7}{}\n", "worker", "state", "nodes", "host");
+void print_workers(const json::object& now) {
+  const bool has_store = now.contains("shards");
+  const auto field = [](const json::object& of, std::string_view name) {
+    return of.contains(name) ? text_in(of, name) : "";
+  };
+  std::cout << fmt::format("{:<12}{:<12}{}{:<7}{}\n", "worker", "state", has_store ? "shards  " : "", "nodes",
+                           has_store ? "address                API" : "host");
   for (const auto& each : now.at("workers").as_array()) {
     const auto& one = each.as_object();
-    std::cout << fmt::format("{:<12}{:<12}{:<7}{}\n", text_in(one, "name"), text_in(one, "state"),
-                             one.at("nodes").to_number<std::size_t>(), text_in(one, "host"));
+    const auto name = text_in(one, "name");
+    const auto why = text_in(one, "why");
+    std::cout << fmt::format(
+      "{:<12}{:<12}{}{:<7}{}{}{}\n", name, text_in(one, "state"),
+      has_store ? fmt::format("{:<8}", number_in(one, "shards").value_or(0)) : "",
+      number_in(one, "nodes").value_or(0),
+      has_store ? fmt::format("{:<22} {}", field(one, "address"), field(one, "api")) : text_in(one, "host"),
+      name == field(now, "controller") ? " (controller)" : "", why.empty() ? "" : fmt::format(" ({})", why));
   }
+  if (!are_shards_in_place(now))
+    std::cout << fmt::format("\nonly {} of {} shards are in place\n", *number_in(now, "shards_in_place"),
+                             *number_in(now, "shards"));
+  if (!field(now, "trouble").empty())
+    std::cout << '\n' << field(now, "trouble") << '\n';
+}
+
+void print_nodes(const json::object& now) {
   std::cout << fmt::format("\n{:<12}{:<12}{:<12}{}\n", "node", "state", "worker",
                            "address, or why it does not run");
   for (const auto& each : now.at("nodes").as_array()) {
@@ -44,45 +62,57 @@ void print_status(const json::object& now) {
   }
 }
 
-/// Whether another worker can take the nodes of this one.
+/// Asks for the status until `missing` returns an empty text. Returns the last status.
+expected<json::object, explained>
+wait_for_status(cluster_line& line, const std::string& subject, std::chrono::seconds limit,
+                const std::function<std::string(const json::object&)>& missing) {
+  progress_line shown{subject, 0};
+  const auto until = std::chrono::steady_clock::now() + limit;
+  for (;; pause(ask_again_every)) {
+    auto now = line.ask();
+    const auto why = now ? missing(*now) : now.error().text;
+    if (why.empty())
+      return now;
+    if (std::chrono::steady_clock::now() >= until)
+      return unexpected(explained{fmt::format("{}: {} (see troupe cluster status)", subject, why)});
+    shown.say(why);
+  }
+}
+
 bool can_drain(const json::object& now, const std::string& name) {
-  return nodes_of(now, name).value_or(0) == 0 ||
+  const auto worker = entry_of(now, "workers", name);
+  return number_in(worker, "nodes").value_or(0) + number_in(worker, "shards").value_or(0) == 0 ||
          std::ranges::any_of(now.at("workers").as_array(), [&](const auto& each) {
            const auto& one = each.as_object();
            return text_in(one, "name") != name && text_in(one, "state") == "connected";
          });
 }
 
-void wait_a_moment() {
-  pause(ask_again_every);
-}
-
-/// How many nodes of the worker do not run elsewhere yet. Those that could not start before only have to
-/// move.
-std::size_t left_to_move(const json::object& before, const json::object& now, const std::string& worker) {
-  std::set<std::string> moving;
-  for (const auto& each : before.at("nodes").as_array())
-    if (const auto& one = each.as_object(); text_in(one, "worker") == worker && text_in(one, "why").empty())
-      moving.insert(text_in(one, "name"));
-  return static_cast<std::size_t>(std::ranges::count_if(now.at("nodes").as_array(), [&](const auto& each) {
+/// What a drained worker still has, or has given up and does not run elsewhere yet. Nodes that could not
+/// start before only have to move.
+std::string left_to_move(const json::object& before, const json::object& now, const std::string& worker) {
+  if (number_in(entry_of(now, "workers", worker), "shards").value_or(0) > 0 || !are_shards_in_place(now))
+    return "not all of its shards are elsewhere";
+  const auto left = std::ranges::count_if(now.at("nodes").as_array(), [&](const auto& each) {
     const auto& one = each.as_object();
-    return text_in(one, "worker") == worker ||
-           (moving.contains(text_in(one, "name")) && text_in(one, "state") != "running");
-  }));
+    if (text_in(one, "worker") == worker)
+      return !now.contains("shards"); // with a store, only it has the data of a node that has stayed
+    const auto earlier = entry_of(before, "nodes", text_in(one, "name"));
+    return !earlier.empty() && text_in(earlier, "worker") == worker && text_in(earlier, "why").empty() &&
+           text_in(one, "state") != "running";
+  });
+  return left == 0 ? "" : fmt::format("{} of its nodes do not run elsewhere", left);
 }
 
-std::size_t losses_of(const json::object& now, const std::string& worker) {
-  for (const auto& each : now.at("workers").as_array())
-    if (text_in(each.as_object(), "name") == worker)
-      return each.at("losses").to_number<std::size_t>();
-  return 0;
+int exit_code_of(const expected<json::object, explained>& outcome) {
+  return outcome ? exit_ok : cluster_failed(outcome.error().text);
 }
 
 } // namespace
 
 int run_cluster_init(const cluster_options& options) {
   const bool is_new = !fs::exists(fs::path{options.folder} / "cluster.json");
-  const auto nodes = options.nodes.value_or(is_new ? usual_nodes : 0);
+  const auto nodes = options.nodes.value_or(is_new && this_program().kinds.empty() ? usual_nodes : 0);
   const auto made = cluster::make_cluster(options.folder, nodes, options.workers).and_then([&] {
     return cluster::read_cluster_file(options.folder);
   });
@@ -90,98 +120,120 @@ int run_cluster_init(const cluster_options& options) {
     return cluster_failed(made.error().text);
   const auto other_folder =
     options.folder == cluster_options{}.folder ? std::string{} : " --folder " + options.folder;
-  std::cout << fmt::format("{} has {} nodes, and certificates for {} workers ({}: troupe cluster up{})\n",
+  std::cout << fmt::format("{} has {} nodes, and certificates for {} workers ({}: {} cluster up{})\n",
                            options.folder, made->nodes.size(), options.workers,
-                           is_new ? "start it with" : "new nodes run from the next start", other_folder);
+                           is_new ? "start it with" : "new nodes run from the next start", program_path(),
+                           other_folder);
+  return exit_ok;
+}
+
+int run_cluster_renew(const cluster_options& options) {
+  const auto folder = fs::path{options.folder} / "certificates";
+  std::set<std::string> names{"authority"};
+  std::error_code none;
+  for (const auto& file : fs::directory_iterator{folder, none})
+    if (file.path().extension() == ".pem")
+      names.insert(file.path().stem());
+  for (const auto& name : names)
+    if (const auto renewed = transport::tls::renew_cluster_certificate(folder, name); !renewed)
+      return cluster_failed(renewed.error().text);
+  std::cout << fmt::format(
+    "{} certificates are valid for {} days from now (copy {}/*.pem to the other machines)\n", names.size(),
+    transport::tls::cluster_certificates_last.count(), folder.string());
   return exit_ok;
 }
 
 int run_cluster_status(const cluster_options& options) {
-  const auto now = ask_controller(options);
+  const auto now = cluster_line{options}.ask();
   if (!now)
     return cluster_failed(now.error().text);
+  const auto nodes = now->at("nodes").as_array().size();
   if (options.json)
     std::cout << json::serialize(*now) << '\n';
   else
-    print_status(*now);
-  return running_nodes(*now) == now->at("nodes").as_array().size() ? exit_ok : exit_partial;
+    print_workers(*now);
+  if (!options.json && nodes > 0)
+    print_nodes(*now);
+  return running_nodes(*now) == nodes && are_shards_in_place(*now) ? exit_ok : exit_partial;
 }
 
 int run_cluster_drain(const cluster_options& options) {
-  const auto before = ask_controller(options);
-  if (!before)
-    return cluster_failed(before.error().text);
-  if (!can_drain(*before, options.name))
+  cluster_line line{options};
+  const auto before = line.ask();
+  if (before && !can_drain(*before, options.name))
     return cluster_failed(
-      fmt::format("no other worker can take the nodes of {} (start one, or resume one)", options.name));
-  if (const auto done = ask_controller(options, "POST", "/drain/" + options.name); !done)
-    return cluster_failed(done.error().text);
-  progress_line shown{options.name, 0};
-  const auto until = std::chrono::steady_clock::now() + drain_limit;
-  while (std::chrono::steady_clock::now() < until) {
-    const auto now = ask_controller(options);
-    if (!now)
-      return cluster_failed(now.error().text);
-    const auto left = left_to_move(*before, *now, options.name);
-    if (left == 0) {
-      shown.end();
-      std::cout << fmt::format("{0} has no nodes now, and gets none until: troupe cluster resume {0}\n",
-                               options.name);
-      return exit_ok;
-    }
-    shown.say(fmt::format("{} nodes left", left));
-    wait_a_moment();
-  }
-  return cluster_failed(
-    fmt::format("not all nodes of {} run elsewhere (see troupe cluster status)", options.name));
+      fmt::format("no other worker can take the work of {} (start one, or resume one)", options.name));
+  const auto after =
+    before.and_then([&](const auto&) { return line.ask("drain", options.name); }).and_then([&](const auto&) {
+      return wait_for_status(line, options.name, move_limit, [&](const json::object& now) {
+        return left_to_move(*before, now, options.name);
+      });
+    });
+  if (!after)
+    return cluster_failed(after.error().text);
+  const auto kept = number_in(entry_of(*after, "workers", options.name), "nodes").value_or(0);
+  std::cout << fmt::format("{0} has no {1} now, and gets none until: troupe cluster resume {0}\n",
+                           options.name,
+                           kept > 0                    ? "shards"
+                           : after->contains("shards") ? "shards or nodes"
+                                                       : "nodes");
+  if (kept > 0)
+    std::cout << fmt::format("{} nodes stay there, as no other worker sees their data\n", kept);
+  return exit_ok;
 }
 
 int run_cluster_resume(const cluster_options& options) {
-  const auto done = ask_controller(options, "POST", "/resume/" + options.name);
-  return done ? exit_ok : cluster_failed(done.error().text);
+  return exit_code_of(cluster_line{options}.ask("resume", options.name));
 }
 
 int run_cluster_balance(const cluster_options& options) {
-  const auto done = ask_controller(options, "POST", "/balance");
-  return done ? exit_ok : cluster_failed(done.error().text);
+  return exit_code_of(cluster_line{options}.ask("balance"));
 }
 
 int run_cluster_kill(const cluster_options& options) {
-  const auto before = ask_controller(options);
-  const auto done = before ? ask_controller(options, "POST", "/kill/" + options.name) : before;
-  if (!done)
-    return cluster_failed(done.error().text);
-  const auto until = std::chrono::steady_clock::now() + kill_limit;
-  while (std::chrono::steady_clock::now() < until) {
-    const auto now = ask_controller(options);
-    if (!now)
-      return cluster_failed(now.error().text);
-    if (losses_of(*now, options.name) > losses_of(*before, options.name)) // it may be back already
-      return exit_ok;
-    wait_a_moment();
-  }
-  return cluster_failed(fmt::format("{} has not ended (see troupe cluster status)", options.name));
+  cluster_line line{options};
+  const auto before = line.ask();
+  if (const auto told = before.and_then([&](const auto&) { return line.ask("kill", options.name); }); !told)
+    return cluster_failed(told.error().text);
+  const auto killed = entry_of(*before, "workers", options.name);
+  return exit_code_of(wait_for_status(line, options.name, kill_limit, [&](const json::object& now) {
+    const auto worker = entry_of(now, "workers", options.name); // it may be back already
+    const auto has_changed = [&](const char* field) {
+      return killed.contains(field) && (!worker.contains(field) || worker.at(field) != killed.at(field));
+    };
+    return has_changed("losses") || has_changed("process") ? "" : "it has not ended";
+  }));
+}
+
+int run_cluster_add(const cluster_options& options) {
+  cluster_line line{options};
+  if (const auto valid = cluster::check_node_name(options.name); !valid)
+    return usage_error("cluster", valid.error().text);
+  return exit_code_of(line.ask("add", options.name).and_then([&](const auto&) {
+    return wait_for_status(line, options.name, move_limit, [&](const json::object& now) -> std::string {
+      const auto node = entry_of(now, "nodes", options.name);
+      if (node.empty())
+        return "it has been removed again";
+      return text_in(node, "state") == "running" ? ""
+                                                 : "it is added, but does not run: " + text_in(node, "why");
+    });
+  }));
+}
+
+int run_cluster_remove(const cluster_options& options) {
+  cluster_line line{options};
+  return exit_code_of(line.ask("remove", options.name).and_then([&](const auto&) {
+    return wait_for_status(line, options.name, move_limit, [&](const json::object& now) {
+      return entry_of(now, "nodes", options.name).empty() && entry_of(now, "workers", options.name).empty()
+               ? ""
+               : "it is still there";
+    });
+  }));
 }
 
 int run_cluster_call(const cluster_options& options) {
-  const auto at = find_controller(options);
-  if (!at)
-    return cluster_failed(at.error().text);
-  runtime shared{1, cluster::configure};
-  const auto client = cluster::client::connect(shared, fs::path{options.folder} / "certificates", at->listen);
-  if (!client)
-    return cluster_failed(client.error().text);
-  const auto call_once = [&] {
-    return ask<cluster::call_result>(
-      [&](auto done) { (*client)->execute(options.name, options.words, done); });
-  };
-  const auto until = std::chrono::steady_clock::now() + failover_limit;
-  auto told = call_once();
-  while (!told && told.error().code == wire::ClusterFailure::not_running &&
-         std::chrono::steady_clock::now() < until) {
-    wait_a_moment();
-    told = call_once();
-  }
+  const auto told = cluster_line{options}.call(
+    [&](const cluster::client& to, const auto& done) { to.execute(options.name, options.words, done); });
   if (!told)
     return cluster_failed(told.error().text);
   std::cout << *told << (told->empty() ? "" : "\n");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/cli/cluster_flags.hpp"
 
-#include "tools/cli/commands.hpp"
+#include "tools/cli/cluster_api.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -19,8 +19,12 @@ void add_workers(const cluster_command& to, const char* help) {
     ->capture_default_str();
 }
 
+void add_store(const cluster_command& to, const char* help) {
+  to.first->add_option("--store", to.second->store, help)->type_name("URL")->envname(store_variable);
+}
+
 void add_listen(const cluster_command& to) {
-  to.first->add_option("--listen", to.second->listen, "where the controller waits for workers and services")
+  to.first->add_option("--listen", to.second->listen, "where workers and services connect to")
     ->type_name("HOST:PORT")
     ->capture_default_str();
   to.first->add_option("--api", to.second->api, "where it serves the page; auto: port 4080, or a free one")
@@ -32,63 +36,100 @@ void add_worker_name(const cluster_command& to) {
   to.first->add_option("worker", to.second->name, "such as worker-2")->required()->type_name("WORKER");
 }
 
+void add_worker_flags(const cluster_command& to) {
+  const auto& [command, options] = to;
+  options->listen.clear();
+  options->api.clear();
+  options->workers = 0;
+  command->add_option("--name", options->name, "that of its certificate, such as worker-2")
+    ->required()
+    ->type_name("WORKER");
+  add_store(to, "the database of PostgreSQL that all workers use, or `embedded` on one machine");
+  command->add_option("--join", options->join, "in place of a store: the controller that shares its folder")
+    ->type_name("HOST:PORT");
+  command
+    ->add_option("--listen", options->listen,
+                 "where other workers and services connect to; default: a free port of --address")
+    ->type_name("HOST:PORT");
+  command
+    ->add_option(
+      "--api", options->api,
+      "where it serves calls, probes, metrics and the page; default: auto with a store, or else off")
+    ->type_name("HOST:PORT");
+  command
+    ->add_option("--address", options->address,
+                 "where other machines reach this one, such as 10.0.0.2; default: that which leads to the "
+                 "store or controller")
+    ->type_name("IP");
+  add_workers(
+    to, "in a new cluster with a store, wait for so many workers, but at most 10 s, before nodes start");
+  // For the commands that start workers themselves.
+  command->add_flag("--beating", options->beating)->group("");
+  command->add_option("--kinds", options->kinds)->group("");
+}
+
 } // namespace
 
 void add_cluster(CLI::App& app, std::function<int()>& chosen) {
-  auto* cluster = app.add_subcommand("cluster", "nodes on several machines, which move when one fails")
-                    ->require_subcommand(1);
+  auto* cluster =
+    app.add_subcommand("cluster", "actors and nodes on several machines, which move when one fails")
+      ->require_subcommand(1);
   const auto add = [&](const char* name, const char* help, int (*run)(const cluster_options&)) {
     auto options = std::make_shared<cluster_options>();
     auto* command = cluster->add_subcommand(name, help);
-    command->add_option("--folder", options->folder, "of the cluster, on storage that all workers share")
+    command->add_option("--folder", options->folder, "of the cluster, with its certificates")
       ->type_name("DIR")
       ->capture_default_str();
     command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
     return cluster_command{command, options};
   };
+  const auto add_order = [&](const char* name, const char* help, int (*run)(const cluster_options&)) {
+    auto order = add(name, help, run);
+    add_store(order, "look for the workers in this database, and not in the folder");
+    order.first->add_option("--join", order.second->join, "ask this worker or controller")
+      ->type_name("HOST:PORT");
+    return order;
+  };
   const auto add_json = [](const auto& to) {
     to.first->add_flag("--json", to.second->json, "print JSON only");
   };
   const auto init = add("init", "make a cluster, or certificates for more workers", run_cluster_init);
-  init.first->add_option("--nodes", init.second->nodes, "how many nodes the cluster runs")
+  init.first
+    ->add_option("--nodes", init.second->nodes,
+                 "how many whole nodes the cluster runs; default: 4, or none if the program has kinds")
     ->type_name("N")
-    ->check(CLI::Range(std::size_t{1}, std::size_t{10'000}))
-    ->default_str("4");
+    ->check(CLI::Range(std::size_t{0}, std::size_t{10'000}));
   add_workers(init, "how many workers get a certificate");
 
-  const auto up = add("up", "start the controller and workers on this machine", run_cluster_up);
+  const auto up = add("up", "start a cluster on this machine, in the background", run_cluster_up);
   add_workers(up, "how many workers to start");
+  add_store(up, "a database of PostgreSQL; default: the folder");
   add_listen(up);
   add_json(up);
 
   const auto controller =
-    add("controller", "run only the controller, in the foreground", run_cluster_controller);
+    add("controller", "run the controller of a cluster with a shared folder and no store",
+        run_cluster_controller);
   add_listen(controller);
   controller.second->workers = 0;
   add_workers(controller, "wait for so many workers, but at most 10 s, before nodes start");
 
-  const auto worker = add("worker", "run nodes of a cluster on this machine", run_cluster_worker);
-  worker.first->add_option("--join", worker.second->listen, "address of the controller")
-    ->required()
-    ->type_name("HOST:PORT");
-  worker.first->add_option("--name", worker.second->name, "that of its certificate, such as worker-2")
-    ->required()
-    ->type_name("WORKER");
-  worker.first
-    ->add_option(
-      "--address", worker.second->address,
-      "where nodes on other machines reach this one, such as 10.0.0.2; default: only this machine can")
-    ->type_name("IP");
-  worker.first->add_flag("--beating", worker.second->beating)->group(""); // used by the command itself
+  add_worker_flags(add("worker", "run a worker on this machine, in the foreground", run_cluster_worker));
 
-  add_json(add("status", "show the workers, and where each node runs", run_cluster_status));
-  add_worker_name(add("drain", "move all nodes of a worker to others", run_cluster_drain));
-  add_worker_name(add("resume", "let a drained worker take nodes again", run_cluster_resume));
-  add("balance", "move nodes from workers with many to those with few", run_cluster_balance);
-  add_worker_name(add("kill", "kill a worker, to see what happens", run_cluster_kill));
-  add("down", "end all workers and the controller", run_cluster_down);
+  add_json(
+    add_order("status", "show the workers, their shards, and where each node runs", run_cluster_status));
+  add_worker_name(add_order("drain", "move all shards and nodes of a worker to others", run_cluster_drain));
+  add_worker_name(add_order("resume", "let a drained worker take work again", run_cluster_resume));
+  add_order("balance", "move nodes from workers with many to those with few", run_cluster_balance);
+  add_worker_name(add_order("kill", "kill a worker, to see what happens", run_cluster_kill));
+  add_order("down", "end all workers and the controller", run_cluster_down);
+  for (const auto& [command, options] :
+       {add_order("add", "add a whole node, and start it", run_cluster_add),
+        add_order("remove", "stop a node and forget it, or forget a lost worker", run_cluster_remove)})
+    command->add_option("name", options->name, "such as node-5")->required()->type_name("NAME");
+  add("renew", "renew all certificates in the folder", run_cluster_renew);
 
-  const auto call = add("call", "run a command of the console on a node", run_cluster_call);
+  const auto call = add_order("call", "run a command of the console on a node", run_cluster_call);
   call.first->add_option("node", call.second->name, "such as node-1")->required()->type_name("NODE");
   call.first->add_option("words", call.second->words, "such as: add 3")->required()->type_name("COMMAND");
 }

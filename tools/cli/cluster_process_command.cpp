@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe cluster controller` and `worker`: the processes of a cluster, in the foreground.
+#include "actors/durable/store/postgres_store.hpp"
 #include "actors/store/posix_file.hpp"
 #include "node/cluster/controller.hpp"
 #include "node/cluster/worker.hpp"
 #include "node/console/console.hpp"
 #include "node/repl/line_source.hpp"
+#include "tools/bench/counter_kinds.hpp"
 #include "tools/cli/cluster_api.hpp"
+#include "tools/lab/services/durable/durable.hpp"
 #include "tools/process/heart.hpp"
 
 #include <boost/json.hpp>
@@ -13,6 +16,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <fstream>
 #include <mutex>
 #include <thread>
 
@@ -27,6 +31,7 @@ namespace fs = std::filesystem;
 
 constexpr unsigned worker_threads_min = 2;
 constexpr unsigned worker_threads_max = 4; // as for a single node
+constexpr std::chrono::seconds store_awaited_for{20};
 
 /// The controller, in this process.
 expected<void, explained> control(const cluster_options& options) {
@@ -36,19 +41,18 @@ expected<void, explained> control(const cluster_options& options) {
   if (!listen)
     return unexpected(listen.error());
   runtime shared{0, cluster::configure};
-  const auto running =
-    cluster::controller::start(shared, {options.folder, *listen, options.api, options.workers, out});
+  const auto running = cluster::controller::start(
+    shared, {options.folder, *listen, options.api, options.workers, out, [&stop] { stop.raise(); }});
   if (!running)
     return unexpected(running.error());
-  const auto join = transport::http_address{listen->host, (*running)->port()}.text();
+  const auto dialled = cluster::is_wildcard(listen->host) ? cluster::outward_address() : listen->host;
+  const auto join = transport::http_address{dialled, (*running)->port()}.text();
   out->say(fmt::format("[CLUSTER] waits for workers on {}", join));
   out->say(fmt::format("[API] http://{}", (*running)->api()));
   const auto self = this_process();
-  char host[256] = {};
-  ::gethostname(host, sizeof host - 1);
   const auto written = write_object(file_of_controller(options), {{"listen", join},
                                                                   {"api", (*running)->api()},
-                                                                  {"host", host},
+                                                                  {"host", cluster::host_name()},
                                                                   {"pid", self.pid},
                                                                   {"started", self.started}});
   if (written)
@@ -77,35 +81,139 @@ expected<void, explained> check_own_address(const std::string& address) {
   return {};
 }
 
-/// A worker, in this process. The error says why the controller has refused it.
-expected<void, explained> work(const cluster_options& options) {
+/// Tells the other commands where the workers are. Without this file, they need --store or --join.
+class worker_file {
+public:
+  explicit worker_file(const cluster_options& options)
+    : path_(file_of_worker(options, options.name)), content_(read_object(path_)) {}
+
+  /// With the port of the last run in place of any free one, so that callers find the worker again.
+  std::string as_before(const std::string& wanted, const char* field) const {
+    const auto* const value = content_.if_contains(field);
+    const auto last = value != nullptr && value->is_string()
+                        ? transport::parse_http_address(value->get_string())
+                        : unexpected(explained{});
+    const auto asked = transport::parse_http_address(wanted == "auto" ? "127.0.0.1:0" : wanted);
+    const bool is_free_choice =
+      wanted.empty() || (asked && asked->port == 0 && last && asked->host == last->host);
+    return is_free_choice && last && cluster::refuses_connections(*last) ? last->text() : wanted;
+  }
+
+  void update(const cluster::worker& of) {
+    const auto addresses = of.addresses();
+    const auto api = of.api_url();
+    if (addresses.empty())
+      return;
+    boost::json::object now{{"listen", addresses.front()},
+                            {"api", api.substr(api.rfind('/') + 1)},
+                            {"addresses", boost::json::value_from(addresses)},
+                            {"path", fs::absolute(path_).string()}};
+    if (std::exchange(content_, now) == now)
+      return;
+    // Without a sync, which could take so long that this process counts as frozen.
+    std::error_code ignored;
+    fs::create_directory(path_.parent_path(), ignored);
+    const auto draft = path_.string() + ".new";
+    if (std::ofstream{draft} << now << std::endl)
+      fs::rename(draft, path_, ignored);
+  }
+
+private:
+  fs::path path_;
+  boost::json::object content_;
+};
+
+/// The error is a mistake in the flags.
+expected<cluster::worker::options, explained> worker_options(const cluster_options& flags) {
+  if (flags.join.empty() == flags.store.empty())
+    return unexpected(explained{"a worker needs either --store, or --join with a shared folder"});
+  if (flags.store.empty() && !flags.listen.empty())
+    return unexpected(
+      explained{"--listen needs --store: otherwise the worker only connects to its controller"});
+  cluster::worker::options with{
+    fs::absolute(flags.folder), flags.name, {}, {}, nullptr, nullptr, flags.store, flags.address};
+  for (const auto& [flag, text, address] : {std::tuple{"--join ", flags.join, &with.controller},
+                                            std::tuple{"--listen ", flags.listen, &with.accept}}) {
+    const auto parsed = text.empty() ? cluster::http_address{} : transport::parse_http_address(text);
+    if (!parsed)
+      return unexpected(explained{flag + parsed.error().text});
+    *address = *parsed;
+  }
+  if (!flags.address.empty() && !cluster::is_wildcard(flags.address))
+    with.listen = fmt::format("/{}/{}/tcp/0", flags.address.find(':') == std::string::npos ? "ip4" : "ip6",
+                              flags.address);
+  with.api = !flags.api.empty() ? flags.api : flags.store.empty() ? "off" : "auto";
+  with.workers = flags.workers;
+  if (flags.kinds == "bench")
+    with.kinds = bench::counter_kinds();
+  else if (flags.kinds.starts_with("lab+"))
+    with.kinds = lab::lab_kinds(static_cast<std::uint32_t>(std::stoul(flags.kinds.substr(4))));
+  return with;
+}
+
+/// Returns false if the database is still away after some time.
+bool await_store(const std::string& url, const repl::stop_signal& stop, console& out) {
+  const auto until = std::chrono::steady_clock::now() + store_awaited_for;
+  for (bool is_first = true; durable::is_postgres_away(url); is_first = false) {
+    if (is_first)
+      out.say(
+        fmt::format("[CLUSTER] PostgreSQL does not answer: waits for up to {} s", store_awaited_for.count()));
+    if (is_stopped_soon(stop.descriptor()))
+      stop.raise();
+    if (stop.raised() || std::chrono::steady_clock::now() >= until)
+      return false;
+  }
+  return true;
+}
+
+/// A worker, in this process. Returns the exit code.
+int work(const cluster_options& flags, cluster::worker::options with) {
   const repl::stop_signal stop;
   const auto out = std::make_shared<console>(log_level::info, [&stop] { return stop.raised(); });
-  const auto controller = transport::parse_http_address(options.listen);
-  if (!controller)
-    return unexpected(controller.error());
+  const bool has_store = await_store(with.store, stop, *out);
+  if (stop.raised())
+    return exit_ok;
+  std::mutex guard;
+  std::optional<std::string> ending; // why, if it was not a signal
   // With one thread, a blocked actor would stop all nodes, and nobody could report it.
   runtime shared{std::clamp(std::thread::hardware_concurrency(), worker_threads_min, worker_threads_max),
                  cluster::configure};
-  std::mutex guard;
-  std::string refused;
-  const auto ended = [&](const std::string& why) {
+  with.log = out;
+  with.ended = [&](const std::string& why) {
     const std::lock_guard hold{guard};
-    refused = why;
+    ending = ending.value_or(why);
     stop.raise();
   };
-  const auto ip = options.address.find(':') == std::string::npos ? "ip4" : "ip6";
-  const auto listen =
-    options.address.empty() ? std::string{} : fmt::format("/{}/{}/tcp/0", ip, options.address);
-  auto running = cluster::worker::start(
-    shared, {fs::absolute(options.folder), options.name, *controller, listen, out, ended});
-  if (!running)
-    return unexpected(running.error());
-  beat_until_stopped(stop.descriptor(), [&] { return (*running)->is_responsive(); });
+  worker_file file{flags};
+  auto preferred = with;
+  if (!with.store.empty()) {
+    preferred.api = file.as_before(with.api, "api");
+    if (const auto last = transport::parse_http_address(file.as_before(flags.listen, "listen")))
+      preferred.accept = {with.accept.host, last->port};
+  }
+  auto running = cluster::worker::start(shared, preferred);
+  if (!running && (preferred.api != with.api || preferred.accept.port != with.accept.port))
+    running = cluster::worker::start(shared, with);
+  if (!running) {
+    cluster_failed(running.error().text);
+    return has_store && !durable::is_postgres_away(with.store) ? exit_failed : exit_try_again;
+  }
+  auto& worker = **running;
+  if (!with.store.empty())
+    out->say("[CLUSTER] waits for workers on " + worker.addresses().front());
+  if (!worker.api_url().empty())
+    out->say("[API] " + worker.api_url());
+  beat_until_stopped(stop.descriptor(), [&] {
+    file.update(worker);
+    return worker.is_responsive();
+  });
+  std::unique_lock hold{guard};
+  const auto why = ending;
+  hold.unlock();
+  if (!why)
+    worker.hand_over();
   running->reset();
-  const std::lock_guard hold{guard};
-  return refused.empty() ? expected<void, explained>{}
-                         : unexpected(explained{"the controller has refused this worker: " + refused});
+  return why.value_or("").empty() ? exit_ok : cluster_failed(*why);
 }
 
 } // namespace
@@ -116,29 +224,30 @@ int run_cluster_controller(const cluster_options& options) {
 }
 
 int run_cluster_worker(const cluster_options& options) {
-  if (options.beating) {
-    const auto done = work(options);
-    return done ? exit_ok : cluster_failed(done.error().text);
-  }
-  // With the code for wrong settings, so that a service manager does not try again.
-  if (const auto controller = transport::parse_http_address(options.listen); !controller)
-    return usage_error("cluster", "--join " + controller.error().text);
+  const auto with = worker_options(options);
+  if (!with) // with the code for wrong settings, so that a service manager does not try again
+    return usage_error("cluster", with.error().text);
+  if (options.beating)
+    return work(options, *with);
   if (const auto usable = check_own_address(options.address); !usable)
     return cluster_failed(usable.error().text);
   const repl::stop_signal stop;
-  std::vector<std::string> again{fs::read_symlink("/proc/self/exe").string(),
-                                 "cluster",
-                                 "worker",
-                                 "--beating",
-                                 "--folder",
-                                 options.folder,
-                                 "--join",
-                                 options.listen,
-                                 "--name",
-                                 options.name};
-  if (!options.address.empty())
-    again.insert(again.end(), {"--address", options.address});
-  return keep_alive(again, stop.descriptor(), [](const std::string& line) { complain("cluster: " + line); });
+  std::vector<std::string> again{fs::read_symlink("/proc/self/exe").string(), "cluster", "worker",
+                                 "--beating"};
+  for (const auto& [flag, value] : {std::pair{"--folder", options.folder},
+                                    {"--name", options.name},
+                                    {"--join", options.join},
+                                    {"--listen", options.listen},
+                                    {"--api", options.api},
+                                    {"--address", options.address},
+                                    {"--workers", std::to_string(options.workers)},
+                                    {"--kinds", options.kinds}})
+    if (!value.empty())
+      again.insert(again.end(), {flag, value});
+  const int code =
+    keep_alive(again, stop.descriptor(), [](const std::string& line) { complain("cluster: " + line); },
+               {{store_variable, options.store}});
+  return code == exit_try_again ? exit_failed : code;
 }
 
 } // namespace troupe::cli

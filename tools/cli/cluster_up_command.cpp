@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe cluster up` and `down`: the controller and workers of this machine, in the background.
+// `troupe cluster up` and `down`: the processes of this machine, in the background.
 // FOLDER/processes.json lists them.
 #include "actors/store/posix_file.hpp"
-#include "node/cluster/controller.hpp"
+#include "node/cluster/cluster_file.hpp"
+#include "node/cluster/folder_probe.hpp"
+#include "node/cluster/worker.hpp"
+#include "node/program.hpp"
 #include "tools/cli/cluster_api.hpp"
 #include "tools/cli/progress_line.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -31,14 +36,6 @@ constexpr std::chrono::milliseconds between_looks{50};
 
 fs::path file_of_processes(const cluster_options& options) {
   return fs::path{options.folder} / "processes.json";
-}
-
-/// Whether the controller is connected to any worker.
-bool workers_left(const cluster_options& options) {
-  const auto now = ask_controller(options);
-  return now && std::ranges::any_of(now->at("workers").as_array(), [](const auto& one) {
-           return text_in(one.as_object(), "state") != "lost";
-         });
 }
 
 struct started_process {
@@ -78,7 +75,8 @@ expected<void, explained> start_part(const cluster_options& options, const std::
   words.insert(words.begin(), {fs::read_symlink("/proc/self/exe").string(), "cluster"});
   words.insert(words.end(), {"--folder", fs::absolute(options.folder).string()});
   const auto log = (fs::path{options.folder} / (name + ".log")).string();
-  const auto started = start_in_background(words, {}, log);
+  const auto started =
+    start_in_background(words, {.environment = {{store_variable, options.store}}, .directory = {}}, log);
   if (started.pid <= 0)
     return unexpected(explained{fmt::format("{} cannot be started", name)});
   all.push_back({name, started});
@@ -117,7 +115,8 @@ expected<void, explained> wait_for(const cluster_options& options, const std::ve
   return {};
 }
 
-expected<void, explained> start_all(const cluster_options& options, std::vector<started_process>& all) {
+expected<void, explained> start_with_controller(const cluster_options& options,
+                                                std::vector<started_process>& all) {
   const auto missing = [&] { // the file may still be that of an earlier one that was killed
     const auto found = find_controller(options);
     return found && found->process == all.front().process ? 0u : 1u;
@@ -132,35 +131,114 @@ expected<void, explained> start_all(const cluster_options& options, std::vector<
   for (std::size_t i = 1; ready && i <= options.workers; ++i) {
     const auto name = fmt::format("worker-{}", i);
     if (drained.contains(name)) // whoever starts a worker here wants it to run nodes
-      std::ignore = ask_controller(options, "POST", "/resume/" + name);
+      std::ignore = cluster_line{options}.ask("resume", name);
     ready = start_part(options, name, {"worker", "--join", join, "--name", name}, all);
   }
-  if (!ready || options.workers == 0)
-    return ready;
-  progress_line shown{options.json ? std::string{} : "nodes", 0};
+  return ready;
+}
+
+/// The first worker gets the given addresses, and the others free ports of the same hosts.
+expected<void, explained> start_equals(const cluster_options& options, std::vector<started_process>& all) {
+  const auto any_port = [](const std::string& address) {
+    return address == "off"
+             ? address
+             : (address == "auto" ? "127.0.0.1" : address.substr(0, address.rfind(':'))) + ":0";
+  };
+  expected<void, explained> ready;
+  for (std::size_t i = 1; ready && i <= options.workers; ++i) {
+    const auto name = fmt::format("worker-{}", i);
+    ready = start_part(
+      options, name,
+      {"worker", "--name", name, "--listen", i == 1 ? options.listen : any_port(options.listen), "--api",
+       i == 1 ? options.api : any_port(options.api), "--workers", std::to_string(options.workers)},
+      all);
+  }
+  return ready;
+}
+
+/// How many of these workers, of the nodes and of the shards are not there yet. A node that has failed to
+/// start does not count, as that is no reason to end the others.
+std::size_t still_starting(const cluster_options& options, progress_line& shown) {
+  auto here = options;
+  here.store.clear(); // it may not have its tables yet
+  cluster_line line{here};
+  const auto now = line.ask();
+  if (!now)
+    return std::numeric_limits<std::size_t>::max();
+  std::size_t missing = are_shards_in_place(*now) ? 0 : 1;
+  for (std::size_t i = 1; now->contains("shards") && i <= options.workers; ++i) {
+    const auto worker = entry_of(*now, "workers", fmt::format("worker-{}", i));
+    const auto state = worker.contains("shards") ? text_in(worker, "state") : "";
+    if (state == "drained") // whoever starts a worker here wants it to work
+      std::ignore = line.ask("resume", text_in(worker, "name"));
+    missing += state == "connected" ? 0U : 1U;
+  }
+  const auto& nodes = now->at("nodes").as_array();
+  shown.say(nodes.empty() ? "the workers start"
+                          : fmt::format("{} of {} nodes run", running_nodes(*now), nodes.size()));
+  for (const auto& each : nodes) {
+    const auto& node = each.as_object();
+    const auto why = text_in(node, "why");
+    const bool has_failed =
+      !why.empty() && (!text_in(node, "worker").empty() || (missing == 0 && why.starts_with("it waits for")));
+    missing += text_in(node, "state") == "running" || has_failed ? 0U : 1U;
+  }
+  return missing;
+}
+
+expected<void, explained> start_all(const cluster_options& options, std::vector<started_process>& all) {
+  const auto started =
+    options.store.empty() ? start_with_controller(options, all) : start_equals(options, all);
+  if (!started || options.workers == 0)
+    return started;
+  progress_line shown{options.json ? std::string{} : "cluster", 0};
   return wait_for(
-    options, all,
-    [&]() -> std::size_t {
-      const auto now = ask_controller(options);
-      if (!now)
-        return std::numeric_limits<std::size_t>::max();
-      const auto count = now->at("nodes").as_array().size();
-      const auto running = running_nodes(*now);
-      shown.say(fmt::format("{} of {} nodes run", running, count));
-      // A node that has failed to start is no reason to end the others: the status shows it.
-      return static_cast<std::size_t>(
-        std::ranges::count_if(now->at("nodes").as_array(), [](const auto& each) {
-          const auto& one = each.as_object();
-          return text_in(one, "state") != "running" &&
-                 (text_in(one, "worker").empty() || text_in(one, "why").empty());
-        }));
-    },
-    "not all nodes run");
+    options, all, [&] { return still_starting(options, shown); }, "not all workers and nodes run");
+}
+
+/// Tells each worker to end that still listens, as one that was looking for the controller has missed the
+/// order. Returns the workers that may still run.
+std::set<std::string> end_remote_workers(const cluster_options& options, const json::object& status) {
+  std::set<std::string> running;
+  for (const auto& each : status.at("workers").as_array()) {
+    const auto& worker = each.as_object();
+    const auto address =
+      transport::parse_http_address(worker.contains("address") ? text_in(worker, "address") : "");
+    if (!address || text_in(worker, "why") == "it has been stopped" || cluster::refuses_connections(*address))
+      continue;
+    running.insert(text_in(worker, "name"));
+    auto direct = options;
+    direct.join = address->text();
+    std::ignore = cluster_line{direct}.ask("end");
+  }
+  return running;
+}
+
+/// Returns the processes that may still run.
+std::set<std::string> wait_for_ends(const cluster_options& options, const json::object& status) {
+  const auto until = std::chrono::steady_clock::now() + cluster_stop_limit;
+  for (;;) {
+    pause(status.contains("shards") ? 10 * between_looks : between_looks);
+    auto running = cluster::probing_processes(options.folder);
+    running.erase("controller");
+    running.merge(end_remote_workers(options, status));
+    if (const auto now = status.contains("shards") ? unexpected(explained{}) : cluster_line{options}.ask())
+      for (const auto& each : now->at("workers").as_array())
+        if (text_in(each.as_object(), "state") != "lost")
+          running.insert(text_in(each.as_object(), "name"));
+    if (running.empty() || std::chrono::steady_clock::now() >= until)
+      return running;
+  }
 }
 
 } // namespace
 
-int run_cluster_up(const cluster_options& options) {
+int run_cluster_up(const cluster_options& given) {
+  auto options = given;
+  if (options.store.empty() && !this_program().kinds.empty()) // whole nodes alone need no store
+    options.store = cluster::embedded_store;
+  if (!options.store.empty() && options.workers == 0)
+    return usage_error("cluster", "a cluster with a store needs at least one worker");
   if (const auto known = cluster::read_cluster_file(options.folder); !known)
     return cluster_failed(known.error().text);
   // Two at once would overwrite each other's list of processes. Other errors show in the next steps.
@@ -180,25 +258,39 @@ int run_cluster_up(const cluster_options& options) {
     return cluster_failed(ready.error().text);
   }
   const int code = run_cluster_status(options);
-  if (!options.json)
-    std::cout << fmt::format("\npage: http://{}\n", find_controller(options).value().api);
+  const auto first =
+    read_object(options.store.empty() ? file_of_controller(options) : file_of_worker(options, "worker-1"));
+  if (!options.json && first.contains("api") && !text_in(first, "api").empty())
+    std::cout << fmt::format("\npage: http://{}\n", text_in(first, "api"));
   return code;
 }
 
 int run_cluster_down(const cluster_options& options) {
   auto all = read_processes(options);
-  const auto told = ask_controller(options, "POST", "/end"); // also the workers on other machines
+  cluster_line line{options};
+  const auto status = line.ask();
+  const auto told = status.and_then([&](const auto&) { return line.ask("end"); }); // also on other machines
   if (!told && std::ranges::none_of(all, [](const auto& one) { return is_running(one.process); }))
     return cluster_failed(told.error().text);
-  if (told) // it may not be one that `up` has started
-    all.insert(all.begin(), {"controller", find_controller(options).value().process});
-  const auto until = std::chrono::steady_clock::now() + cluster_stop_limit;
-  while (told && workers_left(options) && std::chrono::steady_clock::now() < until)
-    ends_within(all.front().process, between_looks);
+  const auto controller = find_controller(options); // it may not be one that `up` has started
+  if (told && controller && controller->host == cluster::host_name())
+    all.insert(all.begin(), {"controller", controller->process});
+  auto running = told ? wait_for_ends(options, *status) : std::set<std::string>{};
   end_all(all);
+  for (const auto& ended : all)
+    running.erase(ended.name);
+  // A controller on another machine ends by itself once its workers have.
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{5};
+  while (told && cluster::probing_processes(options.folder).contains("controller") &&
+         std::chrono::steady_clock::now() < until)
+    pause(between_looks);
+  running.merge(cluster::probing_processes(options.folder));
   std::error_code ignored;
   fs::remove(file_of_processes(options), ignored);
-  std::cout << "the cluster is down; its nodes and their data are still in " << options.folder << '\n';
+  if (!running.empty())
+    return cluster_failed(
+      fmt::format("{} may still run: stop that on its machine, if it is up", fmt::join(running, " and ")));
+  std::cout << "the cluster is down, and has kept all its data\n";
   return exit_ok;
 }
 

@@ -102,12 +102,15 @@ int run_localnet_down(const localnet_options& options);
 
 struct cluster_options {
   std::string folder = "cluster";
-  std::optional<std::size_t> nodes; ///< empty: four in a new cluster, otherwise as many as there are
+  std::optional<std::size_t> nodes; ///< empty: the default in a new cluster, otherwise as many as there are
   std::size_t workers = 2;
-  std::string listen = "127.0.0.1:4100"; ///< of the controller
+  std::string listen = "127.0.0.1:4100"; ///< of the controller, or of a worker with a store
+  std::string join;                      ///< address of the controller, or of any worker with a store
+  std::string store;
   std::string api = "auto";
   std::string name;    ///< of a worker or node
-  std::string address; ///< IP of this machine, for the nodes; empty: loopback
+  std::string address; ///< IP of this machine; empty: it is looked for
+  std::string kinds;   ///< "bench", or "lab+" and a number of upgrades, for the workers of these commands
   std::vector<std::string> words;
   bool beating = false; ///< the process that runs the nodes, below the one that keeps it alive
   bool json = false;
@@ -122,6 +125,9 @@ int run_cluster_drain(const cluster_options& options);
 int run_cluster_resume(const cluster_options& options);
 int run_cluster_kill(const cluster_options& options);
 int run_cluster_down(const cluster_options& options);
+int run_cluster_add(const cluster_options& options);
+int run_cluster_remove(const cluster_options& options);
+int run_cluster_renew(const cluster_options& options);
 int run_cluster_call(const cluster_options& options);
 
 struct demo_options {

@@ -117,7 +117,7 @@ private:
       const auto server = bench::troupe_counters.start(scratch_.path()); // it is killed at the end of this
       std::string answer;
       bench::post_all(
-        server.port, 1, [&] { return calls-- > 0 ? server.prefix + "demo" + server.add : ""; },
+        server.ports, 1, [&] { return calls-- > 0 ? server.prefix + "demo" + server.add : ""; },
         [&](std::string_view body, auto) { answer = body; });
       return json::parse(answer).at("value").to_number<int>();
     };

@@ -21,7 +21,10 @@ namespace {
 
 struct copy_clock final : node_clock {
   time_point now() const override { return time_point{std::chrono::steady_clock::now().time_since_epoch()}; }
-  std::uint64_t wall_ms() const override { return 0; } // no store asks
+  std::uint64_t wall_ms() const override {
+    return static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
+                                      std::chrono::milliseconds{1});
+  }
 };
 
 struct opened_actor_store {
@@ -32,13 +35,16 @@ struct opened_actor_store {
 expected<opened_actor_store, explained> open_actor_store(const std::string& place, bool must_exist) {
   if (place.find_first_of(":=") != std::string::npos && !place.starts_with('/') &&
       !place.starts_with("./")) // also a mistyped URL
-
     return durable::open_postgres_store(place,
                                         [](const std::string& line) { complain("durable copy: " + line); })
       .map([](auto records) { return opened_actor_store{std::nullopt, std::move(records)}; });
   const auto folder = std::filesystem::path{place} / durable::embedded_store_folder;
   if (std::error_code ignored; must_exist && !std::filesystem::exists(folder, ignored))
     return unexpected(explained{"there are no durable actors in " + printable(place)});
+  if (std::error_code ignored; std::filesystem::exists(folder.parent_path() / "cluster.json", ignored))
+    return durable::open_shared_store(folder, std::make_shared<copy_clock>()).map([](auto records) {
+      return opened_actor_store{std::nullopt, std::move(records)};
+    });
   auto directory = store::data_directory::open(place);
   if (!directory)
     return unexpected(directory.error());

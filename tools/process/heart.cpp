@@ -4,10 +4,12 @@
 #include "actors/runtime/backoff.hpp"
 #include "messages/crypto/random.hpp"
 #include "tools/process/pause.hpp"
+#include "tools/process/service_manager.hpp"
 
 #include <fmt/format.h>
 
 #include <csignal>
+#include <utility>
 
 #include <poll.h>
 #include <sys/prctl.h>
@@ -25,12 +27,14 @@ struct beating_program {
   int socket = -1;
 };
 
-beating_program start_beating(const std::vector<std::string>& arguments) {
+beating_program start_beating(const std::vector<std::string>& arguments,
+                              const std::map<std::string, std::string>& environment) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return {};
   process_options options;
   options.merge_stderr = false;
+  options.environment = environment;
   beating_program made{::fork(), ends[0]};
   if (made.pid == 0)
     exec_program(arguments, options, ends[1], STDOUT_FILENO);
@@ -68,7 +72,7 @@ bool wait_readable(int descriptor, std::chrono::milliseconds within) {
 }
 
 /// Follows the program until it ends or freezes. Returns nothing if this process should stop.
-std::optional<program_end> follow(const beating_program& one, int stop_descriptor) {
+std::optional<program_end> follow(const beating_program& one, int stop_descriptor, bool& has_beaten) {
   auto limit = heart_start_max;
   for (;;) {
     pollfd both[2]{{one.socket, POLLIN, 0}, {stop_descriptor, POLLIN, 0}};
@@ -79,8 +83,10 @@ std::optional<program_end> follow(const beating_program& one, int stop_descripto
       return std::nullopt;
     limit = heart_silence_max;
     char beats[64];
-    if (ready > 0 && ::read(one.socket, beats, sizeof beats) > 0)
+    if (ready > 0 && ::read(one.socket, beats, sizeof beats) > 0) {
+      tell_service_manager(std::exchange(has_beaten, true) ? "WATCHDOG=1" : "READY=1");
       continue;
+    }
     if (ready > 0)
       return wait_for_end(one.pid, orderly_end_max);
     wait_for_end(one.pid, std::chrono::seconds{0});
@@ -91,14 +97,20 @@ std::optional<program_end> follow(const beating_program& one, int stop_descripto
 } // namespace
 
 int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
-               const std::function<void(const std::string&)>& say) {
+               const std::function<void(const std::string&)>& say,
+               const std::map<std::string, std::string>& environment) {
+  bool has_beaten = false;
   backoff pause{{.min = std::chrono::milliseconds{100}}, random_stream{seed_from_system()}};
   for (;;) {
     const auto begun = std::chrono::steady_clock::now();
-    const auto program = start_beating(arguments);
+    const auto program = start_beating(arguments, environment);
     if (program.pid <= 0)
       return 1;
-    const auto end = follow(program, stop_descriptor);
+    auto end = follow(program, stop_descriptor, has_beaten);
+    if (!end)
+      tell_service_manager("STOPPING=1");
+    else if (has_beaten && end->code == exit_try_again)
+      end->crash = "it could not start";
     ::close(program.socket); // tells it to end, if it has not
     if (!end)
       wait_for_end(program.pid, orderly_end_max);
@@ -113,16 +125,18 @@ int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
   }
 }
 
-void beat_until_stopped(int stop_descriptor, const std::function<bool()>& is_well) {
+bool is_stopped_soon(int stop_descriptor) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  for (;;) {
+  pollfd both[2]{{STDIN_FILENO, POLLIN, 0}, {stop_descriptor, POLLIN, 0}};
+  return ::poll(both, 2, static_cast<int>(heart_beat_every.count())) > 0;
+}
+
+void beat_until_stopped(int stop_descriptor, const std::function<bool()>& is_well) {
+  do
     if ((!is_well || is_well()) && ::send(STDIN_FILENO, ".", 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 &&
         errno != EAGAIN && errno != EINTR)
       break;
-    pollfd both[2]{{STDIN_FILENO, POLLIN, 0}, {stop_descriptor, POLLIN, 0}};
-    if (::poll(both, 2, static_cast<int>(heart_beat_every.count())) > 0)
-      break;
-  }
+  while (!is_stopped_soon(stop_descriptor));
   ::shutdown(STDIN_FILENO, SHUT_WR); // it ends now, and is not frozen
 }
 

@@ -15,11 +15,18 @@ constexpr std::chrono::milliseconds heart_beat_every{200};
 constexpr std::chrono::milliseconds heart_silence_max{2'000}; ///< then the program counts as frozen
 constexpr std::chrono::milliseconds heart_start_max{30'000};  ///< for the first beat: loading can be slow
 
-/// Runs the program until it ends by itself, and returns its exit code. Ends it, and returns 0, once
-/// `stop_descriptor` is readable. `say` gets a line for each restart.
-int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
-               const std::function<void(const std::string&)>& say);
+/// With this exit code, a program that has run well before is started again. It is EX_TEMPFAIL.
+constexpr int exit_try_again = 75;
 
+/// Runs the program until it ends by itself, and returns its exit code. Ends it, and returns 0, once
+/// `stop_descriptor` is readable. `say` gets a line for each restart. The beats are passed on to a service
+/// manager. `environment` is added to that of the program.
+int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
+               const std::function<void(const std::string&)>& say,
+               const std::map<std::string, std::string>& environment = {});
+
+/// In the program: waits for a moment, and returns whether it should end.
+bool is_stopped_soon(int stop_descriptor);
 /// In the program: sends beats until the socket is closed or `stop_descriptor` is readable. If the process
 /// that keeps it alive is killed, this one is, too. No beats are sent while `is_well` returns false.
 void beat_until_stopped(int stop_descriptor, const std::function<bool()>& is_well = {});

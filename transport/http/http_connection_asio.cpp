@@ -340,7 +340,7 @@ void http_connection::respond(http_response response, bool keep) {
     response = requested_part(asked_, std::move(response), !head_);
   ++core_->counters->answers[std::min<std::size_t>(response.status, core_->counters->answers.size() - 1)];
   const auto& request = parser_->get();
-  const bool keeps = keep && request.keep_alive() && rest_is_small();
+  const bool keeps = keep && request.keep_alive() && rest_is_small() && !core_->is_finishing;
   // This pointer to the socket keeps the whole connection.
   answer_ = std::make_shared<http_answer>(std::shared_ptr<tcp::socket>{shared_from_this(), &socket_}, core_);
   answer_->start(std::move(response), {request.version() == 11, head_, keeps},

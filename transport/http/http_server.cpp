@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <future>
 #include <thread>
 
 namespace troupe::transport {
@@ -16,10 +17,15 @@ using boost::asio::ip::tcp;
 struct http_server::impl {
   explicit impl(std::shared_ptr<http_core> shared) : core(std::move(shared)), door(core->io) {}
 
+  using moment = std::chrono::steady_clock::time_point;
+
   void accepted(tcp::socket socket) const;
+  void await_answers(moment earliest, moment latest, const std::shared_ptr<std::promise<void>>& done) const;
 
   std::shared_ptr<http_core> core;
   acceptor door;
+  /// Keeps the thread running after finish() has closed the door.
+  std::optional<boost::asio::executor_work_guard<boost::asio::io_context::executor_type>> keep_running;
   std::uint16_t port = 0;
   std::thread thread;
 };
@@ -40,6 +46,32 @@ void http_server::impl::accepted(tcp::socket socket) const {
     cheapest->second->close();
   }
   std::make_shared<http_connection>(std::move(socket), core)->start();
+}
+
+void http_server::impl::await_answers(moment earliest, moment latest,
+                                      const std::shared_ptr<std::promise<void>>& done) const {
+  const auto is_busy = [](const auto& one) {
+    const auto doing = one.second->doing();
+    return doing == http_connection::phase::receiving || doing == http_connection::phase::answering;
+  };
+  const auto now = std::chrono::steady_clock::now();
+  if (core->open.empty() || now >= latest || (now >= earliest && std::ranges::none_of(core->open, is_busy)))
+    return done->set_value();
+  const auto timer = std::make_shared<boost::asio::steady_timer>(core->io, std::chrono::milliseconds{20});
+  timer->async_wait(
+    [this, timer, earliest, latest, done](const auto&) { await_answers(earliest, latest, done); });
+}
+
+void http_server::finish(std::chrono::nanoseconds limit) {
+  constexpr std::chrono::milliseconds grace{500};
+  const auto done = std::make_shared<std::promise<void>>();
+  impl_->core->post([this, done, limit, grace, now = std::chrono::steady_clock::now()] {
+    impl_->core->is_finishing = true;
+    impl_->keep_running.emplace(impl_->core->io.get_executor());
+    impl_->door.close();
+    impl_->await_answers(now + grace, now + limit, done);
+  });
+  done->get_future().wait();
 }
 
 http_server::http_server() = default;
@@ -73,6 +105,7 @@ http_server::~http_server() {
   if (!impl_->thread.joinable())
     return;
   impl_->core->end([this] {
+    impl_->keep_running.reset();
     impl_->door.close();
     for (const auto& [step, one] : std::exchange(impl_->core->open, {}))
       one->close();

@@ -57,6 +57,9 @@ public:
   listen(const std::string& host, std::uint16_t port, http_handler handler, http_limits limits = {},
          std::shared_ptr<http_counters> counters = std::make_shared<http_counters>());
   ~http_server(); ///< closes all connections, joins the thread and destroys the handler
+  /// Stops listening, and closes each connection after its next answer. Returns when no request is under way,
+  /// or after `limit`. Clients that keep a connection get a moment for one more request.
+  void finish(std::chrono::nanoseconds limit);
   std::uint16_t port() const;
 
 private:

@@ -9,6 +9,7 @@
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 
+#include <cstdio>
 #include <cstring>
 #include <memory>
 
@@ -43,7 +44,8 @@ tl::unexpected<explained> openssl_failed(const std::string& doing) {
 
 /// Writes a new file with what `write` makes. Whatever happens, it is complete or missing.
 template <class Write>
-expected<void, explained> write_pem(const std::filesystem::path& path, const Write& write) {
+expected<void, explained> write_pem(const std::filesystem::path& path, const Write& write,
+                                    bool replaces = false) {
   const bio_ptr made{BIO_new(BIO_s_mem())};
   const char* text = nullptr;
   const auto size = made && write(made.get()) == 1 ? BIO_get_mem_data(made.get(), &text) : 0;
@@ -52,11 +54,12 @@ expected<void, explained> write_pem(const std::filesystem::path& path, const Wri
   const auto draft = path.string() + ".new";
   ::unlink(draft.c_str()); // left over from a process that was killed
   const int file = ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  const bool written = file >= 0 && ::write(file, text, static_cast<std::size_t>(size)) == size;
+  const bool written =
+    file >= 0 && ::write(file, text, static_cast<std::size_t>(size)) == size && ::fsync(file) == 0;
   const bool closed =
     file >= 0 && ::close(file) == 0; // some file systems notice only now that the disk is full
-  // link() instead of rename(), as it never overwrites a file.
-  const bool done = written && closed && ::link(draft.c_str(), path.c_str()) == 0;
+  // link() never overwrites a file.
+  const bool done = written && closed && (replaces ? ::rename : ::link)(draft.c_str(), path.c_str()) == 0;
   const int why = errno;
   ::unlink(draft.c_str());
   return done ? expected<void, explained>{}
@@ -87,18 +90,21 @@ bool set_subject(X509& of, const std::string& cluster, const std::string& name) 
   return add("O", cluster) && add("CN", name);
 }
 
+bool set_serial_and_times(X509& of, std::chrono::seconds valid_for) {
+  std::uint64_t serial = 0;
+  return RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof serial) == 1 &&
+         ASN1_INTEGER_set_uint64(X509_get_serialNumber(&of), serial >> 1) == 1 &&
+         X509_gmtime_adj(X509_getm_notBefore(&of), -std::chrono::seconds{valid_before}.count()) &&
+         X509_gmtime_adj(X509_getm_notAfter(&of), valid_for.count());
+}
+
 /// Everything but the issuer, the extensions and the signature.
 certificate_ptr begin_certificate(EVP_PKEY& key, const std::string& cluster, const std::string& name,
                                   std::chrono::seconds valid_for) {
   certificate_ptr made{X509_new()};
-  std::uint64_t serial = 0;
-  const bool good =
-    made && X509_set_version(made.get(), X509_VERSION_3) == 1 &&
-    RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof serial) == 1 &&
-    ASN1_INTEGER_set_uint64(X509_get_serialNumber(made.get()), serial >> 1) == 1 &&
-    X509_gmtime_adj(X509_getm_notBefore(made.get()), -std::chrono::seconds{valid_before}.count()) &&
-    X509_gmtime_adj(X509_getm_notAfter(made.get()), valid_for.count()) && set_subject(*made, cluster, name) &&
-    X509_set_pubkey(made.get(), &key) == 1;
+  const bool good = made && X509_set_version(made.get(), X509_VERSION_3) == 1 &&
+                    set_serial_and_times(*made, valid_for) && set_subject(*made, cluster, name) &&
+                    X509_set_pubkey(made.get(), &key) == 1;
   return good ? std::move(made) : nullptr;
 }
 
@@ -169,6 +175,27 @@ expected<void, explained> issue_cluster_certificate(const std::filesystem::path&
       X509_sign(made.get(), authority_key.get(), EVP_sha256()) == 0)
     return openssl_failed(fmt::format("the certificate of {} cannot be made", name));
   return write_certificate(folder, name, *made);
+}
+
+expected<void, explained> renew_cluster_certificate(const std::filesystem::path& folder,
+                                                    const std::string& name, std::chrono::seconds valid_for) {
+  const auto read_certificate = [&](const std::string& of) {
+    return read_pem<certificate_ptr>(folder / (of + ".pem"),
+                                     [](auto... with) { return PEM_read_bio_X509(with...); });
+  };
+  const auto authority = read_certificate(authority_name);
+  const auto key = read_pem<key_ptr>(folder / "authority.key",
+                                     [](auto... with) { return PEM_read_bio_PrivateKey(with...); });
+  if (!authority || !key || X509_check_private_key(authority.get(), key.get()) != 1)
+    return openssl_failed(
+      fmt::format("the authority in {} cannot be read (this needs its authority.key)", folder.string()));
+  const auto certificate = read_certificate(name);
+  if (!certificate || X509_verify(certificate.get(), key.get()) != 1 ||
+      !set_serial_and_times(*certificate, valid_for) ||
+      X509_sign(certificate.get(), key.get(), EVP_sha256()) == 0)
+    return openssl_failed(fmt::format("the certificate of {} cannot be renewed", name));
+  return write_pem(
+    folder / (name + ".pem"), [&](BIO* out) { return PEM_write_bio_X509(out, certificate.get()); }, true);
 }
 
 } // namespace troupe::transport::tls

@@ -21,5 +21,10 @@ expected<void, explained> make_cluster_authority(const std::filesystem::path& fo
 expected<void, explained>
 issue_cluster_certificate(const std::filesystem::path& folder, const std::string& name,
                           std::chrono::seconds valid_for = cluster_certificates_last);
+/// Replaces NAME.pem by a certificate of the same key that is valid from now on. NAME may be "authority".
+/// Old and new certificates accept each other until the old ones end.
+expected<void, explained>
+renew_cluster_certificate(const std::filesystem::path& folder, const std::string& name,
+                          std::chrono::seconds valid_for = cluster_certificates_last);
 
 } // namespace troupe::transport::tls

@@ -5,6 +5,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <ctime>
 #include <limits>
 #include <utility>
 
@@ -24,34 +25,74 @@ int length_of(std::size_t size) {
   return static_cast<int>(std::min<std::size_t>(size, std::numeric_limits<int>::max()));
 }
 
-} // namespace
-
-expected<std::shared_ptr<const cluster_credentials>, explained>
-cluster_credentials::load(const std::filesystem::path& folder, const std::string& name, name_check accepts) {
-  std::shared_ptr<cluster_credentials> made{new cluster_credentials};
-  made->accepts_ = std::move(accepts);
-  made->context_ = {SSL_CTX_new(TLS_method()), SSL_CTX_free};
-  auto* const context = made->context_.get();
+std::shared_ptr<SSL_CTX> read_context(const std::filesystem::path& folder, const std::string& name) {
+  std::shared_ptr<SSL_CTX> made{SSL_CTX_new(TLS_method()), SSL_CTX_free};
+  auto* const context = made.get();
   SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
   SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_ENABLE_PARTIAL_WRITE);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0); // sessions are never resumed
   const auto file = [&](const std::string& which) { return (folder / which).string(); };
-  if (SSL_CTX_use_certificate_chain_file(context, file(name + ".pem").c_str()) != 1 ||
-      SSL_CTX_use_PrivateKey_file(context, file(name + ".key").c_str(), SSL_FILETYPE_PEM) != 1 ||
-      SSL_CTX_load_verify_locations(context, file("authority.pem").c_str(), nullptr) != 1) {
-    ERR_clear_error();
+  if (SSL_CTX_use_certificate_chain_file(context, file(name + ".pem").c_str()) == 1 &&
+      SSL_CTX_use_PrivateKey_file(context, file(name + ".key").c_str(), SSL_FILETYPE_PEM) == 1 &&
+      SSL_CTX_load_verify_locations(context, file("authority.pem").c_str(), nullptr) == 1)
+    return made;
+  ERR_clear_error();
+  return nullptr;
+}
+
+std::chrono::system_clock::time_point end_of(const X509* certificate) {
+  std::tm end{};
+  ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end);
+  return std::chrono::system_clock::from_time_t(::timegm(&end));
+}
+
+} // namespace
+
+expected<std::shared_ptr<const cluster_credentials>, explained>
+cluster_credentials::load(const std::filesystem::path& folder, const std::string& name, name_check accepts) {
+  std::shared_ptr<cluster_credentials> made{new cluster_credentials};
+  made->accepts_ = std::move(accepts);
+  made->folder_ = folder;
+  made->name_ = name;
+  const auto context = made->context();
+  if (!context)
     return unexpected(explained{fmt::format("{} has no usable certificate of {}: it needs {}.pem, {}.key and "
                                             "authority.pem (see troupe cluster init)",
                                             folder.string(), name, name, name)});
-  }
-  made->cluster_ = field_of(SSL_CTX_get0_certificate(context), NID_organizationName);
+  made->cluster_ = field_of(SSL_CTX_get0_certificate(context.get()), NID_organizationName);
   return made;
 }
 
+std::shared_ptr<SSL_CTX> cluster_credentials::context() const {
+  std::string stamp;
+  for (std::error_code ignored;
+       const auto& file : {name_ + ".pem", name_ + ".key", std::string{"authority.pem"}})
+    stamp += fmt::format(
+      "{} ", std::filesystem::last_write_time(folder_ / file, ignored).time_since_epoch().count());
+  const std::scoped_lock lock{guard_};
+  if (auto fresh =
+        stamp == stamp_ ? nullptr : read_context(folder_, name_)) { // it fails while they are being copied
+    context_ = std::move(fresh);
+    stamp_ = stamp;
+  }
+  return context_;
+}
+
+std::chrono::system_clock::time_point cluster_credentials::valid_until() const {
+  const auto current = context();
+  const auto end = end_of(SSL_CTX_get0_certificate(current.get()));
+  const auto* const authorities = X509_STORE_get0_objects(SSL_CTX_get_cert_store(current.get()));
+  auto last_authority = std::chrono::system_clock::time_point{};
+  for (int i = 0; i < sk_X509_OBJECT_num(authorities); ++i)
+    if (const auto* authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(authorities, i)))
+      last_authority = std::max(last_authority, end_of(authority));
+  return std::min(end, last_authority);
+}
+
 cluster_socket::cluster_socket(std::shared_ptr<const cluster_credentials> with, int descriptor, bool accepted)
-  : with_(std::move(with)), ssl_(SSL_new(with_->context_.get()), SSL_free) {
+  : with_(std::move(with)), ssl_(SSL_new(with_->context().get()), SSL_free) {
   SSL_set_fd(ssl_.get(), descriptor);
   if (accepted)
     SSL_set_accept_state(ssl_.get());

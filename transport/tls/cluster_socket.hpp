@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 
 struct ssl_ctx_st; // OpenSSL's SSL_CTX
@@ -23,18 +24,28 @@ public:
   /// Whether the process with this name, such as "worker-1", may be on the other side.
   using name_check = std::function<bool(std::string_view name)>;
 
-  /// Reads NAME.pem, NAME.key and authority.pem in `folder`.
+  /// Reads NAME.pem, NAME.key and authority.pem in `folder`. If they change, new connections use the new
+  /// ones.
   static expected<std::shared_ptr<const cluster_credentials>, explained>
   load(const std::filesystem::path& folder, const std::string& name, name_check accepts);
 
   /// The cluster's id, from the own certificate.
   const std::string& cluster() const { return cluster_; }
+  /// When the own certificate or that of the authority ends, whichever is first.
+  std::chrono::system_clock::time_point valid_until() const;
 
 private:
   friend class cluster_socket;
   cluster_credentials() = default;
 
-  std::shared_ptr<ssl_ctx_st> context_;
+  /// Null if the files have never been usable.
+  std::shared_ptr<ssl_ctx_st> context() const;
+
+  std::filesystem::path folder_;
+  std::string name_;
+  mutable std::mutex guard_; // guards the next two
+  mutable std::shared_ptr<ssl_ctx_st> context_;
+  mutable std::string stamp_; // of the files that it was made from
   name_check accepts_;
   std::string cluster_;
 };

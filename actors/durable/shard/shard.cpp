@@ -16,7 +16,7 @@ constexpr std::uint16_t deaths_max = 3;
 constexpr timer_id alarm_timer{1};
 
 attempt_ended failed_attempt(const attempt& call, call_errc code, std::string text) {
-  return {call.number, unexpected(call_error{code, std::move(text)})};
+  return {call.entry, call.tries, unexpected(call_error{code, std::move(text), true})};
 }
 
 } // namespace
@@ -47,8 +47,8 @@ void shard::handle(const lease_granted& granted, time_point now) {
 
 void shard::handle(const lease_renewed& renewed, time_point now) {
   if (renewed.epoch == 0) {
-    forget_tenure(false);
-    epoch_ = 0;
+    lose_lease();
+    dispatcher_.drop_memory_actors(time_point::max());
   } else if (renewed.epoch == epoch_) {
     lease_until_ = renewed.until;
   }
@@ -60,6 +60,15 @@ void shard::handle(const lease_renewed& renewed, time_point now) {
   advance(now);
 }
 
+/// The calls that wait go back, as another worker may get the shard.
+void shard::lose_lease() {
+  forget_tenure(false);
+  epoch_ = 0;
+  for (const auto& waiting : std::exchange(inbox_, {}))
+    effects_.emplace_back(
+      attempt_ended{std::get<attempt>(waiting).entry, std::get<attempt>(waiting).tries, std::nullopt});
+}
+
 /// Callers repeat their calls, and other shards their messages. Timers and tasks are loaded again.
 void shard::forget_tenure(bool is_disk_full) {
   for (auto* effects : {&tenure_.committing, &tenure_.held})
@@ -67,8 +76,9 @@ void shard::forget_tenure(bool is_disk_full) {
       if (const auto* ended = std::get_if<attempt_ended>(&waiting)) {
         effects_.emplace_back(
           is_disk_full && is_change
-            ? attempt_ended{ended->number, unexpected(call_error{call_errc::no_space, "the disk is full"})}
-            : attempt_ended{ended->number, std::nullopt});
+            ? attempt_ended{ended->entry, ended->tries,
+                            unexpected(call_error{call_errc::no_space, "the disk is full"})}
+            : attempt_ended{ended->entry, ended->tries, std::nullopt, true});
       }
   for (auto& [job, ran] : tenure_.task_results)
     unsaved_results_.emplace(std::move(ran.key), std::move(ran.result));
@@ -160,8 +170,7 @@ void shard::handle(const job_ended& ended, time_point now) {
   }
   if (ended.result.outcome != commit_outcome::done) {
     // Only a new epoch settles an unknown commit, which could otherwise be written after the next load.
-    forget_tenure(false);
-    epoch_ = 0;
+    lose_lease();
     effects_.emplace_back(lease_wanted{options_.id});
     return;
   }
@@ -215,11 +224,16 @@ bool shard::try_call(const attempt& call, time_point now) {
     return true;
   }
   const bool is_in_memory = dispatcher_.is_in_memory(call.request->message.to);
+  if (is_in_memory && call.is_doubtful) { // such a kind cannot tell a repeat from a new call
+    effects_.emplace_back(
+      failed_attempt(call, call_errc::unavailable, "its worker was lost during the call"));
+    return true;
+  }
   if (!is_serving() || (is_in_memory && now >= lease_until_) ||
       !dispatcher_.can_answer(tenure_.data, call, now))
     return false;
   auto [outcome, is_change, trace] = dispatcher_.answer(tenure_.data, call, now >= full_until_, now);
-  attempt_ended answer{call.number, std::move(outcome), trace};
+  attempt_ended answer{call.entry, call.tries, std::move(outcome), false, trace};
   if (is_in_memory)
     effects_.emplace_back(std::move(answer));
   else

@@ -43,7 +43,8 @@ public:
     : options_(options), host_(&host), dispatcher_(kinds, host, rng), tenure_(options) {}
 
   void start(time_point) {}
-  /// Moves the calls out of the span.
+  bool has_lease() const { return epoch_ != 0; }
+  /// Moves the calls out of the span. The shard must have its lease.
   void handle(std::span<attempt> calls, time_point now);
   void handle(const transfer& messages, time_point now);
   void handle(const receipt& received, time_point now);
@@ -101,6 +102,7 @@ private:
   void hold(effect waiting, bool is_change = false) {
     tenure_.held.push_back({std::move(waiting), is_change});
   }
+  void lose_lease();
   void forget_tenure(bool is_disk_full);
 
   shard_options options_;

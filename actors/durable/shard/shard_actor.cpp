@@ -33,6 +33,7 @@ public:
     id_ = id;
     auto options = service_->for_shards;
     options.id = id;
+    board().has_lease = false;
     run_ = service_->calls->begin_run(id);
     // Another run must not draw the same numbers.
     core_.emplace(self, context, ticket_desk{},
@@ -40,7 +41,6 @@ public:
                   std::ref(*this));
     if (run_ > 1) // the keeper starts later, and claims all shards
       (*this)(lease_wanted{id});
-    take_calls();
   }
 
   template <class Input>
@@ -48,6 +48,8 @@ public:
     core_->feed(std::forward<Input>(input));
   }
   void take_calls() {
+    if (!core_->machine().has_lease())
+      return service_->route(id_);
     const bool has_more = service_->calls->take(id_, run_, batch_size_, calls_);
     const auto begun = core_->now();
     feed(std::span{calls_});
@@ -59,7 +61,8 @@ public:
   }
   void take(const lease_granted& granted) {
     feed(granted);
-    take_calls(); // the shard's address may have dropped calls_waiting while this actor was starting
+    publish_status();
+    take_calls();
   }
   void take(const lease_renewed& renewed) {
     feed(renewed);
@@ -81,11 +84,16 @@ public:
       if (content->trace.valid())
         record_moment(core_->context(), content->trace, "committed and sent");
     const auto& receiver = service_->shards.at(messages.to);
-    if (!service_->is_blocked(messages.to))
+    if (!service_->boards[messages.to].has_lease)
+      service_->route(std::move(messages));
+    else if (!service_->is_blocked(messages.to))
       send_untraced(receiver, std::move(messages));
   }
   void operator()(const receipt& received) const {
-    send_untraced(service_->shards.at(received.to), received);
+    if (service_->boards.at(received.to).has_lease)
+      send_untraced(service_->shards[received.to], received);
+    else
+      service_->route(received);
   }
   void operator()(task_due due) const { send_untraced(service_->keeper, std::move(due)); }
   void operator()(const lease_wanted& wanted) const { send_untraced(service_->keeper, wanted); }
@@ -133,6 +141,7 @@ private:
   }
   void publish_status() {
     const auto status = core_->snapshot();
+    board().has_lease = status.epoch != 0;
     const std::scoped_lock lock{board().guard};
     board().status = status;
   }

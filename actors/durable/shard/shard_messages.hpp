@@ -15,10 +15,16 @@ struct attempt {
   std::uint64_t number;      ///< counts the client's calls to this shard
   std::uint64_t lowest_open; ///< the client has all answers below this number
   time_point deadline;       ///< after this the call is not begun
+  bool is_doubtful = false;  ///< an earlier try may have had an effect
+  // These identify the attempt in open_calls.
+  std::uint64_t entry = 0;
+  std::uint32_t tries = 0;
 };
 struct attempt_ended {
-  std::uint64_t number;
-  std::optional<call_outcome> outcome; ///< nothing: it is unknown whether it has happened, so repeat it
+  std::uint64_t entry;
+  std::uint32_t tries;
+  std::optional<call_outcome> outcome; ///< nothing: repeat it
+  bool is_doubtful = false;            ///< there is no answer, but it may have had an effect
   trace_context trace = {};
 };
 

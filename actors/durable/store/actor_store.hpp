@@ -19,9 +19,12 @@ namespace troupe::durable {
 using shard_id = std::uint16_t;
 /// Holds no actors, but what is known about their kinds.
 constexpr shard_id catalog_shard = 0xfffe;
+/// Holds no actors, but what the controller has decided.
+constexpr shard_id cluster_shard = 0xfffc;
+constexpr auto controller_lease = "controller";
 /// The name of the lease that a commit for this shard needs.
 inline std::string lease_of(shard_id shard) {
-  return "shard-" + std::to_string(shard);
+  return shard == cluster_shard ? controller_lease : "shard-" + std::to_string(shard);
 }
 
 struct lease {
@@ -84,6 +87,10 @@ public:
   virtual result<std::vector<bool>> renew(std::span<const lease> leases, duration term) = 0;
   /// Leaves out those that the owner does not hold.
   virtual result<> release(const std::string& owner, std::span<const std::string> names) = 0;
+  /// Replaces the note on a lease, if the owner holds it. A claim leaves the note as it is.
+  virtual result<> annotate(const std::string& owner, const std::string& name, const std::string& note) = 0;
+  /// The notes on the leases whose names begin with `prefix`, and that are neither released nor expired.
+  virtual result<std::vector<std::string>> notes(const std::string& prefix) = 0;
 
   /// Nothing for a record that does not exist. Here and in a page, a damaged record has an empty value.
   virtual result<std::vector<std::optional<std::string>>> load(shard_id shard,

@@ -4,10 +4,12 @@
 #include "actors/durable/store/journal.hpp"
 #include "actors/durable/store/lmdb_table.hpp"
 #include "actors/durable/store/local_store.hpp"
+#include "messages/crypto/random.hpp"
+#include "messages/types/assert.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/random.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -72,6 +74,13 @@ int create_store(const fs::path& folder, const std::function<int(const fs::path&
   if (failed != 0)
     fs::remove_all(draft, ignored);
   return failed;
+}
+
+/// It is random, so that no stored data can imitate an entry of the journal.
+std::string new_salt() {
+  std::array<std::uint8_t, journal::salt_size> salt{};
+  fill_from_system(salt);
+  return std::string{as_text(salt)};
 }
 
 /// Empty before the first checkpoint.
@@ -144,11 +153,9 @@ private:
 
   /// Writes the recent changes, these further ones and a new salt to the table, in one transaction.
   result<> checkpoint(record_changes further) {
-    std::string salt(journal::salt_size, '\0'); // random, so that no stored data can imitate an entry
-    const bool has_salt = ::getrandom(salt.data(), salt.size(), 0) == std::ssize(salt);
+    auto salt = new_salt();
     const record_changes marker{{std::string{salt_key}, salt}};
-    const auto written =
-      has_salt ? table_.write({&recent_, &further, &marker}) : unexpected(store_errc::io_failed);
+    const auto written = table_.write({&recent_, &further, &marker});
     if (written) {
       recent_.clear();
       journal_.restart(std::move(salt));
@@ -168,6 +175,70 @@ private:
   journal journal_;
   record_changes recent_;    // what the table lacks, by its keys
   bool is_in_doubt_ = false; // it is unknown what the disk has, so nothing is written but a checkpoint
+};
+
+class folder_lock {
+public:
+  explicit folder_lock(const store::unique_fd& folder) : folder_(folder.get()) {
+    while (::flock(folder_, LOCK_EX) != 0)
+      TROUPE_ASSERT(errno == EINTR);
+  }
+  folder_lock(const folder_lock&) = delete;
+  folder_lock& operator=(const folder_lock&) = delete;
+  ~folder_lock() { ::flock(folder_, LOCK_UN); }
+
+private:
+  int folder_;
+};
+
+/// Each commit is a transaction of LMDB. Loads and scans see one of its snapshots, and need no lock.
+class shared_store final : public local_store {
+public:
+  shared_store(lmdb_table table, store::unique_fd lock, std::shared_ptr<const node_clock> clock)
+    : local_store(std::move(clock), true), table_(std::move(table)), lock_(std::move(lock)) {}
+
+  result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
+                                          duration term) override {
+    const auto lock = take_turn();
+    return local_store::claim(owner, names, term);
+  }
+  result<std::vector<bool>> renew(std::span<const lease> leases, duration term) override {
+    const auto lock = take_turn();
+    return local_store::renew(leases, term);
+  }
+  result<> release(const std::string& owner, std::span<const std::string> names) override {
+    const auto lock = take_turn();
+    return local_store::release(owner, names);
+  }
+  result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override {
+    const auto lock = take_turn();
+    return local_store::annotate(owner, name, note);
+  }
+  result<std::vector<std::string>> notes(const std::string& prefix) override {
+    const auto lock = take_turn();
+    return local_store::notes(prefix);
+  }
+  std::vector<commit_outcome> commit(std::span<const shard_commit> commits) override {
+    const auto lock = take_turn();
+    return local_store::commit(commits);
+  }
+
+private:
+  folder_lock take_turn() {
+    forget_leases();
+    return folder_lock{lock_};
+  }
+  result<> walk(std::string_view from, const visitor& visit) override { return table_.walk(from, visit); }
+  result<> write(std::span<const shard_commit* const> commits) override {
+    record_changes changes;
+    for (const auto* each : commits)
+      for (const auto& [key, value] : each->changes)
+        changes.insert_or_assign(table_key(each->shard, key), value);
+    return table_.write({&changes});
+  }
+
+  lmdb_table table_;
+  store::unique_fd lock_;
 };
 
 struct recovered_store {
@@ -204,27 +275,54 @@ int copy_store_files(const fs::path& folder, const fs::path& draft) {
   return failed != 0 ? failed : lmdb_table::copy(folder, draft);
 }
 
+unexpected<explained> unusable_store(const fs::path& folder, const std::string& why) {
+  return unexpected(explained{fmt::format("the durable actors in {} {}", folder.string(), why)});
+}
+
+constexpr auto network_refusal =
+  "would be on a network file system, where commits are not safe (use a local disk)";
+
+expected<recovered_store, explained> open_or_create(const fs::path& folder) {
+  if (is_on_network(folder.parent_path()) || is_on_network(folder))
+    return unusable_store(folder, network_refusal);
+  if (std::error_code ignored; !fs::exists(fs::symlink_status(folder, ignored)))
+    if (const int failed = create_store(folder, lmdb_table::create))
+      return unusable_store(folder, fmt::format("cannot be made: {}", lmdb_table::error_text(failed)));
+  auto parts = check_format(folder).and_then([&] { return recover_store(folder); });
+  if (!parts)
+    return unusable_store(folder, parts.error());
+  return *std::move(parts);
+}
+
 } // namespace
 
 expected<std::shared_ptr<actor_store>, explained>
 open_embedded_store(const fs::path& folder, std::shared_ptr<const node_clock> clock) {
-  const auto unusable = [&](const std::string& why) {
-    return unexpected(explained{fmt::format("the durable actors in {} {}", folder.string(), why)});
-  };
-  if (is_on_network(folder.parent_path()) || is_on_network(folder))
-    return unusable("would be on a network file system, where commits are not safe (use a local disk)");
-  if (std::error_code ignored; !fs::exists(fs::symlink_status(folder, ignored))) {
-    const int failed = create_store(folder, lmdb_table::create);
-    if (failed != 0)
-      return unusable(fmt::format("cannot be made: {}", lmdb_table::error_text(failed)));
-  }
-  if (const auto known = check_format(folder); !known)
-    return unusable(known.error());
-  auto parts = recover_store(folder);
+  auto parts = open_or_create(folder);
   if (!parts)
-    return unusable(parts.error());
+    return unexpected(parts.error());
   return std::make_shared<embedded_store>(std::move(parts->table), std::move(parts->log),
                                           std::move(parts->recent), std::move(clock));
+}
+
+expected<std::shared_ptr<actor_store>, explained> open_shared_store(const fs::path& folder,
+                                                                    std::shared_ptr<const node_clock> clock) {
+  if (is_on_network(folder.parent_path())) // where a folder cannot be locked
+    return unusable_store(folder, network_refusal);
+  auto parent = store::open_file(folder.parent_path(), O_RDONLY | O_DIRECTORY);
+  if (!parent)
+    return unusable_store(folder, "cannot be locked: " + store::error_text(parent.error()));
+  const folder_lock lock{*parent};
+  auto parts = open_or_create(folder);
+  if (!parts)
+    return unexpected(parts.error());
+  // The folder may be the backup of a node. With a new salt, its journal is never read again.
+  if (!parts->recent.empty()) {
+    const record_changes marker{{std::string{salt_key}, new_salt()}};
+    if (const auto written = parts->table.write({&parts->recent, &marker}); !written)
+      return unusable_store(folder, fmt::format("cannot be written: {}", describe(written.error())));
+  }
+  return std::make_shared<shared_store>(std::move(parts->table), *std::move(parent), std::move(clock));
 }
 
 expected<void, explained> copy_embedded_store(const fs::path& folder, const fs::path& copy) {

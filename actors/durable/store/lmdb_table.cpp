@@ -165,11 +165,14 @@ int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_d
     environment_ = *std::move(opened);
   }
   MDB_txn* begun = nullptr;
-  if (const int failed = ::mdb_txn_begin(environment_.get(), nullptr, flags, &begun))
+  int failed = ::mdb_txn_begin(environment_.get(), nullptr, flags, &begun);
+  while (failed == MDB_MAP_RESIZED && ::mdb_env_set_mapsize(environment_.get(), 0) == 0) // by another process
+    failed = ::mdb_txn_begin(environment_.get(), nullptr, flags, &begun);
+  if (failed != 0)
     return failed;
   lmdb_transaction transaction{begun, ::mdb_txn_abort};
   MDB_dbi table = 0;
-  int failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
+  failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
   if (failed == 0)
     failed = work(begun, table);
   if (MDB_stat about{}; failed == 0 && ::mdb_stat(begun, table, &about) == 0)

@@ -6,9 +6,13 @@
 namespace troupe::durable {
 namespace {
 
-/// Its records are the leases: the epoch, and a byte that says whether the lease is held.
+/// Its records are the leases: the epoch, and a byte that says whether the lease is held. In a shared store,
+/// its end, its owner, a zero byte and its note follow.
 constexpr shard_id leases_shard = 0xffff;
 constexpr std::size_t lease_size = 9;
+constexpr std::size_t lease_owner_at = lease_size + 8;
+/// A lease that lasts longer was written before the clock was set back.
+constexpr duration shared_term_max = std::chrono::minutes{5};
 
 } // namespace
 
@@ -19,38 +23,61 @@ std::string local_store::table_key(shard_id shard, std::string_view key) {
 
 // ---- leases
 
+/// Processes that share a store also need a clock that they share, and that outlives a reboot.
+time_point local_store::now() const {
+  return is_shared_ ? time_point{std::chrono::milliseconds{clock_->wall_ms()}} : clock_->now();
+}
+
 actor_store::result<local_store::lease_state*> local_store::find_lease(const std::string& name) {
   if (const auto known = leases_.find(name); known != leases_.end())
     return &known->second;
-  return load(leases_shard, {&name, 1}).map([&](const auto& values) {
-    // A damaged lease begins anew. That is safe, as all who knew its epochs have ended with their process.
-    const auto value = values.front().value_or("");
-    return &(leases_[name] =
-               value.size() == lease_size ? lease_state{number_in(value), value.back() != 0} : lease_state{});
-  });
+  const auto values = local_store::load(leases_shard, {&name, 1});
+  if (!values)
+    return unexpected(values.error());
+  const auto value = values->front().value_or("");
+  // Otherwise a damaged lease begins anew. That is safe, as all who knew its epochs have ended.
+  if (is_shared_ && values->front() && value.size() < lease_size)
+    return unexpected(store::store_errc::record_damaged);
+  auto& state = leases_[name];
+  if (value.size() >= lease_size)
+    state = {number_in(value), value[lease_size - 1] != 0};
+  if (const auto zero = value.find('\0', lease_owner_at); is_shared_ && zero != std::string::npos) {
+    state.until = time_point{duration{number_in(value.substr(lease_size))}};
+    state.owner = value.substr(lease_owner_at, zero - lease_owner_at);
+    state.note = value.substr(zero + 1);
+  }
+  return &state;
 }
 
-/// A full disk is no error, so that the actors can still be read. Within this process the epochs in memory
-/// count.
+/// For a single process a full disk is no error, so that the actors can still be read. The epochs in its
+/// memory count.
 actor_store::result<> local_store::save_leases(std::span<const std::string> names) {
   shard_commit changed{leases_shard};
   for (const auto& name : names) {
     const auto& state = leases_.at(name);
-    changed.changes[name] = big_endian(state.epoch) + static_cast<char>(state.is_held);
+    auto value = big_endian(state.epoch) + static_cast<char>(state.is_held);
+    if (is_shared_)
+      value += big_endian(static_cast<std::uint64_t>(state.until.time_since_epoch().count())) + state.owner +
+               '\0' + state.note;
+    changed.changes[name] = std::move(value);
   }
   const auto* const only = &changed;
   const auto written = names.empty() ? result<>{} : write({&only, 1});
-  return written || written.error() == store::store_errc::no_space ? result<>{} : written;
+  return !written && written.error() == store::store_errc::no_space && !is_shared_ ? result<>{} : written;
 }
 
-bool local_store::is_current(const std::string& name, std::uint64_t epoch) const {
-  const auto known = leases_.find(name);
-  return known != leases_.end() && !known->second.owner.empty() && known->second.epoch == epoch;
+actor_store::result<bool> local_store::is_current(const std::string& name, std::uint64_t epoch) {
+  return find_lease(name).map(
+    [&](const lease_state* state) { return !state->owner.empty() && state->epoch == epoch; });
+}
+
+bool local_store::is_running(const lease_state& state) const {
+  return !state.owner.empty() && state.until > now() &&
+         (!is_shared_ || state.until < now() + shared_term_max);
 }
 
 actor_store::result<std::vector<claim_result>>
 local_store::claim(const std::string& owner, std::span<const std::string> names, duration term) {
-  const auto now = clock_->now();
   std::vector<claim_result> results;
   std::vector<std::string> taken;
   for (const auto& name : names) {
@@ -58,12 +85,12 @@ local_store::claim(const std::string& owner, std::span<const std::string> names,
     if (!found)
       return unexpected(found.error());
     auto& state = **found;
-    if (!state.owner.empty() && state.owner != owner && state.until > now) {
+    if (state.owner != owner && is_running(state)) {
       results.emplace_back();
       continue;
     }
     results.push_back({state.epoch + 1, state.is_held && state.owner != owner});
-    state = {state.epoch + 1, true, owner, now + term};
+    state = {state.epoch + 1, true, owner, now() + term, state.note};
     taken.push_back(name);
   }
   return save_leases(taken).map([&] { return std::move(results); });
@@ -71,22 +98,57 @@ local_store::claim(const std::string& owner, std::span<const std::string> names,
 
 actor_store::result<std::vector<bool>> local_store::renew(std::span<const lease> leases, duration term) {
   std::vector<bool> renewed;
+  std::vector<std::string> changed;
   for (const auto& [name, epoch] : leases) {
-    renewed.push_back(is_current(name, epoch));
-    if (renewed.back())
-      leases_.at(name).until = clock_->now() + term;
+    const auto is_own = is_current(name, epoch);
+    if (!is_own)
+      return unexpected(is_own.error());
+    renewed.push_back(*is_own);
+    if (*is_own)
+      leases_.at(name).until = now() + term;
+    if (*is_own && is_shared_)
+      changed.push_back(name);
   }
-  return renewed;
+  return save_leases(changed).map([&] { return std::move(renewed); });
 }
 
 actor_store::result<> local_store::release(const std::string& owner, std::span<const std::string> names) {
   std::vector<std::string> released;
-  for (const auto& name : names)
-    if (const auto known = leases_.find(name); known != leases_.end() && known->second.owner == owner) {
-      known->second = {known->second.epoch};
+  for (const auto& name : names) {
+    const auto found = find_lease(name);
+    if (!found)
+      return unexpected(found.error());
+    if (auto& state = **found; state.owner == owner) {
+      state = {.epoch = state.epoch, .note = state.note};
       released.push_back(name);
     }
+  }
   return save_leases(released);
+}
+
+actor_store::result<> local_store::annotate(const std::string& owner, const std::string& name,
+                                            const std::string& note) {
+  return find_lease(name).and_then([&](lease_state* state) {
+    if (state->owner != owner)
+      return result<>{};
+    state->note = note;
+    return is_shared_ ? save_leases({&name, 1}) : result<>{};
+  });
+}
+
+actor_store::result<std::vector<std::string>> local_store::notes(const std::string& prefix) {
+  const auto stored =
+    is_shared_ ? local_store::scan(leases_shard, range_of(prefix, SIZE_MAX)) : record_page{};
+  if (!stored)
+    return unexpected(stored.error());
+  for (const auto& [name, value] : stored->records)
+    if (const auto found = find_lease(name); !found)
+      return unexpected(found.error());
+  std::vector<std::string> found;
+  for (auto at = leases_.lower_bound(prefix); at != leases_.end() && at->first.starts_with(prefix); ++at)
+    if (is_running(at->second) && !at->second.note.empty())
+      found.push_back(at->second.note);
+  return found;
 }
 
 // ---- records
@@ -131,9 +193,11 @@ std::vector<commit_outcome> local_store::commit(std::span<const shard_commit> co
   std::vector<commit_outcome> outcomes;
   std::vector<const shard_commit*> accepted;
   for (const auto& each : commits) {
-    const bool is_owner = is_current(lease_of(each.shard), each.epoch);
-    outcomes.push_back(is_owner ? commit_outcome::done : commit_outcome::fenced);
-    if (is_owner && !each.changes.empty())
+    const auto is_owner = is_current(lease_of(each.shard), each.epoch);
+    outcomes.push_back(!is_owner   ? commit_outcome::unknown
+                       : *is_owner ? commit_outcome::done
+                                   : commit_outcome::fenced);
+    if (outcomes.back() == commit_outcome::done && !each.changes.empty())
       accepted.push_back(&each);
   }
   if (const auto written = accepted.empty() ? result<>{} : write(accepted); !written)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The leases and shards of a store that only one process uses, on an ordered table that a derived class
-// provides. Epochs are in the table. Owners and terms are only in memory, so a process takes the leases of
-// its predecessor at once, and a renewal writes nothing.
+// The leases and shards of a store on this machine, on an ordered table that a derived class provides. If one
+// process uses it, only the epochs are in the table. So that process takes the leases of its predecessor at
+// once, and a renewal writes nothing. If several share it, the whole leases are in the table.
 #pragma once
 
 #include "actors/durable/store/actor_store.hpp"
@@ -14,12 +14,15 @@ namespace troupe::durable {
 
 class local_store : public actor_store {
 public:
-  explicit local_store(std::shared_ptr<const node_clock> clock) : clock_(std::move(clock)) {}
+  explicit local_store(std::shared_ptr<const node_clock> clock, bool is_shared = false)
+    : clock_(std::move(clock)), is_shared_(is_shared) {}
 
   result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
                                           duration term) override;
   result<std::vector<bool>> renew(std::span<const lease> leases, duration term) override;
   result<> release(const std::string& owner, std::span<const std::string> names) override;
+  result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override;
+  result<std::vector<std::string>> notes(const std::string& prefix) override;
   result<std::vector<std::optional<std::string>>> load(shard_id shard,
                                                        std::span<const std::string> keys) override;
   result<record_page> scan(shard_id shard, const key_range& range) override;
@@ -35,6 +38,8 @@ protected:
   virtual result<> walk(std::string_view from, const visitor& visit) = 0;
   /// Writes all or nothing, durably. Only after no_space is it certain that nothing was written.
   virtual result<> write(std::span<const shard_commit* const> commits) = 0;
+  /// Other processes may have changed the table.
+  void forget_leases() { leases_.clear(); }
 
 private:
   struct lease_state {
@@ -42,13 +47,17 @@ private:
     bool is_held = false;
     std::string owner = {}; ///< empty if an earlier process holds it
     time_point until = {};
+    std::string note = {};
   };
 
   result<lease_state*> find_lease(const std::string& name);
   result<> save_leases(std::span<const std::string> names);
-  bool is_current(const std::string& name, std::uint64_t epoch) const;
+  result<bool> is_current(const std::string& name, std::uint64_t epoch);
+  bool is_running(const lease_state& state) const;
+  time_point now() const;
 
   std::shared_ptr<const node_clock> clock_;
+  bool is_shared_;
   std::map<std::string, lease_state, std::less<>> leases_; // those that this process has asked for
 };
 

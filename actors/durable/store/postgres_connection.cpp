@@ -85,6 +85,13 @@ expected<postgres_connection, explained> postgres_connection::to(const std::stri
   return postgres_connection{url, printable(name, 200)};
 }
 
+bool postgres_connection::is_server_away() const {
+  const std::array<const char*, 3> keywords{"connect_timeout", "dbname", nullptr};
+  const std::array<const char*, 3> values{"3", url_.c_str(), nullptr};
+  const auto state = ::PQpingParams(keywords.data(), values.data(), 1);
+  return state == PQPING_NO_RESPONSE || state == PQPING_REJECT;
+}
+
 expected<void, sql_error> postgres_connection::connect() {
   if (link_)
     return {};

@@ -51,6 +51,8 @@ public:
   /// The hosts and the database, for messages.
   const std::string& name() const { return name_; }
 
+  bool is_server_away() const;
+
   // Both connect first if there is no connection. After an error, the statement may still take effect.
 
   /// `sql` is prepared once for each connection, so it must be a constant.

@@ -13,7 +13,7 @@
 namespace troupe::durable {
 namespace {
 
-constexpr std::int64_t postgres_format = 1;
+constexpr std::int64_t postgres_format = 2;
 
 // ---- tables
 
@@ -30,6 +30,12 @@ constexpr auto create_tables_sql = R"(
     shard int, key bytea, value bytea NOT NULL, PRIMARY KEY (shard, key)) WITH (fillfactor = 70);
   CREATE TABLE IF NOT EXISTS troupe_format (version bigint NOT NULL);
   INSERT INTO troupe_format SELECT 1 WHERE NOT EXISTS (SELECT FROM troupe_format))";
+
+// A new database gets the tables above, and then takes the same steps as an old one.
+constexpr auto migrate_to_2_sql = R"(
+  SELECT pg_advisory_xact_lock(hashtext('troupe_format'));
+  ALTER TABLE troupe_leases ADD COLUMN IF NOT EXISTS note bytea;
+  UPDATE troupe_format SET version = 2 WHERE version = 1)";
 
 constexpr auto read_format_sql = "SELECT coalesce(max(version), 0) FROM troupe_format";
 
@@ -64,6 +70,13 @@ constexpr auto renew_sql = R"(
 constexpr auto release_sql = R"(
   UPDATE troupe_leases SET owner = NULL WHERE name = ANY(ARRAY(
     SELECT name FROM troupe_leases WHERE name = ANY($1::text[]) AND owner = $2::text ORDER BY name FOR UPDATE)))";
+
+constexpr auto annotate_sql =
+  "UPDATE troupe_leases SET note = $3::bytea WHERE name = $1::text AND owner = $2::text";
+
+constexpr auto notes_sql = R"(
+  SELECT note FROM troupe_leases WHERE name >= $1::text AND name < $2::text
+  AND owner IS NOT NULL AND note IS NOT NULL AND expires > clock_timestamp() ORDER BY name)";
 
 // A server keeps the locks of a client that has frozen just before the end of a statement, and no timeout of
 // PostgreSQL 15 ends that.
@@ -177,6 +190,19 @@ public:
     if (names.empty())
       return {};
     return run(release_sql, std::array{sql_names(names), owner}).map([](const sql_rows&) {});
+  }
+
+  result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override {
+    return run(annotate_sql, std::array{name, owner, note}).map([](const sql_rows&) {});
+  }
+
+  result<std::vector<std::string>> notes(const std::string& prefix) override {
+    return run(notes_sql, std::array{prefix, range_of(prefix, 0).until}).map([](sql_rows rows) {
+      std::vector<std::string> found;
+      for (auto& row : rows)
+        found.push_back(std::move(row.front()));
+      return found;
+    });
   }
 
   result<std::vector<std::optional<std::string>>> load(shard_id shard,
@@ -325,7 +351,10 @@ expected<sql_rows, sql_error> prepare_database(postgres_connection& connection) 
   if (sql_number(server->at(0).at(1)) == 0) // otherwise the role needs no right to make tables
     if (const auto created = connection.run_script(create_tables_sql); !created)
       return unexpected(created.error());
-  const auto format = connection.run(read_format_sql);
+  auto format = connection.run(read_format_sql);
+  if (format && sql_number(format->at(0).at(0)) == 1)
+    format =
+      connection.run_script(migrate_to_2_sql).and_then([&] { return connection.run(read_format_sql); });
   if (format && sql_number(format->at(0).at(0)) != postgres_format)
     return unexpected(
       sql_error{"its tables have a format that this program does not know (use the newer one)"});
@@ -333,6 +362,16 @@ expected<sql_rows, sql_error> prepare_database(postgres_connection& connection) 
 }
 
 } // namespace
+
+bool is_postgres_away(const std::string& url) {
+  const auto connection = postgres_connection::to(url);
+  return connection && connection->is_server_away();
+}
+
+std::string postgres_host(const std::string& url) {
+  const auto connection = postgres_connection::to(url);
+  return connection ? connection->name().substr(0, connection->name().find_first_of(",/")) : "";
+}
 
 expected<std::shared_ptr<actor_store>, explained>
 open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn) {

@@ -15,4 +15,9 @@ namespace troupe::durable {
 expected<std::shared_ptr<actor_store>, explained>
 open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn);
 
+/// Whether the URL is valid, but no server takes connections there now. Blocks for some seconds.
+bool is_postgres_away(const std::string& url);
+/// The first host of the URL. Empty for a socket in the file system.
+std::string postgres_host(const std::string& url);
+
 } // namespace troupe::durable

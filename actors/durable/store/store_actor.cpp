@@ -40,7 +40,11 @@ public:
   }
 
   void serve(lease_order order) {
-    after_delay(false, [this, order = std::move(order)] { answer(order.done, change_leases(order.job)); });
+    after_delay(false, [this, order = std::move(order)] {
+      if (!order.job.release.empty()) // these commits still have their leases
+        commit();
+      answer(order.done, change_leases(order.job));
+    });
   }
 
   void serve(const listing_order& order) {
@@ -72,17 +76,12 @@ private:
 
   actor_store::result<lease_job_result> change_leases(const lease_job& job) {
     const std::scoped_lock lock{service_->records_guard};
-    auto& records = *service_->records;
-    return records.release(service_->owner, job.release)
-      .and_then([&] { return records.renew(job.renew, lease_term); })
-      .and_then([&](const std::vector<bool>& renewed) {
-        return records.claim(service_->owner, job.claim, lease_term)
-          .map(
-            [&](std::vector<claim_result> claimed) { return lease_job_result{renewed, std::move(claimed)}; });
-      });
+    return run_lease_job(job, *service_->records, service_->owner, service_->kinds);
   }
 
   void commit() {
+    if (waiting_.empty())
+      return;
     auto orders = std::exchange(waiting_, {});
     waiting_bytes_ = 0;
     std::vector<shard_commit> commits;
@@ -191,7 +190,8 @@ store_inside::behavior_type durable_store_actor(self_ptr<store_inside, group_com
       return;
     // The shards have stopped before. If this fails, the leases expire.
     const std::scoped_lock lock{service->records_guard};
-    static_cast<void>(service->records->release(service->owner, lease_names(service->shards.size())));
+    static_cast<void>(
+      service->records->release(service->owner, lease_names(service->self.name, service->shards.size())));
   });
   return {[&state](job_order& order) { state.add(std::move(order)); },
           [&state](lease_order& order) { state.serve(std::move(order)); },

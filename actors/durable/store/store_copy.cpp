@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/store/store_copy.hpp"
 
-#include "actors/durable/lease_keeper.hpp"
+#include "actors/durable/cluster/lease_job.hpp"
 #include "actors/durable/limits.hpp"
 
 #include <fmt/format.h>
@@ -13,7 +13,7 @@ using copy_step = expected<void, explained>;
 
 /// The catalog comes first.
 std::vector<shard_id> all_stored_shards() {
-  std::vector<shard_id> shards{catalog_shard};
+  std::vector<shard_id> shards{catalog_shard, cluster_shard};
   for (shard_id shard = 0; shard < static_cast<shard_id>(shard_count); ++shard)
     shards.push_back(shard);
   return shards;
@@ -26,7 +26,6 @@ public:
     : store_(store), role_(std::move(role)), owner_(std::move(owner)) {
     for (const auto shard : all_stored_shards())
       names_.push_back(lease_of(shard));
-    names_.emplace_back(controller_lease);
   }
   claimed_store(const claimed_store&) = delete;
   claimed_store& operator=(const claimed_store&) = delete;
@@ -148,7 +147,7 @@ expected<std::uint64_t, explained> copy_store(actor_store& source, actor_store& 
     step = step.and_then([&] {
       return from.each_page(shard, [&](record_changes records) {
         for (const auto& [key, value] : records) {
-          actors += shard != catalog_shard && key.front() == actor_prefix ? 1U : 0U;
+          actors += shard < shard_count && key.front() == actor_prefix ? 1U : 0U;
           progress(key.size() + value->size());
         }
         return to.commit(shard, std::move(records)).and_then(renew_both);

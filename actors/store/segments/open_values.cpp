@@ -44,7 +44,7 @@ expected<value_store::opened, explained> open_values(const fs::path& folder, std
     if (!opened)
       return unexpected(opened.error());
     index = *std::move(opened);
-    log = std::make_shared<folder_storage>(folder / "log");
+    log = std::make_shared<folder_storage>(folder / "log", folder.parent_path());
     how.free_space = free_space_of(folder);
     how.punch_hole = holes_in(folder / "log");
   }

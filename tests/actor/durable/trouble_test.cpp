@@ -165,6 +165,10 @@ TEST_CASE("durable: callers learn when the store does not answer, and when the s
   CHECK_FALSE(*quick);
   now.on.pass(30ms);
   CHECK(code_of(**quick) == call_errc::timed_out);
+  CHECK(quick->value().error().may_have_happened());
+  const auto untouched = now.begin("a", NoteT{"", 1'000}, "", 100ms);
+  now.on.pass(200ms);
+  CHECK_FALSE(untouched->value().error().may_have_happened());
   SECTION("it comes back") {
     now.store->write_error.reset();
     now.on.pass(1s);

@@ -268,7 +268,7 @@ TEST_CASE("durable: a kind in memory needs no commit, but a lease", "[actor][dur
     now.on.pass(7min);
   }
   SECTION("and when another process has had its shard") {
-    const auto names = lease_names(2);
+    const auto names = lease_names("node", 2);
     CHECK(now.store->release(now.service().owner, names));
     CHECK(now.store->claim("other", names, 10s));
     now.on.pass(2s);
@@ -287,6 +287,10 @@ TEST_CASE("durable: an older state is migrated once, and a newer one is not misr
   CHECK(now.ask("new", NoteT{"", 1})->number == 1);
   now.restart(kinds<later_counter>);
   CHECK((now.number("a") == 2 && now.number("new") == 1));
+  now.restart();
+  CHECK_FALSE(now.ask("a", PeekT{}).error().may_have_happened()); // it gets no shard
+  CHECK(now.on.log().has("use the newer program"));
+  now.store->table.erase("\xff\xfe" + std::string{"counter"}); // the version in the catalog
   now.restart();
   CHECK(fails_with(now.ask("a", PeekT{}), "version 2"));
 }

@@ -61,6 +61,8 @@ TEST_CASE("cluster: a node waits until the last worker releases its data", "[sys
   }));
   first.reset();
   REQUIRE(soon([&] { return runs(second); }));
+  std::filesystem::remove(data.path() + "/a/lock"); // then it stops, and takes a new one
+  REQUIRE(soon([&] { return std::filesystem::exists(data.path() + "/a/lock") && runs(second); }));
 }
 
 } // namespace node_host_test

@@ -2,6 +2,7 @@
 #include "tools/lab/nemesis/nemesis.hpp"
 
 #include "tools/lab/scenario/scenario_names.hpp"
+#include "tools/lab/services/durable/actor_database.hpp"
 #include "tools/lab/venue/sim_venue.hpp"
 
 #include <algorithm>
@@ -64,6 +65,10 @@ void nemesis::plan_next(const fault_spec& spec, std::uint32_t done, duration fro
 void nemesis::strike(const fault_spec& spec) {
   if (spec.kind == fault_kind::churn)
     return begin_churn(spec);
+  if (spec.kind == fault_kind::upgrade) {
+    faults_.push_back({std::string{name_of(spec.kind)}, "all", now(), now()});
+    return upgrade(spec, faults_.size() - 1, 0);
+  }
   auto done = inflict(spec);
   if (!done)
     return;
@@ -97,6 +102,10 @@ void nemesis::mend_all() {
 std::optional<nemesis::deed> nemesis::inflict(const fault_spec& spec) {
   if (is_network(spec.kind))
     return on_network(spec);
+  if (spec.kind == fault_kind::store_outage) {
+    ++options_.nodes->database()->outages;
+    return deed{"all", [database = options_.nodes->database()] { --database->outages; }};
+  }
   const auto who = victim(spec);
   if (!who)
     return std::nullopt;

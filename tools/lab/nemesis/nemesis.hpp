@@ -70,6 +70,9 @@ private:
   std::optional<deed> crash(const fault_spec& spec, node_index victim);
   void begin_churn(const fault_spec& spec);
   void live_and_leave(const fault_spec& spec, node_index who);
+  void upgrade(const fault_spec& spec, std::size_t record, node_index who);
+  void restart_upgraded(const fault_spec& spec, std::size_t record, node_index who, duration deadline,
+                        bool is_stopping);
   deed slow(const fault_spec& spec, node_index victim);
   void keep_slow(double share, node_index victim, std::shared_ptr<bool> going);
 

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Faults of a single node: its process, clock, disk and actors.
+#include "actors/durable/cluster/seat_interface.hpp"
 #include "actors/runtime/shell/error.hpp"
+#include "node/tree/node_tree.hpp"
 #include "tools/lab/nemesis/nemesis.hpp"
 #include "tools/lab/scenario/scenario_names.hpp"
+#include "tools/lab/services/durable/actor_database.hpp"
 #include "tools/lab/venue/sim_venue.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -26,6 +29,13 @@ void crash_actor(const caf::actor_addr& which) {
   if (const auto actor = caf::actor_cast<caf::actor>(which))
     caf::anon_send<caf::message_priority::high>(
       actor, caf::exit_msg{which, crash_error(std::string{injected_text}, {})});
+}
+
+/// Nothing if it runs no durable actors.
+std::optional<durable::cluster_member> member_in(const node_life& life) {
+  if (life.tree() == nullptr || tree_host{*life.tree()}.handles_of(durable::service_name) == nullptr)
+    return std::nullopt;
+  return durable::cluster_member{tree_host{*life.tree()}};
 }
 
 } // namespace
@@ -115,6 +125,43 @@ void nemesis::live_and_leave(const fault_spec& spec, node_index who) {
       }
     });
   });
+}
+
+/// Lets this node hand its shards over, once it has no other fault. The nodes after it follow.
+void nemesis::upgrade(const fault_spec& spec, std::size_t record, node_index who) {
+  if (over_ || who >= options_.nodes->size())
+    return;
+  if (afflicted_.contains(who))
+    return options_.plan->at(now() + slow_turn, [=, this, &spec] { upgrade(spec, record, who); });
+  if (!options_.nodes->up(who) || (!spec.nodes.empty() && std::ranges::count(spec.nodes, who) == 0))
+    return upgrade(spec, record, who + 1);
+  afflicted_.insert(who);
+  if (const auto member = member_in(*options_.nodes->life(who)))
+    member->leave();
+  restart_upgraded(spec, record, who, now() + std::chrono::seconds{5}, false);
+}
+
+/// It also goes on after the load, as a worker that leaves never comes back by itself.
+void nemesis::restart_upgraded(const fault_spec& spec, std::size_t record, node_index who, duration deadline,
+                               bool is_stopping) {
+  auto& nodes = *options_.nodes;
+  auto* const life = nodes.life(who);
+  if (life == nullptr || (is_stopping && (life->ended() || now() >= deadline))) {
+    nodes.crash(who);
+    ++nodes.database()->upgrades[who];
+    afflicted_.erase(who);
+    nodes.start(who);
+    faults_[record].until = now();
+    return options_.plan->at(now() + spec.lasts, [=, this, &spec] { upgrade(spec, record, who + 1); });
+  }
+  if (const auto member = member_in(*life);
+      !is_stopping && (!member || member->has_left() || now() >= deadline)) {
+    life->stop();
+    is_stopping = true;
+    deadline = now() + std::chrono::seconds{2};
+  }
+  options_.plan->at(now() + slow_turn,
+                    [=, this, &spec] { restart_upgraded(spec, record, who, deadline, is_stopping); });
 }
 
 /// Lets the node run for only a part of the time, in short intervals.

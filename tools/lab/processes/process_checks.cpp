@@ -4,6 +4,7 @@
 #include "tools/lab/result/number_text.hpp"
 #include "tools/lab/scenario/scenario_names.hpp"
 #include "tools/lab/services/agreement/workload/operations.hpp"
+#include "tools/lab/services/durable/durable.hpp"
 
 #include <fmt/format.h>
 
@@ -35,12 +36,23 @@ bool may_remove(const operation_record& removal, const operation_record& add) {
 
 } // namespace
 
+bool has_only_calls(const scenario& what) {
+  return !what.workloads.empty() && std::ranges::all_of(what.workloads, [](const auto& each) {
+    return each.kind() == calls_spec::kind;
+  });
+}
+
 std::string refused_by_workers(const scenario& what) {
+  constexpr std::size_t store_workers_max = 16;
   if (what.algorithm != algorithm::troupe)
     return fmt::format("workers do not run the algorithm {}", name_of(what.algorithm));
   if (!what.roles.empty())
     return fmt::format("{} is faulty, and workers run correct nodes only",
                        node_name(what.roles.front().node));
+  if (has_only_calls(what))
+    return what.nodes <= store_workers_max
+             ? ""
+             : fmt::format("one machine runs at most {} workers", store_workers_max);
   if (what.voters_at_start() != what.nodes)
     return "on workers, all nodes vote: leave out voters";
   if (what.nodes > process_nodes_max)
@@ -48,7 +60,8 @@ std::string refused_by_workers(const scenario& what) {
                        process_nodes_max);
   for (const auto& each : what.workloads)
     if (!each.as<operations_spec>())
-      return fmt::format("workers only get workloads of kind operations, not {}", each.kind());
+      return fmt::format("workers get workloads of kind operations, or only such of kind calls, not {}",
+                         each.kind());
   return {};
 }
 

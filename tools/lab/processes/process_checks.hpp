@@ -12,6 +12,8 @@
 
 namespace troupe::lab {
 
+/// Then each node of the scenario is a worker with a store.
+bool has_only_calls(const scenario& what);
 /// Why worker processes cannot play this scenario, or an empty text.
 std::string refused_by_workers(const scenario& what);
 

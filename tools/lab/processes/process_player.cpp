@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/processes/process_player.hpp"
 
+#include "tools/lab/processes/call_player.hpp"
 #include "tools/lab/processes/inbox.hpp"
 #include "tools/lab/processes/process_checks.hpp"
 #include "tools/lab/processes/process_faults.hpp"
@@ -355,6 +356,8 @@ private:
 } // namespace
 
 run_record play_on_processes(const scenario& what, const experiment_options& how) {
+  if (has_only_calls(what))
+    return play_calls_on_processes(what, how);
   const std::size_t workers = std::clamp<std::size_t>((what.nodes + 1) / 2, 2, 4);
   const auto on = worker_processes::start({what.nodes, workers, how.print_log});
   if (on)

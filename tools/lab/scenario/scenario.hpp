@@ -52,6 +52,9 @@ enum class fault_kind : std::uint8_t {
   skew,  ///< its clock runs faster or slower by a fraction (`amount`, may be negative)
   jump,  ///< its wall clock jumps by `offset`
   churn, ///< nodes go down and come back; the times up and down are exponential with means `lasts` and `away`
+  // durable actors
+  upgrade,      ///< all workers stop in turn, and start with higher versions of their kinds
+  store_outage, ///< the store answers nobody
   // disk; level: byte or record
   torn_write,
   bit_flip,

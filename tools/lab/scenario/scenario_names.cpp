@@ -42,6 +42,8 @@ const fault_rule& rule_of(fault_kind which) {
     {.lasts = true, .amount_min = -0.9, .amount_max = 9},    // skew
     {.offset = true},                                        // jump
     {.repeats = false, .lasts = true, .away = true},         // churn
+    {.repeats = false, .lasts = true},                       // upgrade
+    {.lasts = true},                                         // store-outage
     {.level = true},                                         // torn-write
     {.level = true},                                         // bit-flip
     {.amount_min = 0.01, .amount_max = 1},                   // damage-chunks

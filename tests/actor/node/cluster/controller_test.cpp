@@ -39,30 +39,37 @@ worker_handle::behavior_type silent_worker(self_ptr<worker_handle, silent_state>
 
 struct scene {
   test::stage on;
-  std::vector<std::pair<std::string, bool>> remembered;
+  std::vector<std::set<std::string>> drained;
+  bool is_disk_full = false;
   std::vector<std::string> logged;
   std::shared_ptr<refusals> refused =
     std::make_shared<refusals>([this](const std::string& line) { logged.push_back(line); });
-  controller_inside controller =
+  controller_handle controller =
     spawn_controller(on.system(), on.context("controller"),
                      {"c1",
                       {{"a"}},
-                      [this](const std::string& worker, bool drained) -> expected<void, explained> {
-                        remembered.emplace_back(worker, drained);
-                        return {};
+                      [this](const roster& content, const controller_setup::saved& done) {
+                        if (is_disk_full)
+                          return done(unexpected(explained{"the disk is full"}));
+                        drained.push_back(content.drained);
+                        done({});
                       },
                       refused});
+  caller_handle asking = spawn_caller(on.system(), on.context("asking"));
 
-  ~scene() { on.stop(controller); }
+  ~scene() { on.stop(controller, asking); }
   worker_handle join() {
     auto made = spawn(on.system(), on.context("worker"), silent_worker, controller_handle{controller});
     on.run();
     return made;
   }
   /// Whether the controller carries it out.
-  bool tell(worker_order::kind what, const std::string& worker = {}) {
+  bool tell(const std::string& order, const std::string& worker = {}) {
     std::optional<bool> done;
-    post(controller, worker_order{what, worker, [&](const auto& how) { done = how.has_value(); }});
+    request_from<flat<wire::ClusterAnswer>>(
+      asking, controller, seconds{1}, order_call(order, worker),
+      [&](const flat<wire::ClusterAnswer>& answer) { done = text_of(answer->error()).empty(); },
+      [](const std::string&) {});
     on.run();
     return done.value();
   }
@@ -70,20 +77,30 @@ struct scene {
 
 TEST_CASE("cluster: an order for no worker is refused, and does not reach all of them", "[actor][cluster]") {
   scene now;
-  REQUIRE_FALSE(now.tell(worker_order::kind::kill));
-  REQUIRE_FALSE(now.tell(worker_order::kind::drain));
-  REQUIRE(now.tell(worker_order::kind::end));
+  REQUIRE_FALSE(now.tell("kill"));
+  REQUIRE_FALSE(now.tell("drain"));
+  REQUIRE(now.tell("end"));
 }
 
 TEST_CASE("cluster: a drained worker can be resumed while it is away", "[actor][cluster]") {
   scene now;
   const auto worker = now.join();
-  REQUIRE_FALSE(now.tell(worker_order::kind::resume, "worker-1")); // it is not drained
-  REQUIRE(now.tell(worker_order::kind::drain, "worker-1"));
+  REQUIRE_FALSE(now.tell("resume", "worker-1")); // it is not drained
+  REQUIRE(now.tell("drain", "worker-1"));
   now.on.stop(worker);
-  REQUIRE(now.tell(worker_order::kind::resume, "worker-1"));
-  REQUIRE(now.remembered ==
-          std::vector<std::pair<std::string, bool>>{{"worker-1", true}, {"worker-1", false}});
+  REQUIRE(now.tell("resume", "worker-1"));
+  REQUIRE(now.drained == std::vector<std::set<std::string>>{{}, {"worker-1"}, {}});
+}
+
+TEST_CASE("cluster: an order that cannot be saved says so, and is saved later", "[actor][cluster]") {
+  scene now;
+  const auto worker = now.join();
+  now.is_disk_full = true;
+  REQUIRE_FALSE(now.tell("drain", "worker-1"));
+  now.is_disk_full = false;
+  now.on.pass(seconds{2});
+  REQUIRE(now.drained.back() == std::set<std::string>{"worker-1"});
+  now.on.stop(worker);
 }
 
 TEST_CASE("cluster: large calls that wait cannot fill the memory", "[actor][cluster]") {
@@ -114,12 +131,14 @@ TEST_CASE("cluster: a wrong version, cluster or name is refused, counted and log
   scene now;
   const auto worker = now.join();
   const auto caller = spawn_caller(now.on.system(), now.on.context("caller"));
-  const auto refusal = [&](const char* id, const std::string& version, const char* name) {
+  const auto refusal = [&](const char* id, const std::string& version, const char* name,
+                           std::uint32_t protocol = 1) {
     flatbuffers::FlatBufferBuilder b;
     std::string why;
     request_from<flat<wire::ClusterWelcome>>(
       caller, now.controller, seconds{1},
-      finished(b, wire::CreateClusterJoinDirect(b, id, version.c_str(), name, 2)),
+      finished(b, wire::CreateClusterJoinDirect(b, id, version.c_str(), name, 2, nullptr, nullptr, protocol,
+                                                protocol)),
       [&](const flat<wire::ClusterWelcome>& told) { why = text_of(told->refused()); },
       [](const std::string&) {});
     now.on.run();
@@ -127,10 +146,12 @@ TEST_CASE("cluster: a wrong version, cluster or name is refused, counted and log
   };
   const std::string ours{source_revision()};
   for (int i = 0; i < 2; ++i) {
-    CHECK(refusal("c1", "old", "worker-2").starts_with("it has version old"));
+    CHECK(
+      refusal("c1", "future", "worker-2", durable::newest_protocol + 1).starts_with("it has version future"));
     CHECK(refusal("c2", ours, "worker-2").starts_with("it belongs to another cluster"));
     CHECK(refusal("c1", ours, "worker-1").starts_with("worker-1 is connected already"));
   }
+  CHECK(refusal("c1", "another build", "worker-3").empty());
   CHECK(now.refused->count() == 6);
   CHECK(now.logged.size() == 3);
   for (std::size_t i = 0; i < refusals::lines_max; ++i)

@@ -28,6 +28,7 @@ struct scene {
     if (settled)
       settle();
   }
+  explicit scene(placement::options how) : machine(std::move(how)) { settle(); }
   void settle() {
     machine.expire(timer_id{1}, now);
     take();
@@ -41,7 +42,8 @@ struct scene {
     std::vector<node_status> all;
     for (const auto& name : running)
       all.push_back({name, node_state::running});
-    const auto refused = machine.handle(placement::joined{worker, "host", all}, now);
+    const auto refused = machine.handle(
+      placement::joined{worker, "host", all, "machine of " + worker, "probe of " + worker}, now);
     take();
     return refused;
   }
@@ -56,6 +58,18 @@ struct scene {
   }
   void resume(const std::string& worker) {
     machine.handle(placement::resume{worker}, now);
+    take();
+  }
+  /// The worker has done what it was told, and the roster is saved. `like` has all but the name and the id.
+  void report(const std::string& worker, node_status like, const std::map<std::string, bool>& probes = {}) {
+    std::vector<node_status> all;
+    for (const auto& name : ordered[worker]) {
+      like.name = name;
+      like.peer = like.state == node_state::running ? "id of " + name : "";
+      all.push_back(like);
+    }
+    machine.handle(placement::reported{worker, all, probes}, now);
+    machine.handle(placement::saved{machine.wanted_roster()}, now);
     take();
   }
   /// The worker has done what it was told.
@@ -171,6 +185,107 @@ TEST_CASE("cluster: a worker that joins with unknown nodes must stop them", "[un
   scene on{{"a"}};
   on.join("w1", {"x"});
   REQUIRE(on.ordered["w1"] == names{"a"});
+}
+
+const node_status runs{"", node_state::running};
+
+TEST_CASE("cluster: a worker on which a node does not start gets no more", "[unit][cluster]") {
+  scene on{{"a"}};
+  on.join("w1");
+  on.join("w2");
+  on.report("w1", {.name = "", .why = "no room", .failures = placement::failures_max - 1});
+  REQUIRE(on.ordered["w1"] == names{"a"});
+  on.report("w1", {.name = "", .why = "no room", .failures = placement::failures_max});
+  REQUIRE(on.ordered["w2"] == names{"a"});
+  SECTION("it runs on the next one") {
+    on.report("w2", runs);
+    REQUIRE(on.machine.handle(placement::add{"b"}, on.now).empty());
+    on.machine.handle(placement::balance{}, on.now);
+    on.take();
+    REQUIRE(on.ordered["w2"] == names{"a", "b"});
+    REQUIRE_FALSE(on.machine.snapshot().workers.front().warning.empty());
+  }
+  SECTION("but a node that starts nowhere stays, and blames nobody") {
+    on.report("w2", {.name = "", .why = "damaged", .failures = placement::failures_max});
+    REQUIRE(on.ordered["w2"] == names{"a"});
+    REQUIRE(on.machine.snapshot().workers.front().warning.empty());
+  }
+}
+
+TEST_CASE("cluster: the voters of a group move apart, one at a time", "[unit][cluster]") {
+  scene on{{"a", "b", "c"}};
+  for (const auto* worker : {"w1", "w2", "w3"})
+    on.join(worker);
+  const node_status votes{.name = "", .state = node_state::running, .group = "g"};
+  on.report("w1", votes);
+  REQUIRE(on.ordered["w1"].size() == 2);
+  on.report("w1", votes);
+  REQUIRE(on.ordered["w1"].size() == 2); // the first one does not run yet
+  on.report("w2", votes);
+  on.report("w3", votes);
+  for (const auto* worker : {"w1", "w2", "w3"})
+    REQUIRE(on.ordered[worker].size() == 1);
+}
+
+TEST_CASE("cluster: with a store, a node only goes to workers that have found the probe of its own",
+          "[unit][cluster]") {
+  scene on{placement::options{.nodes = {"a"}, .is_shared = false}};
+  for (const auto* worker : {"w1", "w2", "w3"})
+    on.join(worker);
+  on.report("w2", runs, {{"probe of w1", false}});
+  on.report("w3", runs, {{"probe of w1", true}});
+  on.report("w1", runs);
+  scene next{
+    placement::options{.nodes = {}, .records = on.machine.wanted_roster().nodes, .is_shared = false}};
+  next.join("w2");
+  REQUIRE(next.ordered["w2"].empty());
+  REQUIRE(next.machine.snapshot().nodes.front().now.why == "it waits for w1 or w3, where its data is");
+  next.join("w3");
+  REQUIRE(next.ordered["w3"] == names{"a"});
+}
+
+TEST_CASE("cluster: a new node takes no calls before its id is saved", "[unit][cluster]") {
+  scene on{{"a"}};
+  on.join("w1");
+  on.machine.handle(placement::reported{"w1", {{"a", node_state::running, "id"}}}, on.now);
+  REQUIRE(on.machine.worker_of("a").empty());
+  on.machine.handle(placement::saved{roster_from(to_text(on.machine.wanted_roster())).value()}, on.now);
+  REQUIRE(on.machine.worker_of("a") == "w1");
+}
+
+TEST_CASE("cluster: addresses on loopback are not given to other machines, and show in the status",
+          "[unit][cluster]") {
+  scene on{{"a"}};
+  on.join("w1");
+  on.report("w1", {.name = "", .state = node_state::running, .address = "/ip4/127.0.0.1/tcp/1"});
+  on.machine.handle(placement::joined{"w2", "host", {}, "another machine"}, on.now);
+  while (const auto next = on.machine.poll())
+    if (const auto* order = std::get_if<placement::orders>(&*next); order && order->worker == "w2")
+      REQUIRE(order->peers.empty());
+  REQUIRE_THAT(on.machine.snapshot().workers.front().warning, Catch::Contains("--address"));
+}
+
+TEST_CASE("cluster: a removed node is listed until it has stopped, and a folder does not bring it back",
+          "[unit][cluster]") {
+  scene on{{"a"}};
+  on.join("w1");
+  on.report("w1", runs);
+  REQUIRE(on.machine.handle(placement::remove{"a"}, on.now).empty());
+  REQUIRE(on.machine.has_node("a"));
+  on.take();
+  on.report("w1", runs);
+  on.machine.handle(placement::joined{.worker = "w2", .host = "", .nodes = {}, .listed = {"a", "b"}}, on.now);
+  REQUIRE((!on.machine.has_node("a") && on.machine.has_node("b")));
+  for (const auto* name : {"b", "../a", "worker-1", ""})
+    REQUIRE_FALSE(on.machine.handle(placement::add{name}, on.now).empty());
+}
+
+TEST_CASE("cluster: the number of nodes is limited", "[unit][cluster]") {
+  names all;
+  for (std::size_t i = 0; i < placement::nodes_max; ++i)
+    all.push_back(fmt::format("n{}", i));
+  scene on{all, false};
+  REQUIRE_THAT(on.machine.handle(placement::add{"one-more"}, on.now), Catch::Contains("at most"));
 }
 
 TEST_CASE("cluster: the number of workers is limited", "[unit][cluster]") {

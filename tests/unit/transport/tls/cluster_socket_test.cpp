@@ -100,6 +100,30 @@ TEST_CASE("cluster: certificates of another cluster, name or time are refused", 
   CHECK(refused(all.of("old", "controller")) == "certificate verify failed (certificate has expired)");
 }
 
+TEST_CASE("cluster: renewed certificates are used without a restart, and fit the old ones",
+          "[unit][tls][cluster]") {
+  const certificates all;
+  REQUIRE(renew_cluster_certificate(all.at.path(), "worker-1", -std::chrono::hours{1}));
+  std::filesystem::last_write_time(all.at.path() + "/worker-1.pem",
+                                   {}); // the next one may come within a tick
+  const auto worker = all.of("worker-1", "controller");
+  const temporary_directory elsewhere;
+  std::filesystem::copy(all.at.path(), elsewhere.path());
+  const auto controller =
+    cluster_credentials::load(elsewhere.path(), "controller", [](std::string_view) { return true; }).value();
+  const auto connects = [&] {
+    pair_of_ends ends{worker, controller};
+    ends.run();
+    return ends.listener.socket->is_secure();
+  };
+  REQUIRE_FALSE(connects());
+  const auto ended = worker->valid_until();
+  for (const auto* name : {"authority", "worker-1"})
+    REQUIRE(renew_cluster_certificate(all.at.path(), name));
+  REQUIRE(connects());
+  REQUIRE(worker->valid_until() > ended + std::chrono::days{3'000});
+}
+
 TEST_CASE("cluster: the side that connects checks the name, too", "[unit][tls][cluster]") {
   const certificates all;
   pair_of_ends ends{all.of("worker-1", "controller"), all.of("worker-1", "worker-1")};

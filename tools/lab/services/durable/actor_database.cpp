@@ -26,6 +26,12 @@ public:
   result<> release(const std::string& owner, std::span<const std::string> names) override {
     return unreliably([&](auto& records) { return records.release(owner, names); });
   }
+  result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override {
+    return unreliably([&](auto& records) { return records.annotate(owner, name, note); });
+  }
+  result<std::vector<std::string>> notes(const std::string& prefix) override {
+    return unreliably([&](auto& records) { return records.notes(prefix); });
+  }
   result<std::vector<std::optional<std::string>>> load(durable::shard_id shard,
                                                        std::span<const std::string> keys) override {
     return unreliably([&](auto& records) { return records.load(shard, keys); });
@@ -36,6 +42,8 @@ public:
 
   std::vector<commit_outcome> commit(std::span<const durable::shard_commit> commits) override {
     const std::scoped_lock lock{database_->guard_};
+    if (database_->outages > 0)
+      return std::vector(commits.size(), commit_outcome::unknown);
     let_late_commit_arrive();
     const auto written = try_disk();
     const bool is_full = !written && written.error() == store::store_errc::no_space;
@@ -79,7 +87,7 @@ private:
   std::invoke_result_t<Operation, durable::actor_store&> unreliably(const Operation& operation) {
     const std::scoped_lock lock{database_->guard_};
     let_late_commit_arrive();
-    if (faults_->size("probe") && !faults_->sync("probe"))
+    if (database_->outages > 0 || (faults_->size("probe") && !faults_->sync("probe")))
       return unexpected(store::store_errc::io_failed);
     auto answer = operation(static_cast<durable::actor_store&>(database_->records_));
     if (rng_.chance(lost_per_million_))
@@ -99,16 +107,33 @@ actor_database::connect(std::shared_ptr<disk> faults, std::uint32_t lost_per_mil
 }
 
 std::string actor_database::take_history(std::size_t shards, std::uint64_t due_by_ms) {
-  using namespace durable;
   const std::scoped_lock lock{guard_};
-  durable::history found{{calls.begin(), calls.end()}};
+  auto found = read_history(records_, shards, due_by_ms);
+  if (!found)
+    return found.error().text;
+  found->all_calls = {calls.begin(), calls.end()};
+  history_ = *std::move(found);
+  return {};
+}
+
+expected<durable::history, explained> read_history(durable::actor_store& store, std::size_t shards,
+                                                   std::uint64_t due_by_ms) {
+  using namespace durable;
+  durable::history found{{}};
   for (shard_id shard = 0; shard < static_cast<shard_id>(shards); ++shard) {
     head_record head;
     std::uint64_t dead = 0;
     std::set<std::string> timers;
     std::set<std::string> named_timers;
-    const auto all = records_.scan(shard, {"", "\x7f", std::numeric_limits<std::size_t>::max()}).value();
-    for (const auto& [key, value] : all.records) {
+    decltype(record_page::records) all;
+    for (key_range rest{"", "\x7f", SIZE_MAX}; rest.from != rest.until;) {
+      auto page = store.scan(shard, rest);
+      if (!page)
+        return unexpected(explained{describe(page.error())});
+      std::ranges::move(page->records, std::back_inserter(all));
+      rest.from = page->next;
+    }
+    for (const auto& [key, value] : all) {
       if (key.front() == head_prefix) {
         head = decode<head_record>(value).value();
       } else if (key.front() == actor_prefix) {
@@ -125,8 +150,8 @@ std::string actor_database::take_history(std::size_t shards, std::uint64_t due_b
           ++dead;
           found.dead_letters.push_back(std::move(stored));
         } else if (key.front() != agenda_prefix || is_due) {
-          return fmt::format("{} for {} {} still waits", short_name_of(stored.table), stored.to.kind,
-                             stored.to.key);
+          return unexpected(explained{fmt::format("{} for {} {} still waits", short_name_of(stored.table),
+                                                  stored.to.kind, stored.to.key)});
         } else if (stored.role == letter_role::timer) {
           timers.insert(key);
           found.timers.push_back(std::move(stored));
@@ -134,10 +159,9 @@ std::string actor_database::take_history(std::size_t shards, std::uint64_t due_b
       }
     }
     if (head.messages != 0 || head.tasks != 0 || head.dead_letters != dead || timers != named_timers)
-      return fmt::format("the records of shard {} contradict each other", shard);
+      return unexpected(explained{fmt::format("the records of shard {} contradict each other", shard)});
   }
-  history_ = std::move(found);
-  return {};
+  return found;
 }
 
 } // namespace troupe::lab

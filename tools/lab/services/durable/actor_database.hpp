@@ -6,10 +6,19 @@
 #include "actors/durable/lab_parts.hpp"
 #include "actors/durable/store/memory_store.hpp"
 #include "tools/lab/disk/disk.hpp"
+#include "tools/lab/run/run_record.hpp"
 
+#include <atomic>
 #include <deque>
 
 namespace troupe::lab {
+
+class switchboard;
+
+/// The stored part of a history. The error says what is wrong with the records, or what has to happen first:
+/// a message, a task, or a timer that is due by `due_by_ms` and does not repeat.
+expected<durable::history, explained> read_history(durable::actor_store& store, std::size_t shards,
+                                                   std::uint64_t due_by_ms);
 
 class actor_database : public std::enable_shared_from_this<actor_database> {
 public:
@@ -21,14 +30,17 @@ public:
   std::shared_ptr<durable::actor_store> connect(std::shared_ptr<disk> faults, std::uint32_t lost_per_million,
                                                 random_stream rng);
 
+  std::atomic<unsigned> outages{0}; ///< while there are any, it answers nobody
+
   // The rest is for the laboratory's thread.
 
-  /// Makes the history, unless the store has messages, tasks, or timers that are due by `due_by_ms` and do
-  /// not repeat. Returns what it waits for, or what is wrong with the records.
+  /// Makes the history, or returns the error of read_history().
   std::string take_history(std::size_t shards, std::uint64_t due_by_ms);
   const std::optional<durable::history>& history() const { return history_; }
 
   std::deque<durable::call_record> calls;
+  std::map<node_index, std::uint32_t> upgrades; ///< how much higher the versions of a node's kinds are
+  std::shared_ptr<switchboard> links;           ///< between the nodes; null until one needs it
 
 private:
   class connection;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The workload "calls". An operation is a call with all its repeats. One node at a time holds the shards, so
-// a call that gets no answer goes on to another node.
+// The workload "calls". An operation is a call with all its repeats. Each node is a worker, and a call that
+// gets no answer goes on to another one.
 #include "actors/durable/actors.hpp"
 #include "actors/durable/catalog.hpp"
-#include "actors/durable/durable_interface.hpp"
+#include "actors/durable/cluster/seat_interface.hpp"
 #include "actors/durable/json/table_json.hpp"
 #include "actors/durable/limits.hpp"
 #include "messages/codec/utf8.hpp"
@@ -13,6 +13,7 @@
 #include "tools/lab/scenario/scenario_form.hpp"
 #include "tools/lab/services/durable/actor_database.hpp"
 #include "tools/lab/services/durable/durable.hpp"
+#include "tools/lab/services/durable/switchboard.hpp"
 #include "tools/lab/shrink/smaller.hpp"
 #include "tools/lab/workload/workload.hpp"
 
@@ -29,11 +30,7 @@ constexpr duration next_try_after = 300ms; // so that tries overlap
 constexpr duration calls_pursued_every = 50ms;
 
 const std::vector<durable::kind>& simulated_kinds() {
-  static const auto all = [] {
-    auto kinds = this_program().kinds;
-    kinds.push_back(ledger_kind());
-    return kinds;
-  }();
+  static const auto all = lab_kinds(0);
   return all;
 }
 
@@ -94,22 +91,10 @@ private:
   void plan_step(duration from) {
     const auto when = from + drawn_exponential(options_.rng, spec_.every);
     options_.plan->at(when, [this, when] {
-      std::vector<durable::call_record> calls;
-      durable::user user{options_.rng, spec_.keys, calls};
-      named(call_patterns(), spec_.pattern)->step(user);
-      for (auto& call : calls) {
+      for (auto& call : draw_calls(spec_, options_.rng)) {
         call.begun = now();
         const auto index = database_->calls.size();
-        const auto& message = call.message;
-        operations_[index] = {0,
-                              fmt::format("{} {} {} {}", message.to.kind, printable(message.to.key),
-                                          durable::short_name_of(message.table),
-                                          shortened_json(message.table, message.body)),
-                              now(),
-                              std::nullopt,
-                              operation_record::result::unknown,
-                              "",
-                              calls_spec::kind};
+        operations_[index] = operation_of(call);
         database_->calls.push_back(std::move(call));
         try_call(index);
       }
@@ -132,15 +117,12 @@ private:
     const auto& call = database_->calls[index];
     open_[index] = now() + (call.is_repeated ? next_try_after : 2 * call_timeout);
     auto& nodes = *options_.nodes;
-    const bool stays = answering_ && nodes.up(*answering_) && options_.rng.below(4) > 0;
-    const auto node = stays ? answering_ : somebody({});
+    const auto node = somebody({});
     if (!node || nodes.life(*node)->tree() == nullptr)
       return;
     operations_[index].on = *node;
-    const auto* const handler = simulated_handler(call.message);
-    const bool has_key = call.is_repeated && handler != nullptr && !handler->is_const;
     durable::actors{tree_host{*nodes.life(*node)->tree()}}.call(
-      {call.message, has_key ? std::to_string(index) : ""}, call_timeout,
+      request_of(call, index), call_timeout,
       [this, at = &nodes.at(), alive = std::weak_ptr{alive_}, index,
        node = *node](const durable::call_outcome& outcome) {
         at->hand_over([this, alive, index, node, outcome] {
@@ -152,25 +134,11 @@ private:
 
   void take_outcome(std::size_t index, node_index node, const durable::call_outcome& outcome) {
     auto& call = database_->calls[index];
-    const bool is_final = outcome || outcome.error().code < durable::call_errc::overloaded;
-    if (is_final)
-      answering_ = node;
-    else if (answering_ == node)
-      answering_.reset();
-    if (!open_.contains(index) || (!is_final && call.is_repeated))
+    if (!open_.contains(index) || (call.is_repeated && !is_final(outcome)))
       return;
     open_.erase(index);
-    call.outcome = outcome;
-    if (!outcome && outcome.error().may_have_happened())
-      return;
-    auto& operation = operations_[index];
-    operation.on = node;
-    operation.answered = call.ended = now();
-    operation.outcome = outcome ? operation_record::result::ok : operation_record::result::failed;
-    if (outcome)
-      operation.what += " gives " + shortened_json(simulated_handler(call.message)->answer_table, *outcome);
-    else
-      operation.error = outcome.error().text;
+    operations_[index].on = node;
+    end_call(call, operations_[index], outcome, now());
   }
 
   const calls_spec& spec_;
@@ -180,7 +148,6 @@ private:
   std::uint32_t steps_ = 0;
   std::map<std::size_t, operation_record> operations_; // by the index of the call
   std::map<std::size_t, duration> open_;               // when a call is repeated or given up
-  std::optional<node_index> answering_;
   std::optional<std::uint64_t> timers_due_by_ms_;
 };
 
@@ -210,6 +177,55 @@ void describe_calls(form& on, workload_spec& value, const scenario& in, node_ind
 }
 
 } // namespace
+
+std::vector<durable::kind> lab_kinds(std::uint32_t upgrades) {
+  auto kinds = this_program().kinds;
+  kinds.push_back(ledger_kind());
+  for (auto& each : kinds) {
+    each.version += upgrades;
+    for (auto& runner : each.tasks)
+      runner.run = runner.stand_in;
+  }
+  return kinds;
+}
+
+std::vector<durable::call_record> draw_calls(const calls_spec& spec, random_stream& rng) {
+  std::vector<durable::call_record> calls;
+  durable::user user{rng, spec.keys, calls};
+  named(call_patterns(), spec.pattern)->step(user);
+  return calls;
+}
+
+operation_record operation_of(const durable::call_record& call) {
+  const auto& message = call.message;
+  return {0,
+          fmt::format("{} {} {} {}", message.to.kind, printable(message.to.key),
+                      durable::short_name_of(message.table), shortened_json(message.table, message.body)),
+          call.begun,
+          std::nullopt,
+          operation_record::result::unknown,
+          "",
+          calls_spec::kind};
+}
+
+durable::call_request request_of(const durable::call_record& call, std::size_t index) {
+  const auto* const handler = simulated_handler(call.message);
+  const bool has_key = call.is_repeated && handler != nullptr && !handler->is_const;
+  return {call.message, has_key ? std::to_string(index) : ""};
+}
+
+void end_call(durable::call_record& call, operation_record& operation, const durable::call_outcome& outcome,
+              duration now) {
+  call.outcome = outcome;
+  if (!outcome && outcome.error().may_have_happened())
+    return;
+  operation.answered = call.ended = now;
+  operation.outcome = outcome ? operation_record::result::ok : operation_record::result::failed;
+  if (outcome)
+    operation.what += " gives " + shortened_json(simulated_handler(call.message)->answer_table, *outcome);
+  else
+    operation.error = outcome.error().text;
+}
 
 workload_kind calls_kind() {
   workload_kind calls{};
@@ -242,8 +258,14 @@ workload_kind calls_kind() {
     const std::size_t loaded_max =
       rng.below(2) == 0 ? 1 : 400; // few keys would otherwise never leave the memory
     const auto store = of.database->connect(of.storage->files("durable"), keys.lost_answers, rng);
+    auto& links = of.database->links;
+    if (!links)
+      links = std::make_shared<switchboard>(of.at->world(), keys.lost_answers, rng.split("links"));
+    const auto name = node_name(of.self);
     of.services.push_back(
-      durable::durable_service(simulated_kinds(), {{store, keys.shards, keys.store_delay, loaded_max}}));
+      durable::seated_service(lab_kinds(of.database->upgrades[of.self]),
+                              {{name, 0, name}, links->plug_in(name, of.nodes->id(of.self)), store},
+                              {{store, keys.shards, keys.store_delay, loaded_max}}));
   };
   return calls;
 }

@@ -30,11 +30,7 @@ private:
       return end.unsettled;
     if (!database.history())
       return "no call was checked: this needs a workload of kind \"calls\", and a quorum of voters";
-    try {
-      return rule_.violation(*database.history());
-    } catch (const std::exception& failure) {
-      return std::string{"the check has thrown: "} + failure.what();
-    }
+    return violation_of(rule_, *database.history());
   }
 
   const durable::check& rule_;
@@ -60,27 +56,44 @@ std::string first_dead_letter(const durable::history& history) {
 
 } // namespace
 
-void add_durable(service_tables& to) {
-  to.workloads.push_back(calls_kind());
-  to.actors.insert(to.actors.end(), {"shard", "leases", "durable-store"});
-  const auto add = [&](const durable::check& rule, std::string_view says, bool in_groups) {
-    if (named(to.checks, rule.name) != nullptr)
-      throw std::invalid_argument{"two checks are called " + rule.name + " (rename yours)"};
-    to.checks.push_back({rule.name, says,
-                         [&rule, in_groups] { return std::make_unique<history_check>(rule, !in_groups); },
-                         in_groups});
-  };
+std::string violation_of(const durable::check& rule, const durable::history& history) {
+  try {
+    return rule.violation(history);
+  } catch (const std::exception& failure) {
+    return std::string{"the check has thrown: "} + failure.what();
+  }
+}
+
+const std::vector<history_rule>& history_rules() {
   static const durable::check served{"calls-answered", failed_call};
   static const durable::check alive{"no-dead-letters", first_dead_letter};
   static const durable::check once{"exactly-once", not_exactly_once};
   static const durable::check ordered{"linearizable", not_linearizable};
-  const auto& own = this_program();
-  add(served, "no call of a durable actor fails, other than by a refusal or for a fault", !own.kinds.empty());
-  add(alive, "no message, timer or task of a durable actor becomes a dead letter", !own.kinds.empty());
-  add(once, "each answered call, message, timer and task of the pattern `ledger` takes effect once", false);
-  add(ordered, "the answers of the pattern `ledger` fit one order of each actor's turns", false);
-  for (const auto& rule : own.checks)
-    add(rule, "a check of this program", true);
+  static const auto all = [] {
+    const auto& own = this_program();
+    std::vector<history_rule> rules{
+      {&served, "no call of a durable actor fails, other than by a refusal or for a fault",
+       !own.kinds.empty()},
+      {&alive, "no message, timer or task of a durable actor becomes a dead letter", !own.kinds.empty()},
+      {&once, "each answered call, message, timer and task of the pattern `ledger` takes effect once", false},
+      {&ordered, "the answers of the pattern `ledger` fit one order of each actor's turns", false}};
+    for (const auto& rule : own.checks)
+      rules.push_back({&rule, "a check of this program", true});
+    return rules;
+  }();
+  return all;
+}
+
+void add_durable(service_tables& to) {
+  to.workloads.push_back(calls_kind());
+  to.actors.insert(to.actors.end(), {"shard", "leases", "durable-store", "router"});
+  for (const auto& rule : history_rules()) {
+    if (named(to.checks, rule.check->name) != nullptr)
+      throw std::invalid_argument{"two checks are called " + rule.check->name + " (rename yours)"};
+    to.checks.push_back({rule.check->name, rule.says,
+                         [rule] { return std::make_unique<history_check>(*rule.check, !rule.in_groups); },
+                         rule.in_groups});
+  }
 }
 
 } // namespace troupe::lab

@@ -28,6 +28,30 @@ struct calls_spec {
   friend bool operator==(const calls_spec&, const calls_spec&) = default;
 };
 workload_kind calls_kind();
+/// Those of the program and the ledger, with stand-ins in place of their tasks, and with versions that are
+/// higher by `upgrades`.
+std::vector<durable::kind> lab_kinds(std::uint32_t upgrades);
+
+// What the simulator and worker processes do with the calls of a workload.
+std::vector<durable::call_record> draw_calls(const calls_spec& spec, random_stream& rng);
+operation_record operation_of(const durable::call_record& call);
+/// `index` is unique to the call.
+durable::call_request request_of(const durable::call_record& call, std::size_t index);
+/// Whether a repeat would end in the same way.
+inline bool is_final(const durable::call_outcome& outcome) {
+  return outcome || outcome.error().code < durable::call_errc::overloaded;
+}
+void end_call(durable::call_record& call, operation_record& operation, const durable::call_outcome& outcome,
+              duration now);
+
+struct history_rule {
+  const durable::check* check;
+  std::string_view says;
+  bool in_groups; ///< as in check_kind
+};
+const std::vector<history_rule>& history_rules();
+/// Also catches what the check throws.
+std::string violation_of(const durable::check& rule, const durable::history& history);
 
 /// Calls any kind with any of its messages, which it fills from their schemas. There must be a kind that can
 /// be called.

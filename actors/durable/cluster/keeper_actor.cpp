@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The actor that does for all shards what needs one place: it keeps their leases, owns the threads for their
-// tasks, and ends the calls whose time is up. Calls fail while it does not run, as nobody would end them.
+// The actor that does for all shards what needs one place: it keeps their leases, and owns the threads for
+// their tasks.
 #include "actors/durable/worker_interface.hpp"
 
 #include "actors/durable/task_pool.hpp"
 #include "actors/runtime/shell/shell.hpp"
-#include "actors/runtime/trace/active_trace.hpp"
 
 namespace troupe::durable {
 namespace {
-
-/// Each look at the deadlines reads all open calls.
-constexpr duration deadline_precision = std::chrono::milliseconds{10};
 
 using keeper_inside = with_timers<keeper_handle>::extend<takes<resume>>;
 
@@ -21,12 +17,6 @@ public:
   using machine_shell = shell<lease_keeper, keeper_inside, std::reference_wrapper<keeper_wiring>>;
 
   keeper_wiring() = default;
-  keeper_wiring(const keeper_wiring&) = delete;
-  keeper_wiring& operator=(const keeper_wiring&) = delete;
-  ~keeper_wiring() {
-    if (service_)
-      service_->calls->set_closed(true);
-  }
 
   machine_shell& start(keeper_inside::pointer self, const node_context& context, worker_pointer service) {
     self_ = self;
@@ -35,16 +25,20 @@ public:
     pool_.emplace(
       service_->kinds, service_->task_threads, rng_.split("tasks"),
       [shards = service_->shards](shard_id to, task_ran ran) { post(shards[to], std::move(ran)); });
-    service_->calls->set_closed(false);
-    core_.emplace(self, context, ticket_desk{}, lease_keeper{service_->shards.size()}, std::ref(*this));
+    for (const auto& each : service_->shards) // they may have leases of an earlier run, which nobody renews
+      send(self_, each, lease_renewed{0, {}});
+    auto own = service_->self;
+    own.is_leaving = service_->is_leaving;
+    core_.emplace(self, context, ticket_desk{}, lease_keeper{std::move(own), service_->shards.size()},
+                  std::ref(*this));
     core_->start();
-    end_late_calls();
     return *core_;
   }
 
   void operator()(lease_job job) {
     const auto ended = [this](actor_store::result<lease_job_result> result) {
-      core_->feed(lease_job_ended{std::move(result)});
+      core_->feed(lease_job_ended{std::move(result), core_->context().clock->wall_ms()});
+      service_->publish(core_->snapshot());
     };
     post(service_->store, lease_order{std::move(job), {asker{self_}, ended}});
   }
@@ -67,30 +61,12 @@ public:
                task_ran{due.key, run_task(service_->kinds, *due.work, true, random_stream{rng_.next()})});
   }
 
-  void look_at_deadlines(time_point at) {
-    if (next_look_ && *next_look_ <= at)
-      return;
-    next_look_ = at;
-    const trace_scope none{{}};
-    send_after(self_, asker{self_}, std::max(at - core_->now(), deadline_precision), resume{[this, at] {
-                 if (next_look_ == at)
-                   end_late_calls();
-               }});
-  }
-
 private:
-  void end_late_calls() {
-    next_look_.reset();
-    if (const auto next = service_->calls->expire(core_->now()))
-      look_at_deadlines(*next);
-  }
-
   keeper_inside::pointer self_ = nullptr;
   worker_pointer service_;
   random_stream rng_{0};
   std::optional<task_pool> pool_;
   std::optional<machine_shell> core_;
-  std::optional<time_point> next_look_;
 };
 
 keeper_inside::behavior_type keeper_actor(self_ptr<keeper_inside, keeper_wiring> self, node_context context,
@@ -99,7 +75,10 @@ keeper_inside::behavior_type keeper_actor(self_ptr<keeper_inside, keeper_wiring>
   auto& core = state.start(self, context, service);
   return {[&core](lease_wanted wanted) { core.feed(wanted); },
           [&core](floor_wanted wanted) { core.feed(wanted); },
-          [&state](deadline_added deadline) { state.look_at_deadlines(deadline.at); },
+          [&core](plan_hinted hint) { core.feed(hint); },
+          [&core](leave_wanted wanted) { core.feed(wanted); },
+          [&core](links_broken& broken) { core.feed(std::move(broken)); },
+          [&core](plan_wishes& wishes) { core.feed(std::move(wishes)); },
           [&state](task_due& due) { state.run(std::move(due)); },
           [&core](timer_fired fired) { core.wake(fired); },
           resumes};

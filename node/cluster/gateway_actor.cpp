@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "node/cluster/gateway_actor.hpp"
+
+#include "actors/runtime/shell/spawn.hpp"
+#include "node/cluster/node_calls.hpp"
+
+namespace troupe::cluster {
+
+/// A channel is the gateway of another process, for as long as CAF has a connection to that.
+struct gateway_state {
+  static inline const char* name = "gateway";
+  gateway_state() = default;
+
+  durable::channel_id channel_of(const gateway_handle& other) {
+    const auto [known, is_new] = ids.try_emplace(other.address(), last_id + 1);
+    if (is_new) {
+      gateways[++last_id] = other;
+      self->monitor(other);
+    }
+    return known->second;
+  }
+
+  void close(const caf::actor_addr& other) {
+    const auto known = ids.extract(other);
+    if (!known)
+      return;
+    gateways.erase(known.mapped());
+    send(self, watcher, durable::channel_closed{known.mapped()});
+    for (const auto& [address, channel] : std::map{dialled})
+      if (channel == known.mapped())
+        dial_later(address);
+  }
+
+  void dial(const std::string& address) {
+    const auto place = transport::parse_http_address(address);
+    if (!place || !wanted.contains(address) || !dialled.try_emplace(address, 0).second)
+      return;
+    connect<gateway_handle>(
+      self, *through, *place,
+      [this, address](const gateway_handle& other) {
+        send(self, watcher, durable::channel_opened{dialled[address] = channel_of(other), address});
+      },
+      [this, address](const std::string&) { dial_later(address); });
+  }
+
+  /// The pause is random, as CAF may close both connections of two processes that dial each other at once.
+  void dial_later(const std::string& address) {
+    dialled[address] = 0;
+    send_after(self, gateway_inside{self}, std::chrono::milliseconds{50 + rng.below(300)},
+               gateway_change{[address](gateway_state& state) {
+                 state.dialled.erase(address);
+                 state.dial(address);
+               }});
+  }
+
+  gateway_inside::pointer self = nullptr;
+  const plane* through = nullptr;
+  random_stream rng{0};
+  durable::link_watcher watcher;
+  controller_handle controller;
+  call_taker relay;
+  std::set<std::string> wanted;
+  std::map<std::string, durable::channel_id> dialled; ///< 0: it is being dialled, or will be
+  std::map<caf::actor_addr, durable::channel_id> ids;
+  std::map<durable::channel_id, gateway_handle> gateways;
+  durable::channel_id last_id = 0;
+};
+
+namespace {
+
+gateway_inside::behavior_type gateway_actor(self_ptr<gateway_inside, gateway_state> self,
+                                            node_context context, const plane* through) {
+  auto& state = self->state;
+  state.self = self;
+  state.through = through;
+  state.rng = context.rng;
+  self->set_down_handler([&state](const caf::down_msg& down) { state.close(down.source); });
+  return {[&state, self](flat<wire::ClusterJoin>& join) -> reply<flat<wire::ClusterWelcome>> {
+            if (state.controller)
+              return self->delegate(state.controller, std::move(join));
+            flatbuffers::FlatBufferBuilder b;
+            return finished(b, wire::CreateClusterWelcomeDirect(b, "the controller is moving", true));
+          },
+          [](const flat<wire::ClusterReport>&) {}, // workers send these to the actor that has welcomed them
+          [&state, self](flat<wire::ClusterCall>& call) -> reply<flat<wire::ClusterAnswer>> {
+            if (state.relay)
+              return self->delegate(state.relay, std::move(call));
+            return call_failed("the worker is starting", wire::ClusterFailure::not_running);
+          },
+          [&state, self](durable::packet& content) {
+            const auto sender = caf::actor_cast<gateway_handle>(self->current_sender());
+            if (content && sender)
+              send(self, state.watcher,
+                   durable::packet_arrived{state.channel_of(sender), std::move(content)});
+          },
+          [&state](const gateway_change& change) { change.apply(state); }};
+}
+
+} // namespace
+
+gateway::gateway(caf::actor_system& system, const node_context& context, const plane& through)
+  : actor_(spawn(system, context, gateway_actor, &through)) {}
+
+void gateway::watch(durable::link_watcher watcher) {
+  post(actor_, gateway_change{[watcher = std::move(watcher)](gateway_state& state) {
+         state.watcher = watcher;
+         for (const auto& [address, channel] : state.dialled)
+           if (channel != 0)
+             troupe::send(state.self, watcher, durable::channel_opened{channel, address});
+       }});
+}
+
+void gateway::keep(std::set<std::string> addresses) {
+  post(actor_, gateway_change{[addresses = std::move(addresses)](gateway_state& state) {
+         state.wanted = addresses;
+         for (const auto& address : addresses)
+           state.dial(address);
+       }});
+}
+
+void gateway::send(durable::channel_id channel, durable::packet content) {
+  post(actor_, gateway_change{[channel, content = std::move(content)](gateway_state& state) {
+         if (const auto other = state.gateways.find(channel); other != state.gateways.end())
+           troupe::send(state.self, other->second, content);
+       }});
+}
+
+void gateway::set_controller(controller_handle controller) const {
+  post(actor_, gateway_change{[controller = std::move(controller)](gateway_state& state) {
+         state.controller = controller;
+       }});
+}
+
+void gateway::set_relay(call_taker relay) const {
+  post(actor_, gateway_change{[relay = std::move(relay)](gateway_state& state) { state.relay = relay; }});
+}
+
+} // namespace troupe::cluster

@@ -1,0 +1,256 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""cluster_test.py PROGRAMS [CLASS[.TEST]]: equal workers on loopback, which share no folder (docs/cluster.md)."""
+
+import http.client
+import itertools
+import json
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
+from pathlib import Path
+
+from durable_node import PATIENCE_S, Case, eventually, exchange, expect, run
+from workers import PASSWORD, Server, Worker, make_folder, wait_until_even
+
+LOOPBACK = ("--listen", "127.0.0.1:0", "--api", "127.0.0.1:0")
+
+
+class ClusterCase(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        self.bank = Case.programs / "bank"
+
+    def start_server(self, *options, name="server"):
+        server = Server(self.folder / name, *options)
+        self.addCleanup(server.kill)
+        return server
+
+    def start_workers(self, count=3, program=None, nodes=0, store=None):
+        self.server = self.server if store else self.start_server()
+        self.original = make_folder(self.bank, self.folder / "original", nodes)
+        flags = (*LOOPBACK, "--workers", str(count))
+        self.workers = [Worker(self.original, n + 1, store or self.server.url, *flags) for n in range(count)]
+        for worker in self.workers:
+            self.addCleanup(worker.start(program or self.bank).kill)
+        wait_until_even([worker.wait_until_ready() for worker in self.workers])
+        return self.workers
+
+    @contextmanager
+    def calling(self, path, body):
+        """Each caller has 20 keys. It only goes to another worker if its request cannot have been read."""
+        answers = {}
+        stop = threading.Event()
+
+        def keep_calling(caller):
+            keys = itertools.cycle(f"k{caller}-{number}" for number in range(20))
+            for worker in itertools.cycle(self.workers[caller % 3 :] + self.workers[: caller % 3]):
+                if stop.is_set():
+                    return
+                if worker.text("/readyz")[0] != 200:
+                    continue
+                try:
+                    connection = worker.connect()
+                except ConnectionRefusedError:
+                    continue
+                with closing(connection):
+                    while connection.sock and not stop.is_set():  # until the worker says `Connection: close`
+                        key = next(keys)
+                        status, answer = exchange(connection, "POST", path.format(key), body)
+                        assert status == 200, (worker.name, status, answer)
+                        answers.setdefault(key, []).append(answer)
+                        time.sleep(0.002)
+
+        with ThreadPoolExecutor(6) as threads:
+            callers = [threads.submit(keep_calling, caller) for caller in range(6)]
+            try:
+                eventually(lambda: expect(len(answers), 120))
+                yield answers
+            finally:
+                stop.set()
+            for caller in callers:
+                caller.result()
+
+
+class Moves(ClusterCase):
+    def test_a_rolling_upgrade_fails_no_call_and_loses_no_field(self):
+        workers = self.start_workers()
+        with self.calling("account/{}/Deposit", {"amount": 1}) as answers:
+            for worker in workers:
+                self.assertFalse(any("deposits" in each[-1] for each in list(answers.values()) if each))
+                worker.stop()
+                expect(worker.process.returncode, 0)
+                worker.start(Case.programs / "counting_bank").wait_until_ready()
+            wait_until_even(workers)
+            eventually(lambda: expect(all(each[-1].get("deposits", 0) > 1 for each in list(answers.values())), True))
+        for key, history in answers.items():
+            expect([each["total"] for each in history], list(range(1, len(history) + 1)))
+            counted = [each["deposits"] for each in history if each.get("deposits")]
+            expect(counted, list(range(1, len(counted) + 1)))
+            expect(workers[0].call(f"account/{key}/Balance"), {"total": len(history), "deposits": len(counted)})
+        workers[0].stop()
+        expect(workers[0].start(self.bank).process.wait(PATIENCE_S), 1)
+        self.assertIn("use the newer program", workers[0].log.read_text())
+
+    def test_drain_and_sigterm_fail_no_call_of_a_kind_in_memory(self):
+        workers = self.start_workers(program=Case.programs / "rate_limiter")
+        with self.calling("bucket/{}/Take", {"tokens": 0}):
+            self.assertIn("has no shards", workers[1].obey("drain", "worker-1"))
+            expect(workers[0].metric("shards"), 0)
+            workers[2].obey("resume", "worker-1")
+            wait_until_even(workers)
+            workers[1].stop()
+            wait_until_even([workers[0], workers[2]])
+
+    def test_the_actors_of_a_killed_controller_answer_within_a_second_after_its_lease(self):
+        workers = self.start_workers()
+        controller = workers[0].status()["controller"]
+        victim, other = sorted(workers, key=lambda each: each.name != controller)[:2]
+        owners = [shard["worker"] for shard in other.get("")["shards"]]
+        key = next(key for key in itertools.count() if owners[other.get(f"account/{key}")["shard"]] == victim.name)
+        other.call(f"account/{key}/Deposit", {"amount": 5})
+        victim.kill()
+        begun = time.monotonic()
+        expect(other.call(f"account/{key}/Deposit", {"amount": 1}), {"total": 6})
+        print(f"answered after {time.monotonic() - begun:.2f} s")  # plan_test.cpp checks the time, without a clock
+        eventually(lambda: self.assertNotEqual(victim.status()["controller"], controller))  # from the dead machine
+        other.obey("remove", victim.name)
+        expect(len(other.status()["workers"]), 2)
+
+    def test_a_message_that_crashes_its_worker_becomes_a_dead_letter(self):
+        workers = self.start_workers(2, Case.programs / "trouble")
+        poison = self.folder / "poison"
+        poison.touch()
+
+        def is_buried():
+            try:
+                return any(each["message"] == "Crash" for each in workers[0].wait_until_ready().dead_letters())
+            except (OSError, http.client.HTTPException):
+                return False
+
+        try:
+            workers[0].post("notebook/sender/Scatter", {"crash_while_exists": str(poison)})
+        except (OSError, http.client.HTTPException):
+            pass  # its answer may be lost in the first crash
+        eventually(lambda: expect(is_buried(), True), 240)
+        wait_until_even(workers)
+        expect(workers[1].get("notebook/victim")["state"], {"count": 2})
+
+
+class Operations(ClusterCase):
+    def test_calls_wait_for_the_store_and_say_whether_they_have_happened(self):
+        workers = self.start_workers(2)
+        keys = [f"account/{key}" for key in range(16)]
+        with ThreadPoolExecutor(len(keys)) as callers:
+            deposit_all = lambda: callers.map(lambda key: workers[0].post(f"{key}/Deposit", {"amount": 1}), keys)  # noqa: E731
+            expect({status for status, _ in deposit_all()}, {200})
+            self.server.kill()
+            first = deposit_all()
+            eventually(lambda: expect(workers[0].text("/readyz")[0], 503))
+            expect(workers[0].text("/livez")[0], 200)
+            first = list(first)
+            second = list(deposit_all())  # now no shard of these keys has a lease
+            self.server.start()
+        expect({status for status, _ in first + second}, {503})
+        self.assertTrue(any("it may have happened" in answer["error"] for _, answer in first))
+        self.assertTrue(any("it has not happened" in answer["error"] for _, answer in second))
+        for key in keys:
+            expect(eventually(lambda key=key: workers[1].call(f"{key}/Balance")), {"total": 1})
+        eventually(lambda: expect(workers[0].metric("waiting_call_bytes"), 0))
+
+    def test_each_worker_serves_probes_metrics_pages_and_commands(self):
+        workers = self.start_workers()
+        for worker in workers:
+            self.assertIn("troupe cluster", worker.text("/")[1])
+            expect(worker.text("/node")[0], 200)
+            metrics = worker.text("/metrics")[1]
+            self.assertIn("troupe_cluster_ready 1\n", metrics)
+            expect(worker.metric("workers"), 3)
+            expect(len(json.loads(worker.text("/api/v1/cluster")[1])["workers"]), 3)
+            shown = [worker.text(path)[1] for path in ("/statusz", "/api/v1/cluster", "/api/v1/trace")]
+            child = Path(f"/proc/{worker.process.pid}/task/{worker.process.pid}/children").read_text().split()[0]
+            self.assertNotIn(PASSWORD, "".join([*shown, metrics, worker.log.read_text(), Path(f"/proc/{child}/cmdline").read_text()]))
+        expect(sum(worker.metric("controller") for worker in workers), 1)
+        self.assertIn("worker-3", run(self.bank, "cluster", "status", "--folder", self.original, "--store", self.server.url))
+
+        frozen, asked = sorted(workers, key=lambda each: each.metric("controller"))[::2]
+        frozen.signal_all(signal.SIGSTOP)
+        refusal = asked.order("down")
+        expect(refusal.returncode, 1)
+        self.assertIn(f"{frozen.name} may still run", refusal.stderr)
+        frozen.signal_all(signal.SIGCONT)
+        eventually(lambda: frozen.obey("down"))
+        expect([worker.process.wait(2) for worker in workers], [0, 0, 0])
+
+    def test_a_node_on_a_workers_own_disk_waits_for_it(self):
+        workers = self.start_workers(2, nodes=2)
+        nodes = eventually(lambda: json.loads(workers[0].obey("status", "--json"))["nodes"])
+        node = next(each for each in nodes if each["worker"] == "worker-2")
+        for words in ("trust me", "add 3"):
+            workers[0].obey("call", node["name"], *words.split())
+        self.assertIn("1 nodes stay there", workers[0].obey("drain", "worker-2"))
+        workers[0].obey("resume", "worker-2")
+        workers[1].kill()
+        eventually(lambda: self.assertIn("it waits for worker-2, where its data is", workers[0].order("status").stdout))
+
+        data = workers[1].folder / "nodes" / node["name"]
+        data.rename(self.folder / "away")
+        workers[0].kill()  # the next controller only has the store
+        for worker in workers:
+            worker.start(self.bank)
+        eventually(lambda: self.assertIn("it has run before", workers[0].order("status").stdout))
+        (self.folder / "away").rename(data)
+        expect(eventually(lambda: workers[0].obey("call", node["name"], "read")), "{3}\n")
+
+    def test_the_store_can_have_tls_and_several_hosts(self):
+        certificates = make_folder(self.bank, self.folder / "tls") / "certificates"
+        self.server = self.start_server()
+        self.server.kill()
+        data = self.server.folder / "data"
+        for name, target in (("service.pem", "server.crt"), ("service.key", "server.key")):
+            shutil.copy(certificates / name, data / target)
+            shutil.chown(data / target, data.stat().st_uid)
+        (data / "pg_hba.conf").write_text("hostssl all all 127.0.0.1/32 scram-sha-256\n")
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            port = free.getsockname()[1]
+        self.server = self.start_server("-c", "ssl=on", "-c", "listen_addresses=127.0.0.1", "-p", str(port))
+        url = f"postgresql://postgres:{PASSWORD}@127.0.0.1:1,127.0.0.1:{port}/postgres"
+        (worker,) = self.start_workers(1, store=f"{url}?sslmode=verify-ca&sslrootcert={certificates}/authority.pem")
+        expect(worker.call("account/ada/Deposit", {"amount": 5}), {"total": 5})
+        other_authority = f"{url}?sslmode=verify-ca&sslrootcert={self.original}/certificates/authority.pem"
+        expect(worker.order("status", "--store", other_authority).returncode, 1)
+
+    def test_up_shares_the_embedded_store_and_its_actors_can_be_copied(self):
+        folder = make_folder(self.bank, self.folder / "cluster")
+        command = lambda name, *words: run(self.bank, "cluster", name, "--folder", folder, *words)  # noqa: E731
+        down = [self.bank, "cluster", "down", "--folder", folder]
+        self.addCleanup(subprocess.run, down, capture_output=True, check=False)
+
+        def up(*words):
+            api = re.search(r"page: http://(\S+)", command("up", "--workers", "3", *LOOPBACK, *words))[1]
+            return lambda key, *message: json.loads(run(self.bank, "call", "account", str(key), *message, "--api", api))
+
+        call = up()
+        for key in range(12):
+            call(key, "Deposit", '{"amount": 5}')
+        command("kill", "worker-2")
+        expect([call(key, "Balance")["total"] for key in range(12)], [5] * 12)
+        command("down")
+        url = self.start_server().url
+        eventually(lambda: expect(run(self.bank, "durable", "copy", folder, url), "actors copied: 12\n"))
+        call = up("--store", url)
+        expect([call(key, "Balance")["total"] for key in range(12)], [5] * 12)
+        command("down")
+
+
+if __name__ == "__main__":
+    Case.main()

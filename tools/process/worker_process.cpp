@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "tools/process/worker_process.hpp"
+
+#include "tools/cli/cluster_api.hpp"
+
+#include <fmt/format.h>
+
+#include <csignal>
+#include <fstream>
+#include <sstream>
+
+namespace troupe {
+
+worker_process::worker_process(const std::string& folder, const std::string& name, const std::string& store,
+                               const std::string& kinds)
+  : file_(fmt::format("{}/workers/{}.json", folder, name)), log_(fmt::format("{}/{}.log", folder, name)) {
+  std::filesystem::remove(file_); // that of an earlier process
+  keeper_ = start_in_background(
+    {std::filesystem::read_symlink("/proc/self/exe"), "cluster", "worker", "--folder", folder, "--name", name,
+     "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", "--kinds", kinds},
+    {.environment = {{cli::store_variable, store}}, .directory = {}, .ends_with_parent = true}, log_);
+}
+
+worker_process::~worker_process() {
+  const auto working = child();
+  if (is_running(keeper_))
+    ::kill(keeper_.pid, SIGKILL);
+  if (working > 0)
+    ::kill(working, SIGKILL);
+  end_process(keeper_, child_process::seconds{5});
+}
+
+std::string worker_process::address(const char* field) const {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::minutes{1};
+  do
+    if (const auto known = cli::read_object(file_); known.contains(field))
+      return cli::text_in(known, field);
+  while (!ends_within(keeper_, std::chrono::milliseconds{20}) && std::chrono::steady_clock::now() < until);
+  std::ostringstream log;
+  log << std::ifstream{log_}.rdbuf();
+  throw std::runtime_error{"a worker has not started: " + log.str()};
+}
+
+pid_t worker_process::child() const {
+  pid_t first = 0;
+  if (is_running(keeper_))
+    std::ifstream{fmt::format("/proc/{0}/task/{0}/children", keeper_.pid)} >> first;
+  return first;
+}
+
+} // namespace troupe
