@@ -159,8 +159,13 @@ void open_calls::tell(ended_call ended) const {
   auto& [shard, call, outcome] = ended;
   if (call.is_told)
     return;
-  if (outcome && !*outcome && call.latest.is_doubtful)
-    outcome->error().is_untouched = false;
+  if (outcome && !*outcome && call.latest.is_doubtful) {
+    auto& error = outcome->error();
+    error.is_untouched = false;
+    // These two are not recorded, so an earlier attempt that still waits somewhere could take effect.
+    if (error.code == call_errc::overloaded || error.code == call_errc::no_space)
+      error.code = call_errc::unavailable;
+  }
   if (call.caller == nobody)
     out_.tell(call.done, *std::move(outcome), call.begun);
   else
@@ -189,6 +194,7 @@ std::uint64_t open_calls::begin_run(shard_id shard) {
   const auto run = ++lanes_[shard].run;
   lock.unlock();
   recall(shard, own_shard);
+  out_.wake(shard); // the run before may have been woken for calls that it has not taken
   return run;
 }
 

@@ -139,6 +139,7 @@ struct worker {
   mutable std::vector<shard_board> boards = std::vector<shard_board>(for_shards.shards);
   mutable router_outbox outbox = {};
   mutable durable_counters counters = {};
+  mutable std::atomic<std::uint64_t> router_runs{0};
   mutable std::atomic<bool> is_leaving{false};
   mutable std::atomic<std::uint64_t> plan_known_to_all{0}; ///< its version; only set while the worker leaves
   /// A killed run of the store's actor may still be in a commit when the next one starts.

@@ -124,7 +124,8 @@ std::string controller_state::join(self_pointer self, const wire::ClusterJoin& w
                                               text_of(who.machine()),
                                               text_of(who.probe()),
                                               texts_of(who.listed()),
-                                              {stored.begin(), stored.end()}});
+                                              {stored.begin(), stored.end()},
+                                              roster_from(text_of(who.roster())).value_or(roster{}).nodes});
   if (!refused.empty())
     workers.erase(worker);
   else

@@ -17,16 +17,17 @@ constexpr std::size_t peers_told = 3; // enough for a node that starts to find a
 } // namespace
 
 placement::placement(options how) : is_(std::move(how)), saved_{is_.records, is_.drained} {
-  for (const auto& [name, record] : is_.records)
-    if (!record.is_removed)
-      nodes_[name].now = {name, node_state::starting, record.peer};
+  for (const auto& [name, record] : std::exchange(is_.records, {}))
+    enter(name, record);
   for (const auto& name : is_.nodes)
     enter(name);
 }
 
-void placement::enter(const std::string& node) {
-  if (nodes_.size() < nodes_max && is_.records.try_emplace(node).second)
-    nodes_[node].now.name = node;
+/// Does nothing if the node has a record already.
+void placement::enter(const std::string& node, const node_record& record) {
+  if ((record.is_removed || nodes_.size() < nodes_max) && is_.records.emplace(node, record).second &&
+      !record.is_removed)
+    nodes_[node].now = {node, node_state::starting, record.peer};
 }
 
 void placement::start(time_point) {
@@ -45,6 +46,8 @@ std::string placement::handle(const joined& one, time_point now) {
     return fmt::format("this cluster has had {} workers already: restart the controller", workers_max);
   auto& worker = workers_[one.worker];
   worker = {one.host, one.machine, one.probe, one.stored, {}, true, false, {}, worker.losses, worker.load};
+  for (const auto& [name, record] : one.records)
+    enter(name, record);
   for (const auto& name : one.listed)
     enter(name);
   for (const auto& each : one.nodes) {
@@ -90,6 +93,9 @@ void placement::take_status(const std::string& worker, const node_status& status
       note{note::level::warn, fmt::format("{} does not run on {}: {}", status.name, worker, status.why)});
   const auto group =
     status.group.empty() && status.state != node_state::running ? place.now.group : status.group;
+  // The copies of workers that are away, or do not find this one's probe, are out of date from now on.
+  if (status.state == node_state::running && place.now.state != node_state::running)
+    record.holders.clear();
   place.now = status;
   place.now.group = group;
   if (status.failures >= failures_max)
@@ -105,7 +111,6 @@ void placement::take_status(const std::string& worker, const node_status& status
       failed->second.is_failing = name != worker;
 }
 
-/// A worker that is away stays a holder, as it cannot be asked.
 void placement::update_holders(const known_node& node) {
   if (is_.is_shared || node.is_removed || is_.records.at(node.now.name).peer.empty())
     return;
@@ -176,6 +181,9 @@ std::string placement::handle(const add& order, time_point) {
   if (nodes_.size() >= nodes_max)
     return fmt::format("a cluster has at most {} nodes", nodes_max);
   is_.records.erase(order.node);
+  for (auto& [name, worker] : workers_)
+    if (!worker.present) // it may never come back
+      worker.stored.erase(order.node);
   enter(order.node);
   place_all();
   return {};
@@ -204,6 +212,7 @@ void placement::handle(const forget& order, time_point) {
   for (auto& [name, place] : nodes_)
     if (place.worker == order.worker)
       place.worker.clear();
+  place_all();
 }
 
 void placement::handle(saved done, time_point) {
@@ -280,8 +289,15 @@ bool placement::can_take(const std::string& worker, const known_node& node) cons
   const auto& record = is_.records.at(name);
   if (!known.present || is_drained(worker))
     return false;
-  if (is_.is_shared || !record.holders.empty())
-    return is_.is_shared || record.holders.contains(worker);
+  if (is_.is_shared)
+    return true;
+  if (node.now.state == node_state::running &&
+      node.worker != worker) { // it may have come back with another folder
+    const auto found = known.probes.find(workers_.at(node.worker).probe);
+    return found != known.probes.end() && found->second;
+  }
+  if (!record.holders.empty())
+    return record.holders.contains(worker);
   // It may have run before this cluster had a store.
   return known.stored.contains(name) || std::ranges::none_of(workers_, [&](const auto& other) {
            return other.second.stored.contains(name);

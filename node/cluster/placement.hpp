@@ -53,9 +53,10 @@ public:
     std::string host;
     std::vector<node_status> nodes; ///< that it runs already
     std::string machine = {};
-    std::string probe = {};               ///< in its folder
-    std::vector<std::string> listed = {}; ///< the nodes that its folder lists
-    std::set<std::string> stored = {};    ///< those whose data it has
+    std::string probe = {};                          ///< in its folder
+    std::vector<std::string> listed = {};            ///< the nodes that its folder lists
+    std::set<std::string> stored = {};               ///< those whose data it has
+    std::map<std::string, node_record> records = {}; ///< from when the cluster had no store
   };
   struct reported {
     std::string worker;
@@ -169,7 +170,7 @@ private:
     orders ordered = {}; ///< what it was sent last
   };
 
-  void enter(const std::string& node);
+  void enter(const std::string& node, const node_record& record = {});
   void take_status(const std::string& worker, const node_status& status);
   void update_holders(const known_node& node);
   void place_all();

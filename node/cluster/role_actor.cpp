@@ -67,7 +67,6 @@ private:
                             "the list of nodes in the store is damaged (restore a backup): " +
                               known.error().text);
     auto with = setup_->controller;
-    with.nodes.is_shared = false;
     with.nodes.records = known->nodes;
     with.nodes.drained = known->drained;
     if (!known->nodes.empty()) // only a new cluster waits for its workers

@@ -14,6 +14,8 @@
 
 #include <fmt/format.h>
 
+#include <cstring>
+
 namespace troupe::cluster {
 namespace {
 
@@ -68,6 +70,15 @@ std::string own_address(const worker::options& with) {
   return found.empty() && (!is_local || !with.address.empty() || !with.accept.host.empty())
            ? outward_address()
            : found;
+}
+
+expected<void, explained> check_addresses(const worker::options& with) {
+  const auto& host = with.accept.host;
+  if (host.empty() || is_wildcard(host) || with.accept.loopback() || !address_towards(host).empty())
+    return {};
+  return unexpected(explained{fmt::format(
+    "{} is unknown here, or stands for loopback, which other machines cannot dial (give an IP address)",
+    host)});
 }
 
 /// The settings in FOLDER/node.toml. A whole node has a data directory. The worker's own one, without a name,
@@ -193,11 +204,12 @@ void worker::impl::start_actors(runtime& on, const node_context& context) {
   if (!member)
     return;
   door->set_relay(news->worker);
-  const controller_setup controller{.cluster = through->cluster(),
-                                    .nodes = {{}, with.workers},
-                                    .save = nullptr,
-                                    .refused = through->refused(),
-                                    .member = member};
+  const controller_setup controller{
+    .cluster = through->cluster(),
+    .nodes = {.nodes = {}, .workers = with.workers, .is_shared = with.store == embedded_store},
+    .save = nullptr,
+    .refused = through->refused(),
+    .member = member};
   news->role = spawn_role(on.actors(), context, {controller, door, news->worker, with.ended});
 }
 
@@ -247,6 +259,8 @@ expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options 
   if ((*through)->credentials().valid_until() < std::chrono::system_clock::now())
     return unexpected(
       explained{fmt::format("the certificate of {} has ended (see troupe cluster renew)", with.name)});
+  if (const auto usable = check_addresses(with); !usable)
+    return unexpected(usable.error());
   with.address = own_address(with);
   const node_context context{make_system_clock(on.actors()), with.log, random_stream{seed_from_system()},
                              with.name};
@@ -315,7 +329,12 @@ node* worker::own_node() const {
 }
 
 std::string worker::api_url() const {
-  return impl_->api ? impl_->api->url() : "";
+  if (!impl_->api)
+    return {};
+  auto address = transport::parse_http_address(impl_->api->url().substr(std::strlen("http://"))).value();
+  if (is_wildcard(address.host))
+    address.host = impl_->with.address.empty() ? outward_address() : impl_->with.address;
+  return "http://" + address.text();
 }
 
 std::vector<std::string> worker::addresses() const {

@@ -41,6 +41,9 @@ struct worker_state {
   void after(duration delay, std::function<void()> work) const {
     send_after(self, asker{self}, delay, resume{std::move(work)});
   }
+  bool is_from_controller() const {
+    return controller && caf::actor_cast<caf::actor_addr>(self->current_sender()) == controller.address();
+  }
   void look();
   void join(const controller_handle& at);
   void take_welcome(const controller_handle& at, const wire::ClusterWelcome& welcome);
@@ -111,6 +114,7 @@ void worker_state::look_again(const std::string& why, duration pause) {
 
 void worker_state::join(const controller_handle& at) {
   const auto listed = read_cluster_file(setup->folder).value_or(cluster_file{}).nodes;
+  const auto earlier = setup->own_address.empty() ? roster{} : read_roster(setup->folder).value_or(roster{});
   std::vector<std::string> stored;
   std::error_code none;
   for (std::filesystem::directory_iterator each{setup->folder / "nodes", none}, end; !none && each != end;
@@ -122,7 +126,8 @@ void worker_state::join(const controller_handle& at) {
     b, text(setup->through->cluster()), text(source_revision()), text(setup->name), process,
     text(host_name()), write_nodes(b, setup->nodes->report()), durable::oldest_protocol,
     durable::newest_protocol, text(machine_id()), text(api), text(setup->probe),
-    found_probe ? text(*found_probe) : 0, b.CreateVectorOfStrings(listed), b.CreateVectorOfStrings(stored));
+    found_probe ? text(*found_probe) : 0, b.CreateVectorOfStrings(listed), b.CreateVectorOfStrings(stored),
+    text(to_text(earlier)));
   request(self, at, join_limit, finished(b, join))
     .then(
       [this, at, mine = attempt](const flat<wire::ClusterWelcome>& welcome) {
@@ -173,6 +178,8 @@ void worker_state::watch_separation() {
 }
 
 void worker_state::obey(const wire::ClusterOrders& orders) {
+  if (controller && !is_from_controller()) // the first orders come before the welcome
+    return;
   setup->nodes->want(texts_of(orders.nodes()), texts_of(orders.peers()), texts_of(orders.identities()));
   const auto earlier = std::exchange(probes, {});
   for (const auto& probe : texts_of(orders.probes()))
@@ -194,8 +201,7 @@ void worker_state::report() const {
 
 reply<flat<wire::ClusterAnswer>> worker_state::call(const flat<wire::ClusterCall>& request) {
   // A controller that has just been replaced counts as any other caller.
-  const bool is_relayed =
-    !controller || caf::actor_cast<caf::actor_addr>(self->current_sender()) != controller.address();
+  const bool is_relayed = !is_from_controller();
   const auto now = std::chrono::steady_clock::now();
   while (!calls.empty() && calls.begin()->second.since + 2 * call_limit < now)
     calls.erase(calls.begin()); // its node has ended, and the controller has given it up

@@ -5,7 +5,8 @@ import {make, redraw, tile} from "./elements.js";
 import {count_text, several} from "./text.js";
 
 /**
- * @typedef {{shard: number, worker?: string | null, elsewhere?: boolean, epoch: number, loaded: number, turns: number, messages: number, tasks: number, dead_letters: number}} Shard
+ * @typedef {{shard: number, worker?: string | null, elsewhere?: boolean, epoch: number, loaded: number,
+ * turns: number, messages: number, tasks: number, dead_letters: number}} Shard
  * @typedef {Shard & {rate: number, backlog: number}} MeasuredShard `rate` is in turns a second
  * @typedef {import("./durable_elements.js").ActorName & {turns: number}} BusyActor
  * @typedef {{kinds: import("./durable_kind.js").Kind[], shards: Shard[], busiest: BusyActor[]}} Overview
@@ -64,10 +65,14 @@ function draw_shards(shards) {
   const elsewhere = shards.filter(each => !each.epoch && each.elsewhere).length;
   const backlogs = first_of(shards.filter(each => each.backlog).sort((a, b) => b.backlog - a.backlog)
     .map(each => `${each.shard}\u00a0(${count_text(each.backlog)})`));
-  redraw_unless_held(at("shards-text"), [no_lease, backlogs, elsewhere], () => [
-    elsewhere > 0 && note(`${several(elsewhere, "shard")} on other workers: these are pale, and not counted here.`),
-    no_lease ? make("p", {class: "bad"}, `Shards without a lease: ${no_lease}. Their stored actors cannot answer.`) : note(elsewhere ? "All others have a lease." : "All shards have a lease."),
-    note(backlogs ? `Shards with a backlog: ${backlogs}.` : "No message or task waits.")]);
+  redraw_unless_held(
+    at("shards-text"), [ no_lease, backlogs, elsewhere ],
+    () => [elsewhere > 0 &&
+             note(`${several(elsewhere, "shard")} on other workers: these are pale, and not counted here.`),
+           no_lease ? make("p", {class : "bad"},
+                           `Shards without a lease: ${no_lease}. Their stored actors cannot answer.`)
+                    : note(elsewhere ? "All others have a lease." : "All shards have a lease."),
+           note(backlogs ? `Shards with a backlog: ${backlogs}.` : "No message or task waits.")]);
 }
 
 /** @param {MeasuredShard[]} shards */

@@ -94,9 +94,10 @@ class Moves(ClusterCase):
             eventually(lambda: expect(all(each[-1].get("deposits", 0) > 1 for each in list(answers.values())), True))
         for key, history in answers.items():
             expect([each["total"] for each in history], list(range(1, len(history) + 1)))
-            counted = [each["deposits"] for each in history if each.get("deposits")]
-            expect(counted, list(range(1, len(counted) + 1)))
-            expect(workers[0].call(f"account/{key}/Balance"), {"total": len(history), "deposits": len(counted)})
+            # An old worker that passes an answer on does not know the new field.
+            (before_upgrade,) = {each["total"] - each["deposits"] for each in history if each.get("deposits")}
+            final = {"total": len(history), "deposits": len(history) - before_upgrade}
+            expect(workers[0].call(f"account/{key}/Balance"), final)
         workers[0].stop()
         expect(workers[0].start(self.bank).process.wait(PATIENCE_S), 1)
         self.assertIn("use the newer program", workers[0].log.read_text())
@@ -110,6 +111,9 @@ class Moves(ClusterCase):
             wait_until_even(workers)
             workers[1].stop()
             wait_until_even([workers[0], workers[2]])
+        workers[0].obey("drain", "worker-3")
+        workers[2].stop()
+        eventually(lambda: workers[0].obey("remove", "worker-3"))
 
     def test_the_actors_of_a_killed_controller_answer_within_a_second_after_its_lease(self):
         workers = self.start_workers()

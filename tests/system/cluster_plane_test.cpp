@@ -31,7 +31,7 @@ struct stand_in {
             [this, self](const flat<wire::ClusterReport>&) {
               reports.release();
               flatbuffers::FlatBufferBuilder b;
-              post(caf::actor_cast<worker_handle>(self->current_sender()),
+              send(self, caf::actor_cast<worker_handle>(self->current_sender()),
                    finished(b, wire::CreateClusterOrders(b)));
             }};
   });

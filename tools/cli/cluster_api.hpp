@@ -49,6 +49,8 @@ public:
   /// Makes a call, and repeats it for some seconds while it is certain that nothing was carried out.
   cluster::call_result
   call(const std::function<void(const cluster::client&, cluster::client::answer)>& request);
+  /// Those that it has tried.
+  const std::vector<std::string>& addresses() const { return addresses_; }
 
 private:
   std::optional<expected<boost::json::object, explained>> ask_by_http(const std::string& order,

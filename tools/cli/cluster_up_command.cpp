@@ -204,7 +204,7 @@ std::set<std::string> end_remote_workers(const cluster_options& options, const j
     const auto& worker = each.as_object();
     const auto address =
       transport::parse_http_address(worker.contains("address") ? text_in(worker, "address") : "");
-    if (!address || text_in(worker, "why") == "it has been stopped" || cluster::refuses_connections(*address))
+    if (!address || worker.at("stopped").as_bool() || cluster::refuses_connections(*address))
       continue;
     running.insert(text_in(worker, "name"));
     auto direct = options;
@@ -217,6 +217,13 @@ std::set<std::string> end_remote_workers(const cluster_options& options, const j
 /// Returns the processes that may still run.
 std::set<std::string> wait_for_ends(const cluster_options& options, const json::object& status) {
   const auto until = std::chrono::steady_clock::now() + cluster_stop_limit;
+  // A worker that has just crashed does not listen until it is started again.
+  const bool may_come_back = std::ranges::any_of(status.at("workers").as_array(), [](const auto& each) {
+    const auto& worker = each.as_object();
+    return text_in(worker, "state") == "lost" && worker.contains("stopped") &&
+           !worker.at("stopped").as_bool();
+  });
+  const auto earliest = std::chrono::steady_clock::now() + std::chrono::seconds{may_come_back ? 3 : 0};
   for (;;) {
     pause(status.contains("shards") ? 10 * between_looks : between_looks);
     auto running = cluster::probing_processes(options.folder);
@@ -226,7 +233,7 @@ std::set<std::string> wait_for_ends(const cluster_options& options, const json::
       for (const auto& each : now->at("workers").as_array())
         if (text_in(each.as_object(), "state") != "lost")
           running.insert(text_in(each.as_object(), "name"));
-    if (running.empty() || std::chrono::steady_clock::now() >= until)
+    if (std::chrono::steady_clock::now() >= (running.empty() ? earliest : until))
       return running;
   }
 }
@@ -279,6 +286,10 @@ int run_cluster_down(const cluster_options& options) {
   end_all(all);
   for (const auto& ended : all)
     running.erase(ended.name);
+  for (const auto& text : told ? std::vector<std::string>{} : line.addresses())
+    if (const auto address = transport::parse_http_address(text);
+        address && !cluster::refuses_connections(*address))
+      running.insert("the worker at " + text);
   // A controller on another machine ends by itself once its workers have.
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{5};
   while (told && cluster::probing_processes(options.folder).contains("controller") &&

@@ -35,10 +35,15 @@ public:
     return *core_;
   }
 
+  /// For inputs that can change the worker's place in the cluster.
+  void take(auto input) {
+    core_->feed(std::move(input));
+    service_->publish(core_->snapshot());
+  }
+
   void operator()(lease_job job) {
     const auto ended = [this](actor_store::result<lease_job_result> result) {
-      core_->feed(lease_job_ended{std::move(result), core_->context().clock->wall_ms()});
-      service_->publish(core_->snapshot());
+      take(lease_job_ended{std::move(result), core_->context().clock->wall_ms()});
     };
     post(service_->store, lease_order{std::move(job), {asker{self_}, ended}});
   }
@@ -75,9 +80,9 @@ keeper_inside::behavior_type keeper_actor(self_ptr<keeper_inside, keeper_wiring>
   auto& core = state.start(self, context, service);
   return {[&core](lease_wanted wanted) { core.feed(wanted); },
           [&core](floor_wanted wanted) { core.feed(wanted); },
-          [&core](plan_hinted hint) { core.feed(hint); },
+          [&state](plan_hinted hint) { state.take(hint); },
           [&core](leave_wanted wanted) { core.feed(wanted); },
-          [&core](links_broken& broken) { core.feed(std::move(broken)); },
+          [&state](links_broken& broken) { state.take(std::move(broken)); },
           [&core](plan_wishes& wishes) { core.feed(std::move(wishes)); },
           [&state](task_due& due) { state.run(std::move(due)); },
           [&core](timer_fired fired) { core.wake(fired); },

@@ -4,6 +4,8 @@
 #include "actors/durable/catalog.hpp"
 #include "actors/durable/records.hpp"
 
+#include <charconv>
+
 namespace troupe::durable {
 namespace {
 
@@ -33,6 +35,21 @@ job_step change_leases(const lease_job& job, actor_store& store, const std::stri
     });
 }
 
+/// If the catalog cannot be used, the shards count as not claimed, and the rest of the round goes on.
+void check_claimed_shards(const lease_job& job, actor_store& store, const std::string& owner,
+                          const std::vector<kind>& kinds, lease_job_result& result) {
+  std::vector<claim_result*> shards;
+  for (std::size_t i = 0; i < job.claim.size(); ++i)
+    if (result.claimed[i].epoch != 0 && shard_with_lease(job.claim[i]))
+      shards.push_back(&result.claimed[i]);
+  const auto entered = shards.empty() ? expected<void, catalog_error>{} : enter_kinds(kinds, store, owner);
+  if (!entered && entered.error().is_refusal)
+    result.refusal = entered.error().text;
+  else if (!entered)
+    for (auto* each : shards)
+      *each = {};
+}
+
 /// If the plan is not written, the controller notices that when it reads the plan, or renews its lease.
 job_step exchange_plans(const lease_job& job, actor_store& store, lease_job_result& result) {
   if (job.plan) {
@@ -59,6 +76,13 @@ job_step list_members(actor_store& store, lease_job_result& result) {
 
 } // namespace
 
+std::optional<shard_id> shard_with_lease(std::string_view name) {
+  shard_id shard = 0;
+  const auto digits = name.substr(name.find('-') + 1);
+  std::from_chars(digits.data(), digits.data() + digits.size(), shard);
+  return name == lease_of(shard) ? std::optional{shard} : std::nullopt;
+}
+
 actor_store::result<cluster_plan> read_plan(actor_store& store) {
   return load_cluster_record(store, plan_key).map([](const std::string& record) {
     return decode_plan(record).value_or(cluster_plan{});
@@ -70,13 +94,8 @@ actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_
                                                     const std::vector<kind>& kinds) {
   lease_job_result result;
   return change_leases(job, store, owner, result)
-    .and_then([&]() -> job_step {
-      const auto entered =
-        job.enters_kinds ? enter_kinds(kinds, store, owner) : expected<void, catalog_error>{};
-      if (!entered && !entered.error().is_refusal)
-        return unexpected(store::store_errc::io_failed);
-      if (!entered)
-        result.refusal = entered.error().text;
+    .and_then([&] {
+      check_claimed_shards(job, store, owner, kinds, result);
       return exchange_plans(job, store, result);
     })
     .and_then([&] { return job.controller_epoch != 0 ? list_members(store, result) : job_step{}; })

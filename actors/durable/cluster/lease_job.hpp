@@ -14,14 +14,16 @@ inline std::string member_lease(const std::string& name) {
   return std::string{member_lease_prefix} + name;
 }
 
+/// Nothing for another lease than that of a shard.
+std::optional<shard_id> shard_with_lease(std::string_view name);
+
 /// The store does these in this order, and stops at an error.
 struct lease_job {
   std::vector<std::string> release = {};
   std::vector<lease> renew = {};
+  /// The claim of a shard is followed by enter_kinds(). That order is what keeps an older program out.
   std::vector<std::string> claim = {};
   std::optional<member> note = std::nullopt;
-  /// Whether the claims are followed by enter_kinds(). That order is what keeps an older program out.
-  bool enters_kinds = false;
   std::uint64_t controller_epoch = 0; ///< not 0: the plan is written, and the live workers are listed
   std::optional<cluster_plan> plan = std::nullopt;
   std::uint64_t known_version = 0; ///< of the stored plan; another one is read

@@ -2,7 +2,6 @@
 #include "actors/durable/cluster/lease_keeper.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::durable {
 namespace {
@@ -17,14 +16,6 @@ constexpr timer_id keeper_timer{1};
 /// that time, which is what a stored message does that crashes its handler.
 std::string newcomer_lease(const std::string& worker) {
   return "newcomer/" + worker;
-}
-
-/// Nothing for another lease than that of a shard.
-std::optional<shard_id> shard_with_lease(std::string_view name) {
-  shard_id shard = 0;
-  const auto digits = name.substr(name.find('-') + 1);
-  std::from_chars(digits.data(), digits.data() + digits.size(), shard);
-  return name == lease_of(shard) ? std::optional{shard} : std::nullopt;
 }
 
 } // namespace
@@ -70,13 +61,22 @@ void lease_keeper::handle(leave_wanted, time_point now) {
   hurry(now);
 }
 
-void lease_keeper::handle(links_broken broken, time_point) {
+void lease_keeper::handle(plan_hinted, time_point now) {
+  if (now >= state_.lease_until) // so another controller has made that plan
+    resign();
+  hurry(now);
+}
+
+void lease_keeper::handle(links_broken broken, time_point now) {
   state_.self.unreachable = std::move(broken.processes);
+  resign_if_alone(now);
 }
 
 void lease_keeper::handle(plan_wishes wishes, time_point now) {
   if (state_.controller_epoch == 0)
     return;
+  if (wishes_)
+    wishes.forgotten.merge(wishes_->forgotten);
   wishes_ = std::move(wishes);
   hurry(now);
 }
@@ -127,10 +127,10 @@ void lease_keeper::add_leases(lease_job& job, time_point now) {
     job.claim = {controller_lease};
   else if (state_.controller_epoch != 0 && renews)
     job.renew.push_back({controller_lease, state_.controller_epoch});
-  job.enters_kinds = lacks_shards();
-  if (job.enters_kinds && !settled_at_)
+  const bool claims_shards = lacks_shards();
+  if (claims_shards && !settled_at_)
     job.claim.push_back(newcomer_lease(name));
-  if (!job.enters_kinds && settled_at_ && now >= *settled_at_) {
+  if (!claims_shards && settled_at_ && now >= *settled_at_) {
     to_release_.insert(newcomer_lease(name));
     settled_at_.reset();
   }
@@ -149,11 +149,12 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
   };
   if (!ended.result) {
     warn(std::string{"the store does not answer: "} + describe(ended.result.error()));
+    resign_if_alone(now);
     return wake_after(look_every, now);
   }
   const auto& result = *ended.result;
   // The store may have been away for the others, too, and then all leases have expired.
-  if (const auto before = std::exchange(answered_at_, sent.at); before && now - *before > 2 * renew_every)
+  if (const auto before = std::exchange(answered_at_, now); before && now - *before > 2 * renew_every)
     patient_until_ = now + lease_term / 2;
   for (const auto& name : sent.job.release)
     to_release_.erase(name);
@@ -166,8 +167,8 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
 
   if (result.plan)
     stored_version_ = result.plan->version;
-  if (const auto& plan =
-        result.had_room ? result.plan : sent.job.plan) { // reads go on while the disk is full
+  // A node that runs alone does not need its plan in the store, so reads go on while its disk is full.
+  if (const auto& plan = !result.had_room && state_.self.address.empty() ? sent.job.plan : result.plan) {
     state_.plan = std::make_shared<const cluster_plan>(*plan);
     is_hurried_ = is_hurried_ || lacks_shards();
   }
@@ -271,6 +272,14 @@ void lease_keeper::lead(std::vector<member> live, const lease_job_ended& ended, 
     resign();
     modest_until_ = now + 2 * lease_term;
   }
+}
+
+/// Without the store it keeps its role, for the whole nodes, but only while it reaches most other workers.
+void lease_keeper::resign_if_alone(time_point now) {
+  const auto workers =
+    static_cast<std::size_t>(std::ranges::count(state_.plan->members, false, &member::is_gone));
+  if (now >= state_.lease_until && 2 * state_.self.unreachable.size() >= workers)
+    resign();
 }
 
 void lease_keeper::resign() {

@@ -64,7 +64,7 @@ public:
   void handle(lease_wanted wanted, time_point now);
   void handle(floor_wanted wanted, time_point now);
   void handle(const lease_job_ended& ended, time_point now);
-  void handle(plan_hinted, time_point now) { hurry(now); }
+  void handle(plan_hinted, time_point now);
   void handle(leave_wanted, time_point now);
   void handle(links_broken broken, time_point now);
   void handle(plan_wishes wishes, time_point now);
@@ -88,6 +88,7 @@ private:
   bool is_planned(shard_id shard) const;
   bool lacks_shards() const;
   void give_up(shard_id shard);
+  void resign_if_alone(time_point now);
   void resign();
 
   effect_queue<effect> effects_;
@@ -102,7 +103,7 @@ private:
   std::optional<sent_job> sent_;
   bool is_hurried_ = false; // the next job follows that one at once
   std::optional<time_point> next_job_at_;
-  std::optional<time_point> answered_at_; // when the last job was sent that has succeeded
+  std::optional<time_point> answered_at_; // when a job has last succeeded
   time_point patient_until_{};            // until then, the controller takes nobody for lost
   time_point modest_until_{};             // until then, it does not try to become the controller
   std::optional<time_point> settled_at_;  // when it releases its lease as a newcomer, if it has that

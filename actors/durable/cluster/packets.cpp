@@ -66,7 +66,7 @@ flat<wire::WorkerPacket> packet_writer::finish(const packet_header& header) {
   const auto answers = out_.CreateVector(answers_);
   const auto transfers = out_.CreateVector(transfers_);
   const auto receipts = out_.CreateVectorOfStructs(receipts_);
-  out_.Finish(wire::CreateWorkerPacket(out_, header.session, header.build, header.plan_version,
+  out_.Finish(wire::CreateWorkerPacket(out_, header.session, header.run, header.build, header.plan_version,
                                        header.wants_plan, plan_, calls, answers, transfers, receipts));
   auto finished = flat<wire::WorkerPacket>::of(out_);
   *this = {};

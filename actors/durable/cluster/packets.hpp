@@ -10,6 +10,7 @@ namespace troupe::durable {
 
 struct packet_header {
   std::uint64_t session;
+  std::uint64_t run;
   std::uint64_t build;
   std::uint64_t plan_version;
   bool wants_plan;

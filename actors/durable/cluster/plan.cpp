@@ -56,20 +56,22 @@ member_list choose_hosts(plan_inputs& now, std::uint64_t& build) {
     else if (each.name == controller.name || (!each.address.empty() && !controller.address.empty()))
       hosts.push_back(&each);
   mark_cut_off(hosts, controller.name);
-  std::erase_if(hosts, [](const member* each) { return each->build == 0 || each->is_refused; });
+  std::erase_if(hosts,
+                [](const member* each) { return each->build == 0 || each->is_refused || each->is_retired; });
   keep_best(hosts,
             [&](const member& each) { return std::pair{each.is_leaving, now.drained.contains(each.name)}; });
   // The build in use stays while a worker has it. The oldest one comes next, as it would be refused later.
   keep_best(hosts,
             [&](const member& each) { return std::tuple{each.build != build, each.versions, each.build}; });
   keep_best(hosts, [](const member& each) { return each.is == standing::cut_off; });
-  if (!hosts.empty())
-    build = hosts.front()->build;
-  for (auto& each : now.live)
+  const auto old_build = std::exchange(build, hosts.empty() ? build : hosts.front()->build);
+  for (auto& each : now.live) {
+    each.is_retired |= each.build == old_build && old_build != build && !each.address.empty();
     if (each.is_leaving)
       each.is = standing::leaving;
-    else if (each.is == standing::active && each.build != build)
+    else if (each.is == standing::active && (each.build != build || each.is_retired))
       each.is = standing::other_build;
+  }
   return hosts;
 }
 
@@ -102,10 +104,10 @@ std::vector<std::string> spread_shards(const cluster_plan& before, member_list h
 }
 
 auto write_member(flatbuffers::FlatBufferBuilder& out, const member& of) {
-  return wire::CreateWorkerMemberDirect(out, of.name.c_str(), of.process, of.address.c_str(), of.host.c_str(),
-                                        of.machine.c_str(), of.protocol_min, of.protocol_max, of.build,
-                                        of.kinds.c_str(), of.versions, of.is_leaving, of.is_refused,
-                                        of.shards, &of.unreachable, static_cast<std::uint8_t>(of.is));
+  return wire::CreateWorkerMemberDirect(
+    out, of.name.c_str(), of.process, of.address.c_str(), of.host.c_str(), of.machine.c_str(),
+    of.protocol_min, of.protocol_max, of.build, of.kinds.c_str(), of.versions, of.is_leaving, of.is_refused,
+    of.shards, &of.unreachable, static_cast<std::uint8_t>(of.is), of.is_retired);
 }
 
 member read_member(const wire::WorkerMember& from) {
@@ -126,6 +128,7 @@ member read_member(const wire::WorkerMember& from) {
   if (const auto* processes = from.unreachable())
     read.unreachable.assign(processes->begin(), processes->end());
   read.is = std::min(static_cast<standing>(from.standing()), standing::ended);
+  read.is_retired = from.is_retired();
   return read;
 }
 
@@ -179,6 +182,9 @@ std::size_t cluster_plan::shards_of(std::string_view name) const {
 cluster_plan next_plan(const cluster_plan& before, plan_inputs now) {
   cluster_plan plan{before.version, now.controller, before.build};
   std::ranges::sort(now.live, {}, &member::name);
+  for (auto& each : now.live)
+    if (const auto* was = before.find(each.name); was != nullptr && was->process == each.process)
+      each.is_retired = was->is_retired;
   const auto owners = spread_shards(before, choose_hosts(now, plan.build), now.shards);
   plan.drained = std::move(now.drained);
   plan.members = now.live;
@@ -186,6 +192,7 @@ cluster_plan next_plan(const cluster_plan& before, plan_inputs now) {
     if (!std::ranges::binary_search(now.live, each.name, {}, &member::name) && !each.address.empty() &&
         !now.forgotten.contains(each.name) && plan.members.size() < plan_members_max) {
       each.is = each.is == standing::leaving || each.is == standing::ended ? standing::ended : standing::lost;
+      each.is_retired |= each.build == before.build && before.build != plan.build; // it may only be frozen
       plan.members.push_back(std::move(each));
     }
   std::ranges::sort(plan.members, {}, &member::name);

@@ -43,8 +43,9 @@ struct member {
   bool is_refused = false;                     ///< its kinds do not fit the store
   std::uint64_t shards = 0;                    ///< whose leases it holds
   std::vector<std::uint64_t> unreachable = {}; ///< processes of other workers
-  // This is only in the plan.
+  // These are only in the plan.
   standing is = standing::active;
+  bool is_retired = false; ///< its build was replaced while it ran, so it may not know all stored messages
 
   bool is_gone() const { return is >= standing::lost; }
   bool has_loopback_address() const;

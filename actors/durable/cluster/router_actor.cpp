@@ -33,6 +33,7 @@ public:
     self_ = self;
     clock_ = context.clock;
     service_ = std::move(service);
+    run_ = ++service_->router_runs;
     service_->calls->set_closed(false);
     end_late_calls();
     if (!service_->link)
@@ -76,22 +77,21 @@ public:
           open != channels_.end() &&
           (plan_->controller == service_->self.name || each.is == standing::leaving))
         drafts_[open->second];
-    for (const auto channel : clients_)
-      drafts_[channel].add_plan(encode(*plan_));
+    for (const auto& [channel, header] : heard_)
+      if (header.wants_plan)
+        drafts_[channel].add_plan(encode(*plan_));
     find_routes();
   }
 
   void take(const channel_opened& opened) {
     channels_[opened.address] = opened.channel;
-    if (service_->is_client())
-      drafts_[opened.channel]; // its header asks for the plan
+    drafts_[opened.channel]; // its header tells of this run, or asks for the plan
     find_routes();
   }
 
   void take(channel_closed closed) {
     std::erase_if(channels_, [&](const auto& each) { return each.second == closed.channel; });
-    clients_.erase(closed.channel);
-    versions_.erase(closed.channel);
+    heard_.erase(closed.channel);
     service_->calls->recall(closed.channel);
     find_routes();
   }
@@ -115,14 +115,15 @@ public:
       send_draft(channel, draft);
     drafts_.clear();
     if (service_->is_leaving &&
-        std::ranges::all_of(versions_, [this](const auto& each) { return each.second >= plan_->version; }) &&
+        std::ranges::all_of(
+          heard_, [this](const auto& each) { return each.second.plan_version >= plan_->version; }) &&
         service_->plan_known_to_all.exchange(plan_->version) != plan_->version)
       service_->changed();
   }
 
   void take(const packet_arrived& arrived) {
     const auto& content = *arrived.content;
-    compare_plans(arrived.channel, content);
+    take_header(arrived.channel, content);
     const auto now = clock_->now();
     for_each_in(content.calls(), [&](const wire::WorkerCall& call) {
       auto asked = read_call(call, content.session(), now);
@@ -206,9 +207,12 @@ private:
     after(links_checked_every, [this] { check_links(); });
   }
 
-  void compare_plans(channel_id channel, const wire::WorkerPacket& content) {
-    versions_[channel] = content.plan_version();
-    if (content.wants_plan() && clients_.insert(channel).second)
+  void take_header(channel_id channel, const wire::WorkerPacket& content) {
+    const auto before = std::exchange(heard_[channel], {content.session(), content.run(), content.build(),
+                                                        content.plan_version(), content.wants_plan()});
+    if (before.run != 0 && before.run != content.run())
+      service_->calls->recall(channel);
+    if (content.wants_plan() && !before.wants_plan)
       drafts_[channel].add_plan(encode(*plan_));
     if (content.plan_version() <= plan_->version)
       return;
@@ -251,21 +255,21 @@ private:
 
   void send_draft(channel_id channel, packet_writer& draft) const {
     const trace_scope none{{}};
-    service_->link->send(channel, draft.finish({service_->calls->session(), service_->self.build,
+    service_->link->send(channel, draft.finish({service_->calls->session(), run_, service_->self.build,
                                                 plan_->version, service_->is_client()}));
   }
 
   router_inside::pointer self_ = nullptr;
   std::shared_ptr<const node_clock> clock_;
   worker_pointer service_;
+  std::uint64_t run_ = 0;
   std::optional<time_point> next_look_;
   std::shared_ptr<const cluster_plan> plan_ = std::make_shared<const cluster_plan>();
   std::uint64_t hinted_version_ = 0;
   std::map<std::string, channel_id> channels_; // by address
-  std::set<channel_id> clients_;
-  std::map<channel_id, std::uint64_t> versions_; // of the plans that other processes have
-  std::vector<channel_id> routes_;               // for each shard; 0: its calls stay here
-  std::set<shard_id> paused_;                    // their owners have returned calls
+  std::map<channel_id, packet_header> heard_;  // the last one of each
+  std::vector<channel_id> routes_;             // for each shard; 0: its calls stay here
+  std::set<shard_id> paused_;                  // their owners have returned calls
   std::map<channel_id, packet_writer> drafts_;
   std::vector<attempt> calls_;                        // kept for its memory
   std::map<std::uint64_t, time_point> missing_since_; // by process

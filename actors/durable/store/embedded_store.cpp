@@ -199,14 +199,20 @@ public:
 
   result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
                                           duration term) override {
+    if (names.empty())
+      return {};
     const auto lock = take_turn();
     return local_store::claim(owner, names, term);
   }
   result<std::vector<bool>> renew(std::span<const lease> leases, duration term) override {
+    if (leases.empty())
+      return {};
     const auto lock = take_turn();
     return local_store::renew(leases, term);
   }
   result<> release(const std::string& owner, std::span<const std::string> names) override {
+    if (names.empty())
+      return {};
     const auto lock = take_turn();
     return local_store::release(owner, names);
   }

@@ -142,7 +142,7 @@ actor_store::result<std::vector<std::string>> local_store::notes(const std::stri
   if (!stored)
     return unexpected(stored.error());
   for (const auto& [name, value] : stored->records)
-    if (const auto found = find_lease(name); !found)
+    if (const auto found = find_lease(name); !found && !value.empty()) // a damaged one has no note
       return unexpected(found.error());
   std::vector<std::string> found;
   for (auto at = leases_.lower_bound(prefix); at != leases_.end() && at->first.starts_with(prefix); ++at)

@@ -48,10 +48,13 @@ constexpr auto risky_settings_sql = R"(
 
 // ---- leases. All statements lock them in the order of their names, so they cannot deadlock
 
+// The first condition only saves a write: a conflict locks its row even if that is not updated.
 constexpr auto claim_sql = R"(
   INSERT INTO troupe_leases AS held
   SELECT name, $2::text, 1, clock_timestamp() + $3::bigint * interval '1 ms', false
-  FROM unnest($1::text[]) name ORDER BY name COLLATE "C"
+  FROM unnest($1::text[]) wanted(name)
+  WHERE NOT EXISTS (SELECT FROM troupe_leases WHERE name = wanted.name COLLATE "C" AND owner <> $2 AND expires > clock_timestamp())
+  ORDER BY name COLLATE "C"
   ON CONFLICT (name) DO UPDATE
   SET owner = $2, epoch = held.epoch + 1, expires = excluded.expires, was_abandoned = coalesce(held.owner <> $2, false)
   WHERE held.owner IS NULL OR held.owner = $2 OR held.expires <= clock_timestamp()

@@ -77,6 +77,16 @@ TEST_CASE("plan: a version comes into use when no worker has an older one", "[un
   CHECK(after(plan, live).shards_of("w1") == 256);
 }
 
+TEST_CASE("plan: a build that was replaced only comes back with a new process", "[unit][durable]") {
+  auto old = worker_member(1);
+  auto plan = after(after({}, {old}), {old, worker_member(2, 2)}, {"w1"});
+  CHECK(plan.shards_of("w2") == 256);
+  plan = after(plan, {old}, {"w1"});
+  CHECK(plan.owner_of(0) == nullptr);
+  ++old.process;
+  CHECK(after(plan, {old}).shards_of("w1") == 256);
+}
+
 TEST_CASE("plan: shards only go to workers that have kinds, a common protocol, and each other's addresses",
           "[unit][durable]") {
   std::vector live{worker_member(1), worker_member(2), worker_member(3)};
@@ -186,6 +196,17 @@ TEST_CASE("leases: the shards of a dead worker are taken within a second after i
   cluster.all.erase(GENERATE(1U, 2U)); // the first one is the controller
   cluster.pass(lease_term + 1s);
   CHECK(cluster.held() == 256);
+}
+
+TEST_CASE("leases: a controller without the store resigns when it loses most workers", "[unit][durable]") {
+  keepers cluster{3};
+  auto& controller = cluster.all.at(1).machine;
+  cluster.is_away = true;
+  cluster.pass(5s);
+  controller.handle(links_broken{{2}}, cluster.clock->at);
+  CHECK(controller.snapshot().controller_epoch != 0);
+  controller.handle(links_broken{{2, 3}}, cluster.clock->at);
+  CHECK(controller.snapshot().controller_epoch == 0);
 }
 
 TEST_CASE("leases: an outage of the store moves no shard", "[unit][durable]") {

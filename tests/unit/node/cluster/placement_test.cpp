@@ -242,6 +242,26 @@ TEST_CASE("cluster: with a store, a node only goes to workers that have found th
   REQUIRE(next.machine.snapshot().nodes.front().now.why == "it waits for w1 or w3, where its data is");
   next.join("w3");
   REQUIRE(next.ordered["w3"] == names{"a"});
+  next.report("w3", runs); // the copy of w1 may be out of date now
+  next.lose("w3");
+  next.join("w1");
+  REQUIRE(next.ordered["w1"].empty());
+  REQUIRE(next.machine.handle(placement::remove{"a"}, next.now).empty());
+  REQUIRE(next.machine.handle(placement::add{"a"}, next.now).empty());
+  next.take();
+  REQUIRE(next.ordered["w1"] == names{"a"});
+}
+
+TEST_CASE("cluster: a store takes the ids that nodes have had without it", "[unit][cluster]") {
+  scene on{placement::options{.nodes = {}, .is_shared = false}};
+  on.machine.handle(placement::joined{.worker = "w1",
+                                      .host = "",
+                                      .nodes = {},
+                                      .listed = {"a", "b"},
+                                      .records = {{"a", {"id"}}, {"b", {.is_removed = true}}}},
+                    on.now);
+  REQUIRE(on.machine.snapshot().nodes.size() == 1);
+  REQUIRE(on.machine.snapshot().nodes.front().now.peer == "id");
 }
 
 TEST_CASE("cluster: a new node takes no calls before its id is saved", "[unit][cluster]") {
