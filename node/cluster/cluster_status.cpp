@@ -107,13 +107,13 @@ std::string status_json(const cluster_view& view) {
     }
     status["controller"] = place->self.name;
     status["shards"] = place->plan->build == 0 && place->self.build == 0 ? 0 : durable::shard_count;
-    status["shards_in_place"] = held;
+    status["shards_in_place"] = view.is_store_away ? 0 : held;
   }
   auto& listed = status["workers"].emplace_array();
   for (auto& [name, worker] : workers)
     listed.push_back(std::move(worker));
   status["connections_refused"] = view.connections_refused;
-  status["trouble"] = view.save_error;
+  status["trouble"] = view.is_store_away ? "the controller does not reach the store" : view.save_error;
   return boost::json::serialize(status);
 }
 

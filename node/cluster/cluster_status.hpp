@@ -20,6 +20,7 @@ struct cluster_view {
   std::uint64_t connections_refused;
   std::string save_error;
   std::optional<durable::membership> place = std::nullopt; ///< nothing without a store
+  bool is_store_away = false;
 };
 
 std::string status_json(const cluster_view& view);

@@ -142,6 +142,7 @@ reply<flat<wire::ClusterAnswer>> controller_state::administer(self_pointer self,
       view.connections[worker] = {one.process, one.api};
     if (setup->member)
       view.place = setup->member->place();
+    view.is_store_away = view.place && view.place->lease_until < core->now();
     return call_succeeded(status_json(view));
   }
   if (after_save.size() >= calls_max)

@@ -4,9 +4,17 @@
 #include "actors/runtime/shell/spawn.hpp"
 #include "node/cluster/node_calls.hpp"
 
+#include <mutex>
+
 namespace troupe::cluster {
 
-/// A channel is the gateway of another process, for as long as CAF has a connection to that.
+/// A channel is the gateway of another process, for as long as CAF has a connection to that. The actor
+/// changes the table, and the router sends with it, which saves each packet a step.
+struct channel_table {
+  std::mutex guard;
+  std::map<durable::channel_id, gateway_handle> gateways;
+};
+
 struct gateway_state {
   static inline const char* name = "gateway";
   gateway_state() = default;
@@ -14,7 +22,8 @@ struct gateway_state {
   durable::channel_id channel_of(const gateway_handle& other) {
     const auto [known, is_new] = ids.try_emplace(other.address(), last_id + 1);
     if (is_new) {
-      gateways[++last_id] = other;
+      const std::scoped_lock lock{channels->guard};
+      channels->gateways[++last_id] = other;
       self->monitor(other);
     }
     return known->second;
@@ -24,7 +33,9 @@ struct gateway_state {
     const auto known = ids.extract(other);
     if (!known)
       return;
-    gateways.erase(known.mapped());
+    std::unique_lock lock{channels->guard};
+    channels->gateways.erase(known.mapped());
+    lock.unlock();
     send(self, watcher, durable::channel_closed{known.mapped()});
     for (const auto& [address, channel] : std::map{dialled})
       if (channel == known.mapped())
@@ -62,17 +73,19 @@ struct gateway_state {
   std::set<std::string> wanted;
   std::map<std::string, durable::channel_id> dialled; ///< 0: it is being dialled, or will be
   std::map<caf::actor_addr, durable::channel_id> ids;
-  std::map<durable::channel_id, gateway_handle> gateways;
+  std::shared_ptr<channel_table> channels;
   durable::channel_id last_id = 0;
 };
 
 namespace {
 
 gateway_inside::behavior_type gateway_actor(self_ptr<gateway_inside, gateway_state> self,
-                                            node_context context, const plane* through) {
+                                            node_context context, const plane* through,
+                                            const std::shared_ptr<channel_table>& channels) {
   auto& state = self->state;
   state.self = self;
   state.through = through;
+  state.channels = channels;
   state.rng = context.rng;
   self->set_down_handler([&state](const caf::down_msg& down) { state.close(down.source); });
   return {[&state, self](flat<wire::ClusterJoin>& join) -> reply<flat<wire::ClusterWelcome>> {
@@ -99,7 +112,8 @@ gateway_inside::behavior_type gateway_actor(self_ptr<gateway_inside, gateway_sta
 } // namespace
 
 gateway::gateway(caf::actor_system& system, const node_context& context, const plane& through)
-  : actor_(spawn(system, context, gateway_actor, &through)) {}
+  : channels_(std::make_shared<channel_table>()),
+    actor_(spawn(system, context, gateway_actor, &through, channels_)) {}
 
 void gateway::watch(durable::link_watcher watcher) {
   post(actor_, gateway_change{[watcher = std::move(watcher)](gateway_state& state) {
@@ -119,10 +133,9 @@ void gateway::keep(std::set<std::string> addresses) {
 }
 
 void gateway::send(durable::channel_id channel, durable::packet content) {
-  post(actor_, gateway_change{[channel, content = std::move(content)](gateway_state& state) {
-         if (const auto other = state.gateways.find(channel); other != state.gateways.end())
-           troupe::send(state.self, other->second, content);
-       }});
+  const std::scoped_lock lock{channels_->guard};
+  if (const auto other = channels_->gateways.find(channel); other != channels_->gateways.end())
+    caf::send_as(actor_, other->second, std::move(content));
 }
 
 void gateway::set_controller(controller_handle controller) const {

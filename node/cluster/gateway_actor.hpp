@@ -12,6 +12,7 @@ namespace troupe::cluster {
 struct gateway_change;
 using gateway_inside = gateway_handle::extend<takes<gateway_change>>;
 struct gateway_state;
+struct channel_table;
 /// Runs within the actor.
 struct gateway_change {
   std::function<void(gateway_state&)> apply;
@@ -34,6 +35,7 @@ public:
   void set_relay(call_taker relay) const;
 
 private:
+  std::shared_ptr<channel_table> channels_;
   gateway_inside actor_;
 };
 

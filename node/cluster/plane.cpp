@@ -29,6 +29,7 @@ void configure(caf::actor_system_config& config) {
             wire::ClusterQuit, wire::ClusterCall, wire::ClusterAnswer, wire::WorkerPacket>(config);
   config.set("middleman.heartbeat-interval", caf::timespan{heartbeat_every});
   config.set("middleman.connection-timeout", caf::timespan{silence_max});
+  config.set("middleman.workers", 0); // a flat is read faster than it is passed to another thread
   config.load<caf::io::middleman>();
 }
 

@@ -161,6 +161,7 @@ class Operations(ClusterCase):
             first = deposit_all()
             eventually(lambda: expect(workers[0].text("/readyz")[0], 503))
             expect(workers[0].text("/livez")[0], 200)
+            self.assertIn("does not reach the store", workers[1].order("status").stdout)
             first = list(first)
             second = list(deposit_all())  # now no shard of these keys has a lease
             self.server.start()
@@ -254,6 +255,21 @@ class Operations(ClusterCase):
         call = up("--store", url)
         expect([call(key, "Balance")["total"] for key in range(12)], [5] * 12)
         command("down")
+        with self.assertRaisesRegex(AssertionError, "have used PostgreSQL"):
+            up()
+
+    def test_no_call_goes_to_another_cluster_at_the_address_of_a_lost_worker(self):
+        workers = self.start_workers(2)
+        lost, asked = sorted(workers, key=lambda each: each.metric("controller"))
+        for key in range(12):
+            asked.call(f"account/{key}/Deposit", {"amount": 5})
+        address = next(each["address"] for each in asked.status()["workers"] if each["name"] == lost.name)
+        other_store = self.start_server(name="other").url
+        stranger = Worker(self.original, 3, other_store, "--listen", address, "--api", "127.0.0.1:0")
+        lost.kill()
+        self.addCleanup(stranger.start(self.bank).kill)
+        stranger.wait_until_ready()
+        expect([asked.call(f"account/{key}/Balance")["total"] for key in range(12)], [5] * 12)
 
 
 if __name__ == "__main__":

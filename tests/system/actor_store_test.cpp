@@ -176,6 +176,23 @@ TEST_CASE("shared store: processes fence each other, also after the table has gr
   CHECK(now.load("k") == "of b");
 }
 
+TEST_CASE("postgres store: a large group is fenced shard by shard, with one connection or two",
+          "[system][durable]") {
+  store_scene now{"postgres"};
+  const bool has_room = GENERATE(true, false);
+  std::vector<shard_commit> commits;
+  for (shard_id shard = 0; shard < 200; ++shard)
+    commits.push_back({shard, now.claim("a", shard).epoch + (shard % 90 == 0 ? 1 : 0), {{"k", "v"}}});
+  if (!has_room) // only the first connection was made while it took writes
+    REQUIRE(
+      now.server->connect().run_script("ALTER DATABASE postgres SET default_transaction_read_only = on"));
+  const auto outcomes = now.store->commit(commits);
+  for (shard_id shard = 0; shard < 200; ++shard) {
+    CHECK(outcomes.at(shard) == (shard % 90 == 0 ? commit_outcome::fenced : commit_outcome::done));
+    CHECK(now.load("k", shard).has_value() == (shard % 90 != 0));
+  }
+}
+
 TEST_CASE("postgres store: the tables of format 1 are migrated", "[system][durable]") {
   store_scene now{"postgres"};
   CHECK(now.commit(now.claim("a").epoch, {{"k", "old"}}) == commit_outcome::done);

@@ -314,28 +314,35 @@ namespace troupe::cli {
 int run_bench_durable(const durable_bench_options& options) {
   bench::durable_bench all{options};
   const auto sync = bench::sync_ms();
-  all.measure_http(bench::troupe_counters);
-  all.measure_process("");
-  const auto rivals = options.rivals ? bench::rival_counters() : std::vector<bench::counter_system>{};
-  for (const auto& rival : rivals.value_or(std::vector<bench::counter_system>{}))
-    all.measure_http(rival);
+  const auto has_part = [&](const char* part) {
+    return options.only.empty() || std::ranges::count(options.only, part) > 0;
+  };
   std::vector<std::string> left_out;
-  if (!rivals)
-    left_out.push_back("workerd and Restate are left out: " + rivals.error().text);
-  if (postgres_process::programs().empty()) {
+  if (has_part("embedded")) {
+    all.measure_http(bench::troupe_counters);
+    all.measure_process("");
+    const auto rivals = options.rivals ? bench::rival_counters() : std::vector<bench::counter_system>{};
+    for (const auto& rival : rivals.value_or(std::vector<bench::counter_system>{}))
+      all.measure_http(rival);
+    if (!rivals)
+      left_out.push_back("workerd and Restate are left out: " + rivals.error().text);
+  }
+  if (has_part("postgres") && postgres_process::programs().empty()) {
     left_out.emplace_back("the runs with PostgreSQL are left out: install the package postgresql");
-  } else { // each server lives until the end of its statement
+  } else if (has_part("postgres")) { // each server lives until the end of its statement
     for (const std::size_t workers : {1U, 3U})
       all.measure_http(bench::troupe_workers(postgres_process{}.url(), workers));
     all.measure_process(postgres_process{}.url());
     if (options.rivals)
       all.measure_pgbench();
   }
-  all.measure_remote(std::string{cluster::embedded_store});
-  if (const auto missing = options.rivals ? bench::erlang_missing() : ""; !missing.empty())
-    left_out.push_back("Erlang is left out: " + missing);
-  else if (options.rivals)
-    all.measure_erlang();
+  if (has_part("remote")) {
+    all.measure_remote(std::string{cluster::embedded_store});
+    if (const auto missing = options.rivals ? bench::erlang_missing() : ""; !missing.empty())
+      left_out.push_back("Erlang is left out: " + missing);
+    else if (options.rivals)
+      all.measure_erlang();
+  }
   if (options.json)
     std::cout << boost::json::object{{"runs", all.runs}, {"sync_ms", sync}} << '\n';
   else

@@ -106,6 +106,9 @@ void add_durable_bench(CLI::App& bench, std::function<int()>& chosen) {
   command->add_option("--keys", options->keys, "actors in the runs with many; rivals get at most 10,000")
     ->check(CLI::Range(1, 100'000'000))
     ->capture_default_str();
+  command->add_option("--only", options->only, "measure these parts only, such as postgres,remote")
+    ->delimiter(',')
+    ->check(CLI::IsMember({"embedded", "postgres", "remote"}));
   command->callback([&chosen, options] { chosen = [options] { return run_bench_durable(*options); }; });
   auto folder = std::make_shared<std::string>();
   auto* node = bench.add_subcommand("durable-node", "")->group("");

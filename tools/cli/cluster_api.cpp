@@ -5,6 +5,7 @@
 #include "actors/durable/store/postgres_store.hpp"
 #include "node/cluster/cluster_file.hpp"
 #include "node/cluster/worker.hpp"
+#include "node/program.hpp"
 #include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
@@ -47,7 +48,11 @@ bool is_copied(const fs::path& path, const json::object& content) {
 
 } // namespace
 
-int cluster_failed(const std::string& why) {
+int cluster_failed(std::string why) {
+  // The library's hints name the program troupe, which has none of this program's kinds.
+  const std::string_view usual = "troupe cluster ";
+  if (const auto at = why.find(usual); at != std::string::npos)
+    why.replace(at, usual.size(), program_path() + " cluster ");
   complain("cluster: " + why);
   return exit_failed;
 }
@@ -89,6 +94,16 @@ fs::path file_of_worker(const cluster_options& options, const std::string& worke
   return fs::path{options.folder} / "workers" / (worker + ".json");
 }
 
+std::vector<json::object> read_worker_files(const cluster_options& options) {
+  std::vector<json::object> all;
+  std::error_code none;
+  for (const auto& file : fs::directory_iterator{file_of_worker(options, "").parent_path(), none})
+    if (auto known = read_object(file.path());
+        file.path().extension() == ".json" && known.contains("addresses") && known.contains("store"))
+      all.push_back(std::move(known));
+  return all;
+}
+
 /// A controller on this machine takes orders without a certificate, as in earlier releases. Nothing if none
 /// answers.
 std::optional<expected<json::object, explained>> cluster_line::ask_by_http(const std::string& order,
@@ -111,7 +126,7 @@ expected<std::vector<std::string>, explained> cluster_line::find_addresses() con
     return std::vector{options_.join};
   std::vector<std::string> all;
   if (!options_.store.empty() && options_.store != cluster::embedded_store) {
-    const auto store = durable::open_postgres_store(options_.store, [](const std::string&) {});
+    const auto store = durable::open_postgres_store(options_.store, [](const std::string&) {}, false);
     if (!store)
       return unexpected(store.error());
     for (const auto& each : durable::read_plan(**store).value_or(durable::cluster_plan{}).members)
@@ -123,17 +138,14 @@ expected<std::vector<std::string>, explained> cluster_line::find_addresses() con
   }
   if (const auto controller = find_controller(options_))
     all.push_back(controller->listen);
-  std::error_code none;
-  for (const auto& file : fs::directory_iterator{file_of_worker(options_, "").parent_path(), none})
-    if (const auto known = read_object(file.path()); known.contains("addresses"))
-      for (auto& address : json::value_to<std::vector<std::string>>(known.at("addresses")))
-        if (std::ranges::count(all, address) == 0)
-          all.push_back(std::move(address));
+  for (const auto& known : read_worker_files(options_))
+    for (auto& address : json::value_to<std::vector<std::string>>(known.at("addresses")))
+      if (std::ranges::count(all, address) == 0)
+        all.push_back(std::move(address));
   if (all.empty())
-    return unexpected(
-      explained{fmt::format("no controller or worker runs in {} (start one with: troupe cluster up, or give "
-                            "--folder, --store or --join)",
-                            options_.folder)});
+    return unexpected(explained{fmt::format("no worker has run in {} (for a cluster on other machines give "
+                                            "--store or --join, or start one with: troupe cluster up)",
+                                            options_.folder)});
   return all;
 }
 

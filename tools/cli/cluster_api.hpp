@@ -16,7 +16,7 @@ namespace troupe::cli {
 constexpr auto store_variable = "TROUPE_DURABLE_STORE";
 
 /// Prints the error, and returns exit_failed.
-int cluster_failed(const std::string& why);
+int cluster_failed(std::string why);
 
 /// Empty if there is no such file, or it cannot be read. Also in a copy of the folder, where it names the
 /// processes of the original.
@@ -34,9 +34,10 @@ std::filesystem::path file_of_controller(const cluster_options& options);
 /// The error says that there is none.
 expected<running_controller, explained> find_controller(const cluster_options& options);
 
-/// A worker with a store keeps this file up to date. It has the addresses of all workers, its own first, and
-/// the URL of its API.
+/// A worker with a store keeps this file up to date. It has the addresses of all workers, its own first, the
+/// address of its API, and the type of its store.
 std::filesystem::path file_of_worker(const cluster_options& options, const std::string& worker);
+std::vector<boost::json::object> read_worker_files(const cluster_options& options);
 
 /// The way of a command to the controller: directly, or through any worker with a store.
 class cluster_line {

@@ -172,11 +172,11 @@ int run_cluster_drain(const cluster_options& options) {
   if (!after)
     return cluster_failed(after.error().text);
   const auto kept = number_in(entry_of(*after, "workers", options.name), "nodes").value_or(0);
-  std::cout << fmt::format("{0} has no {1} now, and gets none until: troupe cluster resume {0}\n",
-                           options.name,
+  std::cout << fmt::format("{0} has no {1} now, and gets none until: {2} cluster resume {0}\n", options.name,
                            kept > 0                    ? "shards"
                            : after->contains("shards") ? "shards or nodes"
-                                                       : "nodes");
+                                                       : "nodes",
+                           program_path());
   if (kept > 0)
     std::cout << fmt::format("{} nodes stay there, as no other worker sees their data\n", kept);
   return exit_ok;

@@ -16,6 +16,7 @@ void add_workers(const cluster_command& to, const char* help) {
   to.first->add_option("--workers", to.second->workers, help)
     ->type_name("N")
     ->check(CLI::Range(std::size_t{0}, std::size_t{1'000}))
+    ->each([options = to.second](const std::string&) { options->has_workers = true; })
     ->capture_default_str();
 }
 
@@ -102,7 +103,7 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
   add_workers(init, "how many workers get a certificate");
 
   const auto up = add("up", "start a cluster on this machine, in the background", run_cluster_up);
-  add_workers(up, "how many workers to start");
+  add_workers(up, "how many workers to start; with a store, by default as many as before");
   add_store(up, "a database of PostgreSQL; default: the folder");
   add_listen(up);
   add_json(up);

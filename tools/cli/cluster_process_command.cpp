@@ -85,7 +85,8 @@ expected<void, explained> check_own_address(const std::string& address) {
 class worker_file {
 public:
   explicit worker_file(const cluster_options& options)
-    : path_(file_of_worker(options, options.name)), content_(read_object(path_)) {}
+    : path_(file_of_worker(options, options.name)), content_(read_object(path_)),
+      store_(options.store == cluster::embedded_store ? options.store : "postgres") {}
 
   /// With the port of the last run in place of any free one, so that callers find the worker again.
   std::string as_before(const std::string& wanted, const char* field) const {
@@ -106,6 +107,7 @@ public:
       return;
     boost::json::object now{{"listen", addresses.front()},
                             {"api", api.substr(api.rfind('/') + 1)},
+                            {"store", store_},
                             {"addresses", boost::json::value_from(addresses)},
                             {"path", fs::absolute(path_).string()}};
     if (std::exchange(content_, now) == now)
@@ -121,6 +123,7 @@ public:
 private:
   fs::path path_;
   boost::json::object content_;
+  std::string store_;
 };
 
 /// The error is a mistake in the flags.
@@ -200,7 +203,7 @@ int work(const cluster_options& flags, cluster::worker::options with) {
   }
   auto& worker = **running;
   if (!with.store.empty())
-    out->say("[CLUSTER] waits for workers on " + worker.addresses().front());
+    out->say("[CLUSTER] listening on " + worker.addresses().front());
   if (!worker.api_url().empty())
     out->say("[API] " + worker.api_url());
   beat_until_stopped(stop.descriptor(), [&] {

@@ -242,8 +242,18 @@ std::set<std::string> wait_for_ends(const cluster_options& options, const json::
 
 int run_cluster_up(const cluster_options& given) {
   auto options = given;
-  if (options.store.empty() && !this_program().kinds.empty()) // whole nodes alone need no store
+  const auto earlier = read_worker_files(options);
+  if (options.store.empty() && std::ranges::any_of(earlier, [](const auto& each) {
+        return text_in(each, "store") != cluster::embedded_store;
+      }))
+    return cluster_failed(fmt::format("the workers of {} have used PostgreSQL (give its --store again, or "
+                                      "--store embedded for the folder's own actors)",
+                                      options.folder));
+  if (options.store.empty() &&
+      (!this_program().kinds.empty() || !earlier.empty())) // whole nodes alone need no store
     options.store = cluster::embedded_store;
+  if (!options.has_workers)
+    options.workers = std::max(options.workers, earlier.size());
   if (!options.store.empty() && options.workers == 0)
     return usage_error("cluster", "a cluster with a store needs at least one worker");
   if (const auto known = cluster::read_cluster_file(options.folder); !known)
@@ -254,7 +264,8 @@ int run_cluster_up(const cluster_options& given) {
     return cluster_failed(
       fmt::format("{} is being started already (see troupe cluster status)", options.folder));
   auto all = read_processes(options);
-  if (std::ranges::any_of(all, [](const auto& one) { return is_running(one.process); }))
+  if (std::ranges::any_of(all, [](const auto& one) { return is_running(one.process); }) ||
+      (!options.store.empty() && !cluster::probing_processes(options.folder).empty()))
     return cluster_failed(fmt::format(
       "{} is up already (see troupe cluster status, or end it with: troupe cluster down)", options.folder));
   if (const auto made = cluster::make_cluster(options.folder, 0, options.workers); !made)

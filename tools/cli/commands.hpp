@@ -104,6 +104,7 @@ struct cluster_options {
   std::string folder = "cluster";
   std::optional<std::size_t> nodes; ///< empty: the default in a new cluster, otherwise as many as there are
   std::size_t workers = 2;
+  bool has_workers = false;              ///< that number was given
   std::string listen = "127.0.0.1:4100"; ///< of the controller, or of a worker with a store
   std::string join;                      ///< address of the controller, or of any worker with a store
   std::string store;
@@ -217,6 +218,7 @@ struct durable_bench_options {
   bool rivals = false; ///< also measure workerd and Restate
   double seconds = 3;  ///< of each run
   std::size_t keys = 10'000;
+  std::vector<std::string> only; ///< parts; empty: all
 };
 int run_bench_durable(const durable_bench_options& options);
 /// A process of this benchmark. It runs until its standard input ends.

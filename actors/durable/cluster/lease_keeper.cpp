@@ -7,6 +7,8 @@ namespace troupe::durable {
 namespace {
 
 constexpr duration newcomer_time = std::chrono::seconds{10};
+/// A worker may need so long to find the store again. A change of the build cannot be taken back.
+constexpr duration reconnect_time = std::chrono::seconds{12};
 constexpr duration renew_every = lease_term / 3;
 constexpr duration look_every = renew_every / 4;                // at the plan
 constexpr duration claim_pause = std::chrono::milliseconds{50}; // a store that fails is not asked without one
@@ -148,14 +150,19 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
       effects_.push(note{note::level::warn, text});
   };
   if (!ended.result) {
-    warn(std::string{"the store does not answer: "} + describe(ended.result.error()));
+    warn(ended.result.error() == store::store_errc::io_failed
+           ? "the store does not answer"
+           : std::string{"the store cannot be used: "} + describe(ended.result.error()));
     resign_if_alone(now);
     return wake_after(look_every, now);
   }
   const auto& result = *ended.result;
-  // The store may have been away for the others, too, and then all leases have expired.
-  if (const auto before = std::exchange(answered_at_, now); before && now - *before > 2 * renew_every)
+  const auto before = std::exchange(answered_at_, now);
+  const bool was_away = before && now - *before > 2 * renew_every;
+  if (was_away) // perhaps for the others, too, and then all leases have expired
     patient_until_ = now + lease_term / 2;
+  if (was_away || !before)
+    build_kept_until_ = now + reconnect_time;
   for (const auto& name : sent.job.release)
     to_release_.erase(name);
   take_renewals(sent, result);
@@ -260,7 +267,7 @@ void lease_keeper::lead(std::vector<member> live, const lease_job_ended& ended, 
     return;
   auto wishes = wishes_.value_or(plan_wishes{plan.drained});
   auto next = next_plan(plan, {epochs_.size(), self.name, std::move(live), std::move(wishes.drained),
-                               std::move(wishes.forgotten)});
+                               std::move(wishes.forgotten), now < build_kept_until_});
   if (next != plan) {
     // With the time, so that clients also take the plans that follow the restore of a backup.
     next.version = std::max(plan.version + 1, ended.wall_ms);

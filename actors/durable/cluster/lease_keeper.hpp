@@ -105,6 +105,7 @@ private:
   std::optional<time_point> next_job_at_;
   std::optional<time_point> answered_at_; // when a job has last succeeded
   time_point patient_until_{};            // until then, the controller takes nobody for lost
+  time_point build_kept_until_{};         // until then, it awaits lost workers before it changes the build
   time_point modest_until_{};             // until then, it does not try to become the controller
   std::optional<time_point> settled_at_;  // when it releases its lease as a newcomer, if it has that
   bool is_suspicious_ = false;            // that lease was abandoned

@@ -47,7 +47,7 @@ void keep_best(member_list& members, const auto& rank) {
 }
 
 /// Sets the standing of each live worker, and returns those that should have shards.
-member_list choose_hosts(plan_inputs& now, std::uint64_t& build) {
+member_list choose_hosts(plan_inputs& now, bool keeps_build, std::uint64_t& build) {
   const auto controller = *std::ranges::find(now.live, now.controller, &member::name);
   member_list hosts;
   for (auto& each : now.live)
@@ -56,14 +56,15 @@ member_list choose_hosts(plan_inputs& now, std::uint64_t& build) {
     else if (each.name == controller.name || (!each.address.empty() && !controller.address.empty()))
       hosts.push_back(&each);
   mark_cut_off(hosts, controller.name);
-  std::erase_if(hosts,
-                [](const member* each) { return each->build == 0 || each->is_refused || each->is_retired; });
-  keep_best(hosts,
-            [&](const member& each) { return std::pair{each.is_leaving, now.drained.contains(each.name)}; });
+  std::erase_if(hosts, [&](const member* each) {
+    return each->build == 0 || (keeps_build && each->build != build) || each->is_refused || each->is_retired;
+  });
+  keep_best(hosts, [&](const member& each) {
+    return std::tuple{each.is_leaving, each.is == standing::cut_off, now.drained.contains(each.name)};
+  });
   // The build in use stays while a worker has it. The oldest one comes next, as it would be refused later.
   keep_best(hosts,
             [&](const member& each) { return std::tuple{each.build != build, each.versions, each.build}; });
-  keep_best(hosts, [](const member& each) { return each.is == standing::cut_off; });
   const auto old_build = std::exchange(build, hosts.empty() ? build : hosts.front()->build);
   for (auto& each : now.live) {
     each.is_retired |= each.build == old_build && old_build != build && !each.address.empty();
@@ -185,7 +186,12 @@ cluster_plan next_plan(const cluster_plan& before, plan_inputs now) {
   for (auto& each : now.live)
     if (const auto* was = before.find(each.name); was != nullptr && was->process == each.process)
       each.is_retired = was->is_retired;
-  const auto owners = spread_shards(before, choose_hosts(now, plan.build), now.shards);
+  const bool keeps_build = now.awaits_lost && std::ranges::any_of(before.members, [&](const member& was) {
+                             return was.build == before.build && !was.address.empty() &&
+                                    was.is != standing::leaving && was.is != standing::ended &&
+                                    !std::ranges::binary_search(now.live, was.name, {}, &member::name);
+                           });
+  const auto owners = spread_shards(before, choose_hosts(now, keeps_build, plan.build), now.shards);
   plan.drained = std::move(now.drained);
   plan.members = now.live;
   for (auto each : before.members)

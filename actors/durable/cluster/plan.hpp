@@ -78,6 +78,7 @@ struct plan_inputs {
   std::vector<member> live; ///< those whose leases have not expired
   std::set<std::string> drained = {};
   std::set<std::string> forgotten = {}; ///< workers to leave out if they are gone
+  bool awaits_lost = false;             ///< lost workers may be back soon, so their build is not replaced
 };
 /// Spreads the shards evenly, and moves as few as it can. The result has the version of `before`.
 cluster_plan next_plan(const cluster_plan& before, plan_inputs now);

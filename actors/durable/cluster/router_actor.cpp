@@ -162,7 +162,13 @@ private:
     send_after(self_, asker{self_}, delay, resume{std::move(work)});
   }
   bool is_peer(const member& other) const {
-    return !other.is_gone() && !other.address.empty() && other.name != service_->self.name;
+    return !other.is_gone() && !other.address.empty() && other.address != service_->self.address;
+  }
+  /// 0 if there is none. Another process may have the address by now, even one of another cluster.
+  channel_id channel_to(const member& other) const {
+    const auto open = channels_.find(other.address);
+    const auto header = open == channels_.end() ? heard_.end() : heard_.find(open->second);
+    return header != heard_.end() && header->second.session == other.process ? open->second : 0;
   }
   bool is_own(shard_id shard) const {
     const auto* const owner = plan_->owner_of(shard);
@@ -182,8 +188,7 @@ private:
         continue;
       service_->calls->expel(shard);
       if (const auto* owner = plan_->owner_of(shard); owner != nullptr && is_peer(*owner))
-        if (const auto open = channels_.find(owner->address); open != channels_.end())
-          routes_[shard] = open->second;
+        routes_[shard] = channel_to(*owner);
       forward_calls(shard);
     }
     flush();
@@ -195,7 +200,7 @@ private:
     std::map<std::uint64_t, time_point> missing;
     links_broken broken;
     for (const auto& each : plan_->members)
-      if (is_peer(each) && !channels_.contains(each.address)) {
+      if (is_peer(each) && channel_to(each) == 0) {
         const auto since = missing_since_.try_emplace(each.process, now).first->second;
         missing.emplace(each.process, since);
         if (now - since >= unreachable_after)
@@ -210,8 +215,11 @@ private:
   void take_header(channel_id channel, const wire::WorkerPacket& content) {
     const auto before = std::exchange(heard_[channel], {content.session(), content.run(), content.build(),
                                                         content.plan_version(), content.wants_plan()});
-    if (before.run != 0 && before.run != content.run())
+    if (before.run != content.run()) {
       service_->calls->recall(channel);
+      drafts_[channel]; // so that it hears of this process, too
+      find_routes();
+    }
     if (content.wants_plan() && !before.wants_plan)
       drafts_[channel].add_plan(encode(*plan_));
     if (content.plan_version() <= plan_->version)

@@ -44,7 +44,8 @@ void cluster_member::leave() const {
 
 bool cluster_member::has_left() const {
   const auto now = place();
-  return now.has_handed_over() && service_->plan_known_to_all >= now.plan->version;
+  return now.in_plan() == nullptr ||
+         (now.has_handed_over() && service_->plan_known_to_all >= now.plan->version);
 }
 
 void cluster_member::wish(plan_wishes wishes) const {

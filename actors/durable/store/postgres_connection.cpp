@@ -118,14 +118,19 @@ expected<void, sql_error> postgres_connection::run_script(const char* sql) {
 
 expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
                                                        std::span<const std::string> parameters) {
+  return send(sql, parameters).and_then([this] { return receive(); });
+}
+
+expected<void, sql_error> postgres_connection::send(const char* sql,
+                                                    std::span<const std::string> parameters) {
   if (const auto connected = connect(); !connected)
-    return unexpected(connected.error());
+    return connected;
   const auto place = std::ranges::find(prepared_, sql) - prepared_.begin();
   const auto statement = fmt::format("troupe_{}", place);
   if (place == std::ssize(prepared_)) {
     if (const auto prepared = finish(::PQsendPrepare(link_.get(), statement.c_str(), sql, 0, nullptr));
         !prepared)
-      return prepared;
+      return unexpected(prepared.error());
     prepared_.push_back(sql);
   }
   std::vector<const char*> values;
@@ -135,8 +140,16 @@ expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
     sizes.push_back(static_cast<int>(parameter.size()));
   }
   const std::vector<int> binary(parameters.size(), 1);
-  return finish(::PQsendQueryPrepared(link_.get(), statement.c_str(), static_cast<int>(values.size()),
-                                      values.data(), sizes.data(), binary.data(), 1));
+  const int is_sent = ::PQsendQueryPrepared(link_.get(), statement.c_str(), static_cast<int>(values.size()),
+                                            values.data(), sizes.data(), binary.data(), 1);
+  return is_sent != 0 ? flush() : finish(is_sent).map([](const auto&) {});
+}
+
+expected<void, sql_error> postgres_connection::flush() {
+  while (const int unsent = ::PQflush(link_.get()))
+    if (unsent < 0 || !wait_for_socket(POLLIN | POLLOUT))
+      return finish(0).map([](const auto&) {});
+  return {};
 }
 
 /// Reads to the very end, as the rows can come before the transaction is committed.
@@ -151,9 +164,8 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
   };
   if (is_sent == 0)
     return broken();
-  while (const int unsent = ::PQflush(link))
-    if (unsent < 0 || !wait_for_socket(POLLIN | POLLOUT))
-      return broken();
+  if (const auto flushed = flush(); !flushed)
+    return unexpected(flushed.error());
   sql_rows rows;
   for (;;) {
     while (::PQisBusy(link) != 0)

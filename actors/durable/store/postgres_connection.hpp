@@ -52,20 +52,26 @@ public:
   const std::string& name() const { return name_; }
 
   bool is_server_away() const;
+  expected<void, sql_error> connect();
+  /// Another connection to the same database, which is not open yet.
+  postgres_connection twin() const { return {url_, name_}; }
 
-  // Both connect first if there is no connection. After an error, the statement may still take effect.
+  // These connect first if there is no connection. After an error, the statement may still take effect.
 
   /// `sql` is prepared once for each connection, so it must be a constant.
   expected<sql_rows, sql_error> run(const char* sql, std::span<const std::string> parameters = {});
+  /// The two halves of run(), so that two connections can work at once.
+  expected<void, sql_error> send(const char* sql, std::span<const std::string> parameters);
+  expected<sql_rows, sql_error> receive() { return finish(1); }
   /// Runs several statements in one transaction.
   expected<void, sql_error> run_script(const char* sql);
 
 private:
   postgres_connection(std::string url, std::string name);
 
-  expected<void, sql_error> connect();
   /// `is_sent` is what the PQsend function has returned.
   expected<sql_rows, sql_error> finish(int is_sent);
+  expected<void, sql_error> flush();
   bool wait_for_socket(short events);
   unexpected<sql_error> disconnect(sql_error why);
 

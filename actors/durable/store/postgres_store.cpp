@@ -253,13 +253,17 @@ public:
 
 private:
   result<sql_rows> run(const char* sql, std::span<const std::string> parameters) {
+    return judge(connection_.run(sql, parameters));
+  }
+
+  result<sql_rows> judge(expected<sql_rows, sql_error> rows) {
     constexpr std::string_view disk_full = "53100";
     constexpr std::string_view lock_not_available = "55P03";
-    auto rows = connection_.run(sql, parameters);
     if (rows) {
       last_trouble_.clear();
       return *std::move(rows);
     }
+    second_.reset(); // it may be broken, too
     const auto& [text, state] = rows.error();
     if (std::exchange(last_trouble_, text) != text)
       warn_(fmt::format("PostgreSQL at {}: {}", connection_.name(), text));
@@ -268,28 +272,63 @@ private:
     return unexpected(state == disk_full ? store::store_errc::no_space : store::store_errc::io_failed);
   }
 
+  /// A process of the server writes about 100,000 rows in a second. So a large group is split between two.
   std::vector<commit_outcome> commit_together(std::span<const shard_commit> commits) {
+    constexpr std::size_t split_from = 128;
+    std::size_t changes = 0;
+    for (const auto& each : commits)
+      changes += each.changes.size();
+    if (changes < split_from || commits.size() < 2 || !has_second_connection()) {
+      const auto parameters = commit_parameters(commits);
+      return outcomes_of(commits, changes > 0 ? run(commit_sql, parameters)
+                                              : run(check_epochs_sql, std::span{parameters}.first(2)));
+    }
+    const auto first = commits.first(commits.size() / 2);
+    const auto rest = commits.subspan(first.size());
+    const auto is_sent = second_->send(commit_sql, commit_parameters(rest));
+    auto first_rows = connection_.run(commit_sql, commit_parameters(first));
+    auto rest_rows = is_sent.and_then([this] { return second_->receive(); });
+    auto outcomes = outcomes_of(first, judge(std::move(first_rows)));
+    std::ranges::copy(outcomes_of(rest, judge(std::move(rest_rows))), std::back_inserter(outcomes));
+    return outcomes;
+  }
+
+  /// The server may have no room for it.
+  bool has_second_connection() {
+    constexpr std::size_t groups_between_tries = 1'000;
+    if (!second_ && last_trouble_.empty() && groups_without_second_++ % groups_between_tries == 0) {
+      if (auto twin = connection_.twin(); twin.connect()) {
+        second_ = std::move(twin);
+        groups_without_second_ = 0;
+      }
+    }
+    return second_.has_value();
+  }
+
+  /// The first two are those of check_epochs_sql.
+  static std::array<std::string, 6> commit_parameters(std::span<const shard_commit> commits) {
     using enum sql_array::of;
     sql_array names{text}, epochs{bigint}, places{bigint}, shards{bigint}, keys{bytea}, values{bytea};
-    bool has_changes = false;
     for (std::size_t i = 0; i < commits.size(); ++i) {
       names.add(lease_of(commits[i].shard));
       epochs.add(commits[i].epoch);
       for (const auto& [key, value] : commits[i].changes) {
-        has_changes = true;
         places.add(i + 1);
         shards.add(commits[i].shard);
         keys.add(key);
         values.add(value ? std::string_view{*value} : std::string_view{});
       }
     }
-    const std::array parameters{names.encoded(),  epochs.encoded(), places.encoded(),
-                                shards.encoded(), keys.encoded(),   values.encoded()};
-    const auto leases = std::span{parameters}.first(2);
-    auto owned = has_changes ? run(commit_sql, parameters) : run(check_epochs_sql, leases);
+    return {names.encoded(),  epochs.encoded(), places.encoded(),
+            shards.encoded(), keys.encoded(),   values.encoded()};
+  }
+
+  std::vector<commit_outcome> outcomes_of(std::span<const shard_commit> commits, result<sql_rows> owned) {
     const bool is_full = !owned && owned.error() == store::store_errc::no_space;
-    if (is_full) // those that only read can go on
-      owned = run(check_epochs_sql, leases);
+    if (is_full) { // those that only read can go on
+      const auto parameters = commit_parameters(commits);
+      owned = run(check_epochs_sql, std::span{parameters}.first(2));
+    }
     std::vector outcomes(commits.size(), owned ? commit_outcome::fenced : commit_outcome::unknown);
     for (const auto& row : owned.value_or(sql_rows{}))
       outcomes.at(index_in(row)) =
@@ -339,18 +378,22 @@ private:
   }
 
   postgres_connection connection_;
+  std::optional<postgres_connection> second_;
+  std::size_t groups_without_second_ = 0;
   std::function<void(const std::string&)> warn_;
   std::string last_trouble_; // is not logged again
 };
 
 /// Returns the warnings.
-expected<sql_rows, sql_error> prepare_database(postgres_connection& connection) {
+expected<sql_rows, sql_error> prepare_database(postgres_connection& connection, bool may_create) {
   constexpr std::int64_t oldest_server = 150'000;
   const auto server = connection.run(inspect_server_sql);
   if (!server)
     return unexpected(server.error());
   if (sql_number(server->at(0).at(0)) < oldest_server)
     return unexpected(sql_error{"it is older than version 15"});
+  if (sql_number(server->at(0).at(1)) == 0 && !may_create)
+    return unexpected(sql_error{"it has no tables of troupe"});
   if (sql_number(server->at(0).at(1)) == 0) // otherwise the role needs no right to make tables
     if (const auto created = connection.run_script(create_tables_sql); !created)
       return unexpected(created.error());
@@ -377,11 +420,11 @@ std::string postgres_host(const std::string& url) {
 }
 
 expected<std::shared_ptr<actor_store>, explained>
-open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn) {
+open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn, bool may_create) {
   auto connection = postgres_connection::to(url);
   if (!connection)
     return unexpected(connection.error());
-  const auto warnings = prepare_database(*connection);
+  const auto warnings = prepare_database(*connection, may_create);
   if (!warnings)
     return unexpected(explained{
       fmt::format("PostgreSQL at {} cannot be used: {}", connection->name(), warnings.error().text)});

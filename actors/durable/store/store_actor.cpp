@@ -137,7 +137,9 @@ private:
   }
 
   job_result unreadable(store::store_errc why) {
-    complain(fmt::format("the store cannot be read: {}", describe(why)));
+    complain(why == store::store_errc::io_failed
+               ? "the store cannot be read"
+               : fmt::format("the store cannot be read: {}", describe(why)));
     return {commit_outcome::unknown};
   }
 

@@ -77,6 +77,18 @@ TEST_CASE("plan: a version comes into use when no worker has an older one", "[un
   CHECK(after(plan, live).shards_of("w1") == 256);
 }
 
+TEST_CASE("plan: the last old worker is awaited after an outage, but not if it is cut off",
+          "[unit][durable]") {
+  const auto plan = after(after({}, {worker_member(1)}), {worker_member(2, 2), worker_member(1)});
+  CHECK(
+    next_plan(plan, {.shards = 256, .controller = "w2", .live = {worker_member(2, 2)}, .awaits_lost = true})
+      .owner_of(0) == nullptr);
+  CHECK(after(plan, {worker_member(2, 2)}).shards_of("w2") == 256);
+  auto alone = worker_member(1);
+  alone.unreachable = {2};
+  CHECK(after(plan, {worker_member(2, 2), alone}).shards_of("w2") == 256);
+}
+
 TEST_CASE("plan: a build that was replaced only comes back with a new process", "[unit][durable]") {
   auto old = worker_member(1);
   auto plan = after(after({}, {old}), {old, worker_member(2, 2)}, {"w1"});
