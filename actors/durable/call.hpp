@@ -23,7 +23,7 @@ enum class call_errc : std::uint8_t {
 
 struct call_error {
   call_errc code;
-  std::string text; ///< one line for people
+  std::string text;          ///< one line for people
   bool is_untouched = false; ///< no handler has got the call, whatever the code is
 
   bool may_have_happened() const {

@@ -145,6 +145,10 @@ reply<flat<wire::ClusterAnswer>> controller_state::administer(self_pointer self,
     view.is_store_away = view.place && view.place->lease_until < core->now();
     return call_succeeded(status_json(view));
   }
+  if (order == "verify")
+    return worker_at(caf::actor_cast<caf::actor_addr>(self->current_sender())).empty()
+             ? call_failed("this worker has not joined", wire::ClusterFailure::not_running)
+             : call_succeeded("{}");
   if (after_save.size() >= calls_max)
     return call_failed(no_room);
   const auto before = core->machine().wanted_roster();

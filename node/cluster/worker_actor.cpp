@@ -21,6 +21,8 @@ namespace troupe::cluster {
 namespace {
 
 constexpr std::chrono::seconds join_limit{2};
+constexpr std::chrono::seconds verify_every{1};
+constexpr std::chrono::seconds verify_limit{5};
 constexpr std::chrono::milliseconds try_again_after{200};
 constexpr std::chrono::seconds complain_after{2};    // a controller needs less to move
 constexpr std::chrono::milliseconds quit_after{100}; // so that the controller's answer still gets out
@@ -48,6 +50,7 @@ struct worker_state {
   void join(const controller_handle& at);
   void take_welcome(const controller_handle& at, const wire::ClusterWelcome& welcome);
   void look_again(const std::string& why, duration pause = try_again_after);
+  void verify_membership();
   void watch_separation();
   void obey(const wire::ClusterOrders& orders);
   void report() const;
@@ -162,6 +165,29 @@ void worker_state::take_welcome(const controller_handle& at, const wire::Cluster
   setup->joined();
   context.line(log_level::info, "joined the cluster");
   report();
+  verify_membership();
+}
+
+/// A controller can lose a worker that still has a connection. For example, CAF may report the end of an
+/// old connection after the worker has joined over a new one.
+void worker_state::verify_membership() {
+  const auto if_still_joined = [this, mine = attempt](bool is_member) {
+    if (mine != attempt)
+      return;
+    if (!is_member)
+      return look_again("the controller has lost this worker");
+    after(verify_every, [this, mine] {
+      if (mine == attempt)
+        verify_membership();
+    });
+  };
+  request(self, controller, verify_limit, order_call("verify"))
+    .then(
+      [if_still_joined](const flat<wire::ClusterAnswer>& told) {
+        // Controllers of earlier releases refuse the order with another code.
+        if_still_joined(!told || told->failure() != wire::ClusterFailure::not_running);
+      },
+      [if_still_joined](const caf::error&) { if_still_joined(false); });
 }
 
 /// Otherwise nobody could call the nodes of a worker that is cut off, nor start them elsewhere.

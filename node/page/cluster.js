@@ -45,7 +45,7 @@ function draw(now) {
     [
       running, now.nodes.length, connected, now.workers.length, now.shards_in_place, now.connections_refused
     ],
-    () => [...now.shards ? [ tile("Shards in place", `${now.shards_in_place} of ${now.shards}`,
+    () => [...now.shards ? [ tile("Shards in place", `${now.shards_in_place}/${now.shards}`,
                                   now.shards_in_place < now.shards ? "bad" : "ok") ]
                          : [],
            ...now.nodes.length ? [ tile("Nodes that run", `${running} of ${now.nodes.length}`,

@@ -77,7 +77,7 @@ function draw_shards(shards) {
 
 /** @param {MeasuredShard[]} shards */
 function draw_tiles(shards) {
-  /** @param {keyof MeasuredShard} field */
+  /** @param {"rate" | "loaded" | "messages" | "tasks" | "dead_letters"} field */
   const sum = field => shards.reduce((total, each) => total + each[field], 0);
   const tiles = [["turns a second", rate_text(sum("rate"))], ["actors loaded", count_text(sum("loaded"))],
     ["messages waiting", count_text(sum("messages"))], ["tasks waiting", count_text(sum("tasks"))],

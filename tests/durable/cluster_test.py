@@ -4,6 +4,7 @@
 import http.client
 import itertools
 import json
+import os
 import re
 import shutil
 import signal
@@ -183,9 +184,13 @@ class Operations(ClusterCase):
             expect(len(json.loads(worker.text("/api/v1/cluster")[1])["workers"]), 3)
             shown = [worker.text(path)[1] for path in ("/statusz", "/api/v1/cluster", "/api/v1/trace")]
             child = Path(f"/proc/{worker.process.pid}/task/{worker.process.pid}/children").read_text().split()[0]
-            self.assertNotIn(PASSWORD, "".join([*shown, metrics, worker.log.read_text(), Path(f"/proc/{child}/cmdline").read_text()]))
+            self.assertNotIn(
+                PASSWORD, "".join([*shown, metrics, worker.log.read_text(), Path(f"/proc/{child}/cmdline").read_text()])
+            )
         expect(sum(worker.metric("controller") for worker in workers), 1)
-        self.assertIn("worker-3", run(self.bank, "cluster", "status", "--folder", self.original, "--store", self.server.url))
+        self.assertIn(
+            "worker-3", run(self.bank, "cluster", "status", "--folder", self.original, "--store", self.server.url)
+        )
 
         frozen, asked = sorted(workers, key=lambda each: each.metric("controller"))[::2]
         frozen.signal_all(signal.SIGSTOP)
@@ -195,6 +200,33 @@ class Operations(ClusterCase):
         frozen.signal_all(signal.SIGCONT)
         eventually(lambda: frozen.obey("down"))
         expect([worker.process.wait(2) for worker in workers], [0, 0, 0])
+
+    def test_a_worker_tells_systemd_how_it_does_and_takes_the_empty_flags_of_its_unit(self):
+        folder = make_folder(self.bank, self.folder / "cluster")
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.bind(str(self.folder / "notify"))
+            manager.settimeout(PATIENCE_S)
+            flags = [
+                "--folder",
+                folder,
+                "--name",
+                "worker-1",
+                "--join",
+                "",
+                "--address",
+                "",
+                "--listen",
+                "",
+                "--api",
+                "off",
+            ]
+            variables = {"NOTIFY_SOCKET": manager.getsockname(), "TROUPE_DURABLE_STORE": "embedded"}
+            with subprocess.Popen([self.bank, "cluster", "worker", *flags], env=os.environ | variables) as worker:
+                try:
+                    expect([manager.recv(100) for _ in range(3)], [b"READY=1", b"WATCHDOG=1", b"WATCHDOG=1"])
+                finally:
+                    worker.terminate()
+            expect(worker.returncode, 0)
 
     def test_a_node_on_a_workers_own_disk_waits_for_it(self):
         workers = self.start_workers(2, nodes=2)

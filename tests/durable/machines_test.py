@@ -34,15 +34,18 @@ def address(machine: int) -> str:
 
 def add_machine(number: int, at_the_end: ExitStack) -> list[str]:
     """Returns what has to stand before a command so that it runs there."""
-    holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    holder = subprocess.Popen(
+        ["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    )
     at_the_end.enter_context(holder)
     assert holder.stdout and holder.stdout.readline()
     inside = ["nsenter", f"--net=/proc/{holder.pid}/ns/net"]
     cable = f"cable{number}"
-    here = f"link add {cable} type veth peer eth0 netns {holder.pid}\naddr add 10.7.{number}.1/24 dev {cable}\nlink set {cable} up\n"
-    there = f"addr add {address(number)}/24 dev eth0\nlink set eth0 up\nlink set lo up\nroute add default via 10.7.{number}.1\n"
-    run("ip", "-batch", "-", typed=here)
-    run(*inside, "ip", "-batch", "-", typed=there)
+    router = f"10.7.{number}.1"
+    here = [f"link add {cable} type veth peer eth0 netns {holder.pid}", f"addr add {router}/24 dev {cable}"]
+    there = [f"addr add {address(number)}/24 dev eth0", "link set eth0 up", "link set lo up"]
+    run("ip", "-batch", "-", typed="\n".join([*here, f"link set {cable} up", ""]))
+    run(*inside, "ip", "-batch", "-", typed="\n".join([*there, f"route add default via {router}", ""]))
     return inside
 
 
@@ -83,7 +86,9 @@ class Faults:
 
     def cut(self, victim: int, partners: set[int], inward: bool = True, outward: bool = True) -> None:
         partners = partners - {victim}
-        with dropped([(victim, each) for each in partners if outward] + [(each, victim) for each in partners if inward]):
+        with dropped(
+            [(victim, each) for each in partners if outward] + [(each, victim) for each in partners if inward]
+        ):
             self.others_go_on(victim)
 
     def kill_server(self, _: int) -> None:

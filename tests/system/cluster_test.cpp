@@ -4,12 +4,14 @@
 #include "actors/store/posix_file.hpp"
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/node_calls.hpp"
+#include "node/cluster/plane.hpp"
 #include "node/node.hpp"
 #include "tools/lab/processes/link_proxy.hpp"
 #include "tools/process/child_process.hpp"
 
 #include <boost/asio/use_future.hpp>
 #include <boost/json.hpp>
+#include <caf/function_view.hpp>
 #include <catch2/catch.hpp>
 #include <fmt/format.h>
 
@@ -188,6 +190,31 @@ TEST_CASE("cluster: a worker that is cut off gives its nodes up", "[system][clus
   link.set({.held = true});
   REQUIRE(soon([&] { return on.worker_of("node-1") == "worker-1"; }));
   REQUIRE(soon([&] { return on.call("node-1", {"read"}).output == "{3}\n"; }));
+}
+
+TEST_CASE("cluster: a worker that only the controller has lost joins again", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  const auto worker = [&] { return on.status().at("workers").at(0); };
+  const auto process = std::stoull(worker().at("process").as_string().c_str(), nullptr, 16);
+  { // This takes the place of the worker and ends, while the worker keeps its connection.
+    runtime here{2, cluster::configure};
+    const auto is_controller = [](std::string_view name) { return name == "controller"; };
+    const auto plane =
+      cluster::plane::open(here, on.folder + "/certificates", "worker-1", is_controller, nullptr).value();
+    const auto address = transport::parse_http_address(on.controller_address()).value();
+    const auto middleman = plane->new_middleman();
+    const auto found = caf::make_function_view(middleman)(caf::connect_atom_v, address.host, address.port);
+    caf::anon_send_exit(middleman, caf::exit_reason::kill);
+    REQUIRE(found);
+    flatbuffers::FlatBufferBuilder b;
+    const auto join = wire::CreateClusterJoinDirect(b, plane->cluster().c_str(), "", "worker-1", process);
+    const auto controller = caf::actor_cast<cluster::controller_handle>(std::get<1>(*found));
+    const auto welcome = caf::make_function_view(controller)(cluster::finished(b, join));
+    REQUIRE(welcome);
+    REQUIRE(cluster::text_of((*welcome)->refused()).empty());
+  }
+  REQUIRE(soon([&] { return worker().at("host") != "" && worker().at("state") == "connected"; }));
+  REQUIRE(soon([&] { return on.call("node-1", {"trust", "me"}).code == 0; }));
 }
 
 TEST_CASE("cluster: a worker with a copy of the folder is not let in", "[system][cluster]") {

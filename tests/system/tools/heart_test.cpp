@@ -32,6 +32,15 @@ TEST_CASE("heart: a program that crashes or freezes is started again", "[system]
                                            "starts the worker again: it was frozen"});
 }
 
+TEST_CASE("heart: a program may only ask for another try after it has run", "[system][heart]") {
+  const temporary_directory directory;
+  const auto code_of = [&](const std::string& script) {
+    return keep_alive({"sh", "-c", "cd " + directory.path() + "; " + script}, -1, [](const std::string&) {});
+  };
+  REQUIRE(code_of("exit 75") == exit_try_again);
+  REQUIRE(code_of("test -e ran && exit 7; touch ran; echo >&0; exit 75") == 7);
+}
+
 TEST_CASE("heart: a program says when it begins to end, as that may take long", "[system][heart]") {
   int ends[2];
   int told[2];
