@@ -17,46 +17,32 @@ const order = (what, worker) => () =>
 
 function worker_box(one, now) {
   const own = now.nodes.filter(node => node.worker === one.name);
-  return make(
-    "div", {class : `worker ${one.state}`},
+  return make("div", {class: `worker ${one.state}`},
     make("h3", {}, one.name, one.name === now.controller ? " (controller)" : ""),
-    make("p", {class : "soft"},
-         `${one.state}${one.host ? ` on ${one.host}` : ""}${one.why ? `: ${one.why}` : ""}`),
-    one.address &&
-      make("p", {class : "soft"}, make("code", {}, one.address), one.kinds ? `, ${one.kinds}` : ""),
-    now.shards > 0 &&
-      make(
-        "p", {}, several(one.shards ?? 0, "shard"),
-        make("meter", {max : now.shards, value : one.shards ?? 0, "aria-label" : `Shards of ${one.name}`})),
-    make("ul", {class : "marks", "aria-label" : `Nodes of ${one.name}`},
-         own.map(node => make("li", {class : node.state, title : node.why || node.address}, node.name))),
-    one.state !== "lost" &&
-      make("div", {class : "tools"},
-           one.state === "drained" ? button("Resume", one.name, order("resume", one.name))
-                                   : button("Drain", one.name, order("drain", one.name)),
-           button("Kill", one.name, order("kill", one.name))));
+    make("p", {class: "soft"}, `${one.state}${one.host ? ` on ${one.host}` : ""}${one.why ? `: ${one.why}` : ""}`),
+    one.address && make("p", {class: "soft"}, make("code", {}, one.address), one.kinds ? `, ${one.kinds}` : ""),
+    now.shards > 0 && make("p", {}, several(one.shards ?? 0, "shard"),
+      make("meter", {max: now.shards, value: one.shards ?? 0, "aria-label": `Shards of ${one.name}`})),
+    make("ul", {class: "marks", "aria-label": `Nodes of ${one.name}`},
+      own.map(node => make("li", {class: node.state, title: node.why || node.address}, node.name))),
+    one.state !== "lost" && make("div", {class: "tools"},
+      one.state === "drained" ? button("Resume", one.name, order("resume", one.name))
+        : button("Drain", one.name, order("drain", one.name)),
+      button("Kill", one.name, order("kill", one.name))));
 }
 
 function draw(now) {
   const running = now.nodes.filter(node => node.state === "running").length;
   const connected = now.workers.filter(one => one.state !== "lost").length;
-  redraw(
-    place("tiles"),
-    [
-      running, now.nodes.length, connected, now.workers.length, now.shards_in_place, now.connections_refused
-    ],
-    () => [...now.shards ? [ tile("Shards in place", `${now.shards_in_place}/${now.shards}`,
-                                  now.shards_in_place < now.shards ? "bad" : "ok") ]
-                         : [],
-           ...now.nodes.length ? [ tile("Nodes that run", `${running} of ${now.nodes.length}`,
-                                        running < now.nodes.length ? "bad" : "ok") ]
-                               : [],
-           tile("Workers", `${connected} of ${now.workers.length}`),
-           tile("Refused connections", String(now.connections_refused))]);
-  redraw(place("workers"), now,
-         () => now.workers.length
-                 ? now.workers.map(one => worker_box(one, now))
-                 : make("p", {}, "No worker has joined yet. Start one with: troupe cluster worker"));
+  const shown = [running, now.nodes.length, connected, now.workers.length, now.shards_in_place, now.connections_refused];
+  redraw(place("tiles"), shown, () => [
+    now.shards && tile("Shards in place", `${now.shards_in_place}/${now.shards}`, now.shards_in_place < now.shards ? "bad" : "ok"),
+    now.nodes.length && tile("Nodes that run", `${running} of ${now.nodes.length}`, running < now.nodes.length ? "bad" : "ok"),
+    tile("Workers", `${connected} of ${now.workers.length}`),
+    tile("Refused connections", String(now.connections_refused))].filter(Boolean));
+  redraw(place("workers"), now, () => now.workers.length
+    ? now.workers.map(one => worker_box(one, now))
+    : make("p", {}, "No worker has joined yet. Start one with: troupe cluster worker"));
   redraw(place("nodes"), now.nodes, () => now.nodes.map(node => make("tr", {},
     make("td", {}, node.name),
     make("td", {class: node.state === "running" ? "ok" : "doubt"}, node.why ? `${node.state}: ${node.why}` : node.state),

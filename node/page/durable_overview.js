@@ -65,14 +65,11 @@ function draw_shards(shards) {
   const elsewhere = shards.filter(each => !each.epoch && each.elsewhere).length;
   const backlogs = first_of(shards.filter(each => each.backlog).sort((a, b) => b.backlog - a.backlog)
     .map(each => `${each.shard}\u00a0(${count_text(each.backlog)})`));
-  redraw_unless_held(
-    at("shards-text"), [ no_lease, backlogs, elsewhere ],
-    () => [elsewhere > 0 &&
-             note(`${several(elsewhere, "shard")} on other workers: these are pale, and not counted here.`),
-           no_lease ? make("p", {class : "bad"},
-                           `Shards without a lease: ${no_lease}. Their stored actors cannot answer.`)
-                    : note(elsewhere ? "All others have a lease." : "All shards have a lease."),
-           note(backlogs ? `Shards with a backlog: ${backlogs}.` : "No message or task waits.")]);
+  redraw_unless_held(at("shards-text"), [no_lease, backlogs, elsewhere], () => [
+    elsewhere > 0 && note(`${several(elsewhere, "shard")} on other workers: these are pale, and not counted here.`),
+    no_lease ? make("p", {class: "bad"}, `Shards without a lease: ${no_lease}. Their stored actors cannot answer.`)
+      : note(elsewhere ? "All others have a lease." : "All shards have a lease."),
+    note(backlogs ? `Shards with a backlog: ${backlogs}.` : "No message or task waits.")]);
 }
 
 /** @param {MeasuredShard[]} shards */

@@ -201,6 +201,7 @@ TEST_CASE("durable: a task runs after its commit, again after failures, and can 
       throw refused{"no use"};
     return NoteT{"", 10};
   };
+  REQUIRE(now.number("a") == 0); // the kinds are entered in the catalog while there is room
   now.store->write_error = store::store_errc::no_space;
   CHECK(code_of(now.ask("a", NoteT{"start", 1})) == call_errc::no_space);
   now.store->write_error.reset();
