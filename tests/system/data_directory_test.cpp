@@ -36,7 +36,7 @@ std::string contents_of(const fs::path& path) {
 std::map<std::string, std::string> all_of(const std::string& folder) {
   std::map<std::string, std::string> found;
   for (const auto& entry : fs::recursive_directory_iterator{folder})
-    if (entry.is_regular_file())
+    if (entry.is_regular_file() && entry.path().filename() != "lock") // that has the mark of its last holder
       found[entry.path().string()] = contents_of(entry.path());
   return found;
 }
