@@ -9,6 +9,8 @@
 #include "node/cluster/tls_middleman.hpp"
 #include "node/runtime.hpp"
 
+#include <caf/send.hpp>
+
 #include <future>
 #include <set>
 

@@ -140,8 +140,11 @@ public:
     // Another build could drop fields of a message. Its sender repeats it until one of the two has gone.
     if (content.build() == service_->self.build)
       for_each_in(content.transfers(), [&](const wire::WorkerTransfer& messages) {
-        if (auto read = read_transfer(messages); read && is_own(read->to) && !service_->is_blocked(read->to))
-          send(self_, service_->shards[read->to], *std::move(read));
+        if (auto read = read_transfer(messages);
+            read && is_own(read->to) && !service_->is_blocked(read->to)) {
+          const auto& shard = service_->shards[read->to];
+          send(self_, shard, *std::move(read));
+        }
       });
     for_each_in(content.receipts(), [&](const wire::WorkerReceipt& received) {
       if (is_own(received.to()))
