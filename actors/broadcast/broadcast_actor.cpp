@@ -94,7 +94,7 @@ public:
 
 protected:
   void publish(const bytes_ptr& envelope, submission::answer done) const {
-    topics_.publish(protocol, encode_background(*envelope), std::move(done));
+    topics_.publish_valid(protocol, encode_background(*envelope), std::move(done));
   }
   caller_handle caller_;
 
@@ -353,7 +353,8 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
     listed->list, address);
   const pubsub::topics topics{links, std::any_cast<const pubsub::running&>(pubsub->second)};
   // Each message is signed by its origin. A second signature would only cost time.
-  topics.configure(protocol, false);
+  // Nobody is punished for an invalid one, as a peer of another network cannot know which are valid here.
+  topics.configure(protocol, false, {.scoring = {.invalid_weight = 0}});
   const setup with{links,
                    topics,
                    tree.at,

@@ -44,6 +44,7 @@ struct left {
 struct connected {
   peer_id peer;
   direction dialled;
+  multiaddr remote_address = {};
 };
 /// Identify has told what the peer is. Sent again when its agent, protocols or listen addresses change.
 struct identified {

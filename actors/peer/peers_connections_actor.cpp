@@ -36,7 +36,7 @@ void peers_shell::take(link_came& came) {
     known.since = now(), known.used.reset();
   known.links.emplace(came.link->id(), connection{came.link, came.port});
   if (memory_.connected.insert(who).second)
-    tell_all(memory_.connection_watchers, connected{who, came.link->dialled()});
+    tell_all(memory_.connection_watchers, connected{who, came.link->dialled(), came.link->remote_address()});
   count_connected();
   memory_.configured.reached(who, owner ? owner->addresses : std::vector<multiaddr>{});
   memory_.book.seen(who, now());
@@ -212,8 +212,10 @@ void peers_shell::take(const watch_connections& order) {
   if (!enlist(memory_.connection_watchers, order.who, "watcher of connections"))
     return;
   for (const auto& [who, peer] : peers_) {
-    if (!peer.links.empty())
-      send(self_, order.who, connected{who, peer.links.begin()->second.link->dialled()});
+    if (!peer.links.empty()) {
+      const auto& link = *peer.links.begin()->second.link;
+      send(self_, order.who, connected{who, link.dialled(), link.remote_address()});
+    }
     if (peer.identified)
       send(self_, order.who, identified{who, peer.identity});
   }

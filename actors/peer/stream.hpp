@@ -24,6 +24,8 @@ public:
 
   /// Queues one message (without prefixes: bytes). To write much, wait for stream_events::drained.
   void write(byte_view message) const;
+  /// Queues a message that has its prefix already, without a copy. Streams of one node may share the chunk.
+  void write_prefixed(chunk_ptr message) const { lane_->write(std::move(message)); }
   /// Half-closes the stream: the peer sees its end after the data written so far.
   void close() const { lane_->finish(); }
   void reset() const { lane_->reset(); }

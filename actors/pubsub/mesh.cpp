@@ -2,43 +2,54 @@
 #include "actors/pubsub/mesh.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 namespace troupe::pubsub {
 namespace {
 
 constexpr std::size_t heartbeats_per_cleaning = 15;
-constexpr std::size_t rpc_overhead = 64; // of the outer fields, rounded up
-// RPCs are sent when they have so much, even if more is to come. Large ones only delay the first message.
-constexpr std::size_t rpc_size_wanted = 64 * 1024;
-// A peer can ask for any backoff, but it only harms itself.
-constexpr std::uint64_t backoff_s_max = 3'600;
+constexpr std::uint64_t backoff_s_max = 100ull * 365 * 24 * 3'600; // so that its end does not overflow
+/// A mesh fails if the node has to ask other peers for more of the new messages.
+constexpr std::size_t requested_percent_max = 10;
+constexpr std::size_t suggestions_size_max = bundle_control_max / 2;
 
 } // namespace
 
-mesh::mesh(std::string topic, const parameters& with, random_stream rng)
-  : topic_(std::move(topic)), with_(with), rng_(rng) {}
+mesh::mesh(std::string topic, const parameters& with, random_stream rng, const peer_scoring& scoring)
+  : topic_(std::move(topic)), with_(with), scoring_(scoring), rng_(rng) {}
 
 // ---- members
 
-void mesh::add(const member& who) {
+void mesh::add(const member& who, time_point now) {
+  eager_.reset();
   const auto [known, is_new] = members_.try_emplace(who.peer, who);
-  if (is_new)
-    return;
   auto& one = known->second;
+  if (is_new)
+    one.record->leave_mesh(topic_);
+  if (is_new || !one.subscribed)
+    one.subscribed_since = now;
   one.subscribed = who.subscribed;
-  one.dialled = who.dialled;
-  one.direct = who.direct;
-  one.knows_idontwant = who.knows_idontwant;
+  one.signed_record = who.signed_record;
+  one.score = one.record->score_in(topic_);
   if (!one.subscribed) {
-    drop(one);
+    drop(one, now);
     one.in_fanout = false;
   }
 }
 
-void mesh::remove(const peer_id& who) {
-  if (const auto known = members_.extract(who); known && known.mapped().in_mesh)
-    observe(who, conduct::left_mesh);
+void mesh::remove(const peer_id& who, time_point now) {
+  if (auto* known = find(who))
+    drop(*known, now);
+  members_.erase(who);
+  eager_.reset();
+}
+
+void mesh::observe(standing& who, conduct what, time_point now) {
+  if (who.record(topic_, with_.scoring, what, now))
+    if (auto* known = find(who.peer()))
+      known->score = known->record->score_in(topic_);
+  effects_.push(observed{who.peer(), what});
 }
 
 member* mesh::find(const peer_id& who) {
@@ -71,9 +82,12 @@ void mesh::join(time_point now) {
   if (std::exchange(joined_, true))
     return;
   fanout_until_.reset();
-  for (auto& [peer, one] : members_)
-    if (std::exchange(one.in_fanout, false) && may_graft(one))
-      graft(one);
+  for (auto& [peer, one] : members_) {
+    if (one.in_fanout && may_graft(one))
+      graft(one, now);
+    one.in_fanout = false;
+  }
+  eager_.reset();
   maintain(now);
 }
 
@@ -82,113 +96,184 @@ void mesh::leave(time_point now) {
     return;
   for (auto& [peer, one] : members_)
     if (one.in_mesh)
-      prune(one, with_.leave_backoff, now);
+      prune(one, with_.leave_backoff, true, now);
 }
 
 void mesh::grafted_by(member& who, time_point now) {
-  if (!joined_ || !who.subscribed || who.in_mesh)
+  if (who.direct && !std::exchange(who.is_one_sided, true))
+    effects_.push(one_sided{who.peer});
+  if (who.direct && joined_)
+    return prune(who, with_.prune_backoff, false, now);
+  if (!joined_ || !has_mesh_with(who) || who.in_mesh)
     return; // a peer may not have heard yet that this node has left
-  if (who.direct)
-    return prune(who, with_.prune_backoff, now);
   if (const auto known = backoffs_.find(who.peer); known != backoffs_.end() && now < known->second.until) {
-    observe(who.peer, conduct::early_graft);
-    if (now < known->second.pruned + with_.graft_flood)
-      observe(who.peer, conduct::early_graft);
-    return prune(who, with_.prune_backoff, now);
+    const bool knows_backoff = is_at_least(who.speaks, protocol::v1_1);
+    if (knows_backoff)
+      observe(*who.record, conduct::early_graft, now);
+    if (knows_backoff && now < known->second.pruned + with_.graft_flood)
+      observe(*who.record, conduct::early_graft, now);
+    return prune(who, with_.prune_backoff, false, now);
   }
-  // Strangers that dial in must not be able to take the whole mesh.
-  if (count(&member::in_mesh) >= with_.d_high && !who.dialled)
-    return prune(who, with_.prune_backoff, now);
-  who.in_mesh = true;
-  who.since_joined = 0;
-  observe(who.peer, conduct::joined_mesh);
+  if (who.score < 0)
+    return prune(who, with_.prune_backoff, false, now);
+  // Strangers that dial in must not be able to take the whole mesh. Nor may they keep out a peer that has
+  // proved better than they are. The next heartbeat makes room.
+  if (size_ >= with_.d_high && !who.dialled && (size_ >= 2 * with_.d_high || who.score <= median_score()))
+    return prune(who, with_.prune_backoff, true, now);
+  admit(who, now);
 }
 
 void mesh::pruned_by(const peer_id& who, std::optional<std::uint64_t> backoff_s, time_point now) {
   if (auto* known = find(who))
-    drop(*known);
+    drop(*known, now);
   back_off(who, backoff_s ? std::chrono::seconds{std::min(*backoff_s, backoff_s_max)} : with_.prune_backoff,
            now);
 }
 
-void mesh::graft(member& who) {
-  who.in_mesh = true;
-  who.since_joined = 0;
+void mesh::graft(member& who, time_point now) {
   write_to(who).graft(topic_);
-  observe(who.peer, conduct::joined_mesh);
+  admit(who, now);
 }
 
-void mesh::prune(member& who, duration backoff_for, time_point now) {
-  drop(who);
+void mesh::admit(member& who, time_point now) {
+  who.in_mesh = true;
+  ++size_;
+  eager_.reset();
+  if (!std::exchange(who.in_fanout, false))
+    newcomers_.push_back(who.peer);
+  observe(*who.record, conduct::joined_mesh, now);
+}
+
+void mesh::prune(member& who, duration backoff_for, bool is_welcome_elsewhere, time_point now) {
+  drop(who, now);
   back_off(who.peer, backoff_for, now);
-  write_to(who).prune(topic_, static_cast<std::uint64_t>(backoff_for / std::chrono::seconds{1}));
+  if (!is_at_least(who.speaks, protocol::v1_1))
+    return write_to(who).prune(topic_, std::nullopt);
+  const auto others =
+    is_welcome_elsewhere && with_.peer_exchange ? suggestions_for(who) : std::vector<suggested_peer>{};
+  write_to(who).prune(topic_, static_cast<std::uint64_t>(backoff_for / std::chrono::seconds{1}), others);
 }
 
-void mesh::drop(member& who) {
-  if (std::exchange(who.in_mesh, false))
-    observe(who.peer, conduct::left_mesh);
+std::vector<suggested_peer> mesh::suggestions_for(const member& who) {
+  const auto is_worthy = [&](const member& each) {
+    return &each != &who && each.subscribed && each.score >= 0 && each.signed_record;
+  };
+  std::vector<suggested_peer> others;
+  std::size_t size = 0;
+  for (const auto* one : pick(with_.exchanged_peers, is_worthy))
+    if (const auto more = one->signed_record->size() + peer_id::size_max;
+        size + more <= suggestions_size_max) {
+      size += more;
+      others.push_back({one->peer.multihash(), *one->signed_record});
+    }
+  return others;
+}
+
+void mesh::drop(member& who, time_point now) {
+  if (!std::exchange(who.in_mesh, false))
+    return;
+  --size_;
+  eager_.reset();
+  observe(*who.record, conduct::left_mesh, now);
 }
 
 void mesh::back_off(const peer_id& who, duration backoff_for, time_point now) {
   auto& known = backoffs_[who];
   known = {std::max(known.until, now + backoff_for), now};
+  // Peers that ask for endless backoffs must not displace those of others.
   if (backoffs_.size() > backoffs_max)
-    backoffs_.erase(std::ranges::min_element(backoffs_, {}, [](const auto& one) {
-      return std::pair{one.second.until, one.first};
-    }));
+    backoffs_.erase(
+      std::ranges::max_element(backoffs_, {}, [](const auto& one) { return one.second.until; }));
+}
+
+bool mesh::has_mesh_with(const member& who) const {
+  return with_.routing == strategy::gossipsub && who.subscribed && !who.direct &&
+         who.speaks != protocol::floodsub;
 }
 
 bool mesh::may_graft(const member& who) const {
-  return who.subscribed && !who.in_mesh && !who.direct && !backoffs_.contains(who.peer);
+  return has_mesh_with(who) && !who.in_mesh && who.score >= 0 && !backoffs_.contains(who.peer);
 }
 
-void mesh::fill() {
+double mesh::median_score() const {
+  std::vector<double> scores;
+  for (const auto& [peer, one] : members_)
+    if (one.in_mesh)
+      scores.push_back(one.score);
+  std::ranges::sort(scores);
+  return scores.empty() ? 0 : scores[scores.size() / 2];
+}
+
+void mesh::fill(time_point now) {
   // Half of D is enough: while a topic starts, other nodes add this one as well.
-  const auto wanted = (with_.d + 1) / 2;
-  if (const auto size = count(&member::in_mesh); is_small() && size < wanted)
-    for (auto* one : pick(wanted - size, [&](const member& each) { return may_graft(each); }))
-      graft(*one);
+  if (const auto wanted = (with_.d + 1) / 2; is_small() && size_ < wanted)
+    for (auto* one : pick(wanted - size_, [&](const member& each) { return may_graft(each); }))
+      graft(*one, now);
 }
 
 void mesh::maintain(time_point now) {
-  const auto size = count(&member::in_mesh);
-  if (size < with_.d_low)
-    for (auto* one : pick(with_.d - size, [&](const member& each) { return may_graft(each); }))
-      graft(*one);
-  if (size > with_.d_high) {
-    auto kept = pick(with_.d_out, [](const member& each) { return each.in_mesh && each.dialled; });
-    const auto is_kept = [&](const member& each) { return std::ranges::find(kept, &each) != kept.end(); };
-    std::ranges::copy(
-      pick(with_.d - kept.size(), [&](const member& each) { return each.in_mesh && !is_kept(each); }),
-      std::back_inserter(kept));
-    for (auto& [peer, one] : members_)
-      if (one.in_mesh && !is_kept(one))
-        prune(one, with_.prune_backoff, now);
-  }
-  const auto dialled = static_cast<std::size_t>(std::ranges::count_if(
-    members_, [](const auto& one) { return one.second.in_mesh && one.second.dialled; }));
-  if (dialled < with_.d_out && count(&member::in_mesh) >= with_.d_low)
-    for (auto* one :
-         pick(with_.d_out - dialled, [&](const member& each) { return each.dialled && may_graft(each); }))
-      graft(*one);
+  const auto graft_some = [&](std::size_t most, const auto& fits) {
+    for (auto* one : pick(most, [&](const member& each) { return fits(each) && may_graft(each); }))
+      graft(*one, now);
+  };
+  for (auto& [peer, one] : members_)
+    if (one.in_mesh && one.score < 0)
+      prune(one, with_.prune_backoff, false, now);
+  if (size_ < with_.d_low)
+    graft_some(with_.d - size_, [](const member&) { return true; });
+  if (size_ > with_.d_high)
+    trim(now);
+  std::size_t dialled = 0;
+  for (const auto& [peer, one] : members_)
+    dialled += one.in_mesh && one.dialled ? 1u : 0u;
+  if (dialled < with_.d_out && size_ >= with_.d_low)
+    graft_some(with_.d_out - dialled, [](const member& each) { return each.dialled; });
+  if (heartbeats_ % with_.opportunistic_heartbeats == 0 && size_ > 1)
+    if (const auto median = median_score(); median < scoring_.opportunistic_threshold)
+      graft_some(with_.opportunistic_peers, [median](const member& each) { return each.score > median; });
+}
+
+/// Keeps D peers: dialled ones up to their quota, then the best, and then random ones, so that new peers
+/// have a chance.
+void mesh::trim(time_point now) {
+  const auto shuffled = pick(size_, [](const member& each) { return each.in_mesh; });
+  auto by_score = shuffled;
+  std::ranges::stable_sort(by_score, std::greater{}, &member::score);
+  std::vector<member*> kept;
+  const auto keep = [&](member* one) {
+    if (kept.size() < with_.d && std::ranges::count(kept, one) == 0)
+      kept.push_back(one);
+  };
+  for (auto* one : by_score)
+    if (one->dialled && kept.size() < with_.d_out)
+      keep(one);
+  std::ranges::for_each(std::span{by_score}.first(std::min(with_.d_score, by_score.size())), keep);
+  std::ranges::for_each(shuffled, keep);
+  for (auto* one : shuffled)
+    if (std::ranges::count(kept, one) == 0)
+      prune(*one, with_.prune_backoff, true, now);
 }
 
 void mesh::heartbeat(time_point now) {
   if (++heartbeats_ % heartbeats_per_cleaning == 0)
     // A little later than agreed, in case the peer's clock is slower.
     std::erase_if(backoffs_, [&](const auto& one) { return one.second.until + 2 * with_.heartbeat <= now; });
+  // At a random time, so that the nodes of a network do not all end their detours together.
+  if (const auto firsts = std::exchange(firsts_, {});
+      scoring_.is_on && 100 * firsts.requested > requested_percent_max * firsts.all)
+    fanout_until_ =
+      now + with_.fanout_for / 2 + with_.fanout_for * static_cast<duration::rep>(rng_.below(100)) / 100;
+  if (fanout_until_ && *fanout_until_ <= now)
+    fanout_until_.reset();
+  eager_.reset();
   for (auto& [peer, one] : members_) {
-    one.ihave_messages = one.ids_requested = one.bytes_requested = one.idontwant_messages = 0;
+    one.score = one.record->score_in(topic_);
+    one.in_fanout &= fanout_until_ && one.score >= scoring_.publish_threshold;
     for (auto id = one.unwanted.begin(); id != one.unwanted.end();)
       id = --id->second == 0 ? one.unwanted.erase(id) : std::next(id);
   }
   if (joined_)
-    return maintain(now);
-  if (fanout_until_ && *fanout_until_ <= now) {
-    fanout_until_.reset();
-    for (auto& [peer, one] : members_)
-      one.in_fanout = false;
-  }
+    maintain(now);
   if (fanout_until_)
     fill_fanout();
 }
@@ -201,41 +286,86 @@ void mesh::use_fanout(time_point now) {
 }
 
 void mesh::fill_fanout() {
-  const auto size = count(&member::in_fanout);
-  if (size < with_.d)
-    for (auto* one : pick(with_.d - size, [](const member& each) {
-           return each.subscribed && !each.in_fanout && !each.direct;
-         })) {
+  const auto add_some = [&](const auto& fits) {
+    const auto is_free = [&](const member& each) {
+      return fits(each) && has_mesh_with(each) && !each.in_fanout && !each.in_mesh &&
+             each.score >= scoring_.publish_threshold;
+    };
+    for (auto* one : pick(with_.d - std::min(with_.d, count(&member::in_fanout)), is_free)) {
       one->in_fanout = true;
-      one->since_joined = 0;
+      eager_.reset();
+      newcomers_.push_back(one->peer);
     }
+  };
+  if (!joined_)
+    return add_some([](const member&) { return true; });
+  // A detour around the mesh must not lead to strangers.
+  add_some([](const member& each) { return each.dialled && each.score >= 0; });
+  add_some([](const member& each) { return each.score > 0; });
 }
 
-std::vector<mesh::listener> mesh::listeners() {
-  const auto outside = [](const member& one) {
-    return one.subscribed && !one.in_mesh && !one.in_fanout && !one.direct;
+void mesh::count_first(const peer_id& from, time_point now) {
+  const auto* sender = find(from);
+  ++firsts_.all;
+  firsts_.requested += joined_ && sender && !sender->in_mesh && now < sender->asked_until ? 1u : 0u;
+}
+
+// ---- who gets what
+
+std::vector<member*> mesh::receivers(bool is_own) {
+  const auto is_served = [&](const member& each) {
+    return each.subscribed && (each.direct || each.score >= scoring_.publish_threshold);
+  };
+  const bool to_all = with_.routing == strategy::floodsub ||
+                      (with_.routing == strategy::gossipsub && is_own && with_.flood_publish);
+  const auto is_eager = [](const member& each) {
+    return each.direct || each.in_mesh || each.in_fanout || each.speaks == protocol::floodsub;
+  };
+  if (!eager_) {
+    eager_.emplace();
+    for (auto& [peer, one] : members_)
+      if (is_served(one) && is_eager(one))
+        eager_->push_back(&one);
+  }
+  auto chosen = *eager_;
+  const auto is_other = [&](const member& each) { return is_served(each) && !is_eager(each); };
+  if (to_all) {
+    for (auto& [peer, one] : members_)
+      if (is_other(one))
+        chosen.push_back(&one);
+  } else if (with_.routing == strategy::randomsub) {
+    const auto root = static_cast<std::size_t>(std::ceil(std::sqrt(static_cast<double>(with_.network_size))));
+    std::ranges::copy(pick(std::max(with_.d, root), is_other), std::back_inserter(chosen));
+  }
+  return chosen;
+}
+
+std::vector<member*> mesh::listeners() {
+  const auto is_outside = [&](const member& one) {
+    return has_mesh_with(one) && !one.in_mesh && !one.in_fanout && may_gossip(one);
   };
   const auto all = static_cast<std::size_t>(
-    std::ranges::count_if(members_, [&](const auto& one) { return outside(one.second); }));
-  std::vector<listener> some;
-  for (auto* one : pick(std::max(with_.d_lazy, all * with_.gossip_percent / 100), outside))
-    some.push_back({one, 0});
-  for (auto& [peer, one] : members_)
-    if (const auto sent = std::exchange(one.since_joined, std::nullopt);
-        sent && (one.in_mesh || one.in_fanout))
-      some.push_back({&one, *sent});
-  return some;
+    std::ranges::count_if(members_, [&](const auto& one) { return is_outside(one.second); }));
+  return pick(std::max(with_.d_lazy, all * with_.gossip_percent / 100), is_outside);
+}
+
+std::vector<member*> mesh::take_newcomers() {
+  std::vector<member*> found;
+  for (const auto& peer : std::exchange(newcomers_, {}))
+    if (auto* one = find(peer); one && (one->in_mesh || one->in_fanout))
+      found.push_back(one);
+  return found;
 }
 
 // ---- RPCs
 
-rpc_writer& mesh::write_to(member& who, std::size_t more) {
-  auto& out = who.out;
-  if (!out.empty() && (out.size() + more + rpc_overhead > rpc_size_max || out.size() > rpc_size_wanted ||
-                       out.message_count() >= rpc_entries_max))
+rpc_writer& mesh::write_to(member& who) {
+  if (who.out.empty())
+    written_.push_back(who.peer);
+  else if (who.out.size() >= bundle_size_max) // more would only delay the first message
     send(who);
   flush_later();
-  return out;
+  return who.out;
 }
 
 void mesh::flush_later() {
@@ -250,8 +380,9 @@ void mesh::send(member& who) {
 
 void mesh::flush() {
   will_flush_ = false;
-  for (auto& [peer, one] : members_)
-    send(one);
+  for (const auto& peer : std::exchange(written_, {}))
+    if (auto* one = find(peer))
+      send(*one);
 }
 
 } // namespace troupe::pubsub

@@ -11,12 +11,16 @@ namespace troupe::pubsub {
 /// Immutable, so that all who handle the message can share it.
 class message {
 public:
-  /// `encoded` must be a valid message, and `key` a short hash of its id.
-  message(bytes encoded, bytes id, std::uint64_t key)
-    : encoded_(std::move(encoded)), id_(std::move(id)), key_(key), fields_(decode_message(encoded_).value()) {
+  /// `frame` comes from frame_message(), and `key` is a short hash of the id.
+  message(chunk_ptr frame, bytes id, std::uint64_t key)
+    : frame_(std::move(frame)), id_(std::move(id)), key_(key),
+      fields_(decode_message(message_in(*frame_)).value()) {
     if (fields_.from)
       author_ = peer_id::from_multihash(*fields_.from).value_or(peer_id{});
   }
+  /// `encoded` must be a valid message.
+  message(const bytes& encoded, bytes id, std::uint64_t key)
+    : message(frame_message(decode_message(encoded).value()), std::move(id), key) {}
   message(const message&) = delete;
   message& operator=(const message&) = delete;
 
@@ -25,11 +29,12 @@ public:
   const peer_id& author() const { return author_; } ///< empty if the topic has no signatures
   byte_view id() const { return id_; }              ///< the same on all nodes
   std::uint64_t key() const { return key_; }        ///< only valid on this node
-  byte_view encoded() const { return encoded_; }
+  byte_view encoded() const { return fields_.encoded; }
+  const chunk_ptr& frame() const { return frame_; } ///< as all peers get it
   const message_view& fields() const { return fields_; }
 
 private:
-  bytes encoded_;
+  chunk_ptr frame_;
   bytes id_;
   std::uint64_t key_;
   message_view fields_;

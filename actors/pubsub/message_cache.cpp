@@ -6,10 +6,10 @@
 
 namespace troupe::pubsub {
 
-void message_cache::put(message_ptr what) {
-  bytes_ += overhead + what->encoded().size();
-  numbers_.insert_or_assign(what->key(), first_ + entries_.size());
-  entries_.push_back({std::move(what)});
+void message_cache::put(entry accepted) {
+  bytes_ += overhead + accepted.what->encoded().size();
+  numbers_.insert_or_assign(accepted.what->key(), first_ + entries_.size());
+  entries_.push_back(std::move(accepted));
   while (bytes_ > bytes_max_)
     drop_oldest();
 }
@@ -19,14 +19,14 @@ message_cache::entry* message_cache::find(std::uint64_t key) {
   return known == numbers_.end() ? nullptr : &entries_[known->second - first_];
 }
 
-std::vector<byte_view> message_cache::recent_ids(std::size_t heartbeats) const {
+std::vector<const message_cache::entry*> message_cache::recent(std::size_t heartbeats) const {
   auto from = first_;
   if (heartbeats <= windows_.size())
     from = std::max(from, windows_[windows_.size() - heartbeats]);
-  std::vector<byte_view> ids;
+  std::vector<const entry*> found;
   for (auto number = from; number < first_ + entries_.size(); ++number)
-    ids.push_back(entries_[number - first_].what->id());
-  return ids;
+    found.push_back(&entries_[number - first_]);
+  return found;
 }
 
 void message_cache::shift() {

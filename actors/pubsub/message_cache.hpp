@@ -4,6 +4,7 @@
 
 #include "actors/pubsub/message.hpp"
 #include "messages/types/fifo.hpp"
+#include "messages/types/time.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -16,20 +17,23 @@ class message_cache {
 public:
   struct entry {
     message_ptr what;
+    time_point since = {};
+    /// Peers that have sent it. Later ones are only listed if they count for a score. Empty: an own message.
+    std::vector<peer_id> senders = {};
     std::map<peer_id, std::size_t> requested = {}; ///< how often a peer has got it on request
   };
 
   /// Memory that a message takes besides its encoded bytes.
-  static constexpr std::size_t overhead = 384;
+  static constexpr std::size_t overhead = 512;
 
   message_cache(std::size_t heartbeats, std::size_t bytes_max)
     : heartbeats_(heartbeats), bytes_max_(bytes_max) {}
 
-  void put(message_ptr what);
+  void put(entry accepted);
   /// Null: it is not there.
   entry* find(std::uint64_t key);
-  /// The ids of the messages of this heartbeat and those before it, `heartbeats` in total.
-  std::vector<byte_view> recent_ids(std::size_t heartbeats) const;
+  /// The messages of this heartbeat and those before it, `heartbeats` in total, oldest first.
+  std::vector<const entry*> recent(std::size_t heartbeats) const;
   /// A heartbeat has ended.
   void shift();
   std::size_t size() const { return entries_.size(); }

@@ -15,16 +15,12 @@ std::size_t outlet::send(rpc_writer what) {
     on_.reset();
     return dropped;
   }
-  if (what.empty())
-    return dropped;
-  const auto rpc = what.take();
-  bytes prefix;
-  append_uvarint(prefix, rpc.size());
-  const auto size = prefix.size() + rpc.size();
-  all_->fetch_add(size, std::memory_order_relaxed);
-  if (waiting_.fetch_add(size, std::memory_order_relaxed) == 0)
-    progress_.store(clock_->now(), std::memory_order_relaxed);
-  on_.write(as_bytes(rpc));
+  for (auto& frame : what.take_frames()) {
+    all_->fetch_add(frame->size(), std::memory_order_relaxed);
+    if (waiting_.fetch_add(frame->size(), std::memory_order_relaxed) == 0)
+      progress_.store(clock_->now(), std::memory_order_relaxed);
+    on_.write_prefixed(std::move(frame));
+  }
   return dropped;
 }
 

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/pubsub/outlets.hpp"
 
+#include <algorithm>
+
 namespace troupe::pubsub {
-namespace {
-
-constexpr const char* newest_protocol = "/meshsub/1.2.0"; // the first with IDONTWANT
-
-} // namespace
 
 const std::vector<std::string>& protocols() {
-  static const std::vector<std::string> all{newest_protocol, "/meshsub/1.1.0"};
+  static const std::vector<std::string> all{"/meshsub/1.3.0", "/meshsub/1.2.0", "/meshsub/1.1.0",
+                                            "/meshsub/1.0.0", "/floodsub/1.0.0"};
   return all;
 }
 
@@ -20,16 +18,19 @@ peer::open_stream outlets::open(const peer_id& to) {
   const auto queue = std::make_shared<std::weak_ptr<outlet>>();
   peer::stream_events events;
   events.opened = [=, tell = tell_, clock = clock_, queued = queued_](const peer::stream& on,
-                                                                      std::string_view protocol) {
+                                                                      std::string_view name) {
     auto made = std::make_shared<outlet>(on, clock, queued);
     *queue = made;
-    tell(outlet_opened{to, attempt, std::move(made), protocol == newest_protocol});
+    const auto speaks = static_cast<protocol>(std::ranges::find(protocols(), name) - protocols().begin());
+    tell(outlet_opened{to, attempt, std::move(made), speaks});
   };
   events.message = [](byte_view) {}; // peers write on their own stream
   events.drained = [=, tell = tell_](std::size_t n) {
     if (const auto one = queue->lock(); one && one->drained(n))
       tell(outlet_drained{});
   };
+  // A peer that closes its half reads no more.
+  events.finished = [=, tell = tell_] { tell(outlet_closed{to, attempt}); };
   events.closed = [=, tell = tell_](transport::transport_errc) { tell(outlet_closed{to, attempt}); };
   auto order = peer::open_stream_to(to, {}, protocols(), std::move(events));
   order.is_background = true;
@@ -48,7 +49,7 @@ bool outlets::take(const outlet_closed& down) {
   const auto known = all_.find(down.to);
   if (known == all_.end() || known->second.attempt != down.attempt)
     return false;
-  known->second.queue.reset();
+  all_.erase(known);
   return true;
 }
 

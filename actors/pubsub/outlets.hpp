@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/pubsub/outlet.hpp"
+#include "actors/pubsub/parameters.hpp"
 
 #include <map>
 #include <string>
@@ -11,7 +12,7 @@
 
 namespace troupe::pubsub {
 
-/// The protocols of gossipsub that this node speaks, newest first.
+/// The protocols that this node speaks, in the order of `protocol`.
 const std::vector<std::string>& protocols();
 
 // ---- what the owner hears. `attempt` is the number of the stream, as news about an old one may come late.
@@ -19,7 +20,7 @@ struct outlet_opened {
   peer_id to;
   std::uint64_t attempt;
   outlet_ptr queue;
-  bool knows_idontwant;
+  protocol speaks;
 };
 struct outlet_closed {
   peer_id to;

@@ -17,6 +17,8 @@ using outcome = submission::outcome;
 constexpr std::size_t topics_max = 1'000; ///< in use at the same time, with an actor each
 /// The error of topics::publish when the queues of all subscribers are long and do not move.
 constexpr const char* nobody_reads = "no subscriber reads its messages at the moment: try again later";
+/// The error of topics::publish when a validator of this node rejects or ignores the message.
+constexpr const char* not_accepted = "a validator of this node does not accept the message";
 
 // ---- messages to the service
 
@@ -24,13 +26,16 @@ struct publish_order {
   std::string topic;
   bytes data;
   std::shared_ptr<submission> who; ///< gets the answer
+  bool is_valid = false;           ///< the validators need not be asked
 };
 /// The subscribers or validators of a topic have changed.
 struct look_at_users {
   std::string topic;
 };
 struct get_topics {};
-using pubsub_handle = handle<takes<publish_order>, takes<look_at_users>, answers<topic_reports, get_topics>>;
+struct get_scores {};
+using pubsub_handle = handle<takes<publish_order>, takes<look_at_users>, answers<topic_reports, get_topics>,
+                             answers<score_reports, get_scores>>;
 
 /// The service's service_parts::handles.
 struct running {
@@ -51,14 +56,22 @@ public:
 
   /// `on_message` gets each message of others once, but not those of this node.
   [[nodiscard]] subscription subscribe(std::string topic, message_handler on_message) const;
-  /// Messages are only delivered and forwarded if all validators accept them.
+  /// Messages are only delivered and forwarded if all validators accept them. That holds for own ones, too.
   [[nodiscard]] subscription validate(std::string topic, validator judge) const;
+  /// Adds what `rating` returns to the score of each peer, once in a heartbeat. It must not block.
+  [[nodiscard]] subscription rate_peers(peer_rating rating) const;
   /// Sets the options of one topic, which are otherwise those of the settings. Call it before the topic is
-  /// used. All nodes must agree on the signatures. Without them, a message is recognised by its content.
+  /// used. All nodes must agree on the signatures and the ids. Without signatures, these come from the
+  /// content.
   void configure(std::string topic, bool with_signatures, const parameters& with = {}) const;
   /// Sends a message to all subscribers. `done` is called when it is on its way. To publish much, wait for
   /// it: when too much is waiting, it gets an error, and the message is dropped. May be null.
   void publish(std::string topic, byte_view data, submission::answer done = nullptr) const;
+  /// The same without asking the validators, for a message that is known to be valid.
+  void publish_valid(std::string topic, byte_view data, submission::answer done = nullptr) const;
+  /// The scores of the peers, the lowest first. `failed` is used as by list().
+  void scores(std::function<void(score_reports)> done,
+              std::function<void(const std::string&)> failed = nullptr) const;
   /// Sorted by name. If the service does not answer, `failed` gets the reason; without it, the list is empty.
   void list(std::function<void(topic_reports)> done,
             std::function<void(const std::string&)> failed = nullptr) const;
@@ -77,8 +90,13 @@ public:
     return with_token<std::function<void(topic_reports)>>(std::move(token),
                                                           [*this](auto done) { this->list(done); });
   }
+  auto scores(completion_token auto token) const {
+    return with_token<std::function<void(score_reports)>>(std::move(token),
+                                                          [*this](auto done) { this->scores(done); });
+  }
 
 private:
+  void submit(std::string topic, byte_view data, bool is_valid, submission::answer done) const;
   template <class Handler>
   subscription add(const std::string& topic, handler_list<Handler> topic_users::*to, Handler what) const;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/pubsub/router.hpp"
 
+#include "messages/codec/peer_record.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -8,34 +10,50 @@ namespace troupe::pubsub {
 namespace {
 
 constexpr timer_id retry_timer{1};
-constexpr std::size_t subscription_overhead = 16; // bytes around a topic's name, rounded up
+constexpr timer_id router_heartbeat_timer{2};
+constexpr timer_id announce_timer{3};
 constexpr backoff_options retry_wait{.min = std::chrono::seconds{1}, .max = std::chrono::minutes{1}};
 
 } // namespace
 
+router::router(options chosen, random_stream rng)
+  : options_(std::move(chosen)), rng_(rng), scores_(options_.scores),
+    announcer_(std::max<std::size_t>(options_.with.ihave_ids_max / options_.with.ihave_messages_max, 1),
+               rng.split("announcer")) {}
+
 // ---- peers and streams
 
-void router::handle(const connected& who, time_point) {
-  peers_.try_emplace(who.peer, peer_state{who, backoff{retry_wait, rng_.split(short_name(who.peer))}});
+void router::handle(const connected& who, time_point now) {
+  peers_.try_emplace(who.peer, peer_state{who, backoff{retry_wait, rng_.split(short_name(who.peer))},
+                                          scores_.connect(who.peer, who.address, now)});
+  if (!std::exchange(is_beating_, true))
+    effects_.push(arm{router_heartbeat_timer, options_.with.heartbeat});
 }
 
 void router::handle(const identified& who, time_point now) {
   const auto known = peers_.find(who.peer);
   if (known == peers_.end())
     return;
-  known->second.speaks_gossipsub = who.speaks_gossipsub;
-  open(known->second, now);
+  auto& peer = known->second;
+  peer.speaks_gossipsub = who.speaks_gossipsub;
+  peer.signed_record = who.signed_record;
+  for (const auto& name : peer.topics)
+    tell_came(peer, name);
+  open(peer, now);
 }
 
-void router::handle(const disconnected& who, time_point) {
+void router::handle(const disconnected& who, time_point now) {
   if (const auto known = peers_.extract(who.peer))
     tell_went(known.mapped());
+  announcer_.forget(who.peer);
+  scores_.disconnect(who.peer, now);
 }
 
 void router::open(peer_state& to, time_point now) {
   // Without topics there is nothing to say.
   const bool in_use = !topics_.empty() || !to.topics.empty();
-  if (to.stream != stream_state::closed || to.retry_at || !to.speaks_gossipsub || !in_use)
+  if (to.stream != stream_state::closed || to.retry_at || !(to.speaks_gossipsub || to.has_opened_stream) ||
+      !in_use)
     return;
   to.stream = stream_state::opening;
   to.since = now;
@@ -49,19 +67,18 @@ void router::handle(const stream_opened& up, time_point now) {
   auto& to = known->second;
   to.stream = stream_state::open;
   to.since = now;
-  to.knows_idontwant = up.knows_idontwant;
+  to.speaks = up.speaks;
   rpc_writer hello;
-  for (const auto& [name, how] : topics_) {
-    if (how != usage::subscribed)
-      continue;
-    if (hello.size() + name.size() + subscription_overhead > rpc_size_max)
-      effects_.push(send_rpc{up.to, std::exchange(hello, {})});
-    hello.subscribe(name, true);
-  }
+  for (const auto& [name, how] : topics_)
+    if (how == usage::subscribed)
+      hello.subscribe(name, true);
   if (!hello.empty())
     effects_.push(send_rpc{up.to, std::move(hello)});
   for (const auto& [name, how] : topics_)
     tell_came(to, name);
+  for (const auto& name : std::exchange(to.early_grafts, {}))
+    if (topics_.contains(name))
+      effects_.push(tell_topic{name, topic::received{to.record, {.graft = true}}});
 }
 
 void router::handle(const stream_closed& down, time_point now) {
@@ -70,13 +87,14 @@ void router::handle(const stream_closed& down, time_point now) {
     return;
   auto& to = known->second;
   tell_went(to);
+  announcer_.forget(down.to);
   to.stream = stream_state::closed;
   const auto wait = to.retries.failed_after(now - to.since);
   to.retry_at = now + wait;
   effects_.push(arm{retry_timer, duration::zero()}); // which finds out when the next one is due
 }
 
-void router::expire(timer_id, time_point now) {
+void router::retry_streams(time_point now) {
   std::optional<time_point> next;
   for (auto& [peer, one] : peers_) {
     if (one.retry_at && *one.retry_at <= now) {
@@ -90,27 +108,71 @@ void router::expire(timer_id, time_point now) {
     effects_.push(arm{retry_timer, *next - now});
 }
 
+// ---- timers
+
+void router::expire(timer_id timer, time_point now) {
+  if (timer == retry_timer)
+    retry_streams(now);
+  else if (timer == router_heartbeat_timer)
+    heartbeat(now);
+  else
+    send_announcements();
+}
+
+void router::heartbeat(time_point now) {
+  scores_.heartbeat(now);
+  suggestions_tried_ = 0;
+  for (auto& [peer, one] : peers_) {
+    one.used = {};
+    one.record->ids_requested.store(0, std::memory_order_relaxed);
+    one.record->bytes_requested.store(0, std::memory_order_relaxed);
+  }
+  is_beating_ = !peers_.empty();
+  if (is_beating_)
+    effects_.push(arm{router_heartbeat_timer, options_.with.heartbeat});
+}
+
+void router::handle(announcement news, time_point) {
+  std::erase_if(news.to, [&](const peer_id& peer) { return !peers_.contains(peer); });
+  announcer_.add(std::move(news));
+  if (!is_announcer_pausing_)
+    send_announcements();
+}
+
+void router::send_announcements() {
+  is_announcer_pausing_ = !announcer_.empty();
+  for (auto& [peer, rpc] : announcer_.take_round())
+    effects_.push(send_rpc{peer, std::move(rpc)});
+  // With one round less than is allowed, as the network may delay some more than others.
+  const auto rounds = std::max<std::size_t>(options_.with.ihave_messages_max - 1, 1);
+  if (is_announcer_pausing_)
+    effects_.push(arm{announce_timer, options_.with.heartbeat / static_cast<duration::rep>(rounds)});
+}
+
 // ---- subscriptions
 
-void router::handle(const peer_opened_stream& by, time_point) {
+/// Its subscriptions stay, as rust-libp2p does not repeat them on a second stream.
+void router::handle(const peer_opened_stream& by, time_point now) {
   if (const auto known = peers_.find(by.from); known != peers_.end()) {
-    known->second.topics.clear();
-    for (const auto& [name, how] : topics_)
-      tell_came(known->second, name);
+    known->second.has_opened_stream = true;
+    open(known->second, now);
   }
 }
 
 void router::subscribed(peer_state& who, const subscription_change& told, time_point now) {
   const std::string name{told.topic};
   if (!told.on) {
+    who.early_grafts.erase(name);
     if (who.topics.erase(name) > 0)
       tell_came(who, name);
     return;
   }
+  if (name.empty() || who.topics.contains(name))
+    return;
   if (name.size() > topic_size_max || who.topics.size() >= subscriptions_max)
     return effects_.push(refused{who.is.peer, refused::reason::too_many_subscriptions});
-  if (who.topics.insert(name).second)
-    tell_came(who, name);
+  who.topics.insert(name);
+  tell_came(who, name);
   open(who, now); // so that a message can be published at any time
 }
 
@@ -120,7 +182,9 @@ void router::tell_came(const peer_state& who, const std::string& name) {
                                                      .subscribed = who.topics.contains(name),
                                                      .dialled = who.is.dialled,
                                                      .direct = who.is.direct,
-                                                     .knows_idontwant = who.knows_idontwant}}});
+                                                     .speaks = who.speaks,
+                                                     .record = who.record,
+                                                     .signed_record = who.signed_record}}});
 }
 
 void router::tell_went(const peer_state& who) {
@@ -131,12 +195,11 @@ void router::tell_went(const peer_state& who) {
 }
 
 void router::handle(const use& how, time_point now) {
-  const auto known = topics_.find(how.topic);
-  const auto before = known == topics_.end() ? usage::none : known->second;
+  const auto before = usage_of(how.topic);
   if (how.how == before)
     return;
   if (how.how == usage::none)
-    topics_.erase(known);
+    topics_.erase(how.topic);
   else
     topics_.insert_or_assign(how.topic, how.how);
   const bool now_subscribed = how.how == usage::subscribed;
@@ -166,43 +229,95 @@ void router::handle(const received& came, time_point now) {
   if (known == peers_.end())
     return;
   auto& from = known->second;
-  const auto what = decode_rpc(came.rpc);
+  auto what = decode_rpc(came.rpc);
   if (!what)
     return effects_.push(refused{came.from, refused::reason::malformed});
   for (const auto& each : what->subscriptions)
     subscribed(from, each, now);
+  if (!from.is.direct && from.record->score() < options_.scores.with.graylist_threshold)
+    return effects_.push(refused{came.from, refused::reason::graylisted});
+  apply_budgets(from, *what);
+  split_by_topic(from, *what, now);
+}
+
+/// Removes the control messages for which the peer has no budget left in this heartbeat.
+void router::apply_budgets(peer_state& from, rpc& what) {
+  const auto limit = [&](auto& entries, std::size_t& used, std::size_t budget) {
+    if (entries.size() > budget - used) {
+      entries.resize(budget - used);
+      effects_.push(mesh::observed{from.is.peer, conduct::excess});
+    }
+    used += entries.size();
+  };
+  const auto& with = options_.with;
+  limit(what.iwant, from.used.iwant_ids, 2 * with.ihave_ids_max); // two of its heartbeats may fall into one
+  limit(what.idontwant, from.used.idontwant_ids, with.idontwant_messages_max * with.idontwant_ids_max);
+  if (!what.ihave.empty() && ++from.used.ihave_rpcs > with.ihave_messages_max) {
+    what.ihave.clear();
+    effects_.push(mesh::observed{from.is.peer, conduct::excess});
+  }
+}
+
+void router::split_by_topic(peer_state& from, rpc& what, time_point now) {
   std::map<std::string_view, topic_rpc> parts;
   const auto part_of = [&](std::string_view name) -> topic_rpc* {
     if (topics_.contains(name))
       return &parts[name];
-    effects_.push(refused{came.from, refused::reason::foreign_topic});
+    effects_.push(refused{from.is.peer, refused::reason::foreign_topic});
     return nullptr;
   };
-  for (const auto& each : what->messages)
+  for (const auto& each : what.messages)
     if (auto* part = part_of(each.topic))
       part->messages.push_back(each);
-  for (const auto& each : what->ihave)
+  for (const auto& each : what.ihave)
     if (auto* part = part_of(each.topic))
       part->ihave.insert(part->ihave.end(), each.ids.begin(), each.ids.end());
-  for (const auto name : what->graft)
+  for (auto& each : what.prune)
+    if (auto* part = part_of(each.topic)) {
+      from.early_grafts.erase(std::string{each.topic});
+      try_suggested(from, std::exchange(each.peers, {}));
+      part->prune = each;
+    }
+  for (const auto name : what.graft)
     if (auto* part = part_of(name)) {
       subscribed(from, {true, name}, now); // it follows from the GRAFT, if the peer has not said so
-      part->graft = true;
+      part->graft = from.stream == stream_state::open;
+      if (!part->graft && from.topics.contains(name))
+        from.early_grafts.emplace(name);
     }
-  for (const auto& each : what->prune)
-    if (auto* part = part_of(each.topic))
-      part->prune = each;
-  const auto shared = [](const std::vector<byte_view>& ids) {
-    return ids.empty() ? nullptr : std::make_shared<const std::vector<byte_view>>(ids);
+  const auto shared = [](std::vector<byte_view>& ids) {
+    return ids.empty() ? nullptr : std::make_shared<const std::vector<byte_view>>(std::move(ids));
   };
-  if (const auto iwant = shared(what->iwant), idontwant = shared(what->idontwant); iwant || idontwant)
-    for (const auto& [name, how] : topics_)
-      if (from.topics.contains(name)) {
+  if (const auto iwant = shared(what.iwant), idontwant = shared(what.idontwant); iwant || idontwant)
+    for (const auto& [name, how] : topics_) {
+      if (iwant)
         parts[name].iwant = iwant;
+      if (idontwant && from.topics.contains(name))
         parts[name].idontwant = idontwant;
-      }
+    }
   for (auto& [name, part] : parts)
-    effects_.push(tell_topic{std::string{name}, topic::received{came.from, std::move(part)}});
+    effects_.push(tell_topic{std::string{name}, topic::received{from.record, std::move(part)}});
+}
+
+/// Only addresses that the suggested peer has signed itself are dialled.
+void router::try_suggested(const peer_state& from, std::vector<suggested_peer> peers) {
+  if (peers.empty() || from.record->score() < options_.scores.with.exchange_threshold)
+    return;
+  const auto most = std::min(suggestions_max, suggestions_tried_ + options_.with.exchanged_peers);
+  for (; !peers.empty() && suggestions_tried_ < most; peers.pop_back()) {
+    std::swap(peers.back(), peers[rng_.below(peers.size())]);
+    const auto peer = peer_id::from_multihash(peers.back().id);
+    if (!peer || *peer == options_.self || peers_.contains(*peer))
+      continue;
+    ++suggestions_tried_;
+    if (auto record = verify_signed_peer_record(peers.back().signed_record); record && record->peer == *peer)
+      effects_.push(dial{*peer, std::move(record->addresses)});
+  }
+}
+
+router::usage router::usage_of(std::string_view topic) const {
+  const auto known = topics_.find(topic);
+  return known == topics_.end() ? usage::none : known->second;
 }
 
 bool router::has_subscribers(std::string_view topic) const {

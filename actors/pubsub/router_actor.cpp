@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cmath>
 
 namespace troupe::pubsub {
 namespace {
@@ -27,8 +28,8 @@ struct look_at_all_users {};
 using outlet_watcher = handle<takes<outlet_opened>, takes<outlet_closed>, takes<outlet_drained>>;
 using inside =
   with_timers<pubsub_handle>::extend_with<outlet_watcher, peer::stream_taker, peer::connection_watcher,
-                                          idle_taker>::extend<takes<topic_restarted>,
-                                                              takes<look_at_all_users>>;
+                                          topic_owner>::extend<takes<topic_restarted>,
+                                                               takes<look_at_all_users>>;
 using self_pointer = self_ptr<inside, struct state>;
 
 /// Carries out the machine's effects.
@@ -38,6 +39,8 @@ struct wiring {
   void operator()(router::send_rpc order) const;
   void operator()(router::tell_topic order) const;
   void operator()(const router::refused& what) const;
+  void operator()(router::dial order) const;
+  void operator()(const mesh::observed& seen) const;
 };
 
 struct state {
@@ -55,12 +58,13 @@ struct state {
   std::vector<peer::stream> silent; ///< of peers, on which no complete RPC has come
   // While a run of RPCs is handled, their parts are collected for each topic.
   const peer::stream_messages* run = nullptr;
-  std::map<std::string, std::vector<topic_rpc>> parts;
+  std::map<std::string, rpcs_came> parts;
   static inline const char* name = "pubsub";
 
   topic_handle find(std::string_view topic) const;
   topic_handle ensure(self_pointer self, const std::string& topic);
   void use(self_pointer self, const std::string& topic);
+  void end_subscription(const std::string& topic);
   void publish(self_pointer self, publish_order& order);
   void forget(self_pointer self, const std::string& topic);
   void send_parts(self_pointer self, const std::string& topic);
@@ -93,6 +97,14 @@ void wiring::operator()(const router::refused& what) const {
   state.run->on.reset();
 }
 
+void wiring::operator()(router::dial order) const {
+  send(self, self->state.with->links.peers, peer::reach{order.peer, std::move(order.addresses)});
+}
+
+void wiring::operator()(const mesh::observed& seen) const {
+  topic_counters::add(self->state.with->kept->topic_counts->seen[static_cast<std::size_t>(seen.what)]);
+}
+
 // ---- topics
 
 topic_handle state::find(std::string_view topic) const {
@@ -120,15 +132,15 @@ topic_handle state::ensure(self_pointer self, const std::string& topic) {
     key += "+";
   places[topic].key = key;
   const auto start = [this, self, topic](caf::actor_system& system, const node_context& context) {
-    auto options = with->options;
-    options.name = topic;
+    auto options = with->settings.options_of(topic);
+    options.self = with->links.self;
     if (const auto own = with->kept->users->choice_for(topic)) {
       options.with_signatures = own->with_signatures;
       options.with = own->with;
     }
     const auto made =
       spawn_topic(system, context,
-                  {std::move(options), with->links.desk, idle_taker{self}, with->kept->topic_counts,
+                  {std::move(options), with->links.desk, topic_owner{self}, with->kept->topic_counts,
                    with->kept->users->of(topic), [news = with->links.news] { news("pubsub"); }});
     send(self, made, users_changed{});
     if (places[topic].lives++ > 0)
@@ -146,14 +158,23 @@ void state::use(self_pointer self, const std::string& topic) {
   if (users->empty() && !places.contains(topic))
     return;
   with->links.news("pubsub");
-  // Peers have to hear of the subscription before the topic sends them a GRAFT.
+  // Peers have to hear of a subscription before the topic's GRAFTs, and of its end after the PRUNEs.
   ensure(self, topic);
-  if (places.contains(topic))
-    core->feed(router::use{topic, users->subscribers.empty() ? router::usage::publish_only
-                                                             : router::usage::subscribed});
-  else
+  if (!places.contains(topic))
     core->context().line(log_level::warn, "too many topics are in use: " + printable(topic) + " has to wait");
+  else if (!users->subscribers.empty())
+    core->feed(router::use{topic, router::usage::subscribed});
+  else if (core->machine().usage_of(topic) == router::usage::none)
+    core->feed(router::use{topic, router::usage::publish_only});
   send(self, find(topic), users_changed{});
+}
+
+void state::end_subscription(const std::string& topic) {
+  if (core->machine().usage_of(topic) != router::usage::subscribed ||
+      !with->kept->users->of(topic)->subscribers.empty())
+    return;
+  core->feed(router::use{topic, router::usage::publish_only});
+  with->links.news("pubsub");
 }
 
 void state::publish(self_pointer self, publish_order& order) {
@@ -187,7 +208,11 @@ void state::forget(self_pointer self, const std::string& topic) {
 void wiring::operator()(router::tell_topic order) const {
   auto& state = self->state;
   if (auto* what = std::get_if<topic::received>(&order.what)) {
-    state.parts[order.name].push_back(std::move(what->what));
+    auto& collected = state.parts[order.name];
+    collected.from = std::move(what->from);
+    collected.parts.push_back(std::move(what->what));
+    if (!state.run) // a GRAFT that has waited for the stream
+      state.send_parts(self, order.name);
     return;
   }
   state.send_parts(self, order.name); // they came before
@@ -200,8 +225,14 @@ void wiring::operator()(router::tell_topic order) const {
 }
 
 void state::send_parts(self_pointer self, const std::string& topic) {
-  if (auto ready = parts.extract(topic))
-    send(self, find(topic), rpcs_came{run->peer, std::move(ready.mapped()), run->run, run->credit});
+  auto ready = parts.extract(topic);
+  if (!ready)
+    return;
+  if (run) {
+    ready.mapped().run = run->run;
+    ready.mapped().credit = run->credit;
+  }
+  send(self, find(topic), std::move(ready.mapped()));
 }
 
 void state::take(self_pointer self, const peer::stream_messages& came) {
@@ -263,8 +294,30 @@ void listen(self_pointer self, const router_setup& setup) {
   served.what.limits.inbound_per_peer = 2; // an old one may still be open
   served.is_background = true;
   send(self, setup.links.peers, std::move(served));
-  for (const auto& [who, address] : setup.direct_peers)
+  for (const auto& [who, address] : setup.settings.direct_peers)
     send(self, setup.links.peers, peer::connect{{address}});
+}
+
+router make_router(const node_context& context, const router_setup& setup) {
+  const auto rate = [context, users = setup.kept->users](const peer_id& peer) {
+    double sum = 0;
+    for (const auto all = users->ratings.now(); const auto& [id, rating] : *all)
+      try {
+        sum += rating(peer);
+      } catch (const std::exception& why) {
+        context.line(log_level::error, std::string{"a rating of peers has failed: "} + why.what());
+      }
+    return std::isfinite(sum) ? sum : 0;
+  };
+  const auto& all_topics = setup.settings.all_topics;
+  return {{setup.links.self, all_topics.with, {all_topics.scoring, rate, setup.settings.shared_addresses}},
+          context.rng.split("router")};
+}
+
+router::identified identity_of(const peer::identified& who) {
+  const auto& record = who.told->signed_record;
+  return {who.peer, std::ranges::find_first_of(protocols(), who.told->protocols) != protocols().end(),
+          record.empty() ? nullptr : std::shared_ptr<const bytes>{who.told, &record}};
 }
 
 inside::behavior_type router_actor(self_pointer self, node_context context, const router_setup& setup) {
@@ -274,8 +327,7 @@ inside::behavior_type router_actor(self_pointer self, node_context context, cons
     std::visit([&](auto& one) { post(me, std::move(one)); }, news);
   };
   state.out.emplace(tell, context.clock, setup.kept->queued);
-  auto& core =
-    state.core.emplace(self, context, ticket_desk{}, router{context.rng.split("router")}, wiring{self});
+  auto& core = state.core.emplace(self, context, ticket_desk{}, make_router(context, setup), wiring{self});
   state.children.emplace(self, context, supervision_options{}, std::vector<child>{}, hooks_of(self));
   state.children->start();
   for (const auto& name : setup.kept->users->used())
@@ -286,13 +338,16 @@ inside::behavior_type router_actor(self_pointer self, node_context context, cons
   return {[&state, self](publish_order& order) { state.publish(self, order); },
           [&state, self](const look_at_users& of) { state.use(self, of.topic); },
           [&state, self](get_topics) { return state.report(self); },
+          [&core](get_scores) { return core.machine().scores(); },
+          [&core](announcement& news) { core.feed(std::move(news)); },
+          [&state](const topic_left& which) { state.end_subscription(which.name); },
           [&state, &core](timer_fired fired) {
             core.wake(fired);
             state.children->wake(fired);
           },
           [&state, &core](outlet_opened& up) {
             if (state.out->take(up))
-              core.feed(router::stream_opened{up.to, up.knows_idontwant});
+              core.feed(router::stream_opened{up.to, up.speaks});
           },
           [&state, &core](const outlet_closed& down) {
             if (state.out->take(down))
@@ -311,15 +366,12 @@ inside::behavior_type router_actor(self_pointer self, node_context context, cons
           [](const peer::stream_drained&) {},
           [](const peer::stream_finished& by) { by.on.close(); },
           [&state](const peer::stream_closed& gone) { state.hear(gone.on); },
-          [&core, setup](const peer::connected& who) {
+          [&state, &core](const peer::connected& who) {
             core.feed(router::connected{who.peer, who.dialled == peer::direction::outbound,
-                                        setup.direct_peers.contains(who.peer)});
+                                        state.with->settings.direct_peers.contains(who.peer),
+                                        who.remote_address});
           },
-          [&core](const peer::identified& who) {
-            const bool speaks = std::ranges::any_of(
-              protocols(), [&](const auto& one) { return std::ranges::count(who.told->protocols, one) > 0; });
-            core.feed(router::identified{who.peer, speaks});
-          },
+          [&core](const peer::identified& who) { core.feed(identity_of(who)); },
           [&state, &core](const peer::disconnected& who) {
             core.feed(router::disconnected{who.peer});
             state.out->forget(who.peer);

@@ -2,6 +2,7 @@
 // The actor between the peers and the actors of the topics, which it supervises.
 #pragma once
 
+#include "actors/pubsub/pubsub_settings.hpp"
 #include "actors/pubsub/router.hpp"
 #include "actors/pubsub/topic_actor.hpp"
 
@@ -20,8 +21,7 @@ struct router_memory {
 struct router_setup {
   service_links links;
   peer::connection_watcher address;          ///< of the actor; survives restarts
-  topic::options options;                    ///< of all topics; each gets its name
-  std::map<peer_id, multiaddr> direct_peers; ///< see member::direct
+  configuration settings;
   std::shared_ptr<router_memory> kept;
 };
 

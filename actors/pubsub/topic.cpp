@@ -2,7 +2,6 @@
 #include "actors/pubsub/topic.hpp"
 
 #include "messages/crypto/keys.hpp"
-#include "messages/crypto/sha256.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,6 +12,10 @@ namespace {
 constexpr timer_id heartbeat_timer{1};
 constexpr timer_id fill_timer{2};
 constexpr std::size_t seqno_size = 8;
+constexpr std::size_t rejected_max = 4'096;
+constexpr std::size_t id_size_max = 1'024; // longer ones are neither requested nor announced
+/// A new peer of the mesh gets at most this part of parameters::iwant_bytes_max in recent messages.
+constexpr std::size_t welcome_divisor = 8;
 
 /// Moves `most` random items to the front, and drops the others.
 template <class Item>
@@ -35,10 +38,11 @@ std::optional<public_key> key_of_author(const message& what) {
 } // namespace
 
 topic::topic(options how, random_stream rng)
-  : is_(std::move(how)), rng_(rng.split("topic")), mesh_(is_.name, is_.with, rng.split("mesh")),
-    seen_(is_.with.seen_max, is_.with.seen_for), cache_(is_.with.cache_heartbeats, is_.with.cache_bytes_max) {
-  rng_.fill(hash_key_);
-}
+  : is_(std::move(how)), rng_(rng.split("topic")),
+    ids_(is_.with_signatures ? is_.with.ids : message_ids::content, is_.with.id_of, rng.split("ids")),
+    mesh_(is_.name, is_.with, rng.split("mesh"), is_.scoring), seen_(is_.with.seen_max, is_.with.seen_for),
+    cache_(is_.with.cache_heartbeats, is_.with.cache_bytes_max),
+    checks_(is_.with.checks_max, is_.with.check_bytes_max), rejected_(rejected_max, is_.with.seen_for) {}
 
 void topic::start(time_point) {
   effects_.push(arm{heartbeat_timer, is_.with.first_heartbeat});
@@ -50,51 +54,81 @@ std::optional<topic::effect> topic::poll() {
   return effects_.poll();
 }
 
-void topic::handle(const peer_came& came, time_point) {
-  mesh_.add(came.who);
+void topic::handle(const peer_came& came, time_point now) {
+  mesh_.add(came.who, now);
   // A new mesh need not wait for the heartbeat. But peers often come together, and a random choice among
   // them spreads the load.
   if (mesh_.is_small() && !std::exchange(will_fill_mesh_, true))
     effects_.push(arm{fill_timer, is_.with.first_heartbeat});
 }
 
+void topic::handle(join, time_point now) {
+  mesh_.join(now);
+  welcome_newcomers();
+}
+
 void topic::handle(leave, time_point now) {
   mesh_.leave(now);
+  mesh_.flush(); // before the end of the subscription, for which rust-libp2p would take a longer backoff
+  promises_.clear();
+}
+
+/// `id` is the common id of the message.
+message_ptr topic::copy_of(const message_view& what, bytes id) const {
+  const auto key = ids_.hash_of(id);
+  return std::make_shared<const message>(frame_message(what), ids_.own_form(what, std::move(id)), key);
 }
 
 // ---- own messages
 
 void topic::handle(const publish& what, time_point now) {
-  if (!mesh_.joined())
+  if (!mesh_.joined()) {
     mesh_.use_fanout(now);
+    welcome_newcomers();
+  }
   if (!is_.with_signatures)
-    return send_own(encode_message(is_.name, what.data), what.seqno, now);
+    return judge_own({encode_message(is_.name, what.data), what.seqno, what.is_valid, now}, now);
   auto encoded = encode_message(is_.name, what.data, is_.self, what.seqno);
   effects_.push(sign{last_ticket_ = last_ticket_.next(), signed_part(decode_message(encoded).value())});
   bytes_to_sign_ += encoded.size();
-  unsigned_.emplace(last_ticket_, own_message{std::move(encoded), what.seqno, now});
+  own_.emplace(last_ticket_, own_message{std::move(encoded), what.seqno, what.is_valid, now});
+}
+
+std::optional<topic::own_message> topic::end_wait(ticket which) {
+  auto waiting = own_.extract(which);
+  if (!waiting)
+    return std::nullopt;
+  bytes_to_sign_ -= waiting.mapped().encoded.size();
+  return std::move(waiting.mapped());
 }
 
 void topic::handle(const signed_off& told, time_point now) {
-  auto waiting = unsigned_.extract(told.id);
+  auto waiting = end_wait(told.id);
   if (!waiting)
     return;
-  auto& [encoded, seqno, begun] = waiting.mapped();
-  bytes_to_sign_ -= encoded.size();
-  add_signature(encoded, told.signed_by);
-  send_own(std::move(encoded), seqno, now);
+  add_signature(waiting->encoded, told.signed_by);
+  judge_own(*std::move(waiting), now);
 }
 
-void topic::send_own(bytes encoded, std::uint64_t seqno, time_point now) {
-  to_confirm_.push_back(seqno);
+void topic::judge_own(own_message next, time_point now) {
+  if (!has_validators_ || next.is_valid)
+    return send_own(next, now);
+  const auto fields = decode_message(next.encoded).value();
+  effects_.push(judge{last_ticket_ = last_ticket_.next(), is_.self, copy_of(fields, ids_.common_id(fields))});
+  bytes_to_sign_ += next.encoded.size();
+  next.begun = now;
+  own_.emplace(last_ticket_, std::move(next));
+}
+
+void topic::send_own(const own_message& ready, time_point now) {
+  to_confirm_.push_back(ready.seqno);
   mesh_.flush_later();
-  auto id = id_of(decode_message(encoded).value());
-  const auto key = key_of(id);
-  if (!seen_.insert(key, now))
-    return; // without signatures, equal messages are one message
-  const auto made = std::make_shared<const message>(std::move(encoded), std::move(id), key);
-  cache_.put(made);
-  spread(made, is_.self, is_.with.flood_publish);
+  const auto fields = decode_message(ready.encoded).value();
+  message_cache::entry own{copy_of(fields, ids_.common_id(fields)), now};
+  if (!seen_.insert(own.what->key(), now))
+    return; // if ids come from the content, equal messages are one message
+  spread(own);
+  cache_.put(std::move(own));
 }
 
 void topic::handle(flush, time_point) {
@@ -103,14 +137,39 @@ void topic::handle(flush, time_point) {
     effects_.push(published{seqno});
 }
 
-/// `from` has it already.
-void topic::spread(const message_ptr& what, const peer_id& from, bool to_all) {
-  for (auto& [peer, one] : mesh_.all()) {
-    if (one.since_joined)
-      ++*one.since_joined;
-    if (one.subscribed && (to_all || one.direct || one.in_mesh || one.in_fanout) && peer != from &&
-        peer != what->author() && !one.unwanted.contains(what->key()))
-      mesh_.write_to(one, what->encoded().size()).publish(what->encoded());
+namespace {
+
+bool has_it(const member& peer, const message_cache::entry& accepted) {
+  return peer.peer == accepted.what->author() || peer.unwanted.contains(accepted.what->key()) ||
+         std::ranges::count(accepted.senders, peer.peer) > 0;
+}
+
+} // namespace
+
+void topic::spread(const message_cache::entry& accepted) {
+  for (auto* peer : mesh_.receivers(accepted.senders.empty()))
+    if (!has_it(*peer, accepted))
+      mesh_.write_to(*peer).publish(accepted.what->frame());
+}
+
+/// A peer of the mesh gets no gossip, so it gets the last messages whole.
+void topic::welcome_newcomers() {
+  for (auto* peer : mesh_.take_newcomers()) {
+    auto missed = cache_.recent(is_.with.gossip_heartbeats);
+    std::erase_if(missed, [&](const auto* entry) {
+      const bool was_flooded =
+        entry->senders.empty() && is_.with.flood_publish && entry->since > peer->subscribed_since;
+      return was_flooded || has_it(*peer, *entry) || entry->requested.contains(peer->peer);
+    });
+    auto first = missed.end();
+    for (std::size_t size = 0; first != missed.begin(); --first) {
+      const auto more = first[-1]->what->encoded().size();
+      if ((size += more) > is_.with.iwant_bytes_max / welcome_divisor ||
+          (peer->record->bytes_requested += more) > is_.with.iwant_bytes_max)
+        break;
+    }
+    for (; first != missed.end(); ++first)
+      mesh_.write_to(*peer).publish((*first)->what->frame());
   }
 }
 
@@ -119,196 +178,231 @@ void topic::spread(const message_ptr& what, const peer_id& from, bool to_all) {
 void topic::handle(const received& came, time_point now) {
   for (const auto& each : came.what.messages)
     take(came.from, each, now);
+  discourage(*came.from);
   if (came.what.prune) // may come just after the end of the subscription
-    mesh_.pruned_by(came.from, came.what.prune->backoff_s, now);
-  auto* from = mesh_.find(came.from);
+    mesh_.pruned_by(came.from->peer(), came.what.prune->backoff_s, now);
+  auto* from = mesh_.find(came.from->peer());
   if (!from)
     return; // there is no way to answer it
-  if (!came.what.ihave.empty())
-    take_ihave(*from, came.what.ihave, now);
-  if (came.what.iwant)
-    take_iwant(*from, *came.what.iwant);
   if (came.what.idontwant)
-    take_idontwant(*from, *came.what.idontwant);
-  if (came.what.graft)
+    for (const auto id : *came.what.idontwant)
+      from->unwanted[ids_.key_of(id)] = is_.with.idontwant_heartbeats;
+  if (!came.what.ihave.empty() && mesh_.may_gossip(*from))
+    take_ihave(*from, came.what.ihave, now);
+  if (came.what.iwant && mesh_.may_gossip(*from))
+    take_iwant(*from, *came.what.iwant, now);
+  if (came.what.graft) {
     mesh_.grafted_by(*from, now);
+    welcome_newcomers();
+  }
 }
 
-void topic::take(const peer_id& from, const message_view& what, time_point now) {
+void topic::take(const standing_ptr& from, const message_view& what, time_point now) {
   if (!mesh_.joined())
     return;
   if (!obeys_rules(what))
-    return mesh_.observe(from, conduct::invalid);
-  auto id = id_of(what);
-  const auto key = key_of(id);
-  if (!promises_.empty())
-    std::erase_if(promises_, [key](const auto& one) { return one.first.first == key; });
-  if (seen_.contains(key) || (is_.with_signatures && copy_keys_.contains(key_of(what.encoded))))
-    return mesh_.observe(from, conduct::duplicate);
-  discourage(id, what.data.size(), from);
-  auto copy = std::make_shared<const message>(to_bytes(what.encoded), std::move(id), key);
+    return mesh_.observe(*from, conduct::invalid, now);
+  auto id = ids_.common_id(what);
+  const auto key = ids_.hash_of(id);
+  if (checks_.join(from, key, what))
+    return mesh_.observe(*from, conduct::duplicate, now);
+  if (seen_.contains(key))
+    return take_duplicate(*from, key, what, now);
+  check next{{from}, copy_of(what, std::move(id)), now};
+  if (what.data.size() >= is_.with.idontwant_size_min)
+    unwanted_.push_back(next.what);
   if (is_.with_signatures)
-    check_signature(from, std::move(copy), now);
+    check_signature(std::move(next), now);
   else
-    check_content(from, std::move(copy), now);
-}
-
-bytes topic::id_of(const message_view& what) const {
-  if (!is_.with_signatures) {
-    const auto hash = sha256(what.data);
-    return {hash.begin(), hash.end()};
-  }
-  auto id = to_bytes(*what.from);
-  id.insert(id.end(), what.seqno->begin(), what.seqno->end());
-  return id;
+    check_content(std::move(next), now);
 }
 
 bool topic::obeys_rules(const message_view& what) const {
-  if (what.data.size() > is_.with.message_max)
+  if (what.has_wrong_type ||
+      (is_.with.message_max < publish_size_max && what.data.size() > is_.with.message_max))
     return false;
   if (!is_.with_signatures)
     return !what.from && !what.seqno && !what.signed_by && !what.key;
-  if (!what.from || !what.seqno || what.seqno->size() != seqno_size || !what.signed_by)
-    return false;
-  const auto author = peer_id::from_multihash(*what.from);
-  return author && *author != is_.self; // nobody else can send a new message of this node
+  return what.from && what.seqno && what.seqno->size() == seqno_size && what.signed_by &&
+         peer_id::from_multihash(*what.from);
 }
 
-void topic::check_signature(const peer_id& from, message_ptr what, time_point now) {
+void topic::take_duplicate(standing& from, std::uint64_t key, const message_view& what, time_point now) {
+  // Not by its id: an author could sign a valid and an invalid message with the same one.
+  if (rejected_.size() > 0 && rejected_.contains(ids_.hash_of(what.encoded)))
+    return mesh_.observe(from, conduct::invalid, now);
+  mesh_.observe(from, conduct::duplicate, now);
+  if (!is_.with.scoring.counts_deliveries())
+    return;
+  if (auto* known = cache_.find(key); known && !known->senders.empty() &&
+                                      now <= known->since + is_.with.scoring.delivery_window &&
+                                      std::ranges::count(known->senders, from.peer()) == 0) {
+    known->senders.push_back(from.peer());
+    mesh_.observe(from, conduct::timely_copy, now);
+  }
+}
+
+void topic::check_signature(check next, time_point now) {
   // The id is only remembered once the signature is valid. Otherwise a forged message could suppress the
   // real one.
-  const auto key = key_of_author(*what);
+  const auto& what = *next.what;
+  const auto key = key_of_author(what);
   if (!key)
-    return mesh_.observe(from, conduct::invalid);
-  verify order{{}, what->author(), signed_part(what->fields()), to_bytes(*what->fields().signed_by)};
+    return drop(next, conduct::invalid, now);
+  verify order{{}, what.author(), signed_part(what.fields()), to_bytes(*what.fields().signed_by)};
   if (key->type() != key_type::ed25519) { // rare, so the crypto workers need not know these
     if (key->verify(order.message, order.signed_by))
-      return check_content(from, std::move(what), now);
-    return mesh_.observe(from, conduct::invalid);
+      return check_content(std::move(next), now);
+    return drop(next, conduct::invalid, now);
   }
-  if (!can_check(*what))
-    return mesh_.observe(from, conduct::throttled);
-  const auto copy_key = key_of(what->encoded());
-  copy_keys_.insert(copy_key);
-  begin_check({from, std::move(what), now, copy_key});
-  order.id = last_ticket_;
+  if (!has_room_for(next, now))
+    return;
+  checks_.begin(order.id = last_ticket_ = last_ticket_.next(), std::move(next));
   effects_.push(std::move(order));
 }
 
-bool topic::can_check(const message& what) const {
-  return checks_.size() < is_.with.checks_max &&
-         bytes_to_check_ + what.encoded().size() <= is_.with.check_bytes_max;
-}
-
-/// The check gets the next ticket.
-void topic::begin_check(check what) {
-  bytes_to_check_ += what.what->encoded().size();
-  checks_.emplace(last_ticket_ = last_ticket_.next(), std::move(what));
+/// If there is none, the message is dropped, and nobody is blamed for its absence.
+bool topic::has_room_for(const check& next, time_point now) {
+  if (checks_.has_room_for(*next.what))
+    return true;
+  drop(next, conduct::throttled, now);
+  std::erase_if(promises_, [&](const promise& each) { return each.key == next.what->key(); });
+  std::erase(unwanted_, next.what);
+  return false;
 }
 
 void topic::handle(const verified& told, time_point now) {
-  auto ended = end_check(told.id);
-  if (!ended)
+  auto ended = checks_.end(told.id);
+  if (ended && told.valid)
+    check_content(*std::move(ended), now);
+  else if (ended)
+    drop(*ended, conduct::invalid, now);
+}
+
+void topic::check_content(check next, time_point now) {
+  if (has_validators_ && !has_room_for(next, now))
     return;
-  if (!told.valid)
-    return mesh_.observe(ended->from, conduct::invalid);
-  check_content(ended->from, std::move(ended->what), now);
-}
-
-std::optional<topic::check> topic::end_check(ticket which) {
-  auto known = checks_.extract(which);
-  if (!known)
-    return std::nullopt;
-  copy_keys_.erase(known.mapped().copy_key);
-  bytes_to_check_ -= known.mapped().what->encoded().size();
-  return std::move(known.mapped());
-}
-
-void topic::check_content(const peer_id& from, message_ptr what, time_point now) {
-  if (has_validators_ && !can_check(*what))
-    return mesh_.observe(from, conduct::throttled);
-  if (!seen_.insert(what->key(), now))
-    return mesh_.observe(from, conduct::duplicate);
+  // After a restart, this node may ask for a message of its own.
+  if (!seen_.insert(next.what->key(), now) || (is_.with_signatures && next.what->author() == is_.self))
+    return mesh_.observe(*next.senders.front(), conduct::duplicate, now);
   if (!has_validators_)
-    return accept(from, what);
-  begin_check({from, what, now});
-  effects_.push(judge{last_ticket_, from, std::move(what)});
+    return accept(next, now);
+  judge order{{}, next.senders.front()->peer(), next.what};
+  checks_.begin(order.id = last_ticket_ = last_ticket_.next(), std::move(next));
+  effects_.push(std::move(order));
 }
 
-void topic::handle(const judged& told, time_point) {
-  const auto ended = end_check(told.id);
+void topic::handle(const judged& told, time_point now) {
+  if (const auto own = end_wait(told.id))
+    return told.how == verdict::accept ? send_own(*own, now) : effects_.push(refused{own->seqno});
+  const auto ended = checks_.end(told.id);
   if (!ended)
     return;
   if (told.how == verdict::accept)
-    return accept(ended->from, ended->what);
-  mesh_.observe(ended->from, told.how == verdict::reject ? conduct::invalid : conduct::ignored);
+    return accept(*ended, now);
+  if (told.how == verdict::reject)
+    rejected_.insert(ids_.hash_of(ended->what->encoded()), now);
+  drop(*ended, told.how == verdict::reject ? conduct::invalid : conduct::ignored, now);
 }
 
-void topic::accept(const peer_id& from, const message_ptr& what) {
-  mesh_.observe(from, conduct::first_delivery);
-  cache_.put(what);
+void topic::drop(const check& ended, conduct deed, time_point now) {
+  for (const auto& sender : ended.senders)
+    mesh_.observe(*sender, deed, now);
+}
+
+void topic::accept(const check& ended, time_point now) {
+  message_cache::entry accepted{ended.what, now};
+  for (const auto& sender : ended.senders) {
+    mesh_.observe(*sender, accepted.senders.empty() ? conduct::first_delivery : conduct::timely_copy, now);
+    accepted.senders.push_back(sender->peer());
+  }
+  mesh_.count_first(accepted.senders.front(), now);
   if (mesh_.joined())
-    effects_.push(deliver{from, what});
-  spread(what, from, false);
+    effects_.push(deliver{accepted.senders.front(), ended.what});
+  spread(accepted);
+  cache_.put(std::move(accepted));
 }
 
-/// Tells the mesh not to send a large message that has just come.
-void topic::discourage(byte_view id, std::size_t size, const peer_id& from) {
-  if (size < is_.with.idontwant_size_min)
+/// Tells the mesh not to send the large messages that have just come.
+void topic::discourage(const standing& from) {
+  const auto large = std::exchange(unwanted_, {});
+  if (large.empty() || is_.with.routing != strategy::gossipsub)
     return;
-  for (auto& [peer, one] : mesh_.all())
-    if (one.in_mesh && one.knows_idontwant && peer != from) {
-      auto& out = mesh_.write_to(one, id.size());
-      out.idontwant({id});
-      if (out.idontwant_count() >= is_.with.idontwant_ids_max) // peers take no more from one RPC
-        mesh_.send(one);
+  for (const auto* peer : mesh_.receivers(false)) {
+    if (!peer->in_mesh || !is_at_least(peer->speaks, protocol::v1_2) || peer->peer == from.peer())
+      continue;
+    std::vector<bytes> ids;
+    for (const auto& each : large) {
+      ids.push_back(ids_.in_form(*each, peer->ids));
+      if (ids.size() < is_.with.idontwant_ids_max && each != large.back()) // peers take no more from one RPC
+        continue;
+      rpc_writer rpc;
+      rpc.idontwant({ids.begin(), ids.end()});
+      mesh_.send_at_once(*peer, std::move(rpc));
+      ids.clear();
     }
+  }
 }
 
-// ---- control messages
+// ---- gossip
 
 void topic::take_ihave(member& from, const std::vector<byte_view>& ids, time_point now) {
   if (!mesh_.joined())
     return;
-  if (++from.ihave_messages > is_.with.ihave_messages_max || from.ids_requested >= is_.with.ihave_ids_max)
-    return mesh_.observe(from.peer, conduct::excess);
+  if (ids_.has_numbers())
+    from.ids = standard_of_rust_id(ids.front()) ? message_ids::rust : message_ids::standard;
+  const std::size_t requested = from.record->ids_requested;
+  if (requested >= is_.with.ihave_ids_max)
+    return mesh_.observe(*from.record, conduct::excess, now);
   auto lacking = ids;
-  std::erase_if(lacking, [&](byte_view id) { return seen_.contains(key_of(id)); });
-  sample(lacking, is_.with.ihave_ids_max - from.ids_requested, rng_);
+  std::erase_if(lacking, [&](byte_view id) {
+    const auto key = ids_.key_of(id);
+    return id.size() > id_size_max || seen_.contains(key);
+  });
+  sample(lacking, is_.with.ihave_ids_max - requested, rng_);
   if (lacking.empty())
     return;
-  from.ids_requested += lacking.size();
-  std::size_t size = 0;
-  for (const auto id : lacking)
-    size += id.size();
-  mesh_.write_to(from, size).iwant(lacking);
+  from.record->ids_requested += lacking.size();
+  from.asked_until = now + is_.with.iwant_within;
+  mesh_.write_to(from).iwant(lacking);
   // The order is random, so nobody knows which one this is.
-  promises_.emplace(std::pair{key_of(lacking.front()), from.peer}, now + is_.with.iwant_within);
+  promises_.push_back({ids_.key_of(lacking.front()), from.record, now + is_.with.iwant_within});
 }
 
-void topic::take_iwant(member& from, const std::vector<byte_view>& ids) {
+void topic::take_iwant(member& from, const std::vector<byte_view>& ids, time_point now) {
+  if (cache_.size() == 0)
+    return;
   for (const auto id : ids) {
-    const auto key = key_of(id);
+    const auto key = ids_.key_of(id);
     auto* known = cache_.find(key);
     if (!known || from.unwanted.contains(key))
       continue;
     if (++known->requested[from.peer] > 1 + is_.with.iwant_repeats_max) {
-      mesh_.observe(from.peer, conduct::excess);
+      mesh_.observe(*from.record, conduct::excess, now);
       continue;
     }
-    const auto encoded = known->what->encoded();
-    from.bytes_requested += encoded.size();
-    if (from.bytes_requested > is_.with.iwant_bytes_max)
-      return mesh_.observe(from.peer, conduct::excess);
-    mesh_.write_to(from, encoded.size()).publish(encoded);
+    if ((from.record->bytes_requested += known->what->encoded().size()) > is_.with.iwant_bytes_max)
+      return mesh_.observe(*from.record, conduct::excess, now);
+    mesh_.write_to(from).publish(known->what->frame());
   }
 }
 
-void topic::take_idontwant(member& from, const std::vector<byte_view>& ids) {
-  if (++from.idontwant_messages > is_.with.idontwant_messages_max)
-    return mesh_.observe(from.peer, conduct::excess);
-  for (const auto id : std::span{ids}.first(std::min(ids.size(), is_.with.idontwant_ids_max)))
-    from.unwanted[key_of(id)] = is_.with.idontwant_heartbeats;
+void topic::announce() {
+  auto recent = cache_.recent(is_.with.gossip_heartbeats);
+  std::erase_if(recent, [](const auto* entry) { return entry->what->id().size() > id_size_max; });
+  if (recent.empty())
+    return;
+  if (recent.size() > is_.with.ihave_ids_max)
+    sample(recent, is_.with.ihave_ids_max, rng_);
+  std::map<std::optional<message_ids>, std::vector<peer_id>> listeners;
+  for (const auto* peer : mesh_.listeners())
+    listeners[peer->ids].push_back(peer->peer);
+  for (auto& [form, peers] : listeners) {
+    announcement news{is_.name, {}, std::move(peers)};
+    for (const auto* entry : recent)
+      news.ids.push_back(ids_.in_form(*entry->what, form));
+    effects_.push(std::move(news));
+  }
 }
 
 // ---- heartbeat
@@ -316,10 +410,12 @@ void topic::take_idontwant(member& from, const std::vector<byte_view>& ids) {
 void topic::expire(timer_id timer, time_point now) {
   if (timer == fill_timer) {
     will_fill_mesh_ = false;
-    return mesh_.fill();
+    mesh_.fill(now);
+    return welcome_newcomers();
   }
   forget_late(now);
   mesh_.heartbeat(now);
+  welcome_newcomers();
   announce();
   handle(flush{}, now);
   cache_.shift();
@@ -328,59 +424,27 @@ void topic::expire(timer_id timer, time_point now) {
   effects_.push(arm{heartbeat_timer, is_.with.heartbeat});
 }
 
-void topic::announce() {
-  const auto to = mesh_.listeners();
-  const auto ids = cache_.recent_ids(is_.with.gossip_heartbeats);
-  if (ids.empty())
-    return;
-  for (const auto& [one, sent] : to) {
-    auto some = ids;
-    some.resize(ids.size() - std::min(sent, ids.size()));
-    if (some.empty())
-      continue;
-    sample(some, is_.with.ihave_ids_max, rng_);
-    std::size_t size = 0;
-    for (const auto id : some)
-      size += id.size();
-    mesh_.write_to(*one, size).ihave(is_.name, some);
-  }
-}
-
 /// Ends what has waited for too long: for a message that a peer announced, or for a crypto worker or a
 /// validator that has failed.
 void topic::forget_late(time_point now) {
-  std::erase_if(promises_, [&](const auto& one) {
-    const bool late = one.second <= now;
-    if (late)
-      mesh_.observe(one.first.second, conduct::broken_promise);
-    return late;
+  if (check_load() >= busy_load) // this node does not read what its peers send
+    promises_.clear();
+  std::erase_if(promises_, [&](const promise& each) {
+    if (each.due <= now && !seen_.contains(each.key) && !checks_.contains(each.key))
+      mesh_.observe(*each.by, conduct::broken_promise, now);
+    return each.due <= now;
   });
-  const auto waits_too_long = [&](const auto& one) {
-    return one.second.begun + is_.with.check_within <= now;
-  };
-  std::erase_if(unsigned_, [&](const auto& one) {
-    const bool late = waits_too_long(one);
-    if (late) {
-      bytes_to_sign_ -= one.second.encoded.size();
-      effects_.push(lost{one.second.seqno});
-    }
-    return late;
-  });
-  std::erase_if(checks_, [&](const auto& one) {
-    const bool late = waits_too_long(one);
-    if (late) {
-      copy_keys_.erase(one.second.copy_key);
-      bytes_to_check_ -= one.second.what->encoded().size();
-    }
-    return late;
-  });
+  const auto too_old = now - is_.with.check_within;
+  while (!own_.empty() && own_.begin()->second.begun <= too_old)
+    effects_.push(lost{end_wait(own_.begin()->first).value().seqno});
+  checks_.give_up(too_old);
 }
 
 topic::status topic::snapshot() const {
   status made{mesh_.joined(), {}, cache_.size(), seen_.size()};
   for (const auto& [peer, one] : mesh_.all())
     if (one.subscribed)
-      made.peers.push_back({peer, one.in_mesh, one.dialled});
+      made.peers.push_back({peer, one.in_mesh, one.dialled, one.score});
   return made;
 }
 

@@ -3,13 +3,13 @@
 // Its `mesh` knows the peers. Pure.
 #pragma once
 
+#include "actors/pubsub/announcer.hpp"
 #include "actors/pubsub/mesh.hpp"
 #include "actors/pubsub/message_cache.hpp"
+#include "actors/pubsub/running_checks.hpp"
 #include "actors/runtime/recent_set.hpp"
-#include "messages/crypto/short_hash.hpp"
 
 #include <algorithm>
-#include <set>
 #include <string>
 
 namespace troupe::pubsub {
@@ -41,6 +41,7 @@ public:
     peer_id self = {};
     bool with_signatures = true; ///< the same on all nodes of a topic
     parameters with = {};
+    peer_scoring scoring = {};
   };
 
   // ---- inputs
@@ -52,7 +53,7 @@ public:
     peer_id peer;
   };
   struct received {
-    peer_id from;
+    standing_ptr from;
     topic_rpc what; ///< valid during the call
   };
   struct join {};
@@ -60,6 +61,7 @@ public:
   struct publish {
     bytes data;          ///< at most parameters::message_max bytes
     std::uint64_t seqno; ///< higher than that of any earlier message of this node, in all topics
+    bool is_valid = false; ///< the validators need not be asked
   };
   /// Whether messages need a verdict.
   struct use_validators {
@@ -91,15 +93,20 @@ public:
   struct lost {
     std::uint64_t seqno;
   };
+  /// A validator has not accepted it.
+  struct refused {
+    std::uint64_t seqno;
+  };
   /// Nobody has used the topic for a while, so it can be forgotten.
   struct idle {};
-  using effect = std::variant<mesh::send_rpc, mesh::flush_soon, mesh::observed, judge, deliver, published,
-                              lost, idle, sign, verify, arm>;
+  using effect = std::variant<mesh::send_rpc, mesh::flush_soon, mesh::observed, mesh::one_sided, announcement,
+                              judge, deliver, published, lost, refused, idle, sign, verify, arm>;
 
   struct peer_state {
     peer_id peer;
     bool in_mesh;
     bool dialled;
+    double score = 0; ///< in this topic
   };
   struct status {
     bool joined;
@@ -112,9 +119,9 @@ public:
 
   void start(time_point now);
   void handle(const peer_came& came, time_point now);
-  void handle(const peer_went& gone, time_point) { mesh_.remove(gone.peer); }
+  void handle(const peer_went& gone, time_point now) { mesh_.remove(gone.peer, now); }
   void handle(const received& came, time_point now);
-  void handle(join, time_point now) { mesh_.join(now); }
+  void handle(join, time_point now);
   void handle(leave, time_point now);
   void handle(const publish& what, time_point now);
   void handle(use_validators how, time_point) { has_validators_ = how.on; }
@@ -127,65 +134,66 @@ public:
   status snapshot() const;
 
   // For flow control:
+  static constexpr std::size_t busy_load = 25; ///< peers that had to wait go on below this check_load()
   /// What is being checked, in percent of the limits.
-  std::size_t check_load() const {
-    return std::max(100 * checks_.size() / is_.with.checks_max,
-                    100 * bytes_to_check_ / is_.with.check_bytes_max);
-  }
+  std::size_t check_load() const { return checks_.load(); }
   std::size_t bytes_to_sign() const { return bytes_to_sign_; }
   std::size_t subscribers() const { return mesh_.subscribers(); }
 
 private:
-  /// A message whose signature or content is being checked.
-  struct check {
-    peer_id from;
-    message_ptr what;
-    time_point begun;
-    std::uint64_t copy_key = 0; ///< while its signature is checked
-  };
+  using check = running_checks::check;
+  /// It waits for its signature, and then for the validators.
   struct own_message {
     bytes encoded;
     std::uint64_t seqno;
+    bool is_valid;
     time_point begun;
   };
+  /// A peer has announced a message, and was asked for it.
+  struct promise {
+    std::uint64_t key;
+    standing_ptr by;
+    time_point due;
+  };
 
-  std::uint64_t key_of(byte_view text) const { return short_hash(text, hash_key_); }
-  bytes id_of(const message_view& what) const;
+  message_ptr copy_of(const message_view& what, bytes id) const;
 
-  void take(const peer_id& from, const message_view& what, time_point now);
+  void take(const standing_ptr& from, const message_view& what, time_point now);
   bool obeys_rules(const message_view& what) const;
-  void check_signature(const peer_id& from, message_ptr what, time_point now);
-  void check_content(const peer_id& from, message_ptr what, time_point now);
-  bool can_check(const message& what) const;
-  void begin_check(check what);
-  std::optional<check> end_check(ticket which);
-  void accept(const peer_id& from, const message_ptr& what);
-  void send_own(bytes encoded, std::uint64_t seqno, time_point now);
-  void spread(const message_ptr& what, const peer_id& from, bool to_all);
-  void discourage(byte_view id, std::size_t size, const peer_id& from);
+  void take_duplicate(standing& from, std::uint64_t key, const message_view& what, time_point now);
+  void check_signature(check next, time_point now);
+  void check_content(check next, time_point now);
+  bool has_room_for(const check& next, time_point now);
+  void drop(const check& ended, conduct deed, time_point now);
+  void accept(const check& ended, time_point now);
+  void judge_own(own_message next, time_point now);
+  std::optional<own_message> end_wait(ticket which);
+  void send_own(const own_message& ready, time_point now);
+  void spread(const message_cache::entry& accepted);
+  void welcome_newcomers();
+  void discourage(const standing& from);
 
   void take_ihave(member& from, const std::vector<byte_view>& ids, time_point now);
-  void take_iwant(member& from, const std::vector<byte_view>& ids);
-  void take_idontwant(member& from, const std::vector<byte_view>& ids);
+  void take_iwant(member& from, const std::vector<byte_view>& ids, time_point now);
   void announce();
   void forget_late(time_point now);
 
   options is_;
   random_stream rng_;
-  short_hash_key hash_key_{};
+  id_scheme ids_;
   mesh mesh_;
   recent_set seen_; // keys of ids
   message_cache cache_;
   bool has_validators_ = false;
   bool will_fill_mesh_ = false;
   ticket last_ticket_;
-  std::map<ticket, check> checks_;
-  std::size_t bytes_to_check_ = 0;
-  std::set<std::uint64_t> copy_keys_;      // of these messages, as several peers send the same one
-  std::map<ticket, own_message> unsigned_; // they wait for their signature
+  running_checks checks_;
+  recent_set rejected_;               // hashes of whole messages
+  std::vector<message_ptr> unwanted_; // large ones of the current RPC
+  std::map<ticket, own_message> own_;
   std::size_t bytes_to_sign_ = 0;
   std::vector<std::uint64_t> to_confirm_; // own messages that wait for the next flush
-  std::map<std::pair<std::uint64_t, peer_id>, time_point> promises_; // requested messages
+  std::vector<promise> promises_;
   effect_queue<effect> effects_;
 };
 

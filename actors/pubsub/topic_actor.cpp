@@ -35,6 +35,8 @@ struct topic_wiring {
     if (seen.what == conduct::joined_mesh || seen.what == conduct::left_mesh)
       with.mesh_changed();
   }
+  void operator()(const mesh::one_sided& direct) const;
+  void operator()(announcement news) const;
   void operator()(const topic::judge& order) const;
   void operator()(const topic::deliver& order) const;
   void operator()(const topic::published& done) {
@@ -42,6 +44,10 @@ struct topic_wiring {
       who.mapped()->end({});
   }
   void operator()(const topic::lost& one) { publishing.erase(one.seqno); } // which answers with an error
+  void operator()(const topic::refused& one) {
+    if (const auto who = publishing.extract(one.seqno))
+      who.mapped()->end(unexpected(explained{not_accepted}));
+  }
   void operator()(topic::idle) const;
   void failed(const std::exception& why) const;
   /// True if publishers should wait: half of the subscribers or more cannot keep up.
@@ -88,6 +94,16 @@ void topic_wiring::operator()(mesh::flush_soon) const {
 void topic_wiring::operator()(topic::idle) const {
   if (self->state.waiting.empty())
     send(self, with.owner, topic_idle{with.options.name});
+}
+
+void topic_wiring::operator()(announcement news) const {
+  send(self, with.owner, std::move(news));
+}
+
+void topic_wiring::operator()(const mesh::one_sided& direct) const {
+  self->state.core->context().line(
+    log_level::warn,
+    fmt::format("{} is a direct peer, but does not list this node as one", short_name(direct.peer)));
 }
 
 void topic_wiring::failed(const std::exception& why) const {
@@ -154,12 +170,12 @@ void topic_state::publish_waiting() {
     topic_counters::add(counters.published);
     const auto seqno = ++counters.last_seqno;
     core->own().publishing.emplace(seqno, std::move(next.who));
-    core->feed(topic::publish{std::move(next.data), seqno});
+    core->feed(topic::publish{std::move(next.data), seqno, next.is_valid});
   }
 }
 
 void topic_state::return_credit() {
-  if (!held.empty() && core->machine().check_load() < 25)
+  if (!held.empty() && core->machine().check_load() < topic::busy_load)
     held.clear();
 }
 
@@ -177,12 +193,13 @@ topic_inside::behavior_type topic_actor(topic_pointer self, node_context context
             state.waiting.push_back(std::move(order));
             state.publish_waiting();
           },
-          [&core, users = setup.users](users_changed) {
-            core.feed(topic::use_validators{!users->validators.empty()});
-            if (users->subscribers.empty())
-              core.feed(topic::leave{});
-            else
-              core.feed(topic::join{});
+          [&core, self](users_changed) {
+            const auto& with = core.own().with;
+            core.feed(topic::use_validators{!with.users->validators.empty()});
+            if (!with.users->subscribers.empty())
+              return core.feed(topic::join{});
+            core.feed(topic::leave{});
+            send(self, with.owner, topic_left{with.options.name});
           },
           [&state, &core](const peer_came& came) {
             core.own().peers.insert_or_assign(came.who.peer, came);
@@ -196,8 +213,8 @@ topic_inside::behavior_type topic_actor(topic_pointer self, node_context context
           },
           [&state, &core](rpcs_came& came) {
             for (auto& part : came.parts)
-              core.feed_from(came.from, topic::received{came.from, std::move(part)});
-            if (core.machine().check_load() > 50)
+              core.feed_from(came.from->peer(), topic::received{came.from, std::move(part)});
+            if (core.machine().check_load() > 2 * topic::busy_load)
               state.held.push_back(std::move(came.credit));
           },
           [&state](outlet_drained) { state.publish_waiting(); },

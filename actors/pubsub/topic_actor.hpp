@@ -35,7 +35,7 @@ struct peer_came {
 };
 /// The parts of RPCs that arrived together. They refer to `run`.
 struct rpcs_came {
-  peer_id from;
+  standing_ptr from;
   std::vector<topic_rpc> parts;
   chunk_ptr run;
   std::shared_ptr<const peer::credit_lease> credit;
@@ -50,12 +50,16 @@ using topic_handle =
 struct topic_idle {
   std::string name;
 };
-using idle_taker = handle<takes<topic_idle>>;
+/// Sent by a topic without subscribers, after its PRUNEs.
+struct topic_left {
+  std::string name;
+};
+using topic_owner = handle<takes<topic_idle>, takes<topic_left>, takes<announcement>>;
 
 struct topic_setup {
   topic::options options;
   ticket_desk desk;
-  idle_taker owner;
+  topic_owner owner;
   std::shared_ptr<topic_counters> counters;
   std::shared_ptr<const topic_users> users;
   std::function<void()> mesh_changed; ///< from any thread

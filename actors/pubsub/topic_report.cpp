@@ -11,7 +11,27 @@
 
 namespace troupe::pubsub {
 
-std::string topics_json(const peer_id& self, const topic_reports& all) {
+namespace {
+
+boost::json::array scores_json(const score_reports& scores) {
+  boost::json::array peers;
+  for (const auto& each : scores) {
+    boost::json::object parts;
+    for (std::size_t i = 0; i < score_parts::names.size(); ++i)
+      parts[score_parts::names[i]] = each.parts.values[i];
+    peers.push_back({{"peer", to_base58(each.peer)},
+                     {"actor", short_name(each.peer)},
+                     {"connected", each.is_connected},
+                     {"score", each.score},
+                     {"state", each.state},
+                     {"parts", std::move(parts)}});
+  }
+  return peers;
+}
+
+} // namespace
+
+std::string topics_json(const peer_id& self, const topic_reports& all, const score_reports& scores) {
   boost::json::array topics;
   for (const auto& one : all) {
     boost::json::array peers;
@@ -19,14 +39,15 @@ std::string topics_json(const peer_id& self, const topic_reports& all) {
       peers.push_back({{"peer", to_base58(each.peer)},
                        {"actor", short_name(each.peer)},
                        {"in_mesh", each.in_mesh},
-                       {"dialled", each.dialled}});
+                       {"dialled", each.dialled},
+                       {"score", each.score}});
     topics.push_back({{"name", mended_utf8(one.name)},
                       {"subscribed", one.subscribed},
                       {"subscribers", one.subscribers},
                       {"peers", std::move(peers)}});
   }
-  return boost::json::serialize(
-    boost::json::object{{"node", short_name(self)}, {"topics", std::move(topics)}});
+  return boost::json::serialize(boost::json::object{
+    {"node", short_name(self)}, {"topics", std::move(topics)}, {"scores", scores_json(scores)}});
 }
 
 std::string line_of(const topic_report& one) {

@@ -2,6 +2,7 @@
 // What users can see of a topic. Pure.
 #pragma once
 
+#include "actors/pubsub/scoreboard.hpp"
 #include "actors/pubsub/topic.hpp"
 
 namespace troupe::pubsub {
@@ -14,9 +15,10 @@ struct topic_report {
   std::vector<topic::peer_state> peers = {};
 };
 using topic_reports = std::vector<topic_report>; // sorted by name
+using score_reports = std::vector<score_report>;
 
 /// The answer of the HTTP API (docs/protocols/api.md). `self` is this node.
-std::string topics_json(const peer_id& self, const topic_reports& all);
+std::string topics_json(const peer_id& self, const topic_reports& all, const score_reports& scores = {});
 /// A line for the console.
 std::string line_of(const topic_report& one);
 

@@ -2,6 +2,7 @@
 // Who uses the topics of this node, and how. It outlives restarts of the actors. Thread-safe.
 #pragma once
 
+#include "actors/pubsub/scoreboard.hpp"
 #include "actors/pubsub/topic.hpp"
 #include "actors/runtime/subscription.hpp"
 
@@ -9,8 +10,8 @@ namespace troupe::pubsub {
 
 /// Called for each message, on a thread of the runtime. Must not block it.
 using message_handler = std::function<void(const message_ptr&)>;
-/// `from` is the peer that sent the message, which need not be its author. Must call `done` once, from any
-/// thread, within parameters::check_within.
+/// `from` is the peer that sent the message, which need not be its author. For an own message it is this
+/// node. Must call `done` once, from any thread, within parameters::check_within.
 using validator =
   std::function<void(const message_ptr&, const peer_id& from, std::function<void(verdict)> done)>;
 
@@ -55,6 +56,8 @@ public:
         names.push_back(name);
     return names;
   }
+
+  handler_list<peer_rating> ratings; ///< they count for all topics
 
 private:
   mutable std::mutex guard_;

@@ -56,6 +56,13 @@ subscription topics::validate(std::string topic, validator judge) const {
   return add(topic, &topic_users::validators, std::move(judge));
 }
 
+subscription topics::rate_peers(peer_rating rating) const {
+  if (!parts_.at)
+    return {};
+  return subscription{
+    [users = parts_.users, id = parts_.users->ratings.add(std::move(rating))] { users->ratings.remove(id); }};
+}
+
 void topics::configure(std::string topic, bool with_signatures, const parameters& with) const {
   if (!parts_.at)
     return;
@@ -67,6 +74,14 @@ void topics::configure(std::string topic, bool with_signatures, const parameters
 }
 
 void topics::publish(std::string topic, byte_view data, submission::answer done) const {
+  submit(std::move(topic), data, false, std::move(done));
+}
+
+void topics::publish_valid(std::string topic, byte_view data, submission::answer done) const {
+  submit(std::move(topic), data, true, std::move(done));
+}
+
+void topics::submit(std::string topic, byte_view data, bool is_valid, submission::answer done) const {
   const auto refuse = [&](std::string why) {
     if (done)
       done(failure(std::move(why)));
@@ -77,10 +92,10 @@ void topics::publish(std::string topic, byte_view data, submission::answer done)
     return refuse(*why);
   if (const auto valid = check_topic_name(topic); !valid)
     return refuse(valid.error().text);
-  if (data.size() > parameters{}.message_max)
-    return refuse(fmt::format("a message has at most {} bytes", parameters{}.message_max));
+  if (data.size() > publish_size_max)
+    return refuse(fmt::format("a message has at most {} bytes", publish_size_max));
   if (auto who = submission::begin(parts_.desk, data.size(), std::move(done)))
-    post(parts_.at, publish_order{std::move(topic), to_bytes(data), std::move(who)});
+    post(parts_.at, publish_order{std::move(topic), to_bytes(data), std::move(who), is_valid});
 }
 
 void topics::list(std::function<void(topic_reports)> done,
@@ -89,6 +104,15 @@ void topics::list(std::function<void(topic_reports)> done,
     return done({});
   request_from<topic_reports>(
     caller_, parts_.at, request_limit, get_topics{}, [done](const topic_reports& all) { done(all); },
+    [done, failed = std::move(failed)](const std::string& why) { failed ? failed(why) : done({}); });
+}
+
+void topics::scores(std::function<void(score_reports)> done,
+                    std::function<void(const std::string&)> failed) const {
+  if (!parts_.at)
+    return done({});
+  request_from<score_reports>(
+    caller_, parts_.at, request_limit, get_scores{}, [done](const score_reports& all) { done(all); },
     [done, failed = std::move(failed)](const std::string& why) { failed ? failed(why) : done({}); });
 }
 

@@ -2,9 +2,11 @@
 #include "messages/codec/pubsub_codec.hpp"
 
 #include "messages/codec/protobuf.hpp"
+#include "messages/codec/uvarint.hpp"
 
 #include <protozero/types.hpp>
 
+#include <array>
 #include <utility>
 
 namespace troupe::pubsub {
@@ -33,10 +35,12 @@ enum control_field : tag_type {
   control_idontwant = 5
 };
 enum ihave_field : tag_type { ihave_topic = 1, ihave_ids = 2 };
-enum prune_field : tag_type { prune_topic = 1, prune_backoff = 3 };
+enum prune_field : tag_type { prune_topic = 1, prune_peers = 2, prune_backoff = 3 };
+enum peer_field : tag_type { peer_multihash = 1, peer_signed_record = 2 };
 constexpr tag_type only_field = 1; // graft: topic; iwant and idontwant: ids
 
 constexpr std::string_view signature_prefix = "libp2p-pubsub:";
+constexpr std::size_t suggested_peers_max = 64; // in a PRUNE; more are skipped
 
 bool is_bytes(const pbf_reader& reader, tag_type which) {
   return reader.tag() == which && reader.wire_type() == protozero::pbf_wire_type::length_delimited;
@@ -65,9 +69,15 @@ void add(List& to, Item item) {
 
 message_view read_message(byte_view encoded) {
   message_view made{encoded};
+  unsigned seen = 0; // a bit for each known field
   each_field(encoded, [&](pbf_reader& reader) {
-    if (reader.wire_type() != protozero::pbf_wire_type::length_delimited)
+    const unsigned bit = reader.tag() <= message_key ? 1u << reader.tag() : 0;
+    made.is_plain &= bit != 0 && (seen & bit) == 0;
+    seen |= bit;
+    if (reader.wire_type() != protozero::pbf_wire_type::length_delimited) {
+      made.has_wrong_type |= bit != 0;
       return false;
+    }
     switch (reader.tag()) {
     case message_from:
       made.from = view_of(reader);
@@ -108,11 +118,27 @@ subscription_change read_subscription(byte_view encoded) {
   return made;
 }
 
+suggested_peer read_suggested_peer(byte_view encoded) {
+  suggested_peer peer{};
+  each_field(encoded, [&](pbf_reader& reader) {
+    if (is_bytes(reader, peer_multihash))
+      peer.id = view_of(reader);
+    else if (is_bytes(reader, peer_signed_record))
+      peer.signed_record = view_of(reader);
+    else
+      return false;
+    return true;
+  });
+  return peer;
+}
+
 pruned read_prune(byte_view encoded) {
   pruned made{};
   each_field(encoded, [&](pbf_reader& reader) {
     if (is_number(reader, prune_backoff))
       made.backoff_s = reader.get_uint64();
+    else if (is_bytes(reader, prune_peers) && made.peers.size() < suggested_peers_max)
+      made.peers.push_back(read_suggested_peer(view_of(reader)));
     else if (is_bytes(reader, prune_topic))
       made.topic = as_text(view_of(reader));
     else
@@ -176,20 +202,114 @@ void read_control(byte_view encoded, rpc& into, std::size_t& ihave_left) {
   });
 }
 
-/// Writes an embedded message.
-template <class Write>
-void add_embedded(std::string& to, tag_type which, const Write& write) {
-  pbf_writer parent{to};
-  pbf_writer inner{parent, which};
-  write(inner);
+/// Appends the known fields in their order, and then the unknown ones.
+void append_message(std::string& to, const message_view& message) {
+  pbf_writer writer{to};
+  const auto add_if_present = [&](tag_type field, const std::optional<byte_view>& value) {
+    if (value)
+      add_bytes(writer, field, *value);
+  };
+  add_if_present(message_from, message.from);
+  if (message.data.data())
+    add_bytes(writer, message_data, message.data);
+  add_if_present(message_seqno, message.seqno);
+  add_bytes(writer, message_topic, as_bytes(message.topic));
+  add_if_present(message_signature, message.signed_by);
+  add_if_present(message_key, message.key);
+  if (message.is_plain)
+    return;
+  pbf_reader reader{as_text(message.encoded).data(), message.encoded.size()};
+  for (auto rest = reader.data(); reader.next(); rest = reader.data()) {
+    reader.skip();
+    if (reader.tag() > message_key)
+      to.append(rest.data(), rest.size() - reader.length());
+  }
 }
 
-void add_ids(std::string& to, tag_type which, const std::vector<byte_view>& ids) {
-  add_embedded(to, which, [&](pbf_writer& writer) {
-    for (const auto id : ids)
-      add_bytes(writer, only_field, id);
-  });
+/// The tag and length of an embedded message.
+bytes field_head(tag_type field, std::size_t size) {
+  constexpr auto length_delimited = static_cast<tag_type>(protozero::pbf_wire_type::length_delimited);
+  bytes head{static_cast<std::uint8_t>(field << 3 | length_delimited)};
+  append_uvarint(head, size);
+  return head;
 }
+
+/// Joins the parts behind their length.
+chunk_ptr frame_of(std::span<const byte_view> parts) {
+  std::size_t size = 0;
+  for (const auto part : parts)
+    size += part.size();
+  bytes prefix;
+  append_uvarint(prefix, size);
+  auto frame = chunk::make(prefix.size() + size);
+  frame->append(prefix);
+  for (const auto part : parts)
+    if (!part.empty())
+      frame->append(part);
+  return frame;
+}
+
+chunk_ptr frame_encoded(byte_view message) {
+  const auto head = field_head(rpc_publish, message.size());
+  return frame_of(std::array<byte_view, 2>{head, message});
+}
+
+byte_view behind_length(byte_view prefixed) {
+  return prefixed.subspan(read_uvarint(prefixed).value().size);
+}
+
+/// Packs encoded fields into as few RPCs as the limits of a bundle allow.
+class bundler {
+public:
+  void add_subscription(byte_view field) {
+    make_room(field.size(), field.size(), 0);
+    parts_.push_back(field);
+  }
+  void add_message(const chunk_ptr& frame) {
+    if (frame->size() >= shared_size_min) {
+      end_bundle();
+      return frames_.push_back(frame);
+    }
+    make_room(frame->size(), 0, 1);
+    parts_.push_back(behind_length(frame->view()));
+  }
+  void add_control(std::string_view field) {
+    make_room(field.size(), field.size(), 0);
+    control_ += field;
+  }
+  std::vector<chunk_ptr> finish() {
+    end_bundle();
+    return std::move(frames_);
+  }
+
+private:
+  void make_room(std::size_t size, std::size_t control_size, std::size_t messages) {
+    if (size_ + size > bundle_size_max || control_size_ + control_size > bundle_control_max ||
+        messages_ + messages > bundle_messages_max)
+      end_bundle();
+    size_ += size;
+    control_size_ += control_size;
+    messages_ += messages;
+  }
+  void end_bundle() {
+    const auto head = control_.empty() ? bytes{} : field_head(rpc_control, control_.size());
+    if (!control_.empty())
+      parts_.insert(parts_.end(), {byte_view{head}, as_bytes(control_)});
+    if (!parts_.empty())
+      frames_.push_back(frame_of(parts_));
+    parts_.clear();
+    control_.clear();
+    size_ = control_size_ = messages_ = 0;
+  }
+
+  std::vector<chunk_ptr> frames_;
+  // Of the current bundle:
+  std::vector<byte_view> parts_;
+  std::string control_;
+  std::size_t size_ = 0;
+  std::size_t control_size_ = 0;
+  std::size_t messages_ = 0;
+};
 
 } // namespace
 
@@ -227,15 +347,10 @@ std::optional<message_view> decode_message(byte_view encoded) {
 }
 
 bytes signed_part(const message_view& what) {
+  auto covered = what;
+  covered.signed_by = covered.key = std::nullopt;
   std::string made{signature_prefix};
-  pbf_writer writer{made};
-  if (what.from)
-    add_bytes(writer, message_from, *what.from);
-  if (what.data.data())
-    add_bytes(writer, message_data, what.data);
-  if (what.seqno)
-    add_bytes(writer, message_seqno, *what.seqno);
-  writer.add_string(message_topic, what.topic.data(), what.topic.size());
+  append_message(made, covered);
   return to_bytes(as_bytes(made));
 }
 
@@ -268,65 +383,112 @@ void add_signature(bytes& encoded_message, byte_view signed_by) {
   encoded_message.insert(encoded_message.end(), field.begin(), field.end());
 }
 
+chunk_ptr frame_message(const message_view& message) {
+  if (message.is_plain)
+    return frame_encoded(message.encoded);
+  std::string encoded;
+  append_message(encoded, message);
+  return frame_encoded(as_bytes(encoded));
+}
+
+byte_view message_in(const chunk& frame) {
+  return behind_length(behind_length(frame.view()).subspan(1));
+}
+
+template <class Write>
+void rpc_writer::add(std::vector<std::string>& to, std::uint32_t field, const Write& write) {
+  std::string content;
+  pbf_writer inner{content};
+  write(inner);
+  pbf_writer{to.emplace_back()}.add_bytes(field, content);
+  control_bytes_ += to.back().size();
+}
+
+/// Splits the list, so that each part fits into a bundle.
+void rpc_writer::add_ids(std::uint32_t field, std::optional<std::string_view> topic,
+                         std::span<const byte_view> ids) {
+  while (!ids.empty())
+    add(control_, field, [&](pbf_writer& writer) {
+      auto size = topic.value_or("").size() + 2 * field_overhead;
+      if (topic)
+        add_bytes(writer, ihave_topic, as_bytes(*topic));
+      do {
+        size += ids.front().size() + field_overhead;
+        add_bytes(writer, topic ? tag_type{ihave_ids} : only_field, ids.front());
+        ids = ids.subspan(1);
+      } while (!ids.empty() && size + ids.front().size() + field_overhead <= bundle_control_max);
+    });
+}
+
 void rpc_writer::subscribe(std::string_view topic, bool on) {
-  add_embedded(subscriptions_, rpc_subscriptions, [&](pbf_writer& writer) {
+  add(subscriptions_, rpc_subscriptions, [&](pbf_writer& writer) {
     writer.add_bool(subscription_on, on);
     writer.add_string(subscription_topic, topic.data(), topic.size());
   });
 }
 
 void rpc_writer::publish(byte_view encoded_message) {
-  pbf_writer writer{messages_};
-  add_bytes(writer, rpc_publish, encoded_message);
-  ++message_count_;
+  publish(frame_encoded(encoded_message));
+}
+
+void rpc_writer::publish(chunk_ptr frame) {
+  message_bytes_ += frame->size();
+  messages_.push_back(std::move(frame));
 }
 
 void rpc_writer::ihave(std::string_view topic, const std::vector<byte_view>& ids) {
-  add_embedded(control_, control_ihave, [&](pbf_writer& writer) {
-    writer.add_string(ihave_topic, topic.data(), topic.size());
-    for (const auto id : ids)
-      add_bytes(writer, ihave_ids, id);
-  });
+  add_ids(control_ihave, topic, ids);
 }
 
 void rpc_writer::iwant(const std::vector<byte_view>& ids) {
-  add_ids(control_, control_iwant, ids);
+  add_ids(control_iwant, std::nullopt, ids);
 }
 
 void rpc_writer::graft(std::string_view topic) {
-  add_embedded(control_, control_graft,
-               [&](pbf_writer& writer) { writer.add_string(only_field, topic.data(), topic.size()); });
+  add(control_, control_graft,
+      [&](pbf_writer& writer) { writer.add_string(only_field, topic.data(), topic.size()); });
 }
 
-void rpc_writer::prune(std::string_view topic, std::uint64_t backoff_s) {
-  add_embedded(control_, control_prune, [&](pbf_writer& writer) {
+void rpc_writer::prune(std::string_view topic, std::optional<std::uint64_t> backoff_s,
+                       std::span<const suggested_peer> peers) {
+  add(control_, control_prune, [&](pbf_writer& writer) {
     writer.add_string(prune_topic, topic.data(), topic.size());
-    writer.add_uint64(prune_backoff, backoff_s);
+    for (const auto& peer : peers) {
+      pbf_writer inner{writer, prune_peers};
+      add_bytes(inner, peer_multihash, peer.id);
+      add_bytes(inner, peer_signed_record, peer.signed_record);
+    }
+    if (backoff_s)
+      writer.add_uint64(prune_backoff, *backoff_s);
   });
 }
 
 void rpc_writer::idontwant(const std::vector<byte_view>& ids) {
-  add_ids(control_, control_idontwant, ids);
-  idontwant_count_ += ids.size();
+  add_ids(control_idontwant, std::nullopt, ids);
 }
 
 void rpc_writer::drop_messages() {
   messages_.clear();
-  message_count_ = 0;
+  message_bytes_ = 0;
+}
+
+std::vector<chunk_ptr> rpc_writer::take_frames() {
+  const auto all = std::exchange(*this, {});
+  bundler bundles;
+  for (const auto& field : all.subscriptions_)
+    bundles.add_subscription(as_bytes(field));
+  for (const auto& frame : all.messages_)
+    bundles.add_message(frame);
+  for (const auto& field : all.control_)
+    bundles.add_control(field);
+  return bundles.finish();
 }
 
 std::string rpc_writer::take() {
-  std::string made = std::move(subscriptions_);
-  made += messages_;
-  if (!control_.empty()) {
-    pbf_writer writer{made};
-    writer.add_bytes(rpc_control, control_);
-  }
-  subscriptions_.clear();
-  control_.clear();
-  idontwant_count_ = 0;
-  drop_messages();
-  return made;
+  std::string rpc; // protobuf joins the control messages of the parts
+  for (const auto& frame : take_frames())
+    rpc += as_text(behind_length(frame->view()));
+  return rpc;
 }
 
 } // namespace troupe::pubsub

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The mesh of a topic: the peers with which this node exchanges all its messages. The user chooses the topic.
+// The scores of the peers, which decide who may be in a mesh, stand below the diagram.
 import {load} from "./api.js";
 import {make, redraw} from "./elements.js";
 import {several} from "./text.js";
@@ -16,6 +17,18 @@ function describe() {
     : `${several(topic.subscribers, "peer")} of ${told.node} subscribed, ${members().length} in its mesh`;
 }
 
+function draw_scores(scores) {
+  const list = document.getElementById("peer-scores"), low = scores.filter(each => each.score < 0).length;
+  list.hidden = !scores.length;
+  list.querySelector("summary").textContent = `Scores of ${several(scores.length, "peer")}${low ? `, ${low} below zero` : ""}`;
+  const parts_text = parts => Object.entries(parts).filter(([, points]) => points)
+    .map(([name, points]) => `${name.replaceAll("_", " ")} ${points.toFixed(3)}`).join(", ");
+  redraw(list.querySelector("tbody"), scores, () => scores.map(each => make("tr", {},
+    make("td", {}, each.actor), make("td", {}, each.score.toFixed(3)),
+    make("td", {class: each.score < 0 ? "bad" : "ok"}, each.connected ? each.state : `${each.state}, away`),
+    make("td", {}, parts_text(each.parts)))));
+}
+
 export async function refresh() {
   told = await load("pubsub").catch(error => {
     if (error.status !== 404) // a node may run without topics
@@ -27,6 +40,7 @@ export async function refresh() {
   choice.value = names.includes(before) ? before : "";
   choice.disabled = !names.length;
   describe();
+  draw_scores(told.scores ?? []);
 }
 
 /** Pairs of nodes. */

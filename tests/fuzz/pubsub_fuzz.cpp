@@ -8,7 +8,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace troupe::pubsub;
   const auto peer = key_pair::from_seed({1}).id();
   time_point now{std::chrono::hours{1}};
-  router routes{random_stream{1}};
+  router routes{{}, random_stream{1}};
   topic one{{.name = "t", .with_signatures = size % 2 == 0}, random_stream{2}};
   const auto drain = [&] {
     while (auto next = routes.poll())
@@ -17,11 +17,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     while (auto next = one.poll())
       if (const auto* check = std::get_if<verify>(&*next))
         one.handle(verified{check->id, true}, now);
+      else if (auto* news = std::get_if<announcement>(&*next))
+        routes.handle(std::move(*news), now);
+      else if (auto* rpc = std::get_if<mesh::send_rpc>(&*next))
+        rpc->what.take_frames();
   };
   routes.handle(router::connected{peer, true, false}, now);
   routes.handle(router::identified{peer, true}, now);
   routes.handle(router::use{"t", router::usage::subscribed}, now);
-  routes.handle(router::stream_opened{peer, true}, now);
+  routes.handle(router::stream_opened{peer, protocol::v1_3}, now);
   one.handle(topic::join{}, now);
   byte_view rest{data, size};
   while (rest.size() >= 2) {

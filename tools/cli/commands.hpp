@@ -62,6 +62,7 @@ int run_trace_export(const trace_command_options& options);
 int run_peer_list(const api_options& options);
 int run_peer_connections(const api_options& options);
 int run_peer_mesh(const api_options& options);
+int run_peer_scores(const api_options& options);
 int run_peer_table(const api_options& options);
 int run_peer_find(const api_options& options, const std::string& peer);
 int run_peer_info(const api_options& options, const std::string& peer);

@@ -3,6 +3,7 @@
 #include "tools/cli/lab_flags.hpp"
 
 #include "tools/lab/command/lab_commands.hpp"
+#include "tools/lab/gossip/gossip_command.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -134,12 +135,46 @@ void add_audit(CLI::App& lab, std::function<int()>& chosen) {
   audit->callback([&chosen, options] { chosen = [options] { return lab::run(*options); }; });
 }
 
+void add_gossip(CLI::App& lab, std::function<int()>& chosen) {
+  auto options = std::make_shared<lab::gossip_command>();
+  auto* gossip = lab.add_subcommand(
+    "gossip",
+    "one topic on many simulated nodes, with faults and attacks; a row for each combination of the lists; "
+    "exit 0 if no row has lost a message or has a p99 above 1.6 s, otherwise 1");
+  const auto add_values = [&](const char* name, auto& values, const char* help) {
+    return gossip->add_option(name, values, help)->delimiter(',')->capture_default_str();
+  };
+  const auto one_of = [](const auto& names) {
+    return CLI::IsMember(std::vector<std::string>{names.begin(), names.end()});
+  };
+  const auto add_number = [&](const char* name, std::size_t& value, const char* help, unsigned least,
+                              unsigned most) {
+    gossip->add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
+  };
+  add_values("--nodes", options->nodes, "honest nodes")->check(CLI::Range(3u, 2'000u));
+  add_values("--fault", options->faults, "what goes wrong")->check(one_of(lab::gossip_fault_names));
+  add_values("--strategy", options->strategies, "how nodes pass messages on")
+    ->check(one_of(pubsub::strategy_names));
+  add_values("--scoring", options->scorings, "whether peers are scored")->check(CLI::IsMember({"on", "off"}));
+  auto& trial = options->trial;
+  add_number("--sybils", trial.sybil_ratio, "their connections for each one between honest nodes", 1, 100);
+  add_number("--seconds", trial.seconds, "simulated time in which messages are published", 1, 300);
+  add_number("--rate", trial.rate, "messages a second", 1, 50);
+  add_number("--size", trial.size, "bytes of a message", 8, 4'096);
+  gossip->add_option("--seed", trial.seed, "what everything random is drawn from")
+    ->check(wrong_seed)
+    ->capture_default_str();
+  gossip->add_flag("--json", options->json, "print JSON only");
+  gossip->callback([&chosen, options] { chosen = [options] { return lab::run(*options); }; });
+}
+
 } // namespace
 
 void add_lab(CLI::App& app, std::function<int()>& chosen) {
   auto* lab =
     app.add_subcommand("lab", "experiments: break it on purpose, replay it exactly")->require_subcommand(1);
-  for (const auto add : {add_run, add_sweep, add_replay, add_shrink, add_compare, add_list, add_audit})
+  for (const auto add :
+       {add_run, add_sweep, add_replay, add_shrink, add_compare, add_list, add_audit, add_gossip})
     add(*lab, chosen);
 }
 

@@ -177,6 +177,7 @@ void add_peer(CLI::App& app, action& chosen) {
   add("list", "list the peers that it knows", run_peer_list);
   add("connections", "list the peers that it is connected to", run_peer_connections);
   add("mesh", "list its topics, and with whom it exchanges their messages", run_peer_mesh);
+  add("scores", "list the scores that its topics give to peers, and what they consist of", run_peer_scores);
   add("table", "show its table of the overlay: the nodes that it knows, by their addresses there",
       run_peer_table);
   const auto add_with_id = [&](const char* name, const char* help,

@@ -82,6 +82,30 @@ int run_peer_mesh(const api_options& options) {
     });
 }
 
+int run_peer_scores(const api_options& options) {
+  return print_answer("peer", ask_node(options, "GET", "/pubsub"), false, [&](const json::object& answer) {
+    const auto* listed = answer.if_contains("scores"); // a node of an earlier release has none
+    const auto peers = listed ? listed->as_array() : json::array{};
+    if (options.json) {
+      std::cout << json::serialize(json::object{{"peers", peers}}) << '\n';
+      return;
+    }
+    std::cout << (peers.empty()
+                    ? "no peer has a score\n"
+                    : fmt::format("{:<10}{:>12}  {:<24}{}\n", "short id", "score", "state", "parts"));
+    for (const auto& each : peers) {
+      const auto& one = each.as_object();
+      std::string parts;
+      for (const auto& [name, value] : one.at("parts").as_object())
+        if (const auto points = value.to_number<double>(); points != 0)
+          parts += fmt::format("{}{} {:+.3f}", parts.empty() ? "" : ", ", std::string_view{name}, points);
+      const auto state = text_in(one, "state") + (one.at("connected").as_bool() ? "" : ", away");
+      std::cout << fmt::format("{:<10}{:>12.3f}  {:<24}{}\n", text_in(one, "actor"),
+                               one.at("score").to_number<double>(), state, parts);
+    }
+  });
+}
+
 int run_peer_table(const api_options& options) {
   return print_answer("peer", ask_node(options, "GET", "/overlay"), options.json,
                       [](const json::object& now) {

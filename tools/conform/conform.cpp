@@ -29,7 +29,7 @@ struct suite_entry {
   conform::outcome (*evaluate)(const json::object&);
 };
 
-constexpr std::array<suite_entry, 16> suites{{{"peer-id", conform::evaluate_peer_id},
+constexpr std::array<suite_entry, 17> suites{{{"peer-id", conform::evaluate_peer_id},
                                               {"multiaddr", conform::evaluate_multiaddr},
                                               {"tls-certificate", conform::evaluate_tls_certificate},
                                               {"quorum", conform::evaluate_quorum},
@@ -44,7 +44,8 @@ constexpr std::array<suite_entry, 16> suites{{{"peer-id", conform::evaluate_peer
                                               {"syncbins", conform::evaluate_syncbins},
                                               {"intervals", conform::evaluate_intervals},
                                               {"bmt", conform::evaluate_bmt},
-                                              {"manifest", conform::evaluate_manifest}}};
+                                              {"manifest", conform::evaluate_manifest},
+                                              {"gossip-score", conform::evaluate_gossip_score}}};
 
 /// Returns nothing if the input is longer than the limit.
 std::optional<std::string> read_all(std::istream& in) {

@@ -35,6 +35,7 @@ outcome evaluate_kademlia(const boost::json::object& from);
 outcome evaluate_syncbins(const boost::json::object& from);
 outcome evaluate_intervals(const boost::json::object& from);
 outcome evaluate_bmt(const boost::json::object& from);
+outcome evaluate_gossip_score(const boost::json::object& from);
 
 /// Frames in one case; a result is about 60 times as large as its frames.
 constexpr std::size_t yamux_frames_max = 65'536;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Gossipsub with up to 1,000 nodes and links of 50 ms, on the machines alone.
-#include "tests/support/gossip_world.hpp"
+#include "tools/lab/gossip/gossip_trial.hpp"
+#include "tools/lab/gossip/gossip_world.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -9,9 +10,9 @@
 namespace large_networks_test {
 
 using namespace troupe;
+using lab::gossip_world;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using test::gossip_world;
 
 TEST_CASE("pubsub: a message reaches 1,000 nodes within 500 ms, with at most 6.5 copies each",
           "[sim][pubsub]") {
@@ -133,6 +134,26 @@ TEST_CASE("pubsub: after a partition heals, both sides get the messages of the l
   world.run(seconds{6});
   REQUIRE(world.delivered("left") == nodes - 1);
   REQUIRE(world.delivered("right") == nodes - 1);
+}
+
+TEST_CASE("pubsub: under each attack, nothing is lost or late", "[sim][pubsub]") {
+  using enum lab::gossip_fault;
+  const auto fault = GENERATE(sybils, eclipse, censorship, cold_boot, covert_flash);
+  const auto result =
+    lab::run_trial({.nodes = 60, .fault = fault, .sybil_ratio = 20, .seconds = 20, .rate = 5});
+  CAPTURE(fault, result.lost, result.p99.count());
+  CHECK(result.holds());
+}
+
+TEST_CASE("pubsub: without scoring, sybils that are there from the start delay messages", "[sim][pubsub]") {
+  const auto result = lab::run_trial({.nodes = 200,
+                                      .fault = lab::gossip_fault::cold_boot,
+                                      .has_scoring = false,
+                                      .sybil_ratio = 10,
+                                      .seconds = 10,
+                                      .rate = 5});
+  CAPTURE(result.lost, result.p99.count());
+  CHECK_FALSE(result.holds());
 }
 
 } // namespace large_networks_test

@@ -66,6 +66,35 @@ TEST_CASE("pubsub: subscriptions that begin and end while the service restarts a
   CHECK(new_ones == 1);
 }
 
+TEST_CASE("pubsub: publish fails if a validator of the same node does not accept the message",
+          "[sim][pubsub]") {
+  two_nodes on;
+  std::size_t came = 0;
+  const auto subscription = on.topics[1].subscribe("t", [&](const auto&) { ++came; });
+  auto strict = on.topics[0].validate(
+    "t", [](const auto&, const auto&, const auto& done) { done(pubsub::verdict::reject); });
+  on.pass(1s);
+  CHECK(on.publish(0, "t") == pubsub::not_accepted);
+  strict = {};
+  CHECK(on.publish(0, "t") == "sent");
+  CHECK(came == 1);
+}
+
+TEST_CASE("pubsub: a program's rating counts for the score of a peer, as long as it lasts", "[sim][pubsub]") {
+  two_nodes on;
+  const auto state = [&] {
+    std::string_view found;
+    on.pass(2s);
+    on.topics[0].scores([&](const pubsub::score_reports& all) { found = all.at(0).state; });
+    on.pass(100ms);
+    return found;
+  };
+  auto rating = on.topics[0].rate_peers([](const peer_id&) { return -20'000; });
+  CHECK(state() == "graylisted");
+  rating = {};
+  CHECK(state() == "good");
+}
+
 TEST_CASE("pubsub: names that are too long are refused", "[sim][pubsub]") {
   two_nodes on;
   const std::string longest(1'024, 'x');

@@ -287,6 +287,16 @@ TEST_CASE("conform: invalid orswot cases say what is wrong", "[unit][conform]") 
     one_error("orswot", one);
 }
 
+TEST_CASE("conform: gossip-score adds the parts of a score", "[unit][conform]") {
+  REQUIRE(results("gossip-score", R"([{"p6":{"weight":-10,"threshold":2,"peers":[2,3,5]}},
+    {"decays":1,"topic_cap":3,"p5":{"weight":-1,"value":1},
+     "topics":[{"weight":2,"p2":{"weight":1,"count":9,"cap":4,"decay":0.5}}]}])") ==
+          "[{\"score\":-1E2},{\"score\":2E0}]\n");
+  REQUIRE_THAT(one_error("gossip-score", R"({"p7":{"weight":1,"count":1,"threshold":0}})"),
+               Contains("weight"));
+  REQUIRE_THAT(one_error("gossip-score", R"({"topics":[null]})"), Contains("no object"));
+}
+
 TEST_CASE("conform: traceparent returns ids and flag, or an error", "[unit][conform]") {
   REQUIRE(results("traceparent", R"([{"text":"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-02"}])") ==
           R"([{"trace_id":"4bf92f3577b34da6a3ce929d0e0e4736","span_id":"00f067aa0ba902b7","sampled":false}])"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The test suites of go-libp2p-pubsub for the router, by name, on the machines alone.
-#include "tests/support/gossip_world.hpp"
+#include "messages/codec/uvarint.hpp"
+#include "tools/lab/gossip/gossip_world.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -10,10 +11,10 @@ namespace gossip_test {
 
 using namespace troupe;
 using namespace troupe::pubsub;
+using lab::gossip_options;
+using lab::gossip_world;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using test::gossip_options;
-using test::gossip_world;
 
 const std::string large(2'000, 'x'); ///< worth an IDONTWANT
 
@@ -242,7 +243,8 @@ TEST_CASE("pubsub: CustomParams: the mesh has the chosen size", "[unit][pubsub]"
     REQUIRE(world.mesh_size(i) <= 5);
   }
   REQUIRE_FALSE(parameters{.d = 3}.check());
-  REQUIRE_FALSE(parameters{.d_out = 3}.check());
+  REQUIRE(parameters{.d_out = 3}.check());
+  REQUIRE_FALSE(parameters{.d_out = 4}.check());
   REQUIRE_FALSE(parameters{.gossip_heartbeats = 6}.check());
   REQUIRE(parameters{}.check());
 }
@@ -315,21 +317,20 @@ TEST_CASE("pubsub: ValidateOverload: more messages than can be checked are dropp
 }
 
 TEST_CASE("pubsub: a new peer hears of all subscriptions, in RPCs of at most 1 MiB", "[unit][pubsub]") {
-  router machine{random_stream{1}};
+  router machine{{}, random_stream{1}};
   const time_point now{seconds{1}};
   const auto peer = key_pair::from_seed({1}).id();
   for (std::size_t i = 0; i < 1'200; ++i)
     machine.handle(router::use{std::to_string(i) + std::string(1'000, 'x'), router::usage::subscribed}, now);
   machine.handle(router::connected{peer, true, false}, now);
   machine.handle(router::identified{peer, true}, now);
-  machine.handle(router::stream_opened{peer, true}, now);
+  machine.handle(router::stream_opened{peer, protocol::v1_3}, now);
   std::size_t told = 0;
   while (auto next = machine.poll())
-    if (auto* rpc = std::get_if<router::send_rpc>(&*next)) {
-      const auto encoded = rpc->what.take();
-      REQUIRE(encoded.size() <= rpc_size_max);
-      told += decode_rpc(as_bytes(encoded))->subscriptions.size();
-    }
+    if (auto* rpc = std::get_if<router::send_rpc>(&*next))
+      for (const auto& frame : rpc->what.take_frames())
+        told +=
+          decode_rpc(frame->view().subspan(read_uvarint(frame->view())->size)).value().subscriptions.size();
   REQUIRE(told == 1'200);
 }
 
@@ -357,6 +358,78 @@ TEST_CASE("pubsub: RPCFragmentation, FuzzRPCSplit: no RPC is longer than 1 MiB",
   std::size_t came = 0;
   world.received(1, [&](auto, const rpc& what) { came += what.messages.size(); }); // fails if one is too long
   REQUIRE(came == published);
+}
+
+TEST_CASE("pubsub: Validate: a message that the node's own validator refuses is not sent", "[unit][pubsub]") {
+  gossip_world world{2, {.with_signatures = GENERATE(false, true)}};
+  world.connect(0, 1);
+  subscribe_all(world, 2);
+  world.validate(
+    0, [](const message& own) { return as_text(own.data()) == "bad" ? verdict::reject : verdict::accept; });
+  world.publish(0, "bad");
+  world.publish(0, "good");
+  world.run(seconds{3});
+  CHECK((world.delivered("bad") == 0 && world.delivered("good") == 1));
+}
+
+TEST_CASE("pubsub: MixedGossipsub: peers of all versions and of floodsub get all messages",
+          "[unit][pubsub]") {
+  gossip_world world{20, {.with = {.flood_publish = false}}};
+  for (std::size_t i = 0; i < 20; ++i)
+    world.set_protocol(i, static_cast<protocol>(i % 5));
+  world.connect_randomly(6);
+  subscribe_all(world, 20);
+  CHECK(world.mesh_size(4) == 0);
+  everybody_gets_all(world, 20, 10);
+}
+
+TEST_CASE("pubsub: RandomsubSmall, RandomsubBig, BasicFloodsub: to whom a message is passed on",
+          "[unit][pubsub]") {
+  const auto [routing, network_size, reached] = GENERATE(table<strategy, std::size_t, std::size_t>(
+    {{strategy::randomsub, 10, 6}, {strategy::randomsub, 101, 11}, {strategy::floodsub, 10, 29}}));
+  gossip_world world{30, {.with = {.routing = routing, .network_size = network_size}}};
+  for (std::size_t i = 1; i < 30; ++i)
+    world.connect(0, i);
+  subscribe_all(world, 30);
+  world.publish(0, "a");
+  world.run(seconds{5}); // there is no gossip that could reach the others
+  CHECK(world.delivered("a") == reached);
+  CHECK(world.mesh_size(0) == 0);
+}
+
+TEST_CASE("pubsub: each kind of id decides which messages are the same", "[unit][pubsub]") {
+  const auto delivered = [](const parameters& with) {
+    gossip_world world{2, {.with = with, .with_signatures = true}};
+    world.connect(0, 1);
+    subscribe_all(world, 2);
+    for (const auto* text : {"ab", "ab", "ac"})
+      world.publish(0, text);
+    world.run(seconds{1});
+    return world.deliveries().size();
+  };
+  CHECK(delivered({.ids = message_ids::standard}) == 3);
+  CHECK(delivered({.ids = message_ids::rust}) == 3);
+  CHECK(delivered({.ids = message_ids::content}) == 2);
+  CHECK(delivered({.id_of = [](const message_view& message) { return to_bytes(message.data.first(1)); }}) ==
+        1);
+}
+
+TEST_CASE("pubsub: with 200 topics, gossip alone delivers everything, and breaks no budget",
+          "[unit][pubsub]") {
+  gossip_world world{2, {.with = {.d = 0, .d_low = 0, .d_high = 0, .d_out = 0, .flood_publish = false}}};
+  world.connect(0, 1);
+  for (int i = 0; i < 200; ++i) {
+    world.subscribe(0, std::to_string(i));
+    world.subscribe(1, std::to_string(i));
+    world.run(milliseconds{5}); // so that their heartbeats differ
+  }
+  world.run(seconds{1});
+  for (int i = 0; i < 2'000; ++i)
+    world.publish(0, std::to_string(i), std::to_string(i % 200));
+  world.run(seconds{8});
+  CHECK(world.deliveries().size() == 2'000);
+  CHECK(world.count(1, conduct::excess) == 0);
+  CHECK(world.count(1, conduct::broken_promise) == 0);
 }
 
 } // namespace gossip_test

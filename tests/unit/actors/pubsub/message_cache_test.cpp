@@ -15,19 +15,19 @@ message_ptr text(const std::string& what) {
                                          std::stoull(what));
 }
 
-std::vector<std::string> texts(const std::vector<byte_view>& ids) {
+std::vector<std::string> texts(const std::vector<const message_cache::entry*>& entries) {
   std::vector<std::string> made;
-  for (const auto id : ids)
-    made.emplace_back(as_text(id));
+  for (const auto* entry : entries)
+    made.emplace_back(as_text(entry->what->id()));
   return made;
 }
 
 TEST_CASE("pubsub: MessageCache: messages are announced for 3 heartbeats and kept for 5", "[unit][pubsub]") {
   message_cache cache{5, 1u << 20};
   for (std::uint64_t i = 0; i < 7; ++i) {
-    cache.put(text(std::to_string(i)));
+    cache.put({text(std::to_string(i))});
     if (i >= 2)
-      REQUIRE(texts(cache.recent_ids(3)) ==
+      REQUIRE(texts(cache.recent(3)) ==
               std::vector{std::to_string(i - 2), std::to_string(i - 1), std::to_string(i)});
     cache.shift();
   }
@@ -41,13 +41,13 @@ TEST_CASE("pubsub: a full message cache drops the oldest messages", "[unit][pubs
   const auto size = message_cache::overhead + text("0")->encoded().size();
   message_cache cache{5, 3 * size};
   for (std::uint64_t i = 0; i < 5; ++i)
-    cache.put(text(std::to_string(i)));
+    cache.put({text(std::to_string(i))});
   REQUIRE(cache.size() == 3);
   REQUIRE(cache.size_in_bytes() == 3 * size);
-  REQUIRE(texts(cache.recent_ids(5)) == std::vector<std::string>{"2", "3", "4"});
+  REQUIRE(texts(cache.recent(5)) == std::vector<std::string>{"2", "3", "4"});
   cache.shift();
-  cache.put(text("5"));
-  REQUIRE(texts(cache.recent_ids(1)) == std::vector<std::string>{"5"});
+  cache.put({text("5")});
+  REQUIRE(texts(cache.recent(1)) == std::vector<std::string>{"5"});
 }
 
 } // namespace message_cache_test

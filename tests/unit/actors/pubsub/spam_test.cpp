@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Peers that break the rules or ask for too much. Node 0 is a real one; the test plays node 1.
+#include "messages/codec/peer_id_text.hpp"
 #include "messages/crypto/sha256.hpp"
-#include "tests/support/gossip_world.hpp"
+#include "tools/lab/gossip/gossip_world.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -13,10 +14,10 @@ namespace spam_test {
 
 using namespace troupe;
 using namespace troupe::pubsub;
+using lab::gossip_options;
+using lab::gossip_world;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using test::gossip_options;
-using test::gossip_world;
 
 const std::string large(2'000, 'x');
 
@@ -99,20 +100,19 @@ TEST_CASE("pubsub: AttackSpamIWANT: a peer gets a message once, and three times 
   REQUIRE(on.count(conduct::excess) == 16);
 }
 
-TEST_CASE("pubsub: a new peer of the mesh hears only of messages that it was not sent", "[unit][pubsub]") {
+TEST_CASE("pubsub: a new peer of the mesh gets the last messages whole, and no gossip", "[unit][pubsub]") {
   scene on{{.with = {.flood_publish = false}}};
   on.tell_with([](auto& out) { out.subscribe("t", false); });
-  on.world.run(milliseconds{5'300}); // the next heartbeat comes after the second message
+  on.world.run(milliseconds{5'300});
   on.world.publish(0, "before");
   on.tell_with([](auto& out) { out.subscribe("t", true); });
   on.world.run(milliseconds{200});
-  REQUIRE(on.hear().grafts == 1);
   on.world.publish(0, "after");
-  on.world.run(milliseconds{1'100});
+  on.world.run(seconds{3});
   const auto came = on.hear();
-  REQUIRE(came.messages == 1);
-  const auto before = sha256(as_bytes("before"));
-  REQUIRE(came.ids == std::vector<bytes>{{before.begin(), before.end()}});
+  REQUIRE(came.grafts == 1);
+  REQUIRE(came.messages == 2);
+  REQUIRE(came.ids.empty());
 }
 
 TEST_CASE("pubsub: a peer gets a limited number of bytes on request in each heartbeat", "[unit][pubsub]") {
@@ -143,24 +143,94 @@ TEST_CASE("pubsub: AttackSpamIHAVE: 10 messages and 5,000 ids are taken in each 
   on.world.run(milliseconds{200});
   REQUIRE(on.hear().requested == 5'000);
   REQUIRE(on.count(conduct::broken_promise) == 0);
+  REQUIRE(on.world.score(0, 1) >= 0);
   on.world.run(seconds{5}); // none of the messages comes
-  REQUIRE(on.count(conduct::broken_promise) == 12);
+  REQUIRE(on.count(conduct::broken_promise) == 13);
+  for (std::size_t i = 0; i < 100; ++i) {
+    on.tell_with([&](auto& out) { ihave_of(out, i, i + 1); });
+    on.world.run(milliseconds{100});
+  }
+  REQUIRE(on.world.score(0, 1) < 0);
 }
 
-TEST_CASE("pubsub: a message that was requested and comes keeps the promise", "[unit][pubsub]") {
+TEST_CASE("pubsub: NoBrokenPromises, BrokenPromises: only a message with a valid signature keeps a promise",
+          "[unit][pubsub]") {
   scene on{{.with_signatures = true}};
-  const auto author = on.world.id(1);
-  auto encoded = encode_message("t", as_bytes("a"), author, 1);
-  auto id = to_bytes(author.multihash());
-  id.insert(id.end(), {0, 0, 0, 0, 0, 0, 0, 1});
+  const bool is_forged = GENERATE(false, true);
+  const auto form = GENERATE(message_ids::standard, message_ids::rust);
+  auto encoded = encode_message("t", as_bytes("a"), on.world.id(1), 1);
+  const auto id = id_of(decode_message(encoded).value(), form);
   on.tell_with([&](auto& out) { out.ihave("t", {id}); });
   on.world.run(milliseconds{200});
   REQUIRE(on.hear().requested == 1);
-  add_signature(encoded, bytes(32)); // wrong
+  add_signature(encoded, is_forged
+                           ? digest{}
+                           : sha256({on.world.id(1).multihash(), signed_part(*decode_message(encoded))}));
   on.tell_with([&](auto& out) { out.publish(encoded); });
   on.world.run(seconds{5});
-  REQUIRE(on.count(conduct::broken_promise) == 0);
-  REQUIRE(on.count(conduct::invalid) == 1);
+  REQUIRE(on.count(conduct::broken_promise) == (is_forged ? 1 : 0));
+  REQUIRE(on.count(conduct::invalid) == (is_forged ? 1 : 0));
+}
+
+TEST_CASE("pubsub: a peer that uses the ids of rust-libp2p is told and understood in these",
+          "[unit][pubsub]") {
+  scene on{{.with = {.flood_publish = false}, .with_signatures = true}, false};
+  const auto first = to_bytes(as_bytes(to_base58(on.world.id(0)) + "1"));
+  on.world.publish(0, "a");
+  on.world.run(milliseconds{1});
+  on.tell_with([&](auto& out) { out.ihave("t", {first}); });
+  on.world.run(seconds{2});
+  const auto came = on.hear();
+  REQUIRE(came.requested == 0);
+  REQUIRE(came.ids.back() == first);
+  on.tell_with([&](auto& out) { out.iwant({first}); });
+  on.world.run(milliseconds{200});
+  REQUIRE(on.hear().messages == 1);
+}
+
+TEST_CASE("pubsub: a message of the node's earlier life is no fault of the peer that sends it",
+          "[unit][pubsub]") {
+  scene on{{.with_signatures = true}};
+  auto own = encode_message("t", as_bytes("own"), on.world.id(0), 1);
+  add_signature(own, sha256({on.world.id(0).multihash(), signed_part(*decode_message(own))}));
+  on.tell_with([&](auto& out) { out.publish(own); });
+  on.world.run(seconds{1});
+  REQUIRE(on.world.deliveries().empty());
+  REQUIRE(on.count(conduct::invalid) == 0);
+}
+
+TEST_CASE("pubsub: the budgets of a peer count over all topics, also those that it has not subscribed to",
+          "[unit][pubsub]") {
+  scene on{{.with = {.flood_publish = false, .ihave_ids_max = 50, .iwant_bytes_max = 10'000}}, false};
+  std::vector<digest> ids;
+  for (const std::string name : {"a", "b", "c", "d", "e", "f", "g", "h"}) {
+    on.world.subscribe(0, name);
+    on.world.publish(0, name + large, name);
+    ids.push_back(sha256(as_bytes(name + large)));
+  }
+  on.tell_with([&](auto& out) {
+    out.iwant({ids.begin(), ids.end()});
+    const std::vector<digest> unknown(20);
+    for (const auto* name : {"a", "b", "c", "d"})
+      out.ihave(name, {unknown.begin(), unknown.end()});
+  });
+  on.world.run(milliseconds{200});
+  const auto came = on.hear();
+  REQUIRE(came.messages == 4);
+  REQUIRE(came.requested == 50);
+}
+
+TEST_CASE("pubsub: a GRAFT counts even if it comes before the stream to its sender is open",
+          "[unit][pubsub]") {
+  gossip_world world{2, {.with = {.d = 0, .d_low = 0, .d_out = 0}}}; // it grafts nobody itself
+  world.play(1);
+  world.subscribe(0);
+  world.connect(1, 0);
+  rpc_writer graft;
+  graft.graft("t");
+  world.send(1, 0, std::move(graft));
+  world.run(milliseconds{200});
+  REQUIRE(world.mesh_size(0) == 1);
 }
 
 TEST_CASE("pubsub: AttackGRAFTNonExistentTopic: GRAFT for an unknown topic has no answer", "[unit][pubsub]") {
@@ -191,7 +261,7 @@ TEST_CASE("pubsub: a peer that joins the mesh without a subscription gets messag
 }
 
 TEST_CASE("pubsub: memory stays flat under every kind of spam", "[unit][pubsub]") {
-  scene on{{.with_signatures = true}};
+  scene on{{.with_signatures = true, .scoring = {.is_on = GENERATE(false, true)}}};
   std::size_t sent = 0;
   const auto spam = [&](int rounds) {
     for (int i = 0; i < rounds; ++i) {
@@ -245,6 +315,52 @@ TEST_CASE("pubsub: AttackGRAFTDuringBackoff: each early GRAFT is refused and ext
   REQUIRE(on.world.mesh_size(0) == 1); // by now node 0 has grafted it again
 }
 
+TEST_CASE("pubsub: AttackGRAFTDuringBackoff: the score falls, and keeps the peer out after the backoff",
+          "[unit][pubsub]") {
+  scene on{{.with = {.prune_backoff = seconds{2}},
+            .scoring = {.penalty_weight = -100, .penalty_threshold = 0, .penalty_decay = 0.999}}};
+  on.tell_with([](auto& out) { out.prune("t", 2); });
+  for (int i = 0; i < 3; ++i) {
+    const auto before = on.world.score(0, 1);
+    on.tell_with([](auto& out) { out.graft("t"); });
+    on.world.run(seconds{1});
+    REQUIRE(on.world.score(0, 1) < before);
+  }
+  REQUIRE(on.world.score(0, 1) < -1'000);
+  on.world.run(seconds{30});
+  on.tell_with([](auto& out) { out.graft("t"); });
+  on.world.run(milliseconds{200});
+  REQUIRE(on.hear().prunes == 4);
+  REQUIRE(on.count(conduct::early_graft) == 6);
+}
+
+TEST_CASE("pubsub: AttackInvalidMessageSpam: the peer is pruned, then gets nothing, and then is ignored",
+          "[unit][pubsub]") {
+  scene on;
+  on.world.validate(0, [](const message& came) {
+    return as_text(came.data()).starts_with("bad") ? verdict::reject : verdict::accept;
+  });
+  const auto spam = [&](int count) {
+    for (int i = 0; i < count; ++i) // a repetition counts, too
+      on.tell_with([&](auto& out) { out.publish(encode_message("t", as_bytes("bad"))); }),
+        on.world.run(milliseconds{1});
+    on.tell_with(
+      [&](auto& out) { out.publish(encode_message("t", as_bytes("in " + std::to_string(count)))); });
+    on.world.run(milliseconds{1'100});
+    on.world.publish(0, "out " + std::to_string(count));
+    on.world.run(milliseconds{1'100});
+    return on.hear();
+  };
+  const auto negative = spam(1);
+  CHECK((negative.prunes == 1 && negative.messages == 1 && !negative.ids.empty()));
+  const auto unserved = spam(15);
+  CHECK((unserved.messages == 0 && unserved.ids.empty() && on.world.delivered("in 15") == 1));
+  spam(10);
+  CHECK(on.world.delivered("in 10") == 0);
+  on.world.run(std::chrono::minutes{15});
+  CHECK(on.world.mesh_size(0) == 1);
+}
+
 TEST_CASE("pubsub: a full mesh takes no strangers", "[unit][pubsub]") {
   mesh peers{"t", {}, random_stream{1}};
   const time_point now{seconds{1}};
@@ -271,6 +387,22 @@ TEST_CASE("pubsub: a backoff can be any number, and their number is limited", "[
     peers.pruned_by(who, ~std::uint64_t{0}, now);
   }
   REQUIRE(peers.backoffs() == mesh::backoffs_max);
+}
+
+TEST_CASE("pubsub: a backoff of more than an hour is waited for", "[unit][pubsub]") {
+  scene on;
+  on.tell_with([](auto& out) { out.prune("t", 7'200); });
+  on.world.run(seconds{7'190});
+  REQUIRE(on.hear().grafts == 0);
+  on.world.run(seconds{40});
+  REQUIRE(on.hear().grafts == 1);
+}
+
+TEST_CASE("pubsub: a message of another node may be as long as an RPC", "[unit][pubsub]") {
+  scene on;
+  on.tell_with([&](auto& out) { out.publish(encode_message("t", bytes(rpc_size_max - 20))); });
+  on.world.run(milliseconds{200});
+  REQUIRE(on.world.deliveries().size() == 1);
 }
 
 TEST_CASE("pubsub: AttackInvalidMessageSpam, ImproperlySigned, InvalidAuthor: such messages go nowhere",
@@ -394,7 +526,7 @@ TEST_CASE("pubsub: AttackSpamIDONTWANT, HandleIDontwantSpam, IDontWantUnwantedCl
     return 24 - on.hear().messages;
   };
   REQUIRE(refuse(0) == 10);
-  REQUIRE(on.count(conduct::excess) == 3);
+  REQUIRE(on.count(conduct::excess) == 5);
   on.world.run(seconds{4});
   REQUIRE(refuse(100) == 10);
 }

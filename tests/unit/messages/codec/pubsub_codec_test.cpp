@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "messages/codec/hex.hpp"
 #include "messages/codec/pubsub_codec.hpp"
+#include "messages/codec/uvarint.hpp"
 #include "messages/crypto/keys.hpp"
 
 #include <catch2/catch.hpp>
@@ -93,11 +94,71 @@ TEST_CASE("pubsub codec: malformed and oversized RPCs are refused", "[unit][pubs
   const auto encoded = writer.take();
   const auto read = decode_rpc(as_bytes(encoded)).value();
   REQUIRE(read.iwant.size() == rpc_entries_max);
-  REQUIRE(read.ihave[0].ids.size() == rpc_entries_max);
-  REQUIRE(read.ihave[1].ids.empty());
+  std::size_t announced_ids = 0;
+  for (const auto& part : read.ihave)
+    announced_ids += part.ids.size();
+  REQUIRE(announced_ids == rpc_entries_max);
+  REQUIRE(read.ihave.back().ids.empty());
   for (std::size_t i = 0; i <= rpc_entries_max; ++i)
     writer.subscribe("t", true);
   REQUIRE(decode_rpc(as_bytes(writer.take())).error() == codec_errc::too_long);
+}
+
+TEST_CASE("pubsub codec: a signature covers unknown fields, and unsigned bytes are not passed on",
+          "[unit][pubsub]") {
+  const auto plain = encode_message(topic, as_bytes("hello"), key_pair::from_seed({7}).id(), 5);
+  const auto joined = [](std::string_view before, byte_view middle, std::string_view after) {
+    return from_hex(std::string{before} + to_hex(middle) + std::string{after}).value();
+  };
+  const auto covered = [](const bytes& encoded) { return signed_part(decode_message(encoded).value()); };
+  const auto forwarded = [](const bytes& encoded) {
+    return to_bytes(message_in(*frame_message(decode_message(encoded).value())));
+  };
+  const auto extended = joined("", plain, "4a026869"); // field 9
+  CHECK(covered(extended) == joined("", covered(plain), "4a026869"));
+  CHECK(covered(joined("4a026869", plain, "")) == covered(extended));
+  CHECK(forwarded(extended) == extended);
+  const auto smuggled = joined("12026869", plain, ""); // an earlier value of the data
+  CHECK(covered(smuggled) == covered(plain));
+  CHECK(forwarded(smuggled) == plain);
+  CHECK(decode_message(joined("", plain, "1001"))->has_wrong_type);
+}
+
+TEST_CASE("pubsub codec: bundles stay within the limits of rust-libp2p, and lose nothing", "[unit][pubsub]") {
+  rpc_writer writer;
+  const bytes id(46);
+  const std::vector<byte_view> ids(3'000, id);
+  for (std::size_t i = 0; i < 1'200; ++i) {
+    writer.subscribe(std::string(100, 't'), true);
+    writer.publish(encode_message(topic, bytes(i < 1'100 ? 1 : 3'000)));
+    writer.graft(topic);
+  }
+  writer.ihave(topic, ids);
+  writer.iwant(ids);
+  std::size_t entries = 0;
+  for (const auto& frame : writer.take_frames()) {
+    const auto encoded = frame->view().subspan(read_uvarint(frame->view())->size);
+    const auto read = decode_rpc(encoded).value();
+    auto control = encoded.size();
+    for (const auto& message : read.messages)
+      control -= message.encoded.size() + 2;
+    CHECK(encoded.size() <= 65'536 - 8'000);
+    CHECK(read.messages.size() <= 500);
+    CHECK(control <= 16'384);
+    entries += read.subscriptions.size() + read.messages.size() + read.graft.size() + read.iwant.size();
+    for (const auto& part : read.ihave)
+      entries += part.ids.size();
+  }
+  CHECK(entries == 3 * 1'200 + 2 * 3'000);
+}
+
+TEST_CASE("pubsub codec: all peers get a large message from one buffer", "[unit][pubsub]") {
+  const auto encoded = encode_message(topic, bytes(shared_size_min));
+  const auto frame = frame_message(decode_message(encoded).value());
+  rpc_writer writer;
+  writer.publish(frame);
+  writer.graft(topic);
+  CHECK(writer.take_frames().at(0).get() == frame.get());
 }
 
 } // namespace pubsub_codec_test

@@ -31,7 +31,7 @@ channel open_topic(const tree_host& on, taker take) {
   const auto senders = std::make_shared<std::map<std::uint64_t, peer_id>>(); // only used by the topic's actor
   channel made;
   made.send = [topics](byte_view content, submission::answer done) {
-    topics.publish(lab_topic, content, std::move(done));
+    topics.publish_valid(lab_topic, content, std::move(done));
   };
   made.subscriptions.push_back(
     topics.validate(lab_topic, [senders](const pubsub::message_ptr& what, const peer_id& from,

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "tests/support/gossip_world.hpp"
+#include "tools/lab/gossip/gossip_world.hpp"
 
+#include "messages/codec/peer_record.hpp"
+#include "messages/codec/uvarint.hpp"
 #include "messages/crypto/sha256.hpp"
 
 #include <algorithm>
 #include <set>
 
-namespace troupe::test {
+namespace troupe::lab {
 
 using namespace pubsub;
 
@@ -26,15 +28,25 @@ struct gossip_world::node {
   std::uint64_t last_seqno = 0;
   std::array<std::size_t, conducts> seen{};
   bool played = false;
-  std::vector<std::pair<std::size_t, std::string>> inbox{};
+  rpc_visitor on_rpc = nullptr;
+  std::vector<std::pair<std::size_t, chunk_ptr>> inbox{};
+  protocol newest = protocol::v1_3;
+  multiaddr address = {};
+  std::shared_ptr<const bytes> signed_record = nullptr;
+  double rating = 0;
 };
 
 namespace {
 
-key_pair key_of(std::size_t i) {
+byte_view rpc_in(const chunk_ptr& frame) {
+  return frame->view().subspan(read_uvarint(frame->view()).value().size);
+}
+
+key_pair key_of_node(std::size_t i) {
   std::array<std::uint8_t, 32> seed{};
   seed[0] = static_cast<std::uint8_t>(i);
   seed[1] = static_cast<std::uint8_t>(i >> 8);
+  seed[2] = static_cast<std::uint8_t>(i >> 16);
   return key_pair::from_seed(seed);
 }
 
@@ -46,11 +58,16 @@ bytes cheap_signature(const peer_id& signer, byte_view what) {
 } // namespace
 
 gossip_world::gossip_world(std::size_t nodes, gossip_options options)
-  : options_(options), rng_(options.seed) {
+  : options_(std::move(options)), rng_(options_.seed) {
+  const scoreboard::options scores{options_.scoring,
+                                   [this](const peer_id& peer) { return at(index_of(peer)).rating; }};
   for (std::size_t i = 0; i < nodes; ++i) {
-    const auto key = key_of(i);
+    const auto key = key_of_node(i);
+    const router::options chosen{key.id(), options_.with, scores};
     nodes_.push_back(
-      std::make_unique<node>(node{key, key.id(), router{rng_.split("router" + std::to_string(i))}}));
+      std::make_unique<node>(node{key, key.id(), router{chosen, rng_.split("router" + std::to_string(i))}}));
+    if (options_.with.peer_exchange)
+      at(i).signed_record = std::make_shared<const bytes>(make_signed_peer_record(key, 1, {}));
     indexes_[key.id()] = i;
   }
 }
@@ -97,7 +114,7 @@ gossip_world::topic_place& gossip_world::place(std::size_t i, const std::string&
   auto& topics = at(i).topics;
   if (const auto known = topics.find(name); known != topics.end())
     return known->second;
-  topic machine{{name, at(i).id, options_.with_signatures, options_.with},
+  topic machine{{name, at(i).id, options_.with_signatures, options_.with, options_.scoring},
                 rng_.split("topic" + std::to_string(i) + name)};
   auto& made = topics.emplace(name, topic_place{std::move(machine)}).first->second;
   made.machine.start(now_);
@@ -106,28 +123,33 @@ gossip_world::topic_place& gossip_world::place(std::size_t i, const std::string&
 }
 
 void gossip_world::drain(std::size_t i) {
-  auto& self = at(i);
-  while (auto next = self.routes.poll()) {
-    if (const auto* order = std::get_if<router::open_stream>(&*next)) {
-      const auto to = index_of(order->to);
-      after(options_.delay, [=, this] {
-        if (!at(i).links.contains(to))
-          return;
-        at(to).routes.handle(router::peer_opened_stream{at(i).id}, now_);
-        drain(to);
-        at(i).routes.handle(router::stream_opened{at(to).id, true}, now_);
-        drain(i);
-      });
-    } else if (auto* rpc = std::get_if<router::send_rpc>(&*next)) {
-      deliver_rpc(i, index_of(rpc->to), rpc->what.take());
-    } else if (auto* news = std::get_if<router::tell_topic>(&*next)) {
-      auto& place = this->place(i, news->name);
-      std::visit([&](auto& what) { place.machine.handle(what, now_); }, news->what);
-      drain(i, place);
-    } else if (const auto* timer = std::get_if<arm>(&*next)) {
-      self.timers.arm(timer->timer, now_ + timer->after);
-      after(timer->after, [=, this] { wake(i); });
-    }
+  while (auto next = at(i).routes.poll())
+    carry_out(i, *next);
+}
+
+void gossip_world::carry_out(std::size_t i, router::effect& effect) {
+  if (const auto* order = std::get_if<router::open_stream>(&effect)) {
+    after(options_.delay, [i, to = index_of(order->to), this] {
+      if (!at(i).links.contains(to))
+        return;
+      at(to).routes.handle(router::peer_opened_stream{at(i).id}, now_);
+      drain(to);
+      at(i).routes.handle(router::stream_opened{at(to).id, std::max(at(i).newest, at(to).newest)}, now_);
+      drain(i);
+    });
+  } else if (auto* rpc = std::get_if<router::send_rpc>(&effect)) {
+    send(i, index_of(rpc->to), std::move(rpc->what));
+  } else if (auto* news = std::get_if<router::tell_topic>(&effect)) {
+    auto& place = this->place(i, news->name);
+    std::visit([&](auto& what) { place.machine.handle(what, now_); }, news->what);
+    drain(i, place);
+  } else if (const auto* seen = std::get_if<mesh::observed>(&effect)) {
+    ++at(i).seen[static_cast<std::size_t>(seen->what)];
+  } else if (const auto* suggested = std::get_if<router::dial>(&effect)) {
+    connect(i, index_of(suggested->peer));
+  } else if (const auto* timer = std::get_if<arm>(&effect)) {
+    at(i).timers.arm(timer->timer, now_ + timer->after);
+    after(timer->after, [i, this] { wake(i); });
   }
 }
 
@@ -141,7 +163,10 @@ void gossip_world::drain(std::size_t i, topic_place& of) {
   };
   while (auto next = machine.poll()) {
     if (auto* rpc = std::get_if<mesh::send_rpc>(&*next)) {
-      deliver_rpc(i, index_of(rpc->to), rpc->what.take());
+      send(i, index_of(rpc->to), std::move(rpc->what));
+    } else if (auto* news = std::get_if<announcement>(&*next)) {
+      at(i).routes.handle(std::move(*news), now_);
+      drain(i);
     } else if (std::holds_alternative<mesh::flush_soon>(*next)) {
       answer(topic::flush{});
     } else if (const auto* seen = std::get_if<mesh::observed>(&*next)) {
@@ -199,7 +224,19 @@ void gossip_world::validate(std::size_t i, std::function<verdict(const message&)
   one.machine.handle(topic::use_validators{true}, now_);
 }
 
+void gossip_world::rate(std::size_t i, double rating) {
+  at(i).rating = rating;
+}
+
 // ---- network
+
+void gossip_world::set_protocol(std::size_t i, protocol newest) {
+  at(i).newest = newest;
+}
+
+void gossip_world::set_address(std::size_t i, const multiaddr& address) {
+  at(i).address = address;
+}
 
 void gossip_world::connect(std::size_t dialler, std::size_t other, bool direct) {
   if (dialler == other || !at(dialler).links.insert(other).second)
@@ -207,10 +244,10 @@ void gossip_world::connect(std::size_t dialler, std::size_t other, bool direct) 
   at(other).links.insert(dialler);
   after(options_.delay, [=, this] {
     for (const auto& [one, peer] : {std::pair{dialler, other}, std::pair{other, dialler}}) {
-      if (!at(one).links.contains(peer))
+      if (!at(one).links.contains(peer) || at(one).played)
         continue;
-      at(one).routes.handle(router::connected{at(peer).id, one == dialler, direct}, now_);
-      at(one).routes.handle(router::identified{at(peer).id, true}, now_);
+      at(one).routes.handle(router::connected{at(peer).id, one == dialler, direct, at(peer).address}, now_);
+      at(one).routes.handle(router::identified{at(peer).id, true, at(peer).signed_record}, now_);
       drain(one);
     }
   });
@@ -237,23 +274,30 @@ void gossip_world::kill(std::size_t i) {
     disconnect(i, *at(i).links.begin());
 }
 
-void gossip_world::deliver_rpc(std::size_t from, std::size_t to, const std::string& rpc) {
-  after(options_.delay, [=, this] {
-    auto& target = at(to);
-    if (!target.links.contains(from))
-      return;
-    if (target.played) {
-      target.inbox.emplace_back(from, rpc);
-      return;
-    }
-    copies_ += decode_rpc(as_bytes(rpc)).value_or(pubsub::rpc{}).messages.size();
-    target.routes.handle(router::received{at(from).id, as_bytes(rpc)}, now_);
-    drain(to);
-  });
+duration gossip_world::delay_between(std::size_t one, std::size_t other) const {
+  const auto spread = options_.spread_percent;
+  random_stream link{options_.seed + std::min(one, other) * nodes_.size() + std::max(one, other)};
+  return options_.delay * static_cast<duration::rep>(1'000 - 10 * spread + link.below(20 * spread + 1)) /
+         1'000;
 }
 
-void gossip_world::play(std::size_t i) {
+void gossip_world::deliver(std::size_t from, std::size_t to, const chunk_ptr& frame, std::size_t messages) {
+  auto& target = at(to);
+  if (!target.links.contains(from))
+    return;
+  if (target.on_rpc)
+    return target.on_rpc(from, decode_rpc(rpc_in(frame)).value());
+  if (target.played)
+    return target.inbox.push_back({from, frame});
+  copies_ += messages;
+  traffic_ += frame->size();
+  target.routes.handle(router::received{at(from).id, rpc_in(frame)}, now_);
+  drain(to);
+}
+
+void gossip_world::play(std::size_t i, rpc_visitor on_rpc) {
   at(i).played = true;
+  at(i).on_rpc = std::move(on_rpc);
 }
 
 bool gossip_world::is_played(std::size_t i) const {
@@ -261,12 +305,16 @@ bool gossip_world::is_played(std::size_t i) const {
 }
 
 void gossip_world::send(std::size_t from, std::size_t to, rpc_writer what) {
-  deliver_rpc(from, to, what.take());
+  const auto messages = what.message_count();
+  after(delay_between(from, to), [from, to, messages, frames = what.take_frames(), this] {
+    for (const auto& frame : frames)
+      deliver(from, to, frame, &frame == &frames.front() ? messages : 0);
+  });
 }
 
-void gossip_world::received(std::size_t i, const std::function<void(std::size_t, const rpc&)>& visit) {
-  for (const auto& [from, encoded] : std::exchange(at(i).inbox, {}))
-    visit(from, decode_rpc(as_bytes(encoded)).value());
+void gossip_world::received(std::size_t i, const rpc_visitor& visit) {
+  for (const auto& [from, frame] : std::exchange(at(i).inbox, {}))
+    visit(from, decode_rpc(rpc_in(frame)).value());
 }
 
 // ---- results
@@ -277,6 +325,16 @@ std::size_t gossip_world::delivered(const std::string& text) const {
 
 std::size_t gossip_world::count(std::size_t i, conduct what) const {
   return nodes_[i]->seen[static_cast<std::size_t>(what)];
+}
+
+std::size_t gossip_world::links(std::size_t i) const {
+  return nodes_[i]->links.size();
+}
+
+std::optional<double> gossip_world::score(std::size_t i, std::size_t peer) const {
+  const auto all = nodes_[i]->routes.scores();
+  const auto found = std::ranges::find(all, id(peer), &score_report::peer);
+  return found == all.end() ? std::nullopt : std::optional{found->score};
 }
 
 topic::status gossip_world::status(std::size_t i, const std::string& name) const {
@@ -300,4 +358,4 @@ std::size_t gossip_world::index_of(const peer_id& who) const {
   return indexes_.at(who);
 }
 
-} // namespace troupe::test
+} // namespace troupe::lab

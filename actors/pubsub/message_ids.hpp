@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The ids by which peers recognise messages (docs/protocols/pubsub.md, "Message ids"). Pure.
+#pragma once
+
+#include "actors/pubsub/message.hpp"
+#include "messages/crypto/short_hash.hpp"
+#include "messages/types/random_stream.hpp"
+
+#include <array>
+#include <functional>
+
+namespace troupe::pubsub {
+
+/// Without signatures, a message has neither author nor number, so its id is always that of its content.
+enum class message_ids : std::uint8_t {
+  standard, ///< the bytes of author and number, as in the specification
+  rust,     ///< the same as text, as in rust-libp2p
+  content   ///< SHA-256 of the data
+};
+constexpr std::array<std::string_view, 3> message_id_names{"standard", "rust", "content"};
+
+/// Returns the id of a message that has not been checked yet. It runs on a thread of the runtime.
+using id_function = std::function<bytes(const message_view&)>;
+
+/// Except for `content`, the message must have an author and a number of 8 bytes.
+bytes id_of(const message_view& message, message_ids form);
+/// If this is an id in the form of rust-libp2p, returns the standard id of the same message.
+std::optional<bytes> standard_of_rust_id(byte_view id);
+
+/// The ids of one topic, and the short keys by which the node knows them.
+class id_scheme {
+public:
+  id_scheme(message_ids form, id_function custom, random_stream rng)
+    : form_(form), custom_(std::move(custom)) {
+    rng.fill(hash_key_);
+  }
+
+  /// True if ids are made of author and number. Each peer may then have its own form of them.
+  bool has_numbers() const { return !custom_ && form_ != message_ids::content; }
+  /// The id whose hash is the key of the message.
+  bytes common_id(const message_view& message) const;
+  /// Returns the id that the program sees.
+  bytes own_form(const message_view& message, bytes common) const;
+  /// Returns the id for a peer, whose form may be unknown.
+  bytes in_form(const message& known, std::optional<message_ids> form) const;
+  /// Takes an id in any form.
+  std::uint64_t key_of(byte_view id) const;
+  std::uint64_t hash_of(byte_view text) const { return short_hash(text, hash_key_); }
+
+private:
+  message_ids form_;
+  id_function custom_;
+  short_hash_key hash_key_{};
+};
+
+} // namespace troupe::pubsub
