@@ -94,6 +94,8 @@ void mesh::join(time_point now) {
 void mesh::leave(time_point now) {
   if (!std::exchange(joined_, false))
     return;
+  if (size_ > 0)
+    leaving_until_ = now + with_.leave_backoff + 2 * with_.heartbeat;
   for (auto& [peer, one] : members_)
     if (one.in_mesh)
       prune(one, with_.leave_backoff, true, now);
@@ -268,6 +270,7 @@ void mesh::heartbeat(time_point now) {
   eager_.reset();
   for (auto& [peer, one] : members_) {
     one.score = one.record->score_in(topic_);
+    one.was_welcomed = false;
     one.in_fanout &= fanout_until_ && one.score >= scoring_.publish_threshold;
     for (auto id = one.unwanted.begin(); id != one.unwanted.end();)
       id = --id->second == 0 ? one.unwanted.erase(id) : std::next(id);
@@ -352,7 +355,8 @@ std::vector<member*> mesh::listeners() {
 std::vector<member*> mesh::take_newcomers() {
   std::vector<member*> found;
   for (const auto& peer : std::exchange(newcomers_, {}))
-    if (auto* one = find(peer); one && (one->in_mesh || one->in_fanout))
+    if (auto* one = find(peer);
+        one && (one->in_mesh || one->in_fanout) && !std::exchange(one->was_welcomed, true))
       found.push_back(one);
   return found;
 }

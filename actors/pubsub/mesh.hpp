@@ -32,7 +32,7 @@ struct member {
   time_point subscribed_since = {};
   time_point asked_until = {}; ///< it may still answer an IWANT
   bool is_one_sided = false;
-  std::optional<message_ids> ids = {}; ///< the form that it has used itself
+  bool was_welcomed = false; ///< since the last heartbeat
   /// Keys of messages that it does not want, and for how many more heartbeats.
   std::map<std::uint64_t, std::size_t> unwanted = {};
   rpc_writer out = {}; ///< use mesh::write_to
@@ -77,6 +77,8 @@ public:
   /// This peer was the first to send a valid message.
   void count_first(const peer_id& from, time_point now);
 
+  /// True while a new subscription would still have to wait for peers that the last one has left.
+  bool is_leaving(time_point now) const { return now < leaving_until_; }
   bool joined() const { return joined_; }
   std::size_t backoffs() const { return backoffs_.size(); }
   std::size_t subscribers() const { return count(&member::subscribed); }
@@ -136,6 +138,7 @@ private:
   bool will_flush_ = false;
   std::size_t size_ = 0; // members in the mesh
   std::size_t heartbeats_ = 0;
+  time_point leaving_until_{};
   std::optional<time_point> fanout_until_;
   struct {
     std::size_t all = 0;

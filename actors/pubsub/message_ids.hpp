@@ -7,25 +7,43 @@
 #include "messages/types/random_stream.hpp"
 
 #include <array>
+#include <atomic>
 #include <functional>
 
 namespace troupe::pubsub {
 
 /// Without signatures, a message has neither author nor number, so its id is always that of its content.
 enum class message_ids : std::uint8_t {
-  standard, ///< the bytes of author and number, as in the specification
-  rust,     ///< the same as text, as in rust-libp2p
-  content   ///< SHA-256 of the data
+  automatic, ///< `standard`, but peers that identify as rust- or js-libp2p are told theirs
+  standard,  ///< the bytes of author and number, as in the specification
+  rust,      ///< the same as text, as in rust-libp2p
+  js,        ///< the bytes of the author's key and the number, as in js-libp2p
+  content    ///< SHA-256 of the data
 };
-constexpr std::array<std::string_view, 3> message_id_names{"standard", "rust", "content"};
+constexpr std::array<std::string_view, 5> message_id_names{"automatic", "standard", "rust", "js", "content"};
 
 /// Returns the id of a message that has not been checked yet. It runs on a thread of the runtime.
 using id_function = std::function<bytes(const message_view&)>;
 
 /// Except for `content`, the message must have an author and a number of 8 bytes.
 bytes id_of(const message_view& message, message_ids form);
-/// If this is an id in the form of rust-libp2p, returns the standard id of the same message.
-std::optional<bytes> standard_of_rust_id(byte_view id);
+/// What the library with this name in identify uses by default.
+message_ids ids_of_agent(std::string_view agent);
+
+/// An id as a peer has sent it.
+struct received_id {
+  explicit received_id(byte_view id);
+
+  byte_view raw;
+  message_ids form = message_ids::automatic; ///< stays so if it is not made of author and number
+  bytes standard;                            ///< the same id in that form, if it has another one
+};
+
+/// What is known about the ids of a peer. Thread-safe.
+struct id_habits {
+  std::atomic<message_ids> used = message_ids::automatic; ///< by the peer itself
+  std::atomic<message_ids> of_agent = message_ids::automatic;
+};
 
 /// The ids of one topic, and the short keys by which the node knows them.
 class id_scheme {
@@ -41,10 +59,9 @@ public:
   bytes common_id(const message_view& message) const;
   /// Returns the id that the program sees.
   bytes own_form(const message_view& message, bytes common) const;
-  /// Returns the id for a peer, whose form may be unknown.
-  bytes in_form(const message& known, std::optional<message_ids> form) const;
-  /// Takes an id in any form.
-  std::uint64_t key_of(byte_view id) const;
+  message_ids form_for(const id_habits& peer) const;
+  bytes in_form(const message& known, message_ids form) const;
+  std::uint64_t key_of(const received_id& id) const;
   std::uint64_t hash_of(byte_view text) const { return short_hash(text, hash_key_); }
 
 private:

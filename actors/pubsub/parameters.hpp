@@ -83,7 +83,7 @@ struct parameters {
   bool peer_exchange = false;       ///< a peer for which the mesh has no room is told of others
   std::size_t exchanged_peers = 16; ///< in one PRUNE
   topic_scoring scoring = {};
-  message_ids ids = message_ids::standard;
+  message_ids ids = message_ids::automatic;
   id_function id_of = nullptr; ///< replaces `ids`
   strategy routing = strategy::gossipsub;
   std::size_t network_size = 100; ///< an estimate, for randomsub

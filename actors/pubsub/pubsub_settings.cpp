@@ -99,7 +99,7 @@ verdict_on_setting set_ids(configuration& in, const scoped_entry& entry) {
       "message_ids", entry.text,
       fmt::format("is none of {}, with or without TOPIC: before it", fmt::join(message_id_names, ", ")));
   const auto form = static_cast<message_ids>(found - message_id_names.begin());
-  if (form == message_ids::rust && !in.all_topics.with_signatures)
+  if (form != message_ids::content && form != message_ids::automatic && !in.all_topics.with_signatures)
     return wrong_entry("message_ids", entry.text,
                        "needs pubsub.signed, as these ids are made of author and number");
   parameters_for(in, entry).ids = form;
@@ -201,7 +201,7 @@ std::vector<setting> configuration::settings() {
     setting{"direct_peers",
             "addresses with /p2p of peers that always get all messages; they should list this node too",
             none},
-    setting{"message_ids", "how messages are recognised: standard, rust or content, also as TOPIC:rust",
+    setting{"message_ids", "how messages are recognised: standard, rust, js or content, also as TOPIC:rust",
             none},
     setting{"scoring", "score peers, and keep bad ones out of the meshes", true},
     setting{"score", "parameters of scores, each as NAME=NUMBER or TOPIC:NAME=NUMBER", none},

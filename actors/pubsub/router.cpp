@@ -36,6 +36,7 @@ void router::handle(const identified& who, time_point now) {
     return;
   auto& peer = known->second;
   peer.speaks_gossipsub = who.speaks_gossipsub;
+  peer.record->ids.of_agent = who.ids_of_agent;
   peer.signed_record = who.signed_record;
   for (const auto& name : peer.topics)
     tell_came(peer, name);
@@ -237,6 +238,10 @@ void router::handle(const received& came, time_point now) {
   if (!from.is.direct && from.record->score() < options_.scores.with.graylist_threshold)
     return effects_.push(refused{came.from, refused::reason::graylisted});
   apply_budgets(from, *what);
+  const auto& own_ids = what->ihave.empty() ? what->idontwant : what->ihave.front().ids; // an IWANT has ours
+  if (const auto form = received_id{own_ids.empty() ? byte_view{} : own_ids.front()}.form;
+      form != message_ids::automatic)
+    from.record->ids.used = form;
   split_by_topic(from, *what, now);
 }
 
@@ -285,8 +290,8 @@ void router::split_by_topic(peer_state& from, rpc& what, time_point now) {
       if (!part->graft && from.topics.contains(name))
         from.early_grafts.emplace(name);
     }
-  const auto shared = [](std::vector<byte_view>& ids) {
-    return ids.empty() ? nullptr : std::make_shared<const std::vector<byte_view>>(std::move(ids));
+  const auto shared = [](const std::vector<byte_view>& ids) {
+    return ids.empty() ? nullptr : std::make_shared<const std::vector<received_id>>(ids.begin(), ids.end());
   };
   if (const auto iwant = shared(what.iwant), idontwant = shared(what.idontwant); iwant || idontwant)
     for (const auto& [name, how] : topics_) {

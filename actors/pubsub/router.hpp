@@ -36,6 +36,7 @@ public:
     peer_id peer;
     bool speaks_gossipsub;
     std::shared_ptr<const bytes> signed_record = nullptr;
+    message_ids ids_of_agent = message_ids::automatic;
   };
   struct disconnected {
     peer_id peer;

@@ -317,7 +317,8 @@ router make_router(const node_context& context, const router_setup& setup) {
 router::identified identity_of(const peer::identified& who) {
   const auto& record = who.told->signed_record;
   return {who.peer, std::ranges::find_first_of(protocols(), who.told->protocols) != protocols().end(),
-          record.empty() ? nullptr : std::shared_ptr<const bytes>{who.told, &record}};
+          record.empty() ? nullptr : std::shared_ptr<const bytes>{who.told, &record},
+          ids_of_agent(who.told->agent_version)};
 }
 
 inside::behavior_type router_actor(self_pointer self, node_context context, const router_setup& setup) {

@@ -58,7 +58,7 @@ void scoreboard::disconnect(const peer_id& peer, time_point now) {
       peers_on_address_.erase(ip);
   const bool was_positive = record->score() > 0;
   record->disconnect(now);
-  if (was_positive || record->is_clean())
+  if (was_positive) // a clean one is kept, too, as messages of the peer may still be checked
     return;
   absent_[peer] = {record, now + options_.with.retention, record->score()};
   if (absent_.size() > retained_max)
@@ -97,7 +97,8 @@ std::vector<score_report> scoreboard::report() const {
   for (const auto& [peer, entry] : present_)
     add(*entry.record, true);
   for (const auto& [peer, entry] : absent_)
-    add(*entry.record, false);
+    if (!entry.record->is_clean())
+      add(*entry.record, false);
   std::ranges::stable_sort(reports, {}, &score_report::score);
   return reports;
 }

@@ -3,6 +3,7 @@
 // The topics add to it, each from its own thread, and the router lets time pass. Thread-safe. No clock.
 #pragma once
 
+#include "actors/pubsub/message_ids.hpp"
 #include "actors/pubsub/score.hpp"
 #include "messages/types/peer_id.hpp"
 
@@ -53,6 +54,7 @@ public:
   /// True if nothing is held against the peer, not even below a threshold.
   bool is_clean() const;
 
+  id_habits ids;
   // Since the last heartbeat of the router:
   std::atomic<std::size_t> ids_requested{0};   ///< from the peer
   std::atomic<std::size_t> bytes_requested{0}; ///< by it

@@ -184,8 +184,8 @@ void topic::handle(const received& came, time_point now) {
   auto* from = mesh_.find(came.from->peer());
   if (!from)
     return; // there is no way to answer it
-  if (came.what.idontwant)
-    for (const auto id : *came.what.idontwant)
+  if (came.what.idontwant && (from->in_mesh || from->in_fanout || from->direct))
+    for (const auto& id : *came.what.idontwant)
       from->unwanted[ids_.key_of(id)] = is_.with.idontwant_heartbeats;
   if (!came.what.ihave.empty() && mesh_.may_gossip(*from))
     take_ihave(*from, came.what.ihave, now);
@@ -202,6 +202,9 @@ void topic::take(const standing_ptr& from, const message_view& what, time_point 
     return;
   if (!obeys_rules(what))
     return mesh_.observe(*from, conduct::invalid, now);
+  // go-libp2p passes such a message on, so a stranger could use it to ruin the scores of honest peers.
+  if (is_.with_signatures && what.seqno.value_or(byte_view{}).size() != seqno_size)
+    return mesh_.observe(*from, conduct::ignored, now);
   auto id = ids_.common_id(what);
   const auto key = ids_.hash_of(id);
   if (checks_.join(from, key, what))
@@ -223,8 +226,7 @@ bool topic::obeys_rules(const message_view& what) const {
     return false;
   if (!is_.with_signatures)
     return !what.from && !what.seqno && !what.signed_by && !what.key;
-  return what.from && what.seqno && what.seqno->size() == seqno_size && what.signed_by &&
-         peer_id::from_multihash(*what.from);
+  return what.from && what.signed_by && peer_id::from_multihash(*what.from);
 }
 
 void topic::take_duplicate(standing& from, std::uint64_t key, const message_view& what, time_point now) {
@@ -247,8 +249,8 @@ void topic::check_signature(check next, time_point now) {
   // real one.
   const auto& what = *next.what;
   const auto key = key_of_author(what);
-  if (!key)
-    return drop(next, conduct::invalid, now);
+  if (!key) // rust-libp2p passes a message on whose field for the key has nonsense in it
+    return drop(next, what.fields().key ? conduct::ignored : conduct::invalid, now);
   verify order{{}, what.author(), signed_part(what.fields()), to_bytes(*what.fields().signed_by)};
   if (key->type() != key_type::ed25519) { // rare, so the crypto workers need not know these
     if (key->verify(order.message, order.signed_by))
@@ -333,7 +335,7 @@ void topic::discourage(const standing& from) {
       continue;
     std::vector<bytes> ids;
     for (const auto& each : large) {
-      ids.push_back(ids_.in_form(*each, peer->ids));
+      ids.push_back(ids_.in_form(*each, ids_.form_for(peer->record->ids)));
       if (ids.size() < is_.with.idontwant_ids_max && each != large.back()) // peers take no more from one RPC
         continue;
       rpc_writer rpc;
@@ -349,15 +351,13 @@ void topic::discourage(const standing& from) {
 void topic::take_ihave(member& from, const std::vector<byte_view>& ids, time_point now) {
   if (!mesh_.joined())
     return;
-  if (ids_.has_numbers())
-    from.ids = standard_of_rust_id(ids.front()) ? message_ids::rust : message_ids::standard;
   const std::size_t requested = from.record->ids_requested;
   if (requested >= is_.with.ihave_ids_max)
     return mesh_.observe(*from.record, conduct::excess, now);
   auto lacking = ids;
   std::erase_if(lacking, [&](byte_view id) {
-    const auto key = ids_.key_of(id);
-    return id.size() > id_size_max || seen_.contains(key);
+    const auto key = ids_.key_of(received_id{id});
+    return id.size() > id_size_max || seen_.contains(key) || checks_.contains(key);
   });
   sample(lacking, is_.with.ihave_ids_max - requested, rng_);
   if (lacking.empty())
@@ -366,13 +366,13 @@ void topic::take_ihave(member& from, const std::vector<byte_view>& ids, time_poi
   from.asked_until = now + is_.with.iwant_within;
   mesh_.write_to(from).iwant(lacking);
   // The order is random, so nobody knows which one this is.
-  promises_.push_back({ids_.key_of(lacking.front()), from.record, now + is_.with.iwant_within});
+  promises_.push_back({ids_.key_of(received_id{lacking.front()}), from.record, now + is_.with.iwant_within});
 }
 
-void topic::take_iwant(member& from, const std::vector<byte_view>& ids, time_point now) {
+void topic::take_iwant(member& from, const std::vector<received_id>& ids, time_point now) {
   if (cache_.size() == 0)
     return;
-  for (const auto id : ids) {
+  for (const auto& id : ids) {
     const auto key = ids_.key_of(id);
     auto* known = cache_.find(key);
     if (!known || from.unwanted.contains(key))
@@ -394,9 +394,9 @@ void topic::announce() {
     return;
   if (recent.size() > is_.with.ihave_ids_max)
     sample(recent, is_.with.ihave_ids_max, rng_);
-  std::map<std::optional<message_ids>, std::vector<peer_id>> listeners;
+  std::map<message_ids, std::vector<peer_id>> listeners;
   for (const auto* peer : mesh_.listeners())
-    listeners[peer->ids].push_back(peer->peer);
+    listeners[ids_.form_for(peer->record->ids)].push_back(peer->peer);
   for (auto& [form, peers] : listeners) {
     announcement news{is_.name, {}, std::move(peers)};
     for (const auto* entry : recent)
@@ -419,7 +419,7 @@ void topic::expire(timer_id timer, time_point now) {
   announce();
   handle(flush{}, now);
   cache_.shift();
-  if (!mesh_.joined() && !mesh_.has_fanout() && cache_.size() == 0)
+  if (!mesh_.joined() && !mesh_.has_fanout() && !mesh_.is_leaving(now) && cache_.size() == 0)
     effects_.push(idle{});
   effects_.push(arm{heartbeat_timer, is_.with.heartbeat});
 }

@@ -22,7 +22,7 @@ enum class verdict : std::uint8_t {
 };
 
 /// IWANT and IDONTWANT name no topic, so all topics share their ids.
-using shared_ids = std::shared_ptr<const std::vector<byte_view>>;
+using shared_ids = std::shared_ptr<const std::vector<received_id>>;
 
 /// What received RPCs say about one topic.
 struct topic_rpc {
@@ -174,7 +174,7 @@ private:
   void discourage(const standing& from);
 
   void take_ihave(member& from, const std::vector<byte_view>& ids, time_point now);
-  void take_iwant(member& from, const std::vector<byte_view>& ids, time_point now);
+  void take_iwant(member& from, const std::vector<received_id>& ids, time_point now);
   void announce();
   void forget_late(time_point now);
 

@@ -95,6 +95,23 @@ TEST_CASE("pubsub: a program's rating counts for the score of a peer, as long as
   CHECK(state() == "good");
 }
 
+TEST_CASE("pubsub: a node that subscribes again soon waits for the backoff that it has asked for",
+          "[sim][pubsub]") {
+  two_nodes on;
+  const auto ignore = [](const pubsub::message_ptr&) {};
+  const auto steady = on.topics[1].subscribe("t", ignore);
+  auto restless = on.topics[0].subscribe("t", ignore);
+  on.pass(2s);
+  restless = {};
+  on.pass(4s);
+  restless = on.topics[0].subscribe("t", ignore);
+  on.pass(30s); // an early GRAFT would extend it to a minute
+  bool is_in_mesh = false;
+  on.topics[0].list([&](const pubsub::topic_reports& all) { is_in_mesh = all.back().peers.at(0).in_mesh; });
+  on.pass(100ms);
+  CHECK(is_in_mesh);
+}
+
 TEST_CASE("pubsub: names that are too long are refused", "[sim][pubsub]") {
   two_nodes on;
   const std::string longest(1'024, 'x');

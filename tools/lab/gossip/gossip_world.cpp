@@ -15,7 +15,7 @@ using namespace pubsub;
 struct gossip_world::topic_place {
   topic machine;
   timer_table timers{};
-  std::function<verdict(const message&)> judge = nullptr;
+  std::function<pubsub::verdict(const message&)> judge = nullptr;
 };
 
 struct gossip_world::node {
@@ -217,7 +217,7 @@ void gossip_world::publish(std::size_t i, const std::string& text, const std::st
   drain(i, one);
 }
 
-void gossip_world::validate(std::size_t i, std::function<verdict(const message&)> judge,
+void gossip_world::validate(std::size_t i, std::function<pubsub::verdict(const message&)> judge,
                             const std::string& name) {
   auto& one = place(i, name);
   one.judge = std::move(judge);

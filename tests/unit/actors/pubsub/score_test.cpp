@@ -154,6 +154,15 @@ TEST_CASE("pubsub score: Retention", "[unit][pubsub]") {
   CHECK(peer.record->score() == 0);
 }
 
+TEST_CASE("pubsub score: a verdict that comes after the peer has left still counts", "[unit][pubsub]") {
+  one_peer peer;
+  peer.topic = {};
+  peer.board.disconnect(numbered_peer(0), peer.now);
+  peer.does(conduct::invalid);
+  peer.reconnect_after(seconds{1});
+  CHECK(peer.record->score() < 0);
+}
+
 TEST_CASE("pubsub score: of the peers that have left, only the worst are remembered", "[unit][pubsub]") {
   one_peer worst;
   worst.topic = {};
@@ -307,7 +316,7 @@ TEST_CASE("pubsub score: StarTopology, StarTopologyWithSignedPeerRecords: a trus
           "[unit][pubsub]") {
   const bool is_trusted = GENERATE(false, true);
   gossip_world world{20, {.with = {.d = 4, .d_low = 3, .d_high = 5, .d_out = 1, .peer_exchange = true}}};
-  world.rate(0, is_trusted ? 100 : 0);
+  world.rate(0, is_trusted ? 1'000 : 0);
   for (std::size_t i = 1; i < 20; ++i)
     world.connect(i, 0);
   start(world, 20);
@@ -320,7 +329,7 @@ TEST_CASE("pubsub score: StarTopology, StarTopologyWithSignedPeerRecords: a trus
 TEST_CASE("pubsub score: only suggested peers with their own signature are dialled, and only a few",
           "[unit][pubsub]") {
   gossip_world world{100};
-  world.rate(1, 100);
+  world.rate(1, 1'000);
   surround(world, 1, 2);
   const auto suggest = [&](std::size_t first, bool is_forged) {
     std::vector<bytes> records;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Peers that break the rules or ask for too much. Node 0 is a real one; the test plays node 1.
+#include "messages/codec/hex.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "tools/lab/gossip/gossip_world.hpp"
@@ -157,7 +158,7 @@ TEST_CASE("pubsub: NoBrokenPromises, BrokenPromises: only a message with a valid
           "[unit][pubsub]") {
   scene on{{.with_signatures = true}};
   const bool is_forged = GENERATE(false, true);
-  const auto form = GENERATE(message_ids::standard, message_ids::rust);
+  const auto form = GENERATE(message_ids::standard, message_ids::rust, message_ids::js);
   auto encoded = encode_message("t", as_bytes("a"), on.world.id(1), 1);
   const auto id = id_of(decode_message(encoded).value(), form);
   on.tell_with([&](auto& out) { out.ihave("t", {id}); });
@@ -172,10 +173,13 @@ TEST_CASE("pubsub: NoBrokenPromises, BrokenPromises: only a message with a valid
   REQUIRE(on.count(conduct::invalid) == (is_forged ? 1 : 0));
 }
 
-TEST_CASE("pubsub: a peer that uses the ids of rust-libp2p is told and understood in these",
+TEST_CASE("pubsub: a peer that uses the ids of rust- or js-libp2p is told and understood in these",
           "[unit][pubsub]") {
   scene on{{.with = {.flood_publish = false}, .with_signatures = true}, false};
-  const auto first = to_bytes(as_bytes(to_base58(on.world.id(0)) + "1"));
+  const auto first =
+    GENERATE(false, true)
+      ? to_bytes(as_bytes(to_base58(on.world.id(0)) + "1"))
+      : from_hex("08011220" + to_hex(*on.world.id(0).ed25519_key()) + "0000000000000001").value();
   on.world.publish(0, "a");
   on.world.run(milliseconds{1});
   on.tell_with([&](auto& out) { out.ihave("t", {first}); });
@@ -422,6 +426,31 @@ TEST_CASE("pubsub: AttackInvalidMessageSpam, ImproperlySigned, InvalidAuthor: su
   on.world.run(seconds{5});
   REQUIRE(on.world.deliveries().empty());
   REQUIRE(on.count(conduct::invalid) == 4);
+}
+
+TEST_CASE("pubsub: odd messages that other libraries pass on are dropped without blame", "[unit][pubsub]") {
+  scene on{{.with_signatures = true}};
+  for (const auto* last_field : {"1a0101", "320101"}) { // a number of one byte, and a key that is none
+    auto odd = encode_message("t", as_bytes("a"), on.world.id(1), 1);
+    add_signature(odd, bytes(64));
+    on.tell_with([&](auto& out) { out.publish(from_hex(to_hex(odd) + last_field).value()); });
+  }
+  on.world.run(seconds{1});
+  REQUIRE(on.count(conduct::ignored) == 2);
+  REQUIRE(on.world.score(0, 1) >= 0);
+}
+
+TEST_CASE("pubsub: a peer that joins the mesh again and again gets the last messages once",
+          "[unit][pubsub]") {
+  scene on{{.with = {.flood_publish = false}}};
+  on.world.publish(0, "a");
+  for (int i = 0; i < 20; ++i)
+    on.tell_with([](auto& out) {
+      out.subscribe("t", false);
+      out.graft("t");
+    });
+  on.world.run(milliseconds{200});
+  REQUIRE(on.hear().messages <= 2);
 }
 
 TEST_CASE("pubsub: a forged message does not suppress the real one", "[unit][pubsub]") {
