@@ -220,8 +220,9 @@ void append_message(std::string& to, const message_view& message) {
     return;
   pbf_reader reader{as_text(message.encoded).data(), message.encoded.size()};
   for (auto rest = reader.data(); reader.next(); rest = reader.data()) {
+    const bool is_unknown = reader.tag() > message_key;
     reader.skip();
-    if (reader.tag() > message_key)
+    if (is_unknown)
       to.append(rest.data(), rest.size() - reader.length());
   }
 }
