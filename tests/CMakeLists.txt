@@ -147,6 +147,11 @@ if(TROUPE_TESTS)
       COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/system/api_test.py $<TARGET_FILE:troupe> $<TARGET_FILE:bank> ${part})
     set_tests_properties("system: HTTP API: ${part}" PROPERTIES LABELS system TIMEOUT ${case_seconds})
   endforeach()
+  # It builds its peers itself, so that an ordinary run needs no Rust.
+  set(gossip_test "interop: gossipsub with rust, go and js loses nothing")
+  add_test(NAME ${gossip_test} COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/interop/gossip_test.py
+    $<TARGET_FILE:troupe> ${CMAKE_CURRENT_BINARY_DIR}/gossip_peers)
+  set_tests_properties(${gossip_test} PROPERTIES LABELS full TIMEOUT 5400 RUN_SERIAL ON SKIP_RETURN_CODE 77)
   add_subdirectory(lab)
   add_subdirectory(mutation)
   add_subdirectory(determinism)

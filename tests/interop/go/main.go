@@ -149,10 +149,10 @@ func collect(events event.Subscription, identified map[peer.ID]event.EvtPeerIden
 	}
 }
 
-func makeNode() (host.Host, error) {
+func makeNode(more ...libp2p.Option) (host.Host, error) {
 	return libp2p.New(libp2p.NoTransports, libp2p.Transport(tcp.NewTCPTransport), libp2p.Security(tls.ID, tls.New),
 		libp2p.Muxer(yamux.ID, yamux.DefaultTransport), libp2p.ListenAddrStrings("/ip4/127.0.0.1/tcp/0"),
-		libp2p.DisableRelay(), libp2p.ResourceManager(&network.NullResourceManager{}))
+		libp2p.DisableRelay(), libp2p.ResourceManager(&network.NullResourceManager{}), libp2p.ChainOptions(more...))
 }
 
 func fullAddrs(node host.Host) []string {
@@ -186,15 +186,22 @@ func run(args []string) error {
 	if len(args) > 1 && args[0] == "bench-topics" {
 		return benchTopics(args[1])
 	}
-	policy := ""
+	policy, mode := "", ""
 	if len(args) > 0 {
 		policy = args[0]
 	}
-	return obeyCommands(policy)
+	if len(args) > 1 {
+		mode = args[1]
+	}
+	return obeyCommands(policy, mode)
 }
 
-func obeyCommands(policy string) error {
-	node, err := makeNode()
+func obeyCommands(policy, mode string) error {
+	var identity []libp2p.Option
+	if mode != "" {
+		identity = append(identity, fixedIdentity)
+	}
+	node, err := makeNode(identity...)
 	if err != nil {
 		return err
 	}
@@ -202,10 +209,12 @@ func obeyCommands(policy string) error {
 	identified := map[peer.ID]event.EvtPeerIdentificationCompleted{}
 	node.SetStreamHandler(exchangeProtocol, serveExchange)
 	var topics *topics
+	var scores scores
 	if policy != "" {
-		if topics, err = makeTopics(node, policy); err != nil {
+		if topics, err = makeTopics(node, policy, scores.options(mode)...); err != nil {
 			return err
 		}
+		topics.isScoring = mode == "scoring"
 	}
 	out := json.NewEncoder(os.Stdout)
 	out.Encode(answer{"event": "ready", "peer": node.ID().String(), "addrs": fullAddrs(node)})
@@ -219,6 +228,8 @@ func obeyCommands(policy string) error {
 		ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
 		if asked.Topic != "" {
 			out.Encode(topics.obey(ctx, asked))
+		} else if asked.Cmd == "score" {
+			out.Encode(scores.report())
 		} else {
 			out.Encode(obey(ctx, node, events, identified, asked))
 		}

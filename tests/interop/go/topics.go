@@ -24,6 +24,8 @@ type topics struct {
 	router *pubsub.PubSub
 	guard  sync.Mutex
 	joined map[string]*joined
+
+	isScoring bool
 }
 
 type joined struct {
@@ -33,7 +35,7 @@ type joined struct {
 }
 
 // makeTopics starts gossipsub with the policy StrictSign or StrictNoSign.
-func makeTopics(node host.Host, policy string) (*topics, error) {
+func makeTopics(node host.Host, policy string, more ...pubsub.Option) (*topics, error) {
 	options := []pubsub.Option{pubsub.WithPeerOutboundQueueSize(queued), pubsub.WithValidateQueueSize(queued)}
 	if policy == "StrictNoSign" {
 		options = append(options, pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithNoAuthor(),
@@ -42,7 +44,7 @@ func makeTopics(node host.Host, policy string) (*topics, error) {
 				return string(hash[:])
 			}))
 	}
-	router, err := pubsub.NewGossipSub(context.Background(), node, options...)
+	router, err := pubsub.NewGossipSub(context.Background(), node, append(options, more...)...)
 	return &topics{self: node.ID(), router: router, joined: map[string]*joined{}}, err
 }
 
@@ -50,6 +52,11 @@ func (all *topics) subscribe(name string, handle func([]byte)) error {
 	topic, err := all.router.Join(name)
 	if err != nil {
 		return err
+	}
+	if all.isScoring {
+		if err := topic.SetScoreParams(topicScoring()); err != nil {
+			return err
+		}
 	}
 	subscription, err := topic.Subscribe(pubsub.WithBufferSize(queued))
 	if err != nil {

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A js-libp2p node driven over JSON lines: one command a line on standard input, one answer a line on standard output, in order.
 // With the argument StrictSign or StrictNoSign it speaks gossipsub, with or without signatures.
+// A second argument, defaults or scoring, is for ../gossip_test.py.
 // The first line is {"event":"ready","peer":ID,"addrs":[...]}. Commands are in ../README.md; the Go peer takes the same ones.
 import './promise_with_resolvers.mjs'
 import { createHash } from 'node:crypto'
 import { createInterface } from 'node:readline'
+import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { gossipsub } from '@libp2p/gossipsub'
+import { createTopicScoreParams, defaultPeerScoreThresholds } from '@libp2p/gossipsub/score'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
@@ -17,8 +20,10 @@ import { createLibp2p } from 'libp2p'
 const exchangeProtocol = '/troupe-interop/exchange/1'
 const block = Uint8Array.from({ length: 65536 }, (_, i) => (i * 31 + 7) & 0xff)
 
-const policy = process.argv[2]
+const [policy, mode] = process.argv.slice(2)
 const node = await createLibp2p({
+  // With a mode the key is fixed, so that a restarted peer is the same peer.
+  ...(mode && { privateKey: await generateKeyPairFromSeed('Ed25519', new Uint8Array(32).fill(1)) }),
   addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
   transports: [tcp({ socket: { noDelay: true } })],
   connectionEncrypters: [tls()],
@@ -30,7 +35,7 @@ const node = await createLibp2p({
     ping: ping(),
     // On a busy machine it reads answers too late, and would punish the node that sent them in time.
     ...(policy && {
-      pubsub: gossipsub({ globalSignaturePolicy: policy, scoreParams: { behaviourPenaltyWeight: 0 } })
+      pubsub: gossipsub({ globalSignaturePolicy: policy, scoreParams: mode ? {} : { behaviourPenaltyWeight: 0 } })
     })
   }
 })
@@ -128,8 +133,23 @@ const received = new Map()
 
 function subscribe(topic) {
   received.set(topic, { count: 0, different: new Set() })
+  if (mode === 'scoring') {
+    // With these two weights, every peer of a quiet topic would get a negative score.
+    node.services.pubsub.score.params.topics[topic] =
+      createTopicScoreParams({ meshMessageDeliveriesWeight: 0, meshFailurePenaltyWeight: 0 })
+  }
   node.services.pubsub.subscribe(topic)
 }
+
+let lowestScore = null
+
+function noteScores() {
+  for (const peer of node.services.pubsub.getPeers()) {
+    lowestScore = Math.min(lowestScore ?? Infinity, node.services.pubsub.getScore(String(peer)))
+  }
+}
+
+if (mode) setInterval(noteScores, 20)
 
 node.services.pubsub?.addEventListener('gossipsub:message', ({ detail: { msg } }) => {
   const all = received.get(msg.topic)
@@ -154,6 +174,7 @@ const commands = {
     const { count, different } = received.get(topic)
     return { count, different: different.size, mesh: node.services.pubsub.getMeshPeers(topic).length }
   },
+  score: async () => ({ lowest: lowestScore, graylist: defaultPeerScoreThresholds.graylistThreshold }),
   dial: async ({ addr }) => {
     const connection = await node.dial(multiaddr(addr))
     return { peer: String(connection.remotePeer), encryption: connection.encryption, muxer: connection.multiplexer }
