@@ -258,7 +258,10 @@ class Cases:
                 pair = Pair(stack, [*self.command, mode], self.step)
                 self.exchange(pair, "30 topics", TOPICS, 20, 100)
                 self.exchange(pair, "10,000 small messages", TOPICS[:1], 10_000, 100)
-                self.exchange(pair, "200 large messages", TOPICS[1:2], 200, 60_000)
+                # rust-libp2p counts up to 8 KiB that it has read behind an RPC against its limit of 64 KiB.
+                # The first size leaves room for that, and the second does not.
+                self.exchange(pair, "200 messages of 57,000 bytes", TOPICS[1:2], 200, 57_000)
+                self.exchange(pair, "200 messages of 60,000 bytes", TOPICS[2:3], 200, 60_000)
                 pair.restart_peer()
                 self.exchange(pair, "after a restart of the peer", TOPICS, 20, 100)
                 pair.restart_node()
