@@ -189,7 +189,7 @@ void mesh::back_off(const peer_id& who, duration backoff_for, time_point now) {
 }
 
 bool mesh::has_mesh_with(const member& who) const {
-  return with_.routing == strategy::gossipsub && who.subscribed && !who.direct &&
+  return with_.routing == forwarding::gossipsub && who.subscribed && !who.direct &&
          who.speaks != protocol::floodsub;
 }
 
@@ -319,8 +319,8 @@ std::vector<member*> mesh::receivers(bool is_own) {
   const auto is_served = [&](const member& each) {
     return each.subscribed && (each.direct || each.score >= scoring_.publish_threshold);
   };
-  const bool to_all = with_.routing == strategy::floodsub ||
-                      (with_.routing == strategy::gossipsub && is_own && with_.flood_publish);
+  const bool to_all = with_.routing == forwarding::floodsub ||
+                      (with_.routing == forwarding::gossipsub && is_own && with_.flood_publish);
   const auto is_eager = [](const member& each) {
     return each.direct || each.in_mesh || each.in_fanout || each.speaks == protocol::floodsub;
   };
@@ -336,7 +336,7 @@ std::vector<member*> mesh::receivers(bool is_own) {
     for (auto& [peer, one] : members_)
       if (is_other(one))
         chosen.push_back(&one);
-  } else if (with_.routing == strategy::randomsub) {
+  } else if (with_.routing == forwarding::randomsub) {
     const auto root = static_cast<std::size_t>(std::ceil(std::sqrt(static_cast<double>(with_.network_size))));
     std::ranges::copy(pick(std::max(with_.d, root), is_other), std::back_inserter(chosen));
   }

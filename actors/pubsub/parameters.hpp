@@ -27,7 +27,7 @@ constexpr bool is_at_least(protocol speaks, protocol version) {
 }
 
 /// To whom a node passes a message on (docs/decisions/0029-gossipsub.md).
-enum class strategy : std::uint8_t {
+enum class forwarding : std::uint8_t {
   gossipsub, ///< to its mesh, and others may ask for it
   randomsub, ///< to random peers: the square root of parameters::network_size, and at least `d`
   floodsub   ///< to all peers of the topic
@@ -85,7 +85,7 @@ struct parameters {
   topic_scoring scoring = {};
   message_ids ids = message_ids::automatic;
   id_function id_of = nullptr; ///< replaces `ids`
-  strategy routing = strategy::gossipsub;
+  forwarding routing = forwarding::gossipsub;
   std::size_t network_size = 100; ///< an estimate, for randomsub
 
   /// The error completes "pubsub: ...".

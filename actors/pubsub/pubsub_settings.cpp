@@ -227,8 +227,8 @@ expected<configuration, explained> configuration::read(const section_values& val
   with.heartbeat = std::chrono::milliseconds{values.number("heartbeat_ms")};
   with.flood_publish = values.flag("flood_publish");
   with.peer_exchange = values.flag("peer_exchange");
-  with.routing = static_cast<strategy>(std::ranges::find(strategy_names, values.text("strategy")) -
-                                       strategy_names.begin());
+  with.routing = static_cast<forwarding>(std::ranges::find(strategy_names, values.text("strategy")) -
+                                         strategy_names.begin());
   with.network_size = values.number("network_size");
   return with.check()
     .map_error([&](const explained& why) {

@@ -108,6 +108,7 @@ public:
   void handle(announcement news, time_point now);
   void expire(timer_id, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
+  bool is_connected(const peer_id& peer) const { return peers_.contains(peer); }
   usage usage_of(std::string_view topic) const;
   /// Whether a message would reach anybody.
   bool has_subscribers(std::string_view topic) const;

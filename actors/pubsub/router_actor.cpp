@@ -56,6 +56,9 @@ struct state {
   std::map<std::string, place, std::less<>> places;
   std::optional<outlets> out;
   std::vector<peer::stream> silent; ///< of peers, on which no complete RPC has come
+  /// Streams of peers, and what came on them, before the news of their connection. That takes a longer way.
+  /// The messages keep their credit, which limits them.
+  std::multimap<peer_id, peer::stream_messages> early;
   // While a run of RPCs is handled, their parts are collected for each topic.
   const peer::stream_messages* run = nullptr;
   std::map<std::string, rpcs_came> parts;
@@ -69,6 +72,8 @@ struct state {
   void forget(self_pointer self, const std::string& topic);
   void send_parts(self_pointer self, const std::string& topic);
   void take(self_pointer self, const peer::stream_messages& came);
+  void take(const peer::stream_opened& up);
+  void take(self_pointer self, const peer::connected& who);
   void hear(const peer::stream& on) {
     if (std::erase(silent, on) > 0)
       with->kept->silent = silent.size();
@@ -235,8 +240,30 @@ void state::send_parts(self_pointer self, const std::string& topic) {
   send(self, find(topic), std::move(ready.mapped()));
 }
 
+void state::take(const peer::stream_opened& up) {
+  silent.push_back(up.on);
+  with->kept->silent = silent.size();
+  if (!core->machine().is_connected(up.peer))
+    early.emplace(up.peer, peer::stream_messages{up.on, up.peer, {}, nullptr});
+  core->feed(router::peer_opened_stream{up.peer});
+}
+
+void state::take(self_pointer self, const peer::connected& who) {
+  core->feed(router::connected{who.peer, who.dialled == peer::direction::outbound,
+                               with->settings.direct_peers.contains(who.peer), who.remote_address});
+  for (auto [next, end] = early.equal_range(who.peer); next != end; next = early.erase(next)) {
+    core->feed(router::peer_opened_stream{who.peer});
+    if (next->second.run)
+      take(self, next->second);
+  }
+}
+
 void state::take(self_pointer self, const peer::stream_messages& came) {
   hear(came.on);
+  if (!core->machine().is_connected(came.peer)) {
+    early.emplace(came.peer, came);
+    return;
+  }
   run = &came;
   came.each([&](byte_view rpc) { core->feed_from(came.peer, router::received{came.peer, rpc}); });
   while (!parts.empty())
@@ -358,20 +385,15 @@ inside::behavior_type router_actor(self_pointer self, node_context context, cons
             for (const auto& [name, place] : state.places)
               send(self, state.find(name), ready);
           },
-          [&state, &core](const peer::stream_opened& up) {
-            state.silent.push_back(up.on);
-            state.with->kept->silent = state.silent.size();
-            core.feed(router::peer_opened_stream{up.peer});
-          },
+          [&state](const peer::stream_opened& up) { state.take(up); },
           [&state, self](const peer::stream_messages& came) { state.take(self, came); },
           [](const peer::stream_drained&) {},
           [](const peer::stream_finished& by) { by.on.close(); },
-          [&state](const peer::stream_closed& gone) { state.hear(gone.on); },
-          [&state, &core](const peer::connected& who) {
-            core.feed(router::connected{who.peer, who.dialled == peer::direction::outbound,
-                                        state.with->settings.direct_peers.contains(who.peer),
-                                        who.remote_address});
+          [&state](const peer::stream_closed& gone) {
+            state.hear(gone.on);
+            std::erase_if(state.early, [&](const auto& entry) { return entry.second.on == gone.on; });
           },
+          [&state, self](const peer::connected& who) { state.take(self, who); },
           [&core](const peer::identified& who) { core.feed(identity_of(who)); },
           [&state, &core](const peer::disconnected& who) {
             core.feed(router::disconnected{who.peer});

@@ -328,7 +328,7 @@ void topic::accept(const check& ended, time_point now) {
 /// Tells the mesh not to send the large messages that have just come.
 void topic::discourage(const standing& from) {
   const auto large = std::exchange(unwanted_, {});
-  if (large.empty() || is_.with.routing != strategy::gossipsub)
+  if (large.empty() || is_.with.routing != forwarding::gossipsub)
     return;
   for (const auto* peer : mesh_.receivers(false)) {
     if (!peer->in_mesh || !is_at_least(peer->speaks, protocol::v1_2) || peer->peer == from.peer())

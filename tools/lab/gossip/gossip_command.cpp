@@ -28,7 +28,7 @@ std::vector<gossip_trial> trials_of(const gossip_command& options) {
           auto& trial = trials.emplace_back(options.trial);
           trial.nodes = nodes;
           trial.fault = named<gossip_fault>(gossip_fault_names, fault);
-          trial.routing = named<pubsub::strategy>(pubsub::strategy_names, strategy);
+          trial.routing = named<pubsub::forwarding>(pubsub::strategy_names, strategy);
           trial.has_scoring = scoring == "on";
         }
   return trials;

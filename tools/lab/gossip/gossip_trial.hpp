@@ -24,7 +24,7 @@ constexpr std::array<std::string_view, 7> gossip_fault_names{
 struct gossip_trial {
   std::size_t nodes = 100; ///< honest ones
   gossip_fault fault = gossip_fault::none;
-  pubsub::strategy routing = pubsub::strategy::gossipsub;
+  pubsub::forwarding routing = pubsub::forwarding::gossipsub;
   bool has_scoring = true;
   std::size_t sybil_ratio = 40; ///< their connections for each one between honest nodes
   std::size_t seconds = 60;     ///< in which messages are published

@@ -385,8 +385,8 @@ TEST_CASE("pubsub: MixedGossipsub: peers of all versions and of floodsub get all
 
 TEST_CASE("pubsub: RandomsubSmall, RandomsubBig, BasicFloodsub: to whom a message is passed on",
           "[unit][pubsub]") {
-  const auto [routing, network_size, reached] = GENERATE(table<strategy, std::size_t, std::size_t>(
-    {{strategy::randomsub, 10, 6}, {strategy::randomsub, 101, 11}, {strategy::floodsub, 10, 29}}));
+  const auto [routing, network_size, reached] = GENERATE(table<forwarding, std::size_t, std::size_t>(
+    {{forwarding::randomsub, 10, 6}, {forwarding::randomsub, 101, 11}, {forwarding::floodsub, 10, 29}}));
   gossip_world world{30, {.with = {.routing = routing, .network_size = network_size}}};
   for (std::size_t i = 1; i < 30; ++i)
     world.connect(0, i);
