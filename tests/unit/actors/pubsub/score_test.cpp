@@ -231,7 +231,9 @@ bool is_in_mesh(const gossip_world& world, std::size_t peer) {
 
 TEST_CASE("pubsub score: MeshMessageDeliveries: the first copy counts, and those within the window",
           "[unit][pubsub]") {
-  gossip_world world{4, {.with = {.scoring = {.deficit_weight = -1, .delivery_activation = seconds{5}}}}};
+  gossip_world world{
+    4,
+    {.with = {.scoring = {.deficit_weight = -1, .delivery_activation = seconds{5}, .failure_weight = -1}}}};
   surround(world, 1, 4);
   for (int i = 0; i < 100; ++i)
     for (const auto& [peer, pause] : {std::pair{1u, 2}, std::pair{2u, 20}, std::pair{3u, 78}}) {

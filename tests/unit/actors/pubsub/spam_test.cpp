@@ -146,7 +146,7 @@ TEST_CASE("pubsub: AttackSpamIHAVE: 10 messages and 5,000 ids are taken in each 
   REQUIRE(on.count(conduct::broken_promise) == 0);
   REQUIRE(on.world.score(0, 1) >= 0);
   on.world.run(seconds{5}); // none of the messages comes
-  REQUIRE(on.count(conduct::broken_promise) == 13);
+  REQUIRE(on.count(conduct::broken_promise) == 15); // one for each RPC, and a long IHAVE takes several
   for (std::size_t i = 0; i < 100; ++i) {
     on.tell_with([&](auto& out) { ihave_of(out, i, i + 1); });
     on.world.run(milliseconds{100});
