@@ -72,8 +72,8 @@ struct peer_scoring {
   double publish_threshold = -5'000;   ///< below it, it does not get own messages
   double graylist_threshold = -10'000; ///< below it, only its subscriptions count
   /// It is above topics_cap, as a stranger must not be able to earn the choice of whom this node dials.
-  double exchange_threshold = 500;     ///< from here on, the peers that it suggests are dialled
-  double opportunistic_threshold = 1;  ///< a mesh whose median is below it gets better peers
+  double exchange_threshold = 500;    ///< from here on, the peers that it suggests are dialled
+  double opportunistic_threshold = 1; ///< a mesh whose median is below it gets better peers
 
   duration decay_interval = std::chrono::seconds{1};
   duration retention = std::chrono::minutes{10}; ///< of a score that is not positive, after the peer has left
