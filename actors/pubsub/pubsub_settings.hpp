@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The section `pubsub` of the settings, and what it means for the topics. Pure.
+// Reads and checks the `pubsub` settings, and turns them into the options of each topic. Pure.
 #pragma once
 
 #include "actors/pubsub/topic.hpp"

@@ -144,7 +144,7 @@ void router::send_announcements() {
   is_announcer_pausing_ = !announcer_.empty();
   for (auto& [peer, rpc] : announcer_.take_round())
     effects_.push(send_rpc{peer, std::move(rpc)});
-  // With one round less than is allowed, as the network may delay some more than others.
+  // Stay one RPC below the peer's limit for a heartbeat, as network delays can bunch RPCs together.
   const auto rounds = std::max<std::size_t>(options_.with.ihave_messages_max - 1, 1);
   if (is_announcer_pausing_)
     effects_.push(arm{announce_timer, options_.with.heartbeat / static_cast<duration::rep>(rounds)});

@@ -6,7 +6,7 @@
 namespace troupe::pubsub {
 namespace {
 
-/// What P6 counts the peers on: the bytes of the IP address, and of an IPv6 address also the first half.
+/// Returns the keys under which P6 counts a peer: its IP address, and for IPv6 also its /64 prefix.
 std::vector<std::string> counted_addresses(const multiaddr& address, const std::set<std::string>& shared) {
   const auto parts = address.components();
   if (parts.empty() || (parts[0].code != multiaddr_code::ip4 && parts[0].code != multiaddr_code::ip6))

@@ -41,7 +41,7 @@ public:
   void decay();
   /// Computes the score again, with the parts that the topics do not know.
   void update(double application, std::span<const std::size_t> peers_on_addresses, time_point now);
-  /// The peer has left this topic's mesh without a record, as the actor of the topic has ended.
+  /// Marks the peer as outside this topic's mesh, without a penalty. A topic that has restarted needs this.
   void leave_mesh(const std::string& topic);
   /// The peer has left all meshes, and loses the credit for its first deliveries.
   void disconnect(time_point now);

@@ -14,7 +14,7 @@ constexpr timer_id fill_timer{2};
 constexpr std::size_t seqno_size = 8;
 constexpr std::size_t rejected_max = 4'096;
 constexpr std::size_t id_size_max = 1'024; // longer ones are neither requested nor announced
-/// A new peer of the mesh gets at most this part of parameters::iwant_bytes_max in recent messages.
+/// A new mesh peer is sent recent messages, up to parameters::iwant_bytes_max divided by this.
 constexpr std::size_t welcome_divisor = 8;
 
 /// Moves `most` random items to the front, and drops the others.
@@ -325,7 +325,7 @@ void topic::accept(const check& ended, time_point now) {
   cache_.put(std::move(accepted));
 }
 
-/// Tells the mesh not to send the large messages that have just come.
+/// Sends IDONTWANT to the mesh peers for the large messages of the RPC that has just arrived.
 void topic::discourage(const standing& from) {
   const auto large = std::exchange(unwanted_, {});
   if (large.empty() || is_.with.routing != forwarding::gossipsub)

@@ -116,9 +116,9 @@ public:
   std::size_t message_count() const { return messages_.size(); }
   /// Removes the messages, and keeps the rest.
   void drop_messages();
-  /// Returns RPCs within the limits of a bundle, each behind its length, and starts anew.
+  /// Splits the content into length-prefixed RPCs within the bundle limits. The writer is empty afterwards.
   std::vector<chunk_ptr> take_frames();
-  /// Returns everything as one RPC, however long that is, and starts anew.
+  /// Returns the content as a single RPC, without a limit on its size. The writer is empty afterwards.
   std::string take();
 
 private:

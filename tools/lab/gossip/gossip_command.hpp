@@ -9,7 +9,7 @@
 
 namespace troupe::lab {
 
-/// The lists have valid names, and replace their fields in `trial`.
+/// Each combination of the lists overrides the same fields of `trial`. The caller has checked the names.
 struct gossip_command {
   std::vector<std::size_t> nodes = {100};
   std::vector<std::string> faults = {"none"};
