@@ -6,7 +6,7 @@ set(failures ${CMAKE_BINARY_DIR}/lab-failures)
 file(GLOB scenarios CONFIGURE_DEPENDS ${folder}/*.toml)
 add_test(NAME "lab: every scenario holds for the seeds of this commit"
   COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/sweep.py $<TARGET_FILE:troupe> ${failures} ${scenarios})
-set_tests_properties("lab: every scenario holds for the seeds of this commit" PROPERTIES LABELS lab TIMEOUT 1200 COST 200)
+set_tests_properties("lab: every scenario holds for the seeds of this commit" PROPERTIES LABELS lab TIMEOUT 1200 RUN_SERIAL ON)
 
 add_test(NAME "lab: every scenario holds for 50 seeds" COMMAND troupe lab sweep ${scenarios} --seeds 1..50 --out ${failures})
 file(GLOB long_scenarios CONFIGURE_DEPENDS ${folder}/long/*.toml)

@@ -7,4 +7,4 @@ add_test(NAME "lint: each linter finds its planted error"
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/planted_errors_test.py)
 set_tests_properties("lint: format, scripts and types" "lint: each linter finds its planted error"
   PROPERTIES LABELS lint TIMEOUT 900)
-set_tests_properties("lint: clang-tidy" PROPERTIES LABELS lint TIMEOUT 1800 PROCESSORS 2)
+set_tests_properties("lint: clang-tidy" PROPERTIES LABELS lint TIMEOUT 1800 RUN_SERIAL ON)

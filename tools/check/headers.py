@@ -54,7 +54,6 @@ def main():
     parser.add_argument("--build", type=pathlib.Path, required=True, help="folder with compile_commands.json")
     parser.add_argument("--compiler", default="c++")
     arguments = parser.parse_args()
-    os.nice(10)  # tests with deadlines run beside this one
     flags = flags_of(arguments.build / "compile_commands.json")
     count, found = findings(arguments.root, arguments.compiler, flags, os.cpu_count() or 2)
     for finding in found:
