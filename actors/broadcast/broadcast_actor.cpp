@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The actor of the broadcaster machine, the two routers that it sends with, and the service itself.
+// The actor of the broadcaster machine, which hands own messages to the routers, and the service itself.
 #include "actors/broadcast/broadcast_interface.hpp"
+#include "actors/broadcast/broadcaster.hpp"
 #include "actors/broadcast/member_file.hpp"
 #include "actors/peer/lane_sink_interface.hpp"
+#include "actors/peer/stream.hpp"
 #include "actors/pubsub/pubsub_interface.hpp"
 #include "actors/runtime/message_feed.hpp"
 #include "actors/runtime/shell/shell.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
-#include "messages/codec/utf8.hpp"
 #include "wire/crypto_generated.h" // before the other, which uses it
 
 #include "wire/broadcast_generated.h"
@@ -16,17 +17,14 @@
 
 #include <algorithm>
 #include <exception>
+#include <mutex>
 
 namespace troupe::broadcast {
 namespace {
 
-constexpr const char* protocol = "/troupe/broadcast/1"; // of direct messages, and the name of the topic
-constexpr std::size_t load_max = 8u << 20;
+constexpr std::size_t load_max = 8u << 20; ///< bytes of own messages; the same for packets of own routers
 constexpr std::chrono::seconds look_at_voters_every{1};
-constexpr std::chrono::seconds session_lookup_limit{5};
 constexpr std::chrono::seconds tree_status_limit{5};
-
-constexpr const char* no_session = "there is no session with that node: connect to it first";
 
 using shared_count = std::shared_ptr<std::atomic<std::size_t>>;
 
@@ -52,188 +50,195 @@ submission::outcome outcome_of(peer::admission verdict) {
   case peer::admission::unwanted:
     return unexpected(explained{"that node runs without broadcasts"});
   default:
-    return unexpected(explained{no_session});
+    return unexpected(explained{"the session with that node has just ended: send it again"});
   }
 }
 
-/// How messages leave the node. `who` is answered when they are on their way.
-class router {
+/// Answers a submission with success as soon as one router has taken the message, or with the first error
+/// once all have failed. It always waits for gossip, which slows down a sender that is too fast. Thread-safe.
+class router_answers {
 public:
-  using sender = std::shared_ptr<submission>;
-  virtual ~router() = default;
-  virtual void broadcast(const bytes_ptr& envelope, const sender& who) const = 0;
-  virtual void send(const peer_id& to, const bytes_ptr& envelope, const sender& who) const = 0;
-};
+  router_answers(std::shared_ptr<submission> who, std::size_t custom_routers, bool uses_gossip)
+    : who_(std::move(who)), custom_left_(custom_routers), waits_for_gossip_(uses_gossip) {}
 
-/// For nodes outside of the agreed list.
-class gossip_router : public router {
-public:
-  gossip_router(const service_links& links, pubsub::topics topics, shared_count unacknowledged)
-    : caller_(links.caller), peers_(links.peers), topics_(std::move(topics)),
-      unacknowledged_(std::move(unacknowledged)) {}
-  void broadcast(const bytes_ptr& envelope, const sender& who) const override {
-    publish(envelope, [who](submission::outcome how) { who->end(std::move(how)); });
-  }
-  void send(const peer_id& to, const bytes_ptr& envelope, const sender& who) const override {
-    const auto refuse = [who](const std::string&) { who->end(unexpected(explained{no_session})); };
-    // The receipt outlives the answer. It gives `who` away, which takes room from other messages.
-    const auto receipt = [caller = caller_, waiting = who,
-                          pending =
-                            std::make_shared<counted>(unacknowledged_)](peer::admission verdict) mutable {
-      post(caller, call{[asker = std::move(waiting), verdict](auto*) { asker->end(outcome_of(verdict)); }});
-    };
-    request_from<peer::peer_list>(
-      caller_, peers_, session_lookup_limit, peer::list_peers{to},
-      [=, peers = peers_](const peer::peer_list& known) {
-        if (known.empty() || !known.front().in_session)
-          return refuse("");
-        post(peers, peer::send_frames{to, protocol, background_frame(*envelope), receipt});
-      },
-      refuse);
-  }
-
-protected:
-  void publish(const bytes_ptr& envelope, submission::answer done) const {
-    topics_.publish_valid(protocol, encode_background(*envelope), std::move(done));
-  }
-  caller_handle caller_;
-
-private:
-  peer::peers_handle peers_;
-  pubsub::topics topics_;
-  shared_count unacknowledged_;
-};
-
-/// For members of the list. Gossip reaches everybody else, and members that the tree has missed.
-class member_router final : public gossip_router {
-public:
-  member_router(const gossip_router& others, raintree::tree_handle tree)
-    : gossip_router(others), tree_(std::move(tree)) {}
-  void broadcast(const bytes_ptr& envelope, const sender& who) const override {
-    post(tree_, raintree::tree::broadcast{envelope});
-    publish(envelope, [*this, who](const submission::outcome& how) {
-      if (how || how.error().text == pubsub::nobody_reads) // the tree leads to the same peers
-        return who->end(how);
-      // Gossip did not take it. That only matters if the tree has reached nobody.
-      request_from<raintree::tree::status>(
-        caller_, tree_, tree_status_limit, raintree::get_status{},
-        [=](const raintree::tree::status& told) {
-          who->end(told.connected > 0 ? submission::outcome{} : how);
-        },
-        [=](const std::string&) { who->end(how); });
-    });
+  void take(route by, outcome how) {
+    std::unique_lock hold{guard_};
+    if (!who_)
+      return;
+    if (how || !best_)
+      best_ = std::move(how);
+    if (by == route::gossip)
+      waits_for_gossip_ = false;
+    else
+      --custom_left_;
+    if (waits_for_gossip_ || (custom_left_ > 0 && !best_->has_value()))
+      return;
+    const auto who = std::exchange(who_, nullptr);
+    hold.unlock();
+    who->end(*best_);
   }
 
 private:
-  raintree::tree_handle tree_;
+  std::mutex guard_;
+  std::shared_ptr<submission> who_; // null once it is answered
+  std::size_t custom_left_;
+  bool waits_for_gossip_;
+  std::optional<outcome> best_;
 };
 
-/// Gossip asks whether to forward a message.
-struct gossip_came {
-  pubsub::message_ptr what;
-  peer_id from;
-  std::function<void(pubsub::verdict)> answer;
+/// Takes the answer of one router of the program, which may give none, or several.
+class single_answer {
+public:
+  explicit single_answer(std::shared_ptr<router_answers> to) : to_(std::move(to)) {}
+  single_answer(const single_answer&) = delete;
+  single_answer& operator=(const single_answer&) = delete;
+  ~single_answer() { take(unexpected(explained{"a router has dropped the message without an answer"})); }
+  void take(outcome how) {
+    if (!is_taken_.exchange(true))
+      to_->take(route::custom, std::move(how));
+  }
+
+private:
+  std::shared_ptr<router_answers> to_;
+  std::atomic<bool> is_taken_{false};
 };
+
+/// Calls a method of a router of the program. An exception counts as its answer.
+void ask_router(const std::shared_ptr<router_answers>& answers,
+                const std::function<void(router::answer)>& method) {
+  const auto answer = std::make_shared<single_answer>(answers);
+  try {
+    method([answer](outcome how) { answer->take(std::move(how)); });
+  } catch (const std::exception& why) {
+    answer->take(unexpected(explained{fmt::format("a router has failed: {}", why.what())}));
+  }
+}
+
 struct look_at_voters {};
-struct counters {
-  std::atomic<std::uint64_t> sent{0};
-  std::atomic<std::uint64_t> delivered{0};
-  std::array<std::atomic<std::uint64_t>, broadcaster::happenings> happened{};
-};
-
-using gossip_taker = handle<takes<gossip_came>>;
-using lane_taker = handle<takes<peer::received, flat<wire::BackgroundMessage>>>;
-using inside = with_shell<messenger_handle>::extend_with<raintree::tree_output, gossip_taker,
-                                                         lane_taker>::extend<takes<look_at_voters>>;
+using sender_handle = messenger_handle::extend_with<peer::subscriber>;
+using inside = with_shell<sender_handle>::extend<takes<look_at_voters>, takes<broadcaster::dialled>>;
 using self_pointer = self_ptr<inside, struct state>;
 
 struct setup {
   service_links links;
   pubsub::topics topics;
   raintree::tree_handle tree;
+  peer::subscriber address;
   bool members_are_voters;
-  std::shared_ptr<counters> counts;
-  std::shared_ptr<handler_list<message_handler>> handlers;
   std::shared_ptr<raintree::member_list> members; ///< outlives the actor; only used by it
+  std::shared_ptr<handler_list<std::shared_ptr<router>>> routers =
+    std::make_shared<handler_list<std::shared_ptr<router>>>();
+  std::shared_ptr<std::atomic<std::uint64_t>> sent = std::make_shared<std::atomic<std::uint64_t>>(0);
   shared_count unacknowledged = std::make_shared<shared_count::element_type>(0);
 };
 
 /// Carries out the machine's effects.
 struct wiring {
+  struct request {
+    std::shared_ptr<submission> who;
+    std::shared_ptr<router> via; ///< reaches the only receiver; null: its session is used
+  };
+
   self_pointer self;
   setup with;
-  std::shared_ptr<const router> out = nullptr;
-  std::map<std::uint64_t, std::shared_ptr<submission>> requests = {};
-  std::map<std::uint64_t, std::function<void(pubsub::verdict)>> questions = {};
+  std::map<std::uint64_t, request> requests = {};
 
-  void operator()(const broadcaster::send_to_all& order) {
-    with.counts->sent.fetch_add(1, std::memory_order_relaxed);
-    out->broadcast(order.envelope, sender_of(order.request));
+  void operator()(const broadcaster::send_to_all& order);
+  void operator()(const broadcaster::send_to& order);
+  void operator()(const broadcaster::dial& order) const;
+  void operator()(broadcaster::failed order) {
+    requests.extract(order.request).mapped().who->end(unexpected(explained{std::move(order.why)}));
   }
-  void operator()(const broadcaster::send_to& order) {
-    with.counts->sent.fetch_add(1, std::memory_order_relaxed);
-    out->send(order.to, order.envelope, sender_of(order.request));
+  request take_signed(std::uint64_t number) {
+    with.sent->fetch_add(1, std::memory_order_relaxed);
+    return std::move(requests.extract(number).mapped());
   }
-  void operator()(const broadcaster::failed& order) {
-    sender_of(order.request);
-  } // which answers with an error
-  void operator()(broadcaster::judged how);
-  void operator()(const broadcaster::deliver& came) const;
-  void operator()(const broadcaster::happened& what) const {
-    with.counts->happened[static_cast<std::size_t>(what.which)].fetch_add(1, std::memory_order_relaxed);
-  }
-  std::shared_ptr<submission> sender_of(std::uint64_t request);
-  void use(const raintree::member_list& members);
+  void spread(const bytes_ptr& envelope, byte_view packet, const submission::answer& done) const;
+  std::shared_ptr<router> router_to(const peer_id& peer) const;
 };
 
 struct state {
   std::optional<shell<broadcaster, inside, wiring>> core;
   std::uint64_t last_request = 0;
-  std::vector<subscription> subscriptions;
   static inline const char* name = "broadcast";
 };
 
-std::shared_ptr<submission> wiring::sender_of(std::uint64_t request) {
-  return std::move(requests.extract(request).mapped());
+/// Uses gossip, and the tree if this node is on the agreed list.
+void wiring::spread(const bytes_ptr& envelope, byte_view packet, const submission::answer& done) const {
+  if (std::ranges::count(with.members->members, with.links.self) == 0)
+    return with.topics.publish_valid(protocol_name, packet, done);
+  post(with.tree, raintree::tree::broadcast{envelope});
+  with.topics.publish_valid(
+    protocol_name, packet, [done, caller = with.links.caller, tree = with.tree](const outcome& how) {
+      if (how || how.error().text == pubsub::nobody_reads) // the tree leads to the same peers
+        return done(how);
+      // Gossip did not take it. That only matters if the tree has reached nobody.
+      request_from<raintree::tree::status>(
+        caller, tree, tree_status_limit, raintree::get_status{},
+        [=](const raintree::tree::status& told) { done(told.connected > 0 ? outcome{} : how); },
+        [=](const std::string&) { done(how); });
+    });
 }
 
-void wiring::operator()(broadcaster::judged how) {
-  if (const auto waiting = questions.extract(how.question))
-    waiting.mapped()(!how.valid   ? pubsub::verdict::ignore
-                     : *how.valid ? pubsub::verdict::accept
-                                  : pubsub::verdict::reject);
+void wiring::operator()(const broadcaster::send_to_all& order) {
+  const auto packet = encode_background(*order.envelope);
+  const auto added = with.routers->now();
+  const auto answers = std::make_shared<router_answers>(take_signed(order.request).who, added->size(), true);
+  spread(order.envelope, packet, [answers](outcome how) { answers->take(route::gossip, std::move(how)); });
+  for (const auto& entry : *added)
+    ask_router(answers, [&](router::answer done) { entry.second->broadcast(packet, std::move(done)); });
 }
 
-void wiring::operator()(const broadcaster::deliver& came) const {
-  with.counts->delivered.fetch_add(1, std::memory_order_relaxed);
-  const auto& context = self->state.core->context();
-  std::optional<trace_step> step;
-  if (came.what.trace.valid()) {
-    step.emplace(context, "deliver", came.what.trace);
-    describe_step("origin",
-                  short_name(came.what.origin)); // the page draws the path of a broadcast from these
-    describe_step("from", short_name(came.from));
-    describe_step("route", std::string{name_of(came.by)});
+void wiring::operator()(const broadcaster::send_to& order) {
+  auto asked = take_signed(order.request);
+  if (asked.via)
+    return ask_router(std::make_shared<router_answers>(std::move(asked.who), 1, false),
+                      [&](router::answer done) {
+                        asked.via->send(order.to, encode_background(*order.envelope), std::move(done));
+                      });
+  // The receipt outlives the answer. It lets go of the submission, which then stops counting against the
+  // limit.
+  auto admitted = [caller = with.links.caller, waiting = std::move(asked.who),
+                   pending =
+                     std::make_shared<counted>(with.unacknowledged)](peer::admission verdict) mutable {
+    post(caller, call{[asker = std::move(waiting), verdict](auto*) { asker->end(outcome_of(verdict)); }});
+  };
+  post(with.links.peers,
+       peer::send_frames{order.to, protocol_name, background_frame(*order.envelope), std::move(admitted)});
+}
+
+/// Opening a stream makes the peers actor try all that it has: its book of addresses, and then the overlay.
+/// The stream only serves to get a connection. It is one of ping, which most nodes of libp2p accept.
+void wiring::operator()(const broadcaster::dial& order) const {
+  const auto tell = [to = handle<takes<broadcaster::dialled>>{self}, who = order.peer,
+                     is_told = std::make_shared<bool>(false)](std::optional<std::string> failure) {
+    if (!std::exchange(*is_told, true))
+      post(to, broadcaster::dialled{who, std::move(failure)});
+  };
+  peer::stream_events events;
+  events.opened = [tell](const peer::stream& probe, std::string_view) {
+    tell(std::nullopt);
+    probe.close();
+  };
+  events.closed = [tell](auto why) {
+    using errc = decltype(why);
+    // Both errors come from a peer that is connected. With the second, a ping to it is running.
+    if (why == errc::protocol_unknown || why == errc::too_many_lanes)
+      return tell(std::nullopt);
+    tell(
+      std::string{why == errc::dial_failed ? "no address of it is known, or none answers" : meaning_of(why)});
+  };
+  send(self, with.links.peers, peer::open_stream_to(order.peer, {}, {"/ipfs/ping/1.0.0"}, std::move(events)));
+}
+
+std::shared_ptr<router> wiring::router_to(const peer_id& peer) const {
+  for (const auto added = with.routers->now(); const auto& entry : *added) {
+    bool reaches = false;
+    run_guarded(with.links.context, [&] { reaches = entry.second->reaches(peer); });
+    if (reaches)
+      return entry.second;
   }
-  const bool to_all = came.by != route::direct;
-  if (context.log && context.log->wants(log_level::info))
-    context.line(log_level::info,
-                 fmt::format("[{}] {}: {}", to_all ? "broadcast" : "to me", short_name(came.what.origin),
-                             printable(as_text(came.what.content), printed_max)));
-  for (const auto all = with.handlers->now(); const auto& [id, on_message] : *all)
-    try {
-      on_message({came.what.origin, came.from, came.what.content, to_all});
-    } catch (const std::exception& why) {
-      context.line(log_level::error, fmt::format("a handler of messages has failed: {}", why.what()));
-    }
-}
-
-void wiring::use(const raintree::member_list& members) {
-  const gossip_router gossip{with.links, with.topics, with.unacknowledged};
-  if (std::ranges::count(members.members, with.links.self) > 0)
-    out = std::make_shared<member_router>(gossip, with.tree);
-  else
-    out = std::make_shared<gossip_router>(gossip);
+  return nullptr;
 }
 
 /// Keeps the list equal to the voting group of this node.
@@ -261,76 +266,79 @@ inside::behavior_type broadcast_actor(self_pointer self, node_context context, c
   auto& core = state.core.emplace(
     self, context, with.links.desk,
     broadcaster{{.self = with.links.self, .network = with.links.network}, context.rng}, wiring{self, with});
-  core.start();
-  core.own().use(*with.members);
-  const auto set_members = [&core, with](const raintree::member_list& now) {
+  const auto set_members = [with](const raintree::member_list& now) {
     *with.members = now;
-    core.own().use(now);
     post(with.tree, raintree::tree::members_changed{now});
   };
-  const gossip_taker me{self};
-  state.subscriptions.push_back(
-    with.topics.validate(protocol, [me](const pubsub::message_ptr& what, const peer_id& from,
-                                        std::function<void(pubsub::verdict)> answer) {
-      post(me, gossip_came{what, from, std::move(answer)});
-    }));
-  state.subscriptions.push_back(with.topics.subscribe(protocol, [](const pubsub::message_ptr&) {}));
-  const auto wall_ms = [clock = context.clock] { return clock->wall_ms(); };
   if (with.members_are_voters)
     follow_voters(self, with, set_members);
-  return {[&state, &core, wall_ms](outgoing& order) {
-            const auto request = ++state.last_request;
-            core.own().requests.emplace(request, std::move(order.who));
-            broadcaster::submit what{request, order.to, std::move(order.content), wall_ms(),
-                                     current_trace().context};
-            core.feed(std::move(what));
+  send(self, with.links.peers, peer::subscribe{with.address});
+  return {[&state, &core](outgoing& order) {
+            const auto via = order.to ? core.own().router_to(*order.to) : nullptr;
+            core.own().requests.emplace(++state.last_request, wiring::request{std::move(order.who), via});
+            core.feed(broadcaster::submit{state.last_request, order.to, std::move(order.content),
+                                          core.context().clock->wall_ms(), current_trace().context,
+                                          std::move(order.type), via == nullptr});
           },
           [set_members](const happened& event) {
             std::visit([&](const raintree::member_list& now) { set_members(now); }, event.what);
           },
+          [&core](const peer::joined& who) { core.feed(broadcaster::joined{who.peer}); },
+          [&core](const peer::left& who) { core.feed(broadcaster::left{who.peer}); },
           [&core](timer_fired fired) { core.wake(fired); },
           [](const persisted&) {},
-          [&core](const verified& told) { core.feed(told); },
+          [](const verified&) {},
           [&core](const signed_off& told) { core.feed(told); },
-          [&core, wall_ms](const raintree::tree::deliver& came) {
-            core.feed_from(came.from, broadcaster::arrived{came.from, route::tree, came.data, wall_ms()});
-          },
-          [&state, &core, wall_ms](gossip_came& came) {
-            const auto envelope = decode_background(came.what->data());
-            if (!envelope)
-              return came.answer(pubsub::verdict::reject);
-            const auto question = ++state.last_request;
-            core.own().questions.emplace(question, std::move(came.answer));
-            core.feed_from(came.from, broadcaster::arrived{came.from, route::gossip,
-                                                           std::make_shared<const bytes>(*envelope),
-                                                           wall_ms(), question});
-          },
-          [&core, wall_ms](const peer::received& how, const flat<wire::BackgroundMessage>& frame) {
-            core.feed_from(how.from, broadcaster::arrived{
-                                       how.from, route::direct,
-                                       std::make_shared<const bytes>(to_bytes(decode(*frame))), wall_ms()});
-          },
-          [self, set_members, with](look_at_voters) { follow_voters(self, with, set_members); }};
+          [self, with, set_members](look_at_voters) { follow_voters(self, with, set_members); },
+          [&core](const broadcaster::dialled& result) { core.feed(result); }};
 }
 
-std::vector<metric> metrics_of(const counters& from) {
-  constexpr std::array<std::string_view, broadcaster::happenings> names{
+std::vector<metric> metrics_of(std::uint64_t sent, const delivery_counters& received) {
+  constexpr std::array<std::string_view, deduplicator::drop_reasons> names{
     "malformed", "misdirected", "too_old", "wrong_signature", "repeated", "overloaded"};
-  std::vector<metric> made{counter("sent_total", "own messages that were signed", from.sent),
-                           counter("delivered_total", "messages of others", from.delivered)};
+  std::vector<metric> made{counter("sent_total", "own messages that were signed", sent),
+                           counter("delivered_total", "messages of others", received.delivered)};
   for (std::size_t i = 0; i < names.size(); ++i)
-    made.push_back(counter("dropped_total", "copies of messages that were not delivered", from.happened[i],
+    made.push_back(counter("dropped_total", "copies of messages that were not delivered", received.dropped[i],
                            {{"reason", std::string{names[i]}}}));
   return made;
 }
 
-/// The node gets all broadcasts anyway, so a new handler is in effect at once.
-http_handler broadcast_events(const messenger& of) {
-  return [of, feed = message_feed{}](const http_request&, const http_reply& reply) {
+/// The messenger for the type that a request names, if it names one.
+expected<messenger, http_response> messenger_for(const http_request& request, const messenger& untyped) {
+  if (request.method == "POST" && (request.has_parameter("to") || request.has_parameter("peer")))
+    return unexpected(http_error(400, "this route sends to all nodes, so it takes no receiver"));
+  if (!request.has_parameter("type"))
+    return untyped;
+  const auto type = request.parameter("type");
+  if (!is_type_name(type))
+    return unexpected(http_error(400, type_rule));
+  return untyped.with_type(std::string{type});
+}
+
+std::vector<api_route> routes_of(const messenger& untyped) {
+  const auto send_body = [untyped](const http_request& request, const http_reply& reply) {
+    read_whole(request, [reply, sender = messenger_for(request, untyped)](const auto& body) {
+      if (!body || !sender)
+        return reply(body ? sender.error() : body.error());
+      sender->broadcast(as_bytes(*body), [reply](const outcome& how) {
+        reply(how ? json_response("{}") : http_error(503, how.error().text));
+      });
+    });
+  };
+  // The node gets all broadcasts anyway, so a new handler is in effect at once.
+  const auto stream_events = [untyped, feed = message_feed{}](const http_request& request,
+                                                              const http_reply& reply) {
+    const auto receiver = messenger_for(request, untyped);
+    if (!receiver)
+      return reply(receiver.error());
     reply(feed.open([&](const message_feed::sink& pass) {
-      return of.on_message([pass](const incoming& came) { pass({came.origin, came.content, came.to_all}); });
+      return receiver->on_message(
+        [pass](const incoming& came) { pass({came.origin, came.content, came.to_all, came.type}); });
     }));
   };
+  return {{.path = "", .serve = send_body, .method = "POST", .parameters = {"type"}},
+          {.path = "", .serve = stream_events, .parameters = {"type"}}};
 }
 
 expected<std::optional<service_parts>, explained> make(const service_links& links,
@@ -343,57 +351,60 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   auto listed = source.empty() || voters ? expected<listed_members, explained>{} : read_member_file(source);
   if (!listed)
     return unexpected(listed.error());
-  const auto address = spawn_proxy<messenger_handle::extend_with<raintree::tree_output, lane_taker>>(
-    *links.system, links.context.named("broadcast-address"));
+  const auto address = spawn_proxy<sender_handle>(*links.system, links.context.named("broadcast-address"));
+  const auto receiver =
+    spawn_proxy<deduplicator_handle>(*links.system, links.context.named("deduplicator-address"));
   const auto tree = raintree::make_tree(
     links,
     {.self = links.self,
      .mode = settings.text("tree") == "pocket" ? raintree::tree_mode::pocket : raintree::tree_mode::interval,
      .candidates = settings.number("candidates")},
-    listed->list, address);
+    listed->list, receiver);
   const pubsub::topics topics{links, std::any_cast<const pubsub::running&>(pubsub->second)};
   // Each message is signed by its origin. A second signature would only cost time.
   // Nobody is punished for an invalid one, as a peer of another network cannot know which are valid here.
-  topics.configure(protocol, false, {.scoring = {.invalid_weight = 0}});
-  const setup with{links,
-                   topics,
-                   tree.at,
-                   voters,
-                   std::make_shared<counters>(),
-                   std::make_shared<handler_list<message_handler>>(),
-                   std::make_shared<raintree::member_list>(listed->list)};
+  topics.configure(protocol_name, false, {.scoring = {.invalid_weight = 0}});
+  const setup with{links,   topics, tree.at,
+                   address, voters, std::make_shared<raintree::member_list>(listed->list)};
+  const deduplicator_setup receiving{
+    links, topics, std::make_shared<handler_list<message_handler>>(),
+    std::make_shared<deduplicator::memory>(links.context.rng.split("deduplicator"))};
+  // It lasts as long as the service, so that gossip forwards nothing unchecked while the deduplicator is
+  // down.
+  const auto validation = std::make_shared<subscription>(
+    topics.validate_batches(protocol_name, validator_for(receiver, receiving.counts)));
   for (const auto& at : listed->addresses)
     post(links.peers, peer::connect{{at}});
-  const running parts_running{address, tree.at, std::make_shared<submission::desk>(load_max, links.context),
-                              with.handlers, with.unacknowledged};
+  const running parts_running{address,
+                              tree.at,
+                              std::make_shared<submission::desk>(load_max, links.context),
+                              receiving.handlers,
+                              with.unacknowledged,
+                              with.routers,
+                              receiver,
+                              std::make_shared<waiting_bytes>(load_max),
+                              receiving.counts};
   service_parts parts;
   parts.save = save_json([] { return "{}"; }); // messages on their way belong to nobody
   parts.lanes = {tree.lane,
-                 {.protocol = protocol,
+                 {.protocol = protocol_name,
                   .frame_max = 2u << 20,
-                  .sink = peer::deliver_to<flat<wire::BackgroundMessage>>(address)}};
-  parts.children = {tree.actor, make_child({"broadcast"}, address, [with](auto& on, const auto& as) {
+                  .sink = peer::deliver_to<batch<wire::BackgroundMessage>>(receiver)}};
+  parts.children = {make_child({"deduplicator"}, receiver,
+                               [receiving, validation](auto& on, const auto& as) {
+                                 return spawn_deduplicator(on, as, receiving);
+                               }),
+                    tree.actor, make_child({"broadcast"}, address, [with](auto& on, const auto& as) {
                       return spawn(on, as, broadcast_actor, with);
                     })};
-  parts.metrics = [counts = with.counts, tree_counts = tree.counters] {
-    auto all = metrics_of(*counts);
+  parts.metrics = [sent = with.sent, received = receiving.counts, tree_counts = tree.counters] {
+    auto all = metrics_of(*sent, *received);
     std::ranges::copy(raintree::metrics_of(*tree_counts), std::back_inserter(all));
     return all;
   };
   const messenger facade{links, parts_running};
   parts.commands = console_commands(facade);
-  parts.routes.push_back({"",
-                          [facade](const http_request& asked, const http_reply& reply) {
-                            read_whole(asked, [=](const auto& body) {
-                              if (!body)
-                                return reply(body.error());
-                              facade.broadcast(as_bytes(*body), [reply](const outcome& how) {
-                                reply(how ? json_response("{}") : http_error(503, how.error().text));
-                              });
-                            });
-                          },
-                          "POST"});
-  parts.routes.push_back({"", broadcast_events(facade)});
+  parts.routes = routes_of(facade);
   parts.handles = parts_running;
   return parts;
 }

@@ -7,148 +7,132 @@
 namespace troupe::broadcast {
 namespace {
 
-constexpr timer_id cleaning_timer{1};
-constexpr duration cleaning_every = std::chrono::seconds{5};
+constexpr timer_id deadline_timer{1};
+constexpr duration deadlines_every = std::chrono::seconds{1};
+
+std::size_t cost_of(const broadcaster::send_to& order) {
+  return order.envelope->size() + message_overhead;
+}
 
 } // namespace
 
-broadcaster::broadcaster(options how, random_stream rng)
-  : is_(std::move(how)), rng_(rng), seen_(is_.seen_max, is_.seen_for) {
-  rng_.fill(hash_key_);
-}
+// ---- signatures
 
-void broadcaster::start(time_point) {
-  effects_.push(arm{cleaning_timer, cleaning_every});
-}
-
-/// Stands for what the signature covers. So nobody can suppress a message by sending another one with the
-/// same nonce.
-std::uint64_t broadcaster::key_of(const envelope& what) const {
-  return short_hash(signed_part({}, what), hash_key_);
-}
-
-/// Also covers the signature, as gossip asks about each copy.
-std::uint64_t broadcaster::copy_key_of(const envelope& what) const {
-  auto all = to_bytes(signed_part({}, what));
-  all.insert(all.end(), what.signed_by.begin(), what.signed_by.end());
-  return short_hash(all, hash_key_);
-}
-
-// ---- own messages
-
-void broadcaster::handle(submit what, time_point now) {
-  envelope made{.origin = is_.self,
-                .to = what.to,
-                .sent_ms = what.wall_ms,
-                .content = std::move(what.content),
-                .trace = what.trace};
-  made.content_hash = sha256(made.content);
-  while (made.nonce == 0)
-    made.nonce = rng_.next();
-  effects_.push(sign{last_ticket_ = last_ticket_.next(), to_bytes(signed_part(is_.network, made))});
-  unsigned_.emplace(last_ticket_, unsigned_message{std::move(made), what.to, what.request, now});
+void broadcaster::handle(submit order, time_point now) {
+  envelope message{.origin = is_.self,
+                   .to = order.to,
+                   .sent_ms = order.wall_ms,
+                   .content = std::move(order.content),
+                   .trace = order.trace,
+                   .type = std::move(order.type)};
+  message.content_hash = sha256(message.content);
+  while (message.nonce == 0)
+    message.nonce = rng_.next();
+  effects_.push(sign{last_ticket_ = last_ticket_.next(), to_bytes(signed_part(is_.network, message))});
+  unsigned_.emplace(last_ticket_, unsigned_message{std::move(message), order.request, order.needs_session,
+                                                   now + is_.sign_within});
+  keep_time();
 }
 
 void broadcaster::handle(const signed_off& told, time_point now) {
+  if (told.signed_by.size() != sizeof(signature))
+    return;
   auto waiting = unsigned_.extract(told.id);
-  if (!waiting || told.signed_by.size() != sizeof(signature))
+  if (!waiting)
     return;
-  auto& [what, to, request, begun] = waiting.mapped();
-  std::ranges::copy(told.signed_by, what.signed_by.begin());
-  const auto encoded = std::make_shared<const bytes>(encode(what));
-  if (to) {
-    effects_.push(send_to{request, *to, encoded});
-  } else {
-    seen_.insert(key_of(what), now); // it comes back from others
-    seen_.insert(copy_key_of(what), now);
+  auto& [message, request, needs_session, due] = waiting.mapped();
+  std::ranges::copy(told.signed_by, message.signed_by.begin());
+  const auto encoded = std::make_shared<const bytes>(encode(message));
+  if (!message.to)
     effects_.push(send_to_all{request, encoded});
+  else if (!needs_session || sessions_.contains(*message.to))
+    effects_.push(send_to{request, *message.to, encoded});
+  else
+    wait_for_session({request, *message.to, encoded}, now);
+}
+
+// ---- sessions
+
+void broadcaster::wait_for_session(send_to order, time_point now) {
+  if (waiting_bytes_ + cost_of(order) > is_.waiting_bytes_max)
+    return effects_.push(failed{
+      order.request, "too many messages are waiting for nodes that are not connected: try again later"});
+  waiting_bytes_ += cost_of(order);
+  const auto [entry, is_new] = waiting_.try_emplace(order.to);
+  if (is_new) {
+    entry->second.due = now + is_.dial_within;
+    undialled_.push_back(order.to);
+  }
+  entry->second.messages.push_back(std::move(order));
+  start_dials();
+}
+
+void broadcaster::start_dials() {
+  while (!undialled_.empty() && waiting_.size() - undialled_.size() < is_.dials_max) {
+    effects_.push(dial{undialled_.front()});
+    undialled_.erase(undialled_.begin());
   }
 }
 
-// ---- messages of others
-
-std::optional<broadcaster::happened::what> broadcaster::fault_of(const arrived& came,
-                                                                 const std::optional<envelope>& what) const {
-  if (!what)
-    return happened::what::malformed;
-  if (came.by == route::direct ? what->to != is_.self : what->to.has_value())
-    return happened::what::misdirected;
-  const auto age_max = static_cast<std::uint64_t>(is_.age_max / std::chrono::milliseconds{1});
-  if (what->sent_ms + age_max < came.wall_ms || what->sent_ms > came.wall_ms + age_max)
-    return happened::what::too_old;
-  return std::nullopt;
+std::vector<broadcaster::send_to> broadcaster::end_wait(const peer_id& peer) {
+  auto entry = waiting_.extract(peer);
+  if (!entry)
+    return {};
+  for (const auto& order : entry.mapped().messages)
+    waiting_bytes_ -= cost_of(order);
+  std::erase(undialled_, peer);
+  return std::move(entry.mapped().messages);
 }
 
-void broadcaster::handle(const arrived& came, time_point now) {
-  std::vector<std::uint64_t> questions;
-  if (came.question)
-    questions.push_back(*came.question);
-  auto what = decode_envelope(*came.envelope);
-  if (const auto fault = fault_of(came, what)) {
-    observe(*fault);
-    // An old message is not the fault of the peer that forwards it.
-    return answer(questions, *fault == happened::what::too_old ? std::nullopt : std::optional{false});
-  }
-  const auto copy_key = copy_key_of(*what);
-  if (seen_.contains(copy_key)) {
-    observe(happened::what::repeated);
-    return answer(questions, true);
-  }
-  if (const auto known = by_copy_.find(copy_key); known != by_copy_.end()) {
-    observe(happened::what::repeated);
-    auto& waiting = checks_.at(known->second).questions;
-    waiting.insert(waiting.end(), questions.begin(), questions.end());
+void broadcaster::give_up(const peer_id& peer, const std::string& why) {
+  for (const auto& order : end_wait(peer))
+    effects_.push(failed{order.request, why});
+}
+
+void broadcaster::handle(const joined& who, time_point) {
+  sessions_.insert(who.peer);
+  for (auto& order : end_wait(who.peer))
+    effects_.push(std::move(order));
+  start_dials();
+}
+
+void broadcaster::handle(const dialled& result, time_point now) {
+  const auto entry = waiting_.find(result.peer);
+  if (entry == waiting_.end())
     return;
+  if (result.failure) {
+    give_up(result.peer, "that node cannot be found or reached: " + *result.failure);
+    return start_dials();
   }
-  if (checks_.size() >= is_.checks_max) {
-    observe(happened::what::overloaded);
-    return answer(questions, std::nullopt);
-  }
-  effects_.push(verify{last_ticket_ = last_ticket_.next(), what->origin,
-                       to_bytes(signed_part(is_.network, *what)), to_bytes(what->signed_by)});
-  by_copy_.emplace(copy_key, last_ticket_);
-  checks_.emplace(last_ticket_,
-                  check{std::move(*what), came.from, came.by, copy_key, now, std::move(questions)});
+  entry->second.is_connected = true;
+  entry->second.due = now + is_.session_within;
 }
 
-void broadcaster::handle(const verified& told, time_point now) {
-  auto known = checks_.extract(told.id);
-  if (!known)
-    return;
-  auto& done = known.mapped();
-  by_copy_.erase(done.copy_key);
-  answer(done.questions, told.valid);
-  if (!told.valid)
-    return observe(happened::what::wrong_signature);
-  seen_.insert(done.copy_key, now);
-  // Signed twice, or sent by this node before it restarted.
-  if (!seen_.insert(key_of(done.what), now) || done.what.origin == is_.self)
-    return observe(happened::what::repeated);
-  effects_.push(deliver{std::move(done.what), done.from, done.by});
+// ---- deadlines
+
+void broadcaster::keep_time() {
+  if (!std::exchange(is_ticking_, true))
+    effects_.push(arm{deadline_timer, deadlines_every});
 }
 
-void broadcaster::answer(const std::vector<std::uint64_t>& questions, std::optional<bool> valid) {
-  for (const auto one : questions)
-    effects_.push(judged{one, valid});
-}
-
-/// Forgets work of crypto workers that have failed.
 void broadcaster::expire(timer_id, time_point now) {
-  std::erase_if(unsigned_, [&](const auto& one) {
-    const bool late = one.second.begun + is_.check_within <= now;
-    if (late)
-      effects_.push(failed{one.second.request});
-    return late;
-  });
-  std::erase_if(checks_, [&](const auto& one) {
-    const bool late = one.second.begun + is_.check_within <= now;
-    if (late) {
-      by_copy_.erase(one.second.copy_key);
-      answer(one.second.questions, std::nullopt);
-    }
-    return late;
-  });
-  effects_.push(arm{cleaning_timer, cleaning_every});
+  // The crypto worker has failed. Tickets are in the order of their deadlines.
+  for (; !unsigned_.empty() && unsigned_.begin()->second.due <= now; unsigned_.erase(unsigned_.begin()))
+    effects_.push(
+      failed{unsigned_.begin()->second.request, "the message could not be signed: send it again"});
+  std::vector<std::pair<peer_id, bool>> late;
+  for (const auto& [peer, waits] : waiting_)
+    if (waits.due <= now)
+      late.emplace_back(peer, waits.is_connected);
+  for (const auto& [peer, is_connected] : late)
+    give_up(peer,
+            is_connected
+              ? "there is no session with that node: it belongs to another network, or is no node of troupe"
+              : "that node cannot be found or reached in time");
+  start_dials();
+  is_ticking_ = false;
+  if (!unsigned_.empty() || !waiting_.empty())
+    keep_time();
 }
 
 } // namespace troupe::broadcast

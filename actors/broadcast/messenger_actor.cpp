@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The class for embedders, and the console commands that use it.
 #include "actors/broadcast/broadcast_interface.hpp"
+#include "actors/broadcast/broadcaster.hpp"
 #include "messages/codec/peer_id_text.hpp"
 
 #include <fmt/format.h>
@@ -9,6 +10,7 @@ namespace troupe::broadcast {
 namespace {
 
 constexpr std::chrono::seconds request_limit{5};
+constexpr std::chrono::seconds send_limit{30}; // the node gives up on a dial before
 
 } // namespace
 
@@ -19,6 +21,12 @@ messenger::messenger(const service_host& on) : self_(on.links().self), caller_(o
 
 messenger::messenger(const service_links& links, running parts)
   : self_(links.self), caller_(links.caller), parts_(std::move(parts)) {}
+
+messenger messenger::with_type(std::string type) const {
+  auto typed = *this;
+  typed.type_ = std::move(type);
+  return typed;
+}
 
 void messenger::submit(std::optional<peer_id> to, byte_view content, submission::answer done) const {
   const auto refuse = [&](std::string why) {
@@ -31,8 +39,14 @@ void messenger::submit(std::optional<peer_id> to, byte_view content, submission:
     return refuse(*why);
   if (content.size() > content_max)
     return refuse(fmt::format("a message has at most {} bytes", content_max));
+  if (type_ && !is_type_name(*type_))
+    return refuse(type_rule);
+  if (to == self_)
+    return refuse("that is this node");
+  if (to && !to->ed25519_key())
+    return refuse("that is no node of troupe, as its key is not Ed25519");
   if (auto who = submission::begin(parts_.desk, content.size(), std::move(done)))
-    post(parts_.at, outgoing{to, to_bytes(content), std::move(who)});
+    post(parts_.at, outgoing{to, to_bytes(content), std::move(who), type_.value_or("")});
 }
 
 void messenger::broadcast(byte_view content, submission::answer done) const {
@@ -50,8 +64,38 @@ bool messenger::has_unsent() const {
 subscription messenger::on_message(message_handler what) const {
   if (!parts_.at)
     return {};
-  const auto id = parts_.handlers->add(std::move(what));
+  if (type_ && !is_type_name(*type_)) {
+    parts_.desk->context.line(log_level::error, std::string{"on_message: "} + type_rule);
+    return {};
+  }
+  const auto id = parts_.handlers->add([type = type_, handler = std::move(what)](const incoming& message) {
+    if (!type || message.type == *type)
+      handler(message);
+  });
   return subscription{[all = parts_.handlers, id] { all->remove(id); }};
+}
+
+subscription messenger::add_router(std::shared_ptr<router> added) const {
+  if (!parts_.at || !added)
+    return {};
+  return subscription{
+    [all = parts_.routers, id = parts_.routers->add(std::move(added))] { all->remove(id); }};
+}
+
+void messenger::receive(const peer_id& from, byte_view packet, std::function<void(reception)> done) const {
+  const auto share = packet.size() + message_overhead;
+  if (!parts_.at || !parts_.received->take(share)) {
+    if (parts_.at)
+      parts_.counts->drop(deduplicator::drop_reason::overloaded);
+    return done ? done(reception::ignored) : void();
+  }
+  auto answer = [load = parts_.received, share, desk = parts_.desk,
+                 done = std::move(done)](reception result) {
+    load->give_back(share);
+    if (done)
+      run_guarded(desk->context, [&] { done(result); });
+  };
+  pass_on(parts_.receiver, *parts_.counts, route::custom, {{from, packet, std::move(answer)}});
 }
 
 void messenger::handle_event(event what) const {
@@ -83,11 +127,9 @@ std::vector<console_command> console_commands(const messenger& of) {
   console_command one{"send", "help: send id:8f4e <text>", "send a text to <id>"};
   one.arguments = {argument::peer, argument::rest};
   one.arguments_min = 2;
+  one.timeout = send_limit;
   one.run = [=](const std::vector<std::string>& given, const console_answer& done) {
-    const auto to = *parse_peer_id(given[0]);
-    if (to == of.address())
-      return done(unexpected(explained{"send: that is this node"}));
-    of.send(to, as_bytes(given[1]), answer("send", done));
+    of.send(*parse_peer_id(given[0]), as_bytes(given[1]), answer("send", done));
   };
   return {all, one};
 }

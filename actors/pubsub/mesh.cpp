@@ -315,7 +315,7 @@ void mesh::count_first(const peer_id& from, time_point now) {
 
 // ---- who gets what
 
-std::vector<member*> mesh::receivers(bool is_own) {
+const std::vector<member*>& mesh::receivers(bool is_own) {
   const auto is_served = [&](const member& each) {
     return each.subscribed && (each.direct || each.score >= scoring_.publish_threshold);
   };
@@ -330,17 +330,17 @@ std::vector<member*> mesh::receivers(bool is_own) {
       if (is_served(one) && is_eager(one))
         eager_->push_back(&one);
   }
-  auto chosen = *eager_;
+  receivers_ = *eager_;
   const auto is_other = [&](const member& each) { return is_served(each) && !is_eager(each); };
   if (to_all) {
     for (auto& [peer, one] : members_)
       if (is_other(one))
-        chosen.push_back(&one);
+        receivers_.push_back(&one);
   } else if (with_.routing == forwarding::randomsub) {
     const auto root = static_cast<std::size_t>(std::ceil(std::sqrt(static_cast<double>(with_.network_size))));
-    std::ranges::copy(pick(std::max(with_.d, root), is_other), std::back_inserter(chosen));
+    std::ranges::copy(pick(std::max(with_.d, root), is_other), std::back_inserter(receivers_));
   }
-  return chosen;
+  return receivers_;
 }
 
 std::vector<member*> mesh::listeners() {

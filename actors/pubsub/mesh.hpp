@@ -87,7 +87,8 @@ public:
   const members& all() const { return members_; }
   member* find(const peer_id& who);
   /// The peers that get a message at once. `is_own`: this node is its author.
-  std::vector<member*> receivers(bool is_own);
+  /// The result is valid until the next call.
+  const std::vector<member*>& receivers(bool is_own);
   /// Peers outside of mesh and fanout that should hear of recent messages in this heartbeat.
   std::vector<member*> listeners();
   /// Returns the peers that have joined mesh or fanout since the last call. They may have missed messages.
@@ -147,6 +148,7 @@ private:
   members members_;
   /// Those that get all messages, as a topic may have many more. Computed when it is needed.
   std::optional<std::vector<member*>> eager_;
+  std::vector<member*> receivers_; // holds the result of receivers()
   std::vector<peer_id> newcomers_;
   std::vector<peer_id> written_; // RPCs to them wait for the flush
   std::map<peer_id, backoff> backoffs_;

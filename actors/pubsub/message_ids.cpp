@@ -64,7 +64,7 @@ message_ids ids_of_agent(std::string_view agent) {
                                           : message_ids::automatic;
 }
 
-received_id::received_id(byte_view id) : raw(id) {
+received_id::received_id(byte_view id) {
   constexpr std::uint8_t key_type_tag = 0x08; // begins the protobuf of a key
   constexpr std::size_t author_size_min = 34; // so that a hash of the content is not taken for one
   if (id.size() < author_size_min + number_size)
@@ -94,6 +94,17 @@ bytes id_scheme::own_form(const message_view& message, bytes common) const {
   return differs ? id_of(message, form_) : std::move(common);
 }
 
+message_ptr id_scheme::copy_of(const message_view& fields, bytes common, std::uint64_t key) const {
+  return std::make_shared<const message>(frame_message(fields), own_form(fields, std::move(common)), key);
+}
+
+message_ptr id_scheme::copy_of(byte_view encoded) const {
+  const auto fields = decode_message(encoded).value();
+  auto common = common_id(fields);
+  const auto key = hash_of(common);
+  return copy_of(fields, std::move(common), key);
+}
+
 message_ids id_scheme::form_for(const id_habits& peer) const {
   if (!has_numbers())
     return form_;
@@ -105,10 +116,6 @@ message_ids id_scheme::form_for(const id_habits& peer) const {
 
 bytes id_scheme::in_form(const message& known, message_ids form) const {
   return has_numbers() ? id_of(known.fields(), form) : to_bytes(known.id());
-}
-
-std::uint64_t id_scheme::key_of(const received_id& id) const {
-  return hash_of(has_numbers() && !id.standard.empty() ? byte_view{id.standard} : id.raw);
 }
 
 } // namespace troupe::pubsub

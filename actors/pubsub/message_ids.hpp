@@ -34,7 +34,6 @@ message_ids ids_of_agent(std::string_view agent);
 struct received_id {
   explicit received_id(byte_view id);
 
-  byte_view raw;
   message_ids form = message_ids::automatic; ///< stays so if it is not made of author and number
   bytes standard;                            ///< the same id in that form, if it has another one
 };
@@ -59,9 +58,16 @@ public:
   bytes common_id(const message_view& message) const;
   /// Returns the id that the program sees.
   bytes own_form(const message_view& message, bytes common) const;
+  /// Copies a message. `common` must come from common_id(fields), and `key` from hash_of(common).
+  message_ptr copy_of(const message_view& fields, bytes common, std::uint64_t key) const;
+  /// Decodes and copies a well-formed message, and computes its id.
+  message_ptr copy_of(byte_view encoded) const;
   message_ids form_for(const id_habits& peer) const;
   bytes in_form(const message& known, message_ids form) const;
-  std::uint64_t key_of(const received_id& id) const;
+  /// The key for an id of a peer. `standard` is that of its received_id.
+  std::uint64_t key_of(byte_view raw, byte_view standard) const {
+    return hash_of(has_numbers() && !standard.empty() ? standard : raw);
+  }
   std::uint64_t hash_of(byte_view text) const { return short_hash(text, hash_key_); }
 
 private:

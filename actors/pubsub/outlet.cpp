@@ -15,16 +15,44 @@ std::size_t outlet::send(rpc_writer what) {
     on_.reset();
     return dropped;
   }
-  for (auto& frame : what.take_frames()) {
+  auto frames = what.take_frames();
+  const std::lock_guard lock{guard_};
+  for (auto& frame : frames) {
     all_->fetch_add(frame->size(), std::memory_order_relaxed);
     if (waiting_.fetch_add(frame->size(), std::memory_order_relaxed) == 0)
       progress_.store(clock_->now(), std::memory_order_relaxed);
-    on_.write_prefixed(std::move(frame));
+    if (pause_ == pause::none)
+      write(std::move(frame));
+    else
+      held_.push_back(std::move(frame));
   }
   return dropped;
 }
 
+/// Needs the lock.
+void outlet::write(chunk_ptr frame) {
+  if (frame->size() > bundle_size_max && frame->size() <= rust_rpc_max && probe_ && may_pause_)
+    pause_ = pause::until_drained;
+  in_stream_ += frame->size();
+  on_.write_prefixed(std::move(frame));
+}
+
+void outlet::resume() {
+  const std::lock_guard lock{guard_};
+  for (pause_ = pause::none; pause_ == pause::none && !held_.empty(); held_.pop_front())
+    write(std::move(held_.front()));
+}
+
 bool outlet::drained(std::size_t n) {
+  std::unique_lock lock{guard_};
+  in_stream_ -= n;
+  // The probe must not overtake the end of the RPC.
+  const bool needs_probe = pause_ == pause::until_drained && in_stream_ == 0;
+  if (needs_probe)
+    pause_ = pause::until_answered;
+  lock.unlock();
+  if (needs_probe)
+    probe_();
   progress_.store(clock_->now(), std::memory_order_relaxed);
   const bool was_long = is_long(waiting_);
   all_->fetch_sub(n, std::memory_order_relaxed);

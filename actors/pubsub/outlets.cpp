@@ -1,9 +1,25 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/pubsub/outlets.hpp"
 
+#include "actors/pubsub/message_ids.hpp"
+
 #include <algorithm>
 
 namespace troupe::pubsub {
+namespace {
+
+/// Proposes a protocol that nobody speaks. rust-libp2p reads the streams that are open before it negotiates a
+/// new one, so its refusal shows that it has read all that was sent before.
+peer::open_stream probe_of(const peer_id& to, std::weak_ptr<outlet> paused) {
+  peer::stream_events events;
+  events.closed = [paused = std::move(paused)](transport::transport_errc) {
+    if (const auto queue = paused.lock())
+      queue->resume();
+  };
+  return peer::open_stream_to(to, {}, {"/troupe/probe/1"}, std::move(events));
+}
+
+} // namespace
 
 const std::vector<std::string>& protocols() {
   static const std::vector<std::string> all{"/meshsub/1.3.0", "/meshsub/1.2.0", "/meshsub/1.1.0",
@@ -17,9 +33,10 @@ peer::open_stream outlets::open(const peer_id& to) {
   // The outlet belongs to the owner. These functions run on the network thread.
   const auto queue = std::make_shared<std::weak_ptr<outlet>>();
   peer::stream_events events;
+  const auto probe = [=, post_order = post_order_] { post_order(probe_of(to, *queue)); };
   events.opened = [=, tell = tell_, clock = clock_, queued = queued_](const peer::stream& on,
                                                                       std::string_view name) {
-    auto made = std::make_shared<outlet>(on, clock, queued);
+    auto made = std::make_shared<outlet>(on, clock, queued, probe);
     *queue = made;
     const auto speaks = static_cast<protocol>(std::ranges::find(protocols(), name) - protocols().begin());
     tell(outlet_opened{to, attempt, std::move(made), speaks});
@@ -41,8 +58,18 @@ bool outlets::take(outlet_opened& up) {
   const auto known = all_.find(up.to);
   if (known == all_.end() || known->second.attempt != up.attempt)
     return false;
+  if (not_rust_.contains(up.to))
+    up.queue->never_pause();
   known->second.queue = std::move(up.queue);
   return true;
+}
+
+void outlets::identified(const peer_id& who, std::string_view agent) {
+  if (ids_of_agent(agent) == message_ids::rust)
+    return;
+  not_rust_.insert(who);
+  if (const auto queue = find(who))
+    queue->never_pause();
 }
 
 bool outlets::take(const outlet_closed& down) {

@@ -6,6 +6,7 @@
 #include "actors/pubsub/parameters.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -32,17 +33,23 @@ using outlet_news = std::variant<outlet_opened, outlet_closed, outlet_drained>;
 
 class outlets {
 public:
-  /// `tell` is called on the network thread.
-  outlets(std::function<void(outlet_news)> tell, std::shared_ptr<const node_clock> clock,
-          outlet::total queued)
-    : tell_(std::move(tell)), clock_(std::move(clock)), queued_(std::move(queued)) {}
+  /// `tell` is called on the network thread. So is `post_order`, which passes an order to the peers.
+  outlets(std::function<void(outlet_news)> tell, std::function<void(peer::open_stream)> post_order,
+          std::shared_ptr<const node_clock> clock, outlet::total queued)
+    : tell_(std::move(tell)), post_order_(std::move(post_order)), clock_(std::move(clock)),
+      queued_(std::move(queued)) {}
 
   /// An order for the peers.
   peer::open_stream open(const peer_id& to);
   // False if it is about an old stream:
   bool take(outlet_opened& up);
   bool take(const outlet_closed& down);
-  void forget(const peer_id& who) { all_.erase(who); }
+  /// Turns off the pauses for this peer, unless `agent` (from the identify protocol) names rust-libp2p.
+  void identified(const peer_id& who, std::string_view agent);
+  void forget(const peer_id& who) {
+    all_.erase(who);
+    not_rust_.erase(who);
+  }
   /// Null if there is no open stream to the peer.
   outlet_ptr find(const peer_id& who) const;
 
@@ -53,10 +60,12 @@ private:
   };
 
   std::function<void(outlet_news)> tell_;
+  std::function<void(peer::open_stream)> post_order_;
   std::shared_ptr<const node_clock> clock_;
   outlet::total queued_;
   std::uint64_t last_attempt_ = 0;
   std::map<peer_id, entry> all_;
+  std::set<peer_id> not_rust_; ///< a peer without identify may be rust-libp2p
 };
 
 } // namespace troupe::pubsub

@@ -58,6 +58,9 @@ public:
   [[nodiscard]] subscription subscribe(std::string topic, message_handler on_message) const;
   /// Messages are only delivered and forwarded if all validators accept them. That holds for own ones, too.
   [[nodiscard]] subscription validate(std::string topic, validator judge) const;
+  /// Like validate(), but `judge` gets several messages in one call. In a topic with signatures, each call
+  /// has only one message.
+  [[nodiscard]] subscription validate_batches(std::string topic, batch_validator judge) const;
   /// Adds what `rating` returns to the score of each peer, once in a heartbeat. It must not block.
   [[nodiscard]] subscription rate_peers(peer_rating rating) const;
   /// Sets the options of one topic, which are otherwise those of the settings. Call it before the topic is

@@ -79,7 +79,7 @@ void router::handle(const stream_opened& up, time_point now) {
     tell_came(to, name);
   for (const auto& name : std::exchange(to.early_grafts, {}))
     if (topics_.contains(name))
-      effects_.push(tell_topic{name, topic::received{to.record, {.graft = true}}});
+      effects_.push(tell_topic{name, topic::received{to.record, encode(topic_rpc{.graft = true})}});
 }
 
 void router::handle(const stream_closed& down, time_point now) {
@@ -273,7 +273,7 @@ void router::split_by_topic(peer_state& from, rpc& what, time_point now) {
   };
   for (const auto& each : what.messages)
     if (auto* part = part_of(each.topic))
-      part->messages.push_back(each);
+      part->messages.push_back(each.encoded);
   for (const auto& each : what.ihave)
     if (auto* part = part_of(each.topic))
       part->ihave.insert(part->ihave.end(), each.ids.begin(), each.ids.end());
@@ -290,18 +290,20 @@ void router::split_by_topic(peer_state& from, rpc& what, time_point now) {
       if (!part->graft && from.topics.contains(name))
         from.early_grafts.emplace(name);
     }
-  const auto shared = [](const std::vector<byte_view>& ids) {
-    return ids.empty() ? nullptr : std::make_shared<const std::vector<received_id>>(ids.begin(), ids.end());
+  const auto tell = [&](std::string_view name, const flat<wire::TopicRpc>& part) {
+    effects_.push(tell_topic{std::string{name}, topic::received{from.record, part}});
   };
-  if (const auto iwant = shared(what.iwant), idontwant = shared(what.idontwant); iwant || idontwant)
-    for (const auto& [name, how] : topics_) {
-      if (iwant)
-        parts[name].iwant = iwant;
-      if (idontwant && from.topics.contains(name))
-        parts[name].idontwant = idontwant;
-    }
-  for (auto& [name, part] : parts)
-    effects_.push(tell_topic{std::string{name}, topic::received{from.record, std::move(part)}});
+  for (const auto& [name, part] : parts)
+    tell(name, encode(part));
+  if (!what.idontwant.empty())
+    for (const auto part = encode(topic_rpc{.idontwant = std::move(what.idontwant)});
+         const auto& [name, how] : topics_)
+      if (from.topics.contains(name))
+        tell(name, part);
+  if (!what.iwant.empty())
+    for (const auto part = encode(topic_rpc{.iwant = std::move(what.iwant)});
+         const auto& [name, how] : topics_)
+      tell(name, part);
 }
 
 /// Only addresses that the suggested peer has signed itself are dialled.

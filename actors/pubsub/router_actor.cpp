@@ -183,16 +183,20 @@ void state::end_subscription(const std::string& topic) {
 }
 
 void state::publish(self_pointer self, publish_order& order) {
-  const bool is_new = !places.contains(order.topic);
-  if (is_new && !core->machine().has_subscribers(order.topic)) // not worth an actor
-    return order.who->end(unexpected(explained{nobody_listens}));
-  const auto to = ensure(self, order.topic);
-  if (!to)
-    return order.who->end(unexpected(explained{
-      places.contains(order.topic) ? "the topic is restarting: try again" : "too many topics are in use"}));
-  places[order.topic].used = true;
-  if (is_new)
+  auto known = places.find(order.topic);
+  if (known == places.end()) {
+    if (!core->machine().has_subscribers(order.topic)) // not worth an actor
+      return order.who->end(unexpected(explained{nobody_listens}));
+    ensure(self, order.topic);
+    known = places.find(order.topic);
+    if (known == places.end())
+      return order.who->end(unexpected(explained{"too many topics are in use"}));
     core->feed(router::use{order.topic, router::usage::publish_only});
+  }
+  const auto to = caf::actor_cast<topic_handle>(children->find(known->second.key));
+  if (!to)
+    return order.who->end(unexpected(explained{"the topic is restarting: try again"}));
+  known->second.used = true;
   send(self, to, std::move(order));
 }
 
@@ -215,7 +219,7 @@ void wiring::operator()(router::tell_topic order) const {
   if (auto* what = std::get_if<topic::received>(&order.what)) {
     auto& collected = state.parts[order.name];
     collected.from = std::move(what->from);
-    collected.parts.push_back(std::move(what->what));
+    collected.rpcs.push_back(std::move(what->rpc));
     if (!state.run) // a GRAFT that has waited for the stream
       state.send_parts(self, order.name);
     return;
@@ -233,10 +237,8 @@ void state::send_parts(self_pointer self, const std::string& topic) {
   auto ready = parts.extract(topic);
   if (!ready)
     return;
-  if (run) {
-    ready.mapped().run = run->run;
+  if (run)
     ready.mapped().credit = run->credit;
-  }
   send(self, find(topic), std::move(ready.mapped()));
 }
 
@@ -354,7 +356,10 @@ inside::behavior_type router_actor(self_pointer self, node_context context, cons
   const auto tell = [me = outlet_watcher{self}](outlet_news news) {
     std::visit([&](auto& one) { post(me, std::move(one)); }, news);
   };
-  state.out.emplace(tell, context.clock, setup.kept->queued);
+  const auto post_order = [peers = setup.links.peers](peer::open_stream order) {
+    post(peers, std::move(order));
+  };
+  state.out.emplace(tell, post_order, context.clock, setup.kept->queued);
   auto& core = state.core.emplace(self, context, ticket_desk{}, make_router(context, setup), wiring{self});
   state.children.emplace(self, context, supervision_options{}, std::vector<child>{}, hooks_of(self));
   state.children->start();
@@ -394,7 +399,11 @@ inside::behavior_type router_actor(self_pointer self, node_context context, cons
             std::erase_if(state.early, [&](const auto& entry) { return entry.second.on == gone.on; });
           },
           [&state, self](const peer::connected& who) { state.take(self, who); },
-          [&core](const peer::identified& who) { core.feed(identity_of(who)); },
+          [&state, &core](const peer::identified& who) {
+            core.feed(identity_of(who));
+            if (core.machine().is_connected(who.peer))
+              state.out->identified(who.peer, who.told->agent_version);
+          },
           [&state, &core](const peer::disconnected& who) {
             core.feed(router::disconnected{who.peer});
             state.out->forget(who.peer);

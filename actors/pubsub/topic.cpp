@@ -2,6 +2,7 @@
 #include "actors/pubsub/topic.hpp"
 
 #include "messages/crypto/keys.hpp"
+#include "wire/topics_generated.h"
 
 #include <algorithm>
 #include <utility>
@@ -16,6 +17,10 @@ constexpr std::size_t rejected_max = 4'096;
 constexpr std::size_t id_size_max = 1'024; // longer ones are neither requested nor announced
 /// A new mesh peer is sent recent messages, up to parameters::iwant_bytes_max divided by this.
 constexpr std::size_t welcome_divisor = 8;
+
+byte_view bytes_in(const flatbuffers::Vector<std::uint8_t>* field) {
+  return field ? byte_view{field->data(), field->size()} : byte_view{};
+}
 
 /// Moves `most` random items to the front, and drops the others.
 template <class Item>
@@ -73,12 +78,6 @@ void topic::handle(leave, time_point now) {
   promises_.clear();
 }
 
-/// `id` is the common id of the message.
-message_ptr topic::copy_of(const message_view& what, bytes id) const {
-  const auto key = ids_.hash_of(id);
-  return std::make_shared<const message>(frame_message(what), ids_.own_form(what, std::move(id)), key);
-}
-
 // ---- own messages
 
 void topic::handle(const publish& what, time_point now) {
@@ -113,8 +112,7 @@ void topic::handle(const signed_off& told, time_point now) {
 void topic::judge_own(own_message next, time_point now) {
   if (!has_validators_ || next.is_valid)
     return send_own(next, now);
-  const auto fields = decode_message(next.encoded).value();
-  effects_.push(judge{last_ticket_ = last_ticket_.next(), is_.self, copy_of(fields, ids_.common_id(fields))});
+  effects_.push(judge{last_ticket_ = last_ticket_.next(), is_.self, ids_.copy_of(next.encoded)});
   bytes_to_sign_ += next.encoded.size();
   next.begun = now;
   own_.emplace(last_ticket_, std::move(next));
@@ -123,8 +121,7 @@ void topic::judge_own(own_message next, time_point now) {
 void topic::send_own(const own_message& ready, time_point now) {
   to_confirm_.push_back(ready.seqno);
   mesh_.flush_later();
-  const auto fields = decode_message(ready.encoded).value();
-  message_cache::entry own{copy_of(fields, ids_.common_id(fields)), now};
+  message_cache::entry own{ids_.copy_of(ready.encoded), now};
   if (!seen_.insert(own.what->key(), now))
     return; // if ids come from the content, equal messages are one message
   spread(own);
@@ -176,22 +173,24 @@ void topic::welcome_newcomers() {
 // ---- messages of others
 
 void topic::handle(const received& came, time_point now) {
-  for (const auto& each : came.what.messages)
-    take(came.from, each, now);
+  const auto& rpc = *came.rpc;
+  if (rpc.messages())
+    for (const auto* each : *rpc.messages())
+      take(came.from, decode_message(bytes_in(each->encoded())).value(), now);
   discourage(*came.from);
-  if (came.what.prune) // may come just after the end of the subscription
-    mesh_.pruned_by(came.from->peer(), came.what.prune->backoff_s, now);
+  if (rpc.prune()) // may come just after the end of the subscription
+    mesh_.pruned_by(came.from->peer(), rpc.backoff_s(), now);
   auto* from = mesh_.find(came.from->peer());
   if (!from)
     return; // there is no way to answer it
-  if (came.what.idontwant && (from->in_mesh || from->in_fanout || from->direct))
-    for (const auto& id : *came.what.idontwant)
-      from->unwanted[ids_.key_of(id)] = is_.with.idontwant_heartbeats;
-  if (!came.what.ihave.empty() && mesh_.may_gossip(*from))
-    take_ihave(*from, came.what.ihave, now);
-  if (came.what.iwant && mesh_.may_gossip(*from))
-    take_iwant(*from, *came.what.iwant, now);
-  if (came.what.graft) {
+  if (rpc.idontwant() && (from->in_mesh || from->in_fanout || from->direct))
+    for (const auto* id : *rpc.idontwant())
+      from->unwanted[key_of(*id)] = is_.with.idontwant_heartbeats;
+  if (rpc.ihave() && mesh_.may_gossip(*from))
+    take_ihave(*from, *rpc.ihave(), now);
+  if (rpc.iwant() && mesh_.may_gossip(*from))
+    take_iwant(*from, *rpc.iwant(), now);
+  if (rpc.graft()) {
     mesh_.grafted_by(*from, now);
     welcome_newcomers();
   }
@@ -211,7 +210,7 @@ void topic::take(const standing_ptr& from, const message_view& what, time_point 
     return mesh_.observe(*from, conduct::duplicate, now);
   if (seen_.contains(key))
     return take_duplicate(*from, key, what, now);
-  check next{{from}, copy_of(what, std::move(id)), now};
+  check next{{from}, ids_.copy_of(what, std::move(id), key), now};
   if (what.data.size() >= is_.with.idontwant_size_min)
     unwanted_.push_back(next.what);
   if (is_.with_signatures)
@@ -304,6 +303,10 @@ void topic::handle(const judged& told, time_point now) {
     return accept(*ended, now);
   if (told.how == verdict::reject)
     rejected_.insert(ids_.hash_of(ended->what->encoded()), now);
+  if (told.how == verdict::unchecked) {
+    seen_.remove(ended->what->key());
+    std::erase_if(promises_, [&](const promise& each) { return each.key == ended->what->key(); });
+  }
   drop(*ended, told.how == verdict::reject ? conduct::invalid : conduct::ignored, now);
 }
 
@@ -348,17 +351,24 @@ void topic::discourage(const standing& from) {
 
 // ---- gossip
 
-void topic::take_ihave(member& from, const std::vector<byte_view>& ids, time_point now) {
+std::uint64_t topic::key_of(const wire::TopicMessageId& id) const {
+  return ids_.key_of(bytes_in(id.raw()), bytes_in(id.standard()));
+}
+
+void topic::take_ihave(member& from, const id_list& ids, time_point now) {
   if (!mesh_.joined())
     return;
   const std::size_t requested = from.record->ids_requested;
   if (requested >= is_.with.ihave_ids_max)
     return mesh_.observe(*from.record, conduct::excess, now);
-  auto lacking = ids;
-  std::erase_if(lacking, [&](byte_view id) {
-    const auto key = ids_.key_of(received_id{id});
-    return id.size() > id_size_max || seen_.contains(key) || checks_.contains(key);
-  });
+  const auto key_of_raw = [&](byte_view id) { return ids_.key_of(id, received_id{id}.standard); };
+  std::vector<byte_view> lacking;
+  for (const auto* entry : ids) {
+    const auto id = bytes_in(entry->raw());
+    if (const auto key = key_of_raw(id);
+        id.size() <= id_size_max && !seen_.contains(key) && !checks_.contains(key))
+      lacking.push_back(id);
+  }
   sample(lacking, is_.with.ihave_ids_max - requested, rng_);
   if (lacking.empty())
     return;
@@ -366,14 +376,14 @@ void topic::take_ihave(member& from, const std::vector<byte_view>& ids, time_poi
   from.asked_until = now + is_.with.iwant_within;
   mesh_.write_to(from).iwant(lacking);
   // The order is random, so nobody knows which one this is.
-  promises_.push_back({ids_.key_of(received_id{lacking.front()}), from.record, now + is_.with.iwant_within});
+  promises_.push_back({key_of_raw(lacking.front()), from.record, now + is_.with.iwant_within});
 }
 
-void topic::take_iwant(member& from, const std::vector<received_id>& ids, time_point now) {
+void topic::take_iwant(member& from, const id_list& ids, time_point now) {
   if (cache_.size() == 0)
     return;
-  for (const auto& id : ids) {
-    const auto key = ids_.key_of(id);
+  for (const auto* id : ids) {
+    const auto key = key_of(*id);
     auto* known = cache_.find(key);
     if (!known || from.unwanted.contains(key))
       continue;

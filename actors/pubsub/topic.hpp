@@ -7,6 +7,7 @@
 #include "actors/pubsub/mesh.hpp"
 #include "actors/pubsub/message_cache.hpp"
 #include "actors/pubsub/running_checks.hpp"
+#include "actors/pubsub/topic_rpc.hpp"
 #include "actors/runtime/recent_set.hpp"
 
 #include <algorithm>
@@ -16,22 +17,10 @@ namespace troupe::pubsub {
 
 /// What validators say about a message.
 enum class verdict : std::uint8_t {
-  accept, ///< deliver and forward it
-  reject, ///< drop it, and blame the peer that sent it
-  ignore  ///< drop it, and blame nobody
-};
-
-/// IWANT and IDONTWANT name no topic, so all topics share their ids.
-using shared_ids = std::shared_ptr<const std::vector<received_id>>;
-
-/// What received RPCs say about one topic.
-struct topic_rpc {
-  std::vector<message_view> messages = {};
-  std::vector<byte_view> ihave = {};
-  shared_ids iwant = nullptr;
-  shared_ids idontwant = nullptr;
-  bool graft = false;
-  std::optional<pruned> prune = {};
+  accept,   ///< deliver and forward it
+  reject,   ///< drop it, and blame the peer that sent it
+  ignore,   ///< drop it, and blame nobody
+  unchecked ///< the same, but the next copy of it is judged again; for a validator that is overloaded
 };
 
 class topic {
@@ -54,7 +43,7 @@ public:
   };
   struct received {
     standing_ptr from;
-    topic_rpc what; ///< valid during the call
+    flat<wire::TopicRpc> rpc;
   };
   struct join {};
   struct leave {};
@@ -142,6 +131,7 @@ public:
 
 private:
   using check = running_checks::check;
+  using id_list = flatbuffers::Vector<flatbuffers::Offset<wire::TopicMessageId>>;
   /// It waits for its signature, and then for the validators.
   struct own_message {
     bytes encoded;
@@ -155,8 +145,6 @@ private:
     standing_ptr by;
     time_point due;
   };
-
-  message_ptr copy_of(const message_view& what, bytes id) const;
 
   void take(const standing_ptr& from, const message_view& what, time_point now);
   bool obeys_rules(const message_view& what) const;
@@ -173,8 +161,9 @@ private:
   void welcome_newcomers();
   void discourage(const standing& from);
 
-  void take_ihave(member& from, const std::vector<byte_view>& ids, time_point now);
-  void take_iwant(member& from, const std::vector<received_id>& ids, time_point now);
+  void take_ihave(member& from, const id_list& ids, time_point now);
+  void take_iwant(member& from, const id_list& ids, time_point now);
+  std::uint64_t key_of(const wire::TopicMessageId& id) const;
   void announce();
   void forget_late(time_point now);
 

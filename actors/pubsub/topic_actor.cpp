@@ -4,6 +4,7 @@
 #include "actors/runtime/shell/shell.hpp"
 #include "messages/types/fifo.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,7 +24,10 @@ struct topic_wiring {
   topic_pointer self;
   topic_setup with;
   std::map<peer_id, peer_came> peers = {};
-  std::map<std::uint64_t, std::shared_ptr<submission>> publishing = {}; ///< by number of the message
+  /// By number of the message.
+  boost::unordered_flat_map<std::uint64_t, std::shared_ptr<submission>> publishing = {};
+  std::vector<topic::judge> to_judge = {};
+  bool is_in_batch = false; ///< the validators are asked when it ends
 
   void operator()(mesh::send_rpc order) const {
     if (const auto known = peers.find(order.to); known != peers.end())
@@ -37,18 +41,23 @@ struct topic_wiring {
   }
   void operator()(const mesh::one_sided& direct) const;
   void operator()(announcement news) const;
-  void operator()(const topic::judge& order) const;
+  void operator()(topic::judge order) {
+    to_judge.push_back(std::move(order));
+    if (!is_in_batch)
+      ask_validators();
+  }
   void operator()(const topic::deliver& order) const;
-  void operator()(const topic::published& done) {
-    if (const auto who = publishing.extract(done.seqno))
-      who.mapped()->end({});
-  }
+  void operator()(const topic::published& done) { answer(done.seqno, {}); }
   void operator()(const topic::lost& one) { publishing.erase(one.seqno); } // which answers with an error
-  void operator()(const topic::refused& one) {
-    if (const auto who = publishing.extract(one.seqno))
-      who.mapped()->end(unexpected(explained{not_accepted}));
-  }
+  void operator()(const topic::refused& one) { answer(one.seqno, unexpected(explained{not_accepted})); }
   void operator()(topic::idle) const;
+  void answer(std::uint64_t seqno, outcome how) {
+    if (const auto waiting = publishing.find(seqno); waiting != publishing.end()) {
+      waiting->second->end(std::move(how));
+      publishing.erase(waiting);
+    }
+  }
+  void ask_validators();
   void failed(const std::exception& why) const;
   /// True if publishers should wait: half of the subscribers or more cannot keep up.
   bool is_crowded() const {
@@ -82,6 +91,7 @@ struct topic_state {
     held; ///< from peers that sent more than can be checked
   static inline const char* name = "topic";
 
+  void take(rpcs_came& came);
   void publish_waiting();
   void return_credit();
 };
@@ -141,21 +151,40 @@ private:
   std::function<void(verdict)> done_;
 };
 
-void topic_wiring::operator()(const topic::judge& order) const {
-  const auto all_validators = with.users->validators.now();
-  const handle<takes<topic::judged>> to{self};
-  const auto all = std::make_shared<jury>(all_validators->size(), [to, id = order.id](verdict how) {
-    post(to, topic::judged{id, how});
-  });
-  if (all_validators->empty())
-    return post(to, topic::judged{order.id, verdict::accept});
-  for (const auto& [id, judge] : *all_validators)
+void topic_wiring::ask_validators() {
+  if (to_judge.empty())
+    return;
+  const auto validators = with.users->validators.now();
+  std::vector<validation> questions;
+  for (auto& order : std::exchange(to_judge, {})) {
+    const auto tell = [to = handle<takes<topic::judged>>{self}, id = order.id](verdict how) {
+      post(to, topic::judged{id, how});
+    };
+    if (validators->empty()) {
+      tell(verdict::accept);
+      continue;
+    }
+    const auto all = std::make_shared<jury>(validators->size(), tell);
+    questions.push_back({std::move(order.what), order.from, [all](verdict how) { all->take(how); }});
+  }
+  for (const auto& [id, judge] : *validators)
     try {
-      judge(order.what, order.from, [all](verdict how) { all->take(how); });
+      judge(questions);
     } catch (const std::exception& why) {
       failed(why);
-      all->take(verdict::ignore);
+      for (const auto& each : questions)
+        each.done(verdict::ignore);
     }
+}
+
+void topic_state::take(rpcs_came& came) {
+  core->own().is_in_batch = true;
+  for (auto& rpc : came.rpcs)
+    core->feed_from(came.from->peer(), topic::received{came.from, std::move(rpc)});
+  core->own().is_in_batch = false;
+  core->own().ask_validators();
+  if (core->machine().check_load() > 2 * topic::busy_load)
+    held.push_back(std::move(came.credit));
 }
 
 void topic_state::publish_waiting() {
@@ -211,12 +240,7 @@ topic_inside::behavior_type topic_actor(topic_pointer self, node_context context
             core.own().peers.erase(who.peer);
             state.publish_waiting();
           },
-          [&state, &core](rpcs_came& came) {
-            for (auto& part : came.parts)
-              core.feed_from(came.from->peer(), topic::received{came.from, std::move(part)});
-            if (core.machine().check_load() > 2 * topic::busy_load)
-              state.held.push_back(std::move(came.credit));
-          },
+          [&state](rpcs_came& came) { state.take(came); },
           [&state](outlet_drained) { state.publish_waiting(); },
           [&core](get_status) { return core.snapshot(); },
           [&state, &core](timer_fired fired) {

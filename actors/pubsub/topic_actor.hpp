@@ -33,11 +33,10 @@ struct peer_came {
   member who;
   outlet_ptr to;
 };
-/// The parts of RPCs that arrived together. They refer to `run`.
+/// The parts of RPCs that arrived together.
 struct rpcs_came {
   standing_ptr from;
-  std::vector<topic_rpc> parts;
-  chunk_ptr run;
+  std::vector<flat<wire::TopicRpc>> rpcs;
   std::shared_ptr<const peer::credit_lease> credit;
 };
 struct get_status {};

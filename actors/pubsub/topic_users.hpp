@@ -15,9 +15,18 @@ using message_handler = std::function<void(const message_ptr&)>;
 using validator =
   std::function<void(const message_ptr&, const peer_id& from, std::function<void(verdict)> done)>;
 
+/// The arguments of a validator.
+struct validation {
+  message_ptr message;
+  peer_id from;
+  std::function<void(verdict)> done;
+};
+/// A validator that gets all messages that became ready together, in one call.
+using batch_validator = std::function<void(const std::vector<validation>&)>;
+
 struct topic_users {
   handler_list<message_handler> subscribers;
-  handler_list<validator> validators;
+  handler_list<batch_validator> validators;
   bool empty() const { return subscribers.empty() && validators.empty(); }
 };
 

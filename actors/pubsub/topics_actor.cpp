@@ -53,6 +53,20 @@ subscription topics::subscribe(std::string topic, message_handler on_message) co
 }
 
 subscription topics::validate(std::string topic, validator judge) const {
+  // An exception must only concern its own message.
+  return validate_batches(
+    std::move(topic), [judge = std::move(judge), desk = parts_.desk](const auto& questions) {
+      for (const validation& each : questions)
+        try {
+          judge(each.message, each.from, each.done);
+        } catch (const std::exception& why) {
+          desk->context.line(log_level::error, fmt::format("a validator has failed: {}", why.what()));
+          each.done(verdict::ignore);
+        }
+    });
+}
+
+subscription topics::validate_batches(std::string topic, batch_validator judge) const {
   return add(topic, &topic_users::validators, std::move(judge));
 }
 

@@ -14,7 +14,7 @@ constexpr std::size_t kept_connected_max =
   64; ///< of larger lists, this node stays connected to the next members
 
 using tree_lane =
-  tree_handle::extend<takes<peer::received, flat<wire::RainTreeMessage>>,
+  tree_handle::extend<takes<peer::received, batch<wire::RainTreeMessage>>,
                       takes<peer::received, flat<wire::RainTreeAck>>, takes<peer::joined>, takes<peer::left>>;
 using inside = with_timers<tree_lane>;
 using self_pointer = self_ptr<inside, struct state>;
@@ -32,9 +32,10 @@ struct setup {
 struct wiring {
   self_pointer self;
   setup with;
+  bool has_delivered = false; ///< the message that the machine has just taken
   void operator()(const tree::send_message& order) const;
   void operator()(const tree::send_ack& order) const;
-  void operator()(tree::deliver came) const;
+  void operator()(const tree::deliver&) { has_delivered = true; }
   void operator()(const tree::happened& what) const {
     with.counters->happened[static_cast<std::size_t>(what.which)].fetch_add(1, std::memory_order_relaxed);
   }
@@ -54,8 +55,19 @@ void wiring::operator()(const tree::send_ack& order) const {
   send(self, with.links.peers, peer::send_frames{order.to, protocol, encode(order.what)});
 }
 
-void wiring::operator()(tree::deliver came) const {
-  send(self, with.to, std::move(came));
+void take_messages(self_pointer self, const peer::received& how, const batch<wire::RainTreeMessage>& frames) {
+  auto& core = *self->state.core;
+  std::vector<batch<wire::RainTreeMessage>::item> delivered;
+  for (std::size_t i = 0; i < frames.size(); ++i) {
+    const auto frame = frames[i];
+    core.feed_from(how.from, tree::received{how.from, decode(*frame)});
+    if (std::exchange(core.own().has_delivered, false))
+      delivered.push_back({static_cast<std::uint32_t>(frame.view().data() - frame.owner()->data()),
+                           static_cast<std::uint32_t>(frame.view().size())});
+  }
+  if (!delivered.empty())
+    send(self, core.own().with.to, how,
+         batch<wire::RainTreeMessage>{frames[0].owner(), std::move(delivered)});
 }
 
 /// The tree needs sessions with the members that get hand-overs of this one.
@@ -80,8 +92,8 @@ inside::behavior_type tree_actor(self_pointer self, node_context context, const 
             with.links.changed();
           },
           [&core](get_status) { return core.snapshot(); },
-          [&core](const peer::received& how, const flat<wire::RainTreeMessage>& frame) {
-            core.feed_from(how.from, tree::received{how.from, decode(*frame)});
+          [self](const peer::received& how, const batch<wire::RainTreeMessage>& frames) {
+            take_messages(self, how, frames);
           },
           [&core](const peer::received& how, const flat<wire::RainTreeAck>& frame) {
             core.feed_from(how.from, tree::acknowledged{how.from, decode(*frame)});
@@ -103,7 +115,7 @@ tree_parts make_tree(const service_links& links, const tree::options& how, const
   peer::lane_spec lane{.protocol = protocol,
                        .frame_max = 2u << 20,
                        .sink =
-                         peer::deliver_to<flat<wire::RainTreeMessage>, flat<wire::RainTreeAck>>(address)};
+                         peer::deliver_to<batch<wire::RainTreeMessage>, flat<wire::RainTreeAck>>(address)};
   return {address, std::move(actor), std::move(lane), with.counters};
 }
 

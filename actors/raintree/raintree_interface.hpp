@@ -13,7 +13,8 @@ namespace troupe::raintree {
 struct get_status {};
 using tree_handle =
   handle<takes<tree::broadcast>, takes<tree::members_changed>, answers<tree::status, get_status>>;
-using tree_output = handle<takes<tree::deliver>>;
+/// Gets the messages that the tree delivers. Keeping the peer::received slows down their sender.
+using tree_output = handle<takes<peer::received, batch<wire::RainTreeMessage>>>;
 
 struct tree_counters {
   std::atomic<std::uint64_t> sent{0};

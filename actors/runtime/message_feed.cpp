@@ -29,6 +29,8 @@ std::string message_event(const message_feed::message& message) {
     data["from"] = to_base58(message.from);
   if (message.to_all)
     data["to_all"] = *message.to_all;
+  if (!message.type.empty())
+    data["type"] = std::string{message.type};
   if (is_utf8(message.content))
     data["text"] = std::string{as_text(message.content)};
   else

@@ -23,6 +23,7 @@ public:
     peer_id from; ///< empty if nobody has signed it
     byte_view content;
     std::optional<bool> to_all = std::nullopt; ///< only for broadcasts
+    std::string_view type = {};
   };
   using sink = std::function<void(const message&)>;
 

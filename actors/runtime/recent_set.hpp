@@ -73,6 +73,8 @@ private:
 
   /// It was removed, and perhaps inserted again.
   bool is_stale(const entry& one) const {
+    if (order_.size() == numbers_.size()) // no entry is stale, which spares a lookup
+      return false;
     const auto known = numbers_.find(one.key);
     return known == numbers_.end() || known->second != one.number;
   }

@@ -45,6 +45,8 @@ struct service_links {
   /// The service_parts::handles of the services before this one in the list, by name. A service can use
   /// these.
   std::map<std::string, std::any, std::less<>> services = {};
+  /// False if the node would refuse a connection to this peer at this address. From any thread.
+  std::function<bool(const peer_id&, const multiaddr&)> may_connect = [](auto&, auto&) { return true; };
 };
 
 /// The state that earlier runs of the node have stored in its data directory.

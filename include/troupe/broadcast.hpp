@@ -2,6 +2,7 @@
 // Messages to all nodes: broadcast::messenger.
 //
 // Stable (docs/embedding.md): broadcast::messenger, broadcast::incoming, broadcast::event, subscription.
+// Preview: broadcast::router, broadcast::reception.
 #pragma once
 
 #include "actors/broadcast/broadcast_interface.hpp"

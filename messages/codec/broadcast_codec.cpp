@@ -23,11 +23,12 @@ bytes bytes_of(const flatbuffers::FlatBufferBuilder& built) {
   return to_bytes({built.GetBufferPointer(), built.GetSize()});
 }
 
-/// Copies the bytes, as they need not be aligned.
-template <class Table>
-flat<Table> adopt_copy(byte_view encoded) {
-  const auto copy = chunk::copy_of(encoded);
-  return flat<Table>::adopt(copy, copy->data(), copy->size()).value_or(flat<Table>{});
+constexpr std::size_t table_alignment = 8;
+
+/// Aligns the bytes, so that the receiver can read the table in them without a copy.
+auto add_nested(flatbuffers::FlatBufferBuilder& builder, byte_view table) {
+  builder.ForceVectorAlignment(table.size(), 1, table_alignment);
+  return builder.CreateVector(table.data(), table.size());
 }
 
 } // namespace
@@ -50,7 +51,7 @@ acknowledgement decode(const wire::RainTreeAck& frame) {
 
 chunk_ptr encode(const message& what) {
   flatbuffers::FlatBufferBuilder builder{what.data->size() + 256};
-  const auto data = builder.CreateVector(what.data->data(), what.data->size());
+  const auto data = add_nested(builder, *what.data);
   const auto members = to_wire(what.members);
   builder.Finish(wire::CreateRainTreeMessage(builder, what.hand_over, what.epoch, &members, what.origin,
                                              what.end, what.level, data));
@@ -73,10 +74,34 @@ wire::BroadcastHeader header_of(const envelope& what) {
           to_wire(what.content_hash)};
 }
 
+/// A message with a type is signed under another label, so adding or removing a type breaks the signature.
+digest digest_to_sign(std::string_view network, const wire::BroadcastHeader& header, std::string_view type) {
+  if (type.empty())
+    return signing_digest("troupe/broadcast/v1", network, view_of(header));
+  auto body = to_bytes(view_of(header));
+  body.insert(body.end(), type.begin(), type.end());
+  return signing_digest("troupe/broadcast/v2", network, body);
+}
+
+flatbuffers::FlatBufferBuilder background_of(byte_view encoded_envelope) {
+  flatbuffers::FlatBufferBuilder builder{encoded_envelope.size() + 64};
+  builder.Finish(wire::CreateBackgroundMessage(builder, add_nested(builder, encoded_envelope)));
+  return builder;
+}
+
 } // namespace
 
+bool is_type_name(std::string_view type) {
+  return !type.empty() && type.size() <= type_max &&
+         std::ranges::all_of(type, [](char each) { return each >= '!' && each <= '~'; });
+}
+
 digest signed_part(std::string_view network, const envelope& what) {
-  return signing_digest("troupe/broadcast/v1", network, view_of(header_of(what)));
+  return digest_to_sign(network, header_of(what), what.type);
+}
+
+digest signed_part(std::string_view network, const wire::BroadcastEnvelope& received) {
+  return digest_to_sign(network, *received.header(), type_of(received));
 }
 
 bytes encode(const envelope& what) {
@@ -88,53 +113,59 @@ bytes encode(const envelope& what) {
     write_trace(what.trace, written.data());
     trace = builder.CreateVector(written.data(), written.size());
   }
+  const auto type = what.type.empty() ? 0 : builder.CreateString(what.type);
   const auto header = header_of(what);
   const auto seal = to_wire(what.signed_by);
-  builder.Finish(wire::CreateBroadcastEnvelope(builder, &header, &seal, content, trace));
+  builder.Finish(wire::CreateBroadcastEnvelope(builder, &header, &seal, content, trace, type));
   return bytes_of(builder);
 }
 
-std::optional<envelope> decode_envelope(byte_view encoded) {
-  const auto table = adopt_copy<wire::BroadcastEnvelope>(encoded);
-  if (!table || table->content()->size() > content_max)
+flat<wire::BroadcastEnvelope> open_envelope(const chunk_ptr& owner, byte_view encoded) {
+  auto table = flat<wire::BroadcastEnvelope>::adopt(owner, encoded.data(), encoded.size());
+  if (!table && table.error() == flat_errc::misaligned) { // as nodes of 01d6d71 may send it
+    const auto copy = chunk::copy_of(encoded);
+    table = flat<wire::BroadcastEnvelope>::adopt(copy, copy->data(), copy->size());
+  }
+  if (!table)
+    return {};
+  const auto& received = **table;
+  const bool is_valid = received.header()->nonce() != 0 && content_of(received).size() <= content_max &&
+                        (type_of(received).empty() || is_type_name(type_of(received))) &&
+                        sha256(content_of(received)) == from_wire(received.header()->content());
+  return is_valid ? *table : flat<wire::BroadcastEnvelope>{};
+}
+
+peer_id origin_of(const wire::BroadcastEnvelope& received) {
+  return actor_of(received.header()->origin());
+}
+
+std::optional<peer_id> receiver_of(const wire::BroadcastEnvelope& received) {
+  const auto& to = received.header()->to();
+  if (std::ranges::all_of(view_of(to), [](auto byte) { return byte == 0; }))
     return std::nullopt;
-  const auto& header = *table->header();
-  envelope made{.origin = actor_of(header.origin()),
-                .sent_ms = header.sent_ms(),
-                .nonce = header.nonce(),
-                .content = to_bytes(view_of_vector(*table->content())),
-                .signed_by = from_wire(*table->signed_by())};
-  if (const auto to = view_of(header.to()); std::ranges::any_of(to, [](auto byte) { return byte != 0; }))
-    made.to = actor_of(header.to());
-  made.content_hash = sha256(made.content);
-  if (made.nonce == 0 || made.content_hash != from_wire(header.content()))
-    return std::nullopt;
-  if (table->trace() && table->trace()->size() == trace_context_size)
-    made.trace = read_trace(table->trace()->data());
-  return made;
+  return actor_of(to);
+}
+
+byte_view content_of(const wire::BroadcastEnvelope& received) {
+  return view_of_vector(*received.content());
+}
+
+std::string_view type_of(const wire::BroadcastEnvelope& received) {
+  const auto* type = received.type();
+  return type ? std::string_view{type->data(), type->size()} : std::string_view{};
+}
+
+trace_context trace_of(const wire::BroadcastEnvelope& received) {
+  const auto* trace = received.trace();
+  return trace && trace->size() == trace_context_size ? read_trace(trace->data()) : trace_context{};
 }
 
 bytes encode_background(byte_view encoded_envelope) {
-  flatbuffers::FlatBufferBuilder builder{encoded_envelope.size() + 64};
-  builder.Finish(wire::CreateBackgroundMessage(
-    builder, builder.CreateVector(encoded_envelope.data(), encoded_envelope.size())));
-  return bytes_of(builder);
-}
-
-std::optional<bytes> decode_background(byte_view encoded) {
-  const auto table = adopt_copy<wire::BackgroundMessage>(encoded);
-  return table ? std::optional{to_bytes(decode(*table))} : std::nullopt;
+  return bytes_of(background_of(encoded_envelope));
 }
 
 chunk_ptr background_frame(byte_view encoded_envelope) {
-  flatbuffers::FlatBufferBuilder builder{encoded_envelope.size() + 64};
-  builder.Finish(wire::CreateBackgroundMessage(
-    builder, builder.CreateVector(encoded_envelope.data(), encoded_envelope.size())));
-  return single_frame<wire::BackgroundMessage>(builder);
-}
-
-byte_view decode(const wire::BackgroundMessage& frame) {
-  return view_of_vector(*frame.data());
+  return single_frame<wire::BackgroundMessage>(background_of(encoded_envelope));
 }
 
 } // namespace broadcast

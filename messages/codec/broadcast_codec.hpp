@@ -6,15 +6,18 @@
 #include "messages/crypto/keys.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "messages/types/chunk.hpp"
+#include "messages/types/flat.hpp"
 #include "messages/types/frame.hpp"
 #include "messages/types/trace_context.hpp"
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace troupe::wire {
 struct BackgroundMessage;
+struct BroadcastEnvelope;
 struct RainTreeMessage;
 struct RainTreeAck;
 } // namespace troupe::wire
@@ -57,33 +60,44 @@ chunk_ptr encode(const acknowledgement& what);
 namespace broadcast {
 
 constexpr std::size_t content_max = 900'000; ///< bytes; with all around it, it fits into 1 MiB
+constexpr std::size_t type_max = 255;        ///< bytes of the name of a type
 
-/// A message of an application, as it travels.
+/// True for 1 to type_max ASCII characters, without spaces and control characters.
+bool is_type_name(std::string_view type);
+
+/// A message of an application, before it is encoded.
 struct envelope {
   peer_id origin;                 ///< an Ed25519 id
-  std::optional<peer_id> to = {}; ///< the only receiver; empty: everybody
+  std::optional<peer_id> to = {}; ///< the only receiver, also an Ed25519 id; empty: everybody
   std::uint64_t sent_ms = 0;      ///< since 1970
   std::uint64_t nonce = 0;
   bytes content = {};
   signature signed_by{};
   trace_context trace{};
   digest content_hash{}; ///< SHA-256 of the content
+  std::string type = {}; ///< empty: it has none
 };
 
 /// What the origin signs. `network` is the id of the node's network.
 digest signed_part(std::string_view network, const envelope& what);
+digest signed_part(std::string_view network, const wire::BroadcastEnvelope& received);
 bytes encode(const envelope& what);
-/// Returns nothing if the bytes are no envelope, its nonce is 0, or its content is too long or not the one
-/// that was signed. Does not check the signature.
-std::optional<envelope> decode_envelope(byte_view encoded);
 
-/// Puts an envelope into the message that gossip carries.
+/// Reads the envelope at `encoded`, which lies in `owner`. It is only copied if it is not aligned. The result
+/// is null if the bytes are no envelope, if its nonce is 0 or its type no name, or if its content is too long
+/// or has another hash than the header says. The signature is not checked.
+flat<wire::BroadcastEnvelope> open_envelope(const chunk_ptr& owner, byte_view encoded);
+peer_id origin_of(const wire::BroadcastEnvelope& received);
+/// Empty if the message is for everybody.
+std::optional<peer_id> receiver_of(const wire::BroadcastEnvelope& received);
+byte_view content_of(const wire::BroadcastEnvelope& received);
+std::string_view type_of(const wire::BroadcastEnvelope& received);
+trace_context trace_of(const wire::BroadcastEnvelope& received);
+
+/// Puts an envelope into a BackgroundMessage, which all routers but the tree carry.
 bytes encode_background(byte_view encoded_envelope);
-/// Returns the envelope, or nothing if the message is malformed.
-std::optional<bytes> decode_background(byte_view encoded);
-/// The same for a lane of a session.
+/// The same as a frame for a lane of a session.
 chunk_ptr background_frame(byte_view encoded_envelope);
-byte_view decode(const wire::BackgroundMessage& frame);
 
 } // namespace broadcast
 

@@ -5,6 +5,7 @@
 #include "messages/codec/uvarint.hpp"
 
 #include <protozero/types.hpp>
+#include <protozero/varint.hpp>
 
 #include <array>
 #include <utility>
@@ -227,23 +228,34 @@ void append_message(std::string& to, const message_view& message) {
   }
 }
 
-/// The tag and length of an embedded message.
-bytes field_head(tag_type field, std::size_t size) {
-  constexpr auto length_delimited = static_cast<tag_type>(protozero::pbf_wire_type::length_delimited);
-  bytes head{static_cast<std::uint8_t>(field << 3 | length_delimited)};
-  append_uvarint(head, size);
-  return head;
-}
+/// The encoded length of a field or a frame. It is kept on the stack, because each message needs two.
+class length_prefix {
+public:
+  explicit length_prefix(std::size_t length) { add(length); }
+  /// With the tag of a field.
+  length_prefix(tag_type field, std::size_t length) {
+    add(field << 3 | static_cast<tag_type>(protozero::pbf_wire_type::length_delimited));
+    add(length);
+  }
+  byte_view view() const { return as_bytes(std::string_view{text_.data(), size_}); }
+
+private:
+  void add(std::uint64_t number) {
+    size_ += static_cast<std::size_t>(protozero::add_varint_to_buffer(&text_[size_], number));
+  }
+
+  std::array<char, 2 * protozero::max_varint_length> text_{};
+  std::size_t size_ = 0;
+};
 
 /// Joins the parts behind their length.
 chunk_ptr frame_of(std::span<const byte_view> parts) {
   std::size_t size = 0;
   for (const auto part : parts)
     size += part.size();
-  bytes prefix;
-  append_uvarint(prefix, size);
-  auto frame = chunk::make(prefix.size() + size);
-  frame->append(prefix);
+  const length_prefix prefix{size};
+  auto frame = chunk::make(prefix.view().size() + size);
+  frame->append(prefix.view());
   for (const auto part : parts)
     if (!part.empty())
       frame->append(part);
@@ -251,8 +263,8 @@ chunk_ptr frame_of(std::span<const byte_view> parts) {
 }
 
 chunk_ptr frame_encoded(byte_view message) {
-  const auto head = field_head(rpc_publish, message.size());
-  return frame_of(std::array<byte_view, 2>{head, message});
+  const length_prefix head{rpc_publish, message.size()};
+  return frame_of(std::array<byte_view, 2>{head.view(), message});
 }
 
 byte_view behind_length(byte_view prefixed) {
@@ -293,9 +305,9 @@ private:
     messages_ += messages;
   }
   void end_bundle() {
-    const auto head = control_.empty() ? bytes{} : field_head(rpc_control, control_.size());
+    const auto head = length_prefix{rpc_control, control_.size()};
     if (!control_.empty())
-      parts_.insert(parts_.end(), {byte_view{head}, as_bytes(control_)});
+      parts_.insert(parts_.end(), {head.view(), as_bytes(control_)});
     if (!parts_.empty())
       frames_.push_back(frame_of(parts_));
     parts_.clear();
@@ -356,11 +368,13 @@ bytes signed_part(const message_view& what) {
 }
 
 bytes encode_message(std::string_view topic, byte_view data) {
-  std::string made;
-  pbf_writer writer{made};
-  add_bytes(writer, message_data, data);
-  writer.add_string(message_topic, topic.data(), topic.size());
-  return to_bytes(as_bytes(made));
+  const length_prefix data_head{message_data, data.size()};
+  const length_prefix topic_head{message_topic, topic.size()};
+  bytes encoded;
+  encoded.reserve(data_head.view().size() + data.size() + topic_head.view().size() + topic.size());
+  for (const auto part : {data_head.view(), data, topic_head.view(), as_bytes(topic)})
+    encoded.insert(encoded.end(), part.begin(), part.end());
+  return encoded;
 }
 
 bytes encode_message(std::string_view topic, byte_view data, const peer_id& from, std::uint64_t seqno) {

@@ -48,6 +48,14 @@ def check_topic(sender: Node, receiver: Node) -> None:
     expect(receiver.wait_for_line(rf"\[{topic}\] \S+: (.*)"), "good morning")
 
 
+def check_broadcasts(sender: Node, receiver: Node) -> None:
+    sender.wait_until("topic /troupe/broadcast/1")
+    sender.ask("broadcast hello all")
+    expect(receiver.wait_for_line(r"\[broadcast\] \S+: (.*)"), "hello all")
+    sender.ask(f"send {receiver.id} hello you")
+    expect(receiver.wait_for_line(r"\[to me\] \S+: (.*)"), "hello you")
+
+
 def check_files(sender: Node, receiver: Node) -> None:
     content = random.Random(sender.id).randbytes(200_000)
     paths = sender.put_files(content)
@@ -88,6 +96,7 @@ def main() -> None:
             join(founder, old, founder, 2)
             for sender, receiver in ((old, founder), (founder, old)):
                 check_topic(sender, receiver)
+                check_broadcasts(sender, receiver)
                 check_files(sender, receiver)
             with Node(troupe, Path(work, "new"), "--peer", old.address, "--peer", founder.address) as new:
                 join(old, new, founder, 3)

@@ -2,6 +2,9 @@
 // RPCs of a hostile peer, for the router and a topic. Each begins with its length as two bytes.
 #include "actors/pubsub/router.hpp"
 #include "messages/codec/broadcast_codec.hpp"
+#include "wire/crypto_generated.h" // before the other, which uses it
+
+#include "wire/broadcast_generated.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace troupe;
@@ -36,8 +39,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     drain();
     one.expire(timer_id{1}, now += std::chrono::seconds{1});
     drain();
-    static_cast<void>(broadcast::decode_background(rpc));
-    static_cast<void>(broadcast::decode_envelope(rpc));
+    const auto copy = chunk::copy_of(rpc);
+    if (const auto envelope = broadcast::open_envelope(copy, copy->view()))
+      static_cast<void>(broadcast::signed_part("", *envelope));
   }
   return 0;
 }

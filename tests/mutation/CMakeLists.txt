@@ -57,6 +57,9 @@ troupe_mutation(acknowledged_too_early SOURCE actors/chunks/sync/handover.cpp
 troupe_mutation(answer_before_commit SOURCE actors/durable/shard/shard.cpp
   FIND "if (is_in_memory)" REPLACE "if (is_in_memory || is_change)"
   SCENARIO durable-crashes CHECK linearizable SEEDS 20)
+troupe_mutation(forgotten_broadcast SOURCE actors/broadcast/deduplicator.cpp
+  FIND "kept_->seen.insert(ended.copy_key, now)" REPLACE "kept_->seen.clear()"
+  SCENARIO gossip-spammers CHECK delivered-once SEEDS 5)
 troupe_mutation(message_before_commit SOURCE actors/durable/shard/shard.cpp
   FIND "hold(std::move(messages));" REPLACE "effects_.emplace_back(std::move(messages));"
   SCENARIO durable-crashes CHECK exactly-once SEEDS 50)

@@ -83,6 +83,18 @@ class Messages(WithNodes):
     def test_a_broadcast_has_any_bytes(self) -> None:
         self.check_delivery("/api/v1/broadcast", {"to_all": True})
 
+    def test_a_broadcast_can_name_its_type(self) -> None:
+        self.check_delivery("/api/v1/broadcast?type=text/plain", {"to_all": True, "type": "text/plain"})
+
+    def test_a_broadcast_takes_no_receiver(self) -> None:
+        node = self.node("node")
+        expect(fetch(node.api, "POST", f"/api/v1/broadcast?to={node.id}")[0].status, 400)
+
+    def test_a_type_has_no_spaces(self) -> None:
+        node = self.node("node")
+        for method in ("GET", "POST"):
+            expect(fetch(node.api, method, "/api/v1/broadcast?type=a%20b")[0].status, 400)
+
     def test_a_subscription_lasts_as_long_as_its_reader(self) -> None:
         node = self.node("node")
 

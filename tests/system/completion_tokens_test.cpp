@@ -76,6 +76,7 @@ void check_all_fail(const service_host& on) {
   const broadcast::messenger messenger{on};
   CHECK(fails(messenger.broadcast(as_bytes("a"), use_future)));
   CHECK(fails(messenger.send(who, as_bytes("a"), use_future)));
+  CHECK(result_of(messenger.receive(who, as_bytes("a"), use_future)) != broadcast::reception::fresh);
   CHECK(result_of(messenger.members(use_future)).members == 0);
 
   const pubsub::topics topics{on};

@@ -6,6 +6,9 @@
 #include "tests/support/sim_cluster.hpp"
 
 #include <catch2/catch.hpp>
+#include <fmt/format.h>
+
+#include <deque>
 
 namespace pubsub_service_test {
 
@@ -66,6 +69,27 @@ TEST_CASE("pubsub: subscriptions that begin and end while the service restarts a
   CHECK(new_ones == 1);
 }
 
+TEST_CASE("pubsub: a subscription that arrives before the news of its connection is kept", "[sim][pubsub]") {
+  sim_cluster cluster{1, 2};
+  cluster.start(0, {});
+  cluster.scheduler().run_for(2s);
+  // The news goes to the address of the router, which now holds it back. Streams reach the router directly.
+  const auto parts = std::any_cast<pubsub::running>(*cluster.host(0).handles_of("pubsub"));
+  const auto address = caf::actor_cast<caf::actor>(parts.at);
+  post(address, proxy_target{.is_starting = true});
+  cluster.start(1, {0});
+  std::string came;
+  const auto subscription = pubsub::topics{cluster.host(1)}.subscribe(
+    "t", [&](const pubsub::message_ptr& message) { came = as_text(message->data()); });
+  cluster.scheduler().run_for(2s);
+  const auto router = cluster.service_actors(0).at({"pubsub", "pubsub"});
+  post(address, proxy_target{caf::actor_cast<caf::strong_actor_ptr>(router)});
+  cluster.scheduler().run_for(1s);
+  pubsub::topics{cluster.host(0)}.publish("t", as_bytes("a"));
+  cluster.scheduler().run_for(1s);
+  CHECK(came == "a");
+}
+
 TEST_CASE("pubsub: publish fails if a validator of the same node does not accept the message",
           "[sim][pubsub]") {
   two_nodes on;
@@ -78,6 +102,67 @@ TEST_CASE("pubsub: publish fails if a validator of the same node does not accept
   strict = {};
   CHECK(on.publish(0, "t") == "sent");
   CHECK(came == 1);
+}
+
+TEST_CASE("pubsub: a validator of batches gets the messages of an RPC at once, and judges each",
+          "[sim][pubsub]") {
+  two_nodes on;
+  for (const auto& each : on.topics)
+    each.configure("t", false);
+  std::string came;
+  std::size_t calls = 0;
+  const auto subscription =
+    on.topics[1].subscribe("t", [&](const auto& message) { came += as_text(message->data()); });
+  const auto batches = on.topics[1].validate_batches("t", [&](const std::vector<pubsub::validation>& all) {
+    ++calls;
+    for (const auto& each : all)
+      each.done(as_text(each.message->data()) == "b" ? pubsub::verdict::ignore : pubsub::verdict::accept);
+  });
+  const auto single = on.topics[1].validate("t", [](const auto& message, const auto&, const auto& done) {
+    if (as_text(message->data()) == "c")
+      throw std::runtime_error{"not this one"};
+    done(pubsub::verdict::accept);
+  });
+  on.pass(2s);
+  for (const auto* text : {"a", "b", "c", "d", "e", "f", "g", "h"})
+    on.topics[0].publish("t", as_bytes(text));
+  on.pass(1s);
+  CHECK(came == "adefgh");
+  CHECK(calls < 8);
+}
+
+TEST_CASE("pubsub: PeerGater: a peer that floods a slow validator is slowed down, and others lose nothing",
+          "[sim][pubsub]") {
+  std::deque<std::function<void(pubsub::verdict)>> undecided;
+  std::size_t most_undecided = 0;
+  std::map<char, std::size_t> came;
+  sim_cluster cluster{1, 3};
+  std::vector<pubsub::topics> topics;
+  for (std::size_t i = 0; i < 3; ++i) {
+    cluster.start(i);
+    topics.emplace_back(cluster.host(i)).configure("t", false);
+  }
+  const auto subscription =
+    topics[0].subscribe("t", [&](const auto& message) { ++came[as_text(message->data())[0]]; });
+  const auto slow =
+    topics[0].validate("t", [&](const auto&, const auto&, const auto& done) { undecided.push_back(done); });
+  cluster.scheduler().run_for(3s);
+  for (int round = 0; round < 200; ++round) {
+    for (int i = 0; i < 100; ++i)
+      topics[1].publish("t", as_bytes(fmt::format("f{} {:<1000}", round, i)));
+    if (round % 10 == 0)
+      topics[2].publish("t", as_bytes(fmt::format("h{}", round)));
+    cluster.scheduler().run_for(10ms);
+    most_undecided = std::max(most_undecided, undecided.size());
+    for (int i = 0; i < 20 && !undecided.empty(); ++i, undecided.pop_front())
+      undecided.front()(pubsub::verdict::accept);
+  }
+  for (const auto& done : std::exchange(undecided, {}))
+    done(pubsub::verdict::accept);
+  cluster.scheduler().run_for(100ms);
+  CHECK(most_undecided > pubsub::parameters{}.checks_max / 2);
+  CHECK(most_undecided < pubsub::parameters{}.checks_max);
+  CHECK(came['h'] == 20);
 }
 
 TEST_CASE("pubsub: a program's rating counts for the score of a peer, as long as it lasts", "[sim][pubsub]") {

@@ -316,6 +316,22 @@ TEST_CASE("pubsub: ValidateOverload: more messages than can be checked are dropp
   REQUIRE(world.count(1, conduct::throttled) == 5);
 }
 
+TEST_CASE("pubsub: a message that was not checked is judged again when another copy comes",
+          "[unit][pubsub]") {
+  const auto first_verdict = GENERATE(verdict::ignore, verdict::unchecked);
+  gossip_world world{3, {}};
+  world.connect(0, 1);
+  world.connect(0, 2);
+  world.connect(1, 2);
+  subscribe_all(world, 3);
+  std::size_t asked = 0;
+  world.validate(2, [&](const message&) { return ++asked == 1 ? first_verdict : verdict::accept; });
+  world.publish(0, "m");
+  world.run(seconds{5});
+  CHECK(world.deliveries().size() == (first_verdict == verdict::unchecked ? 2 : 1));
+  CHECK(world.count(2, conduct::broken_promise) == 0);
+}
+
 TEST_CASE("pubsub: a new peer hears of all subscriptions, in RPCs of at most 1 MiB", "[unit][pubsub]") {
   router machine{{}, random_stream{1}};
   const time_point now{seconds{1}};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The queues of RPCs for peers that read nothing.
+// The queues of RPCs to peers.
 #include "actors/pubsub/outlet.hpp"
 
 #include <catch2/catch.hpp>
@@ -33,10 +33,11 @@ public:
 
 struct peer_queue {
   std::shared_ptr<full_lane> lane = std::make_shared<full_lane>();
+  std::size_t probes = 0;
   outlet queue;
 
   explicit peer_queue(const outlet::total& all)
-    : queue(peer::stream{lane, true}, std::make_shared<stopped_clock>(), all) {}
+    : queue(peer::stream{lane, true}, std::make_shared<stopped_clock>(), all, [this] { ++probes; }) {}
   std::size_t publish(std::size_t size) {
     rpc_writer rpc;
     rpc.publish(encode_message("t", bytes(size)));
@@ -107,6 +108,46 @@ TEST_CASE("pubsub: many peers that read nothing share a limit, and others still 
     }
   }
   REQUIRE(*all == 0); // queues that are gone do not count
+}
+
+TEST_CASE("pubsub: nothing follows an RPC of nearly 64 KiB until the peer has read it", "[unit][pubsub]") {
+  peer_queue one{std::make_shared<std::atomic<std::size_t>>(0)};
+  const auto take_written = [&] { return std::exchange(one.lane->written, 0); };
+  for (int i = 0; i < 2; ++i)
+    one.publish(60'000);
+  one.control(1);
+  for (std::size_t probes = 0; probes < 2; ++probes) {
+    const auto size = take_written();
+    REQUIRE(size / 100 == 600);
+    one.queue.drained(size - 1);
+    REQUIRE(one.probes == probes);
+    one.queue.drained(1);
+    REQUIRE(one.probes == probes + 1);
+    REQUIRE(one.lane->written == 0);
+    one.queue.resume();
+  }
+  REQUIRE(take_written() / 100 == 1);
+}
+
+TEST_CASE("pubsub: other sizes and other peers cause no pause", "[unit][pubsub]") {
+  peer_queue one{std::make_shared<std::atomic<std::size_t>>(0)};
+  one.publish(57'000);
+  one.publish(66'000);
+  one.queue.never_pause();
+  one.publish(60'000);
+  one.publish(1'000);
+  REQUIRE(one.lane->written > 184'000);
+  one.queue.drained(one.lane->written);
+  REQUIRE(one.probes == 0);
+}
+
+TEST_CASE("pubsub: messages that a pause holds back count against the limit of the queue", "[unit][pubsub]") {
+  peer_queue one{std::make_shared<std::atomic<std::size_t>>(0)};
+  std::size_t dropped = 0;
+  for (int i = 0; i < 80; ++i)
+    dropped += one.publish(60'000);
+  REQUIRE(dropped == 10);
+  REQUIRE(one.queue.is_crowded());
 }
 
 } // namespace outlet_test

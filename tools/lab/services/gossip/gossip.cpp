@@ -67,7 +67,7 @@ void add_gossip(service_tables& to) {
       {"coverage", "each such message reaches all nodes that have been up since it was sent",
        new_check<coverage_check>, false},
     });
-  to.actors.insert(to.actors.end(), {"pubsub", "topic", "raintree", "broadcast"});
+  to.actors.insert(to.actors.end(), {"pubsub", "topic", "raintree", "broadcast", "deduplicator"});
   to.frames.insert(to.frames.end(), {{frame_type_v<wire::RainTreeMessage>, "tree.part"},
                                      {frame_type_v<wire::RainTreeAck>, "tree.ack"},
                                      {frame_type_v<wire::BackgroundMessage>, "broadcast.direct"}});
