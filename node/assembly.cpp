@@ -11,9 +11,9 @@
 #include "node/api/event_feed.hpp"
 #include "node/config/check_config.hpp"
 #include "node/config/check_start.hpp"
+#include "node/config/network_settings.hpp"
 #include "node/services.hpp"
 #include "node/unsent_messages.hpp"
-#include "node/version.hpp"
 
 #include <caf/actor_system.hpp>
 #include <fmt/format.h>
@@ -28,21 +28,6 @@ constexpr std::chrono::seconds start_limit{60};
 // Longer than the tree's own deadlines, and within the promised two seconds.
 constexpr std::chrono::milliseconds stop_limit{1500};
 constexpr std::chrono::milliseconds unsent_limit{400}; // most of what is left of the two seconds
-
-transport::tcp_options network_options(const key_pair& key, const node_config& config) {
-  transport::tcp_options options{key};
-  options.reuse_address = config.reuse_address;
-  options.admission.connections_max = config.max_connections;
-  options.admission.inbound_handshakes_max = config.max_pending_handshakes;
-  options.admission.per_host.per_second = static_cast<std::uint32_t>(config.host_rate);
-  options.admission.per_host.burst = static_cast<std::uint32_t>(config.host_burst);
-  options.early_muxers = config.early_muxers;
-  options.identify.agent_version = config.agent_version.empty() ? agent_version() : config.agent_version;
-  options.identify.signed_record = config.signed_record;
-  options.idle_inbound = std::chrono::seconds{config.idle_timeout_inbound_s};
-  options.idle_outbound = std::chrono::seconds{config.idle_timeout_outbound_s};
-  return options;
-}
 
 } // namespace
 
@@ -80,7 +65,7 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   made->data_ = std::move(data);
   if (auto opened = made->open_store(config, all); !opened)
     return unexpected(opened.error());
-  if (auto opened = made->open_network(config); !opened)
+  if (auto opened = made->open_network(with); !opened)
     return unexpected(opened.error());
   auto services = made->open_services(on, with, all);
   if (!services)
@@ -145,6 +130,7 @@ assembly::open_services(runtime& on, const node::options& with, const std::vecto
   crypto::options crypto;
   crypto.counted = signatures_;
   links_ = make_links(on.actors(), context_, key_.id(), with.config.network, crypto);
+  links_.may_connect = std::bind_front(&access_filter::admits, access_);
   links_.changed = [changes = changes_] { changes->raise(); };
   links_.news = [events = on.events()](std::string_view topic) { events->changed(topic); };
   auto made = make_services(services, links_, with.config.services, stored_);
@@ -177,14 +163,29 @@ void assembly::trace_start() const {
   say(fmt::format("[P2P] router cmd AddPeer({}, {})", short_name(key_.id()), own.front().text()));
 }
 
-expected<void, explained> assembly::open_network(const node_config& config) {
-  auto options = network_options(key_, config);
-  options.identify.first_seq = first_seq_;
-  auto network = transport::tcp_network::make(std::move(options));
+expected<void, explained> assembly::set_access(const std::vector<std::string>& allow,
+                                               const std::vector<std::string>& deny) {
+  return read_peer_access(allow, deny).map([this](peer_access access) {
+    access_->set(std::move(access));
+    network_->check_links();
+  });
+}
+
+expected<void, explained> assembly::open_network(const node::options& with) {
+  const auto& config = with.config;
+  access_ = std::make_shared<access_filter>(with.may_connect);
+  auto network = network_options_of(key_, config).and_then([this](transport::network_options options) {
+    options.identify.first_seq = first_seq_;
+    options.may_connect = std::bind_front(&access_filter::admits, access_);
+    return transport::socket_network::make(std::move(options));
+  });
   if (!network)
     return unexpected(network.error());
   network_ = std::move(*network);
   bridge_ = std::make_shared<peer::network_bridge>(*network_);
+  if (auto restricted = set_access(config.allow, config.deny); !restricted)
+    return restricted;
+  network_->announce(announced_addresses(config).value());
   for (const auto& address : config.listen)
     if (const auto bound = network_->listen(*multiaddr::parse(address)); !bound)
       return unexpected(explained{bound.error().detail});

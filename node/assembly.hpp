@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Starts the parts of one production node in order (identity, promise log, TCP network, supervision tree),
+// Starts the parts of one production node in order (identity, promise log, network, supervision tree),
 // and stops them in reverse order.
 #pragma once
 
 #include "actors/store/data_directory.hpp"
 #include "actors/store/store_actor.hpp"
+#include "node/access_filter.hpp"
 #include "node/change_signal.hpp"
 #include "node/node.hpp"
 #include "node/span_push.hpp"
 #include "node/tree/node_tree.hpp"
-#include "transport/tcp/tcp_network.hpp"
+#include "transport/net/socket_network.hpp"
 
 #include <atomic>
 #include <functional>
@@ -28,7 +29,9 @@ public:
   void stop();
 
   std::vector<multiaddr> listen_addresses() const; ///< with /p2p
-  transport::tcp_network& network() { return *network_; }
+  transport::socket_network& network() { return *network_; }
+  expected<void, explained> set_access(const std::vector<std::string>& allow,
+                                       const std::vector<std::string>& deny);
   const std::shared_ptr<peer::network_bridge>& bridge() const { return bridge_; }
   const node_handles& handles() const { return handles_; }
   const peer::peer_counters& counters() const { return *counters_; }
@@ -42,7 +45,7 @@ public:
 
 private:
   assembly(node_context context, key_pair key) : context_(std::move(context)), key_(std::move(key)) {}
-  expected<void, explained> open_network(const node_config& config);
+  expected<void, explained> open_network(const node::options& with);
   /// Reads the stored state of earlier runs, if the directory belongs to a node like this one.
   expected<void, explained> open_store(const node_config& config, const std::vector<service>& services);
   expected<std::vector<running_service>, explained> open_services(runtime& on, const node::options& with,
@@ -59,7 +62,8 @@ private:
   std::vector<known_peer> known_; ///< peers remembered from the last run
   std::uint64_t first_seq_ = 0;   ///< number of the first signed record of this run
 
-  std::shared_ptr<transport::tcp_network> network_;
+  std::shared_ptr<access_filter> access_;
+  std::shared_ptr<transport::socket_network> network_;
   std::shared_ptr<peer::network_bridge> bridge_;
   std::shared_ptr<io_unit> unit_;
   std::shared_ptr<peer::peer_counters> counters_ = std::make_shared<peer::peer_counters>();

@@ -85,6 +85,16 @@ void node::set_peers(const std::vector<multiaddr>& all) {
   post(links().peers, peer::configure{all});
 }
 
+node::outcome node::set_access(const std::vector<std::string>& allow, const std::vector<std::string>& deny) {
+  return impl_->parts->set_access(allow, deny);
+}
+
+void node::set_announced(const std::vector<multiaddr>& addresses) {
+  std::vector<multiaddr> plain;
+  std::ranges::transform(addresses, std::back_inserter(plain), &multiaddr::without_peer);
+  impl_->parts->network().announce(std::move(plain));
+}
+
 void node::ping(const peer_id& peer, answer<expected<duration, explained>> done) {
   if (const auto why = why_given_up(links().peers))
     return done(unexpected(explained{*why}));

@@ -61,6 +61,10 @@ public:
     /// Called each time that the supervisor of a service has given up. The node goes on, and starts the
     /// service anew after a pause. Called on a thread of the runtime. May be null.
     std::function<void(const std::string& service, const std::string& why)> service_gave_up = nullptr;
+    /// Decides whether a peer that peers.allow and peers.deny let in may be connected at this address, in
+    /// either direction. The overlay does not suggest peers that it refuses. Called on several threads, and
+    /// must not block. May be null.
+    std::function<bool(const peer_id& peer, const multiaddr& address)> may_connect = nullptr;
   };
 
   /// Opens the data directory (or makes a new key), listens, and starts the tree. The error
@@ -86,6 +90,11 @@ public:
   /// Replaces the peers of the configuration (`node.peers`): connects to new ones and stays connected, and no
   /// longer redials those that were removed, even if connect() was called for them, too.
   void set_peers(const std::vector<multiaddr>& all);
+  /// Replaces `peers.allow` and `peers.deny`, and closes the connections that they or options::may_connect
+  /// now refuse. After an error, such as a file that cannot be read, the old lists stay.
+  outcome set_access(const std::vector<std::string>& allow, const std::vector<std::string>& deny);
+  /// Replaces `node.announce`, and tells the connected peers.
+  void set_announced(const std::vector<multiaddr>& addresses);
   /// One entry for this node, and one for each peer that it knows, connected or not. There is no error: if
   /// the node does not answer in time, the peers are missing.
   void peers(answer<std::vector<peer_status>> done);

@@ -17,7 +17,7 @@ std::size_t count(const std::vector<peer_status>& peers, Condition holds) {
 
 } // namespace
 
-std::vector<metric> metrics_of(const transport::tcp_counters& network,
+std::vector<metric> metrics_of(const transport::network_counters& network,
                                const std::vector<peer_status>& peers) {
   std::vector<metric> all{
     counter("troupe_sockets_accepted_total", "inbound connections taken from the kernel", network.accepted),
@@ -44,8 +44,8 @@ std::vector<metric> metrics_of(const transport::tcp_counters& network,
                    metric::kind::gauge,
                    {{"mark", mark}},
                    static_cast<double>(count)});
-  for (std::size_t code = 1;
-       code < network.ended.size() && code <= static_cast<std::size_t>(transport::transport_errc::misbehaved);
+  for (std::size_t code = 1; code < network.ended.size() &&
+                             code <= static_cast<std::size_t>(transport::transport_errc::not_allowed);
        ++code)
     all.push_back(
       {"troupe_connections_ended_total",
@@ -54,7 +54,7 @@ std::vector<metric> metrics_of(const transport::tcp_counters& network,
        {{"reason", std::string{transport::name_of(static_cast<transport::transport_errc>(code))}}},
        static_cast<double>(network.ended[code])});
   for (std::size_t code = 1; code < network.lanes_ended.size() &&
-                             code <= static_cast<std::size_t>(transport::transport_errc::misbehaved);
+                             code <= static_cast<std::size_t>(transport::transport_errc::not_allowed);
        ++code)
     all.push_back(
       {"troupe_streams_ended_total",

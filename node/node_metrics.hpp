@@ -3,11 +3,12 @@
 #pragma once
 
 #include "node/node.hpp"
-#include "transport/tcp/tcp_options.hpp"
+#include "transport/net/network_options.hpp"
 
 namespace troupe {
 
-std::vector<metric> metrics_of(const transport::tcp_counters& network, const std::vector<peer_status>& peers);
+std::vector<metric> metrics_of(const transport::network_counters& network,
+                               const std::vector<peer_status>& peers);
 
 /// All known peers and this node, sorted by key.
 std::vector<peer_status> peer_lines(const peer::peer_list& known, const node& of);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # One binary per tier; the folder below each tier mirrors the sources.
 # tools/dev runs three tests for each core, as many of them mostly wait. A test that computes takes all three places.
+# A test that keeps all cores busy runs alone (RUN_SERIAL), so that its time limit does not depend on the other tests.
 set(whole_core 3)
 # Tests with the label `full` only run with `tools/dev test --full`.
 if(TROUPE_TESTS)
@@ -128,7 +129,7 @@ if(TROUPE_TESTS)
     COMMAND ${python} ${check}/headers.py --build ${CMAKE_BINARY_DIR} --compiler ${CMAKE_CXX_COMPILER})
   set_tests_properties("check: style and layers" "check: every rule fails its fixture" "check: headers stand alone"
     PROPERTIES LABELS check TIMEOUT 240)
-  set_tests_properties("check: headers stand alone" PROPERTIES TIMEOUT 1800 COST 200)
+  set_tests_properties("check: headers stand alone" PROPERTIES TIMEOUT 1800 RUN_SERIAL ON)
 endif()
 if(TROUPE_TESTS)
   file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
@@ -146,6 +147,11 @@ if(TROUPE_TESTS)
     add_test(NAME "system: HTTP API: ${part}"
       COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/system/api_test.py $<TARGET_FILE:troupe> $<TARGET_FILE:bank> ${part})
     set_tests_properties("system: HTTP API: ${part}" PROPERTIES LABELS system TIMEOUT ${case_seconds})
+  endforeach()
+  foreach(part Settings Quic Cuts Containers)
+    add_test(NAME "system: networks: ${part}"
+      COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/system/networks_test.py $<TARGET_FILE:troupe> ${part})
+    set_tests_properties("system: networks: ${part}" PROPERTIES LABELS system TIMEOUT ${case_seconds} SKIP_RETURN_CODE 77)
   endforeach()
   # It builds its peers itself, so that an ordinary run needs no Rust.
   set(gossip_test "interop: gossipsub with rust, go and js loses nothing")

@@ -12,7 +12,7 @@ struct entry {
 };
 
 // Indexed by error code.
-constexpr std::array<entry, 30> entries{{
+constexpr std::array<entry, 32> entries{{
   {"none", "no error"},
   {"closed_locally", "this node closed it"},
   {"closed_remotely", "the peer closed it in good order"},
@@ -43,6 +43,8 @@ constexpr std::array<entry, 30> entries{{
   {"stopped", "the network is shutting down"},
   {"superseded", "another connection to the same peer is kept"},
   {"misbehaved", "the peer misbehaved"},
+  {"noise_failed", "the Noise handshake failed, or a message cannot be decrypted"},
+  {"not_allowed", "this node does not allow the peer (peers.allow, peers.deny)"},
 }};
 
 } // namespace

@@ -23,7 +23,7 @@ enum class transport_errc : std::uint8_t {
   certificate_refused = 11,  ///< not a libp2p certificate, or not signed by its host key
   wrong_peer = 12,           ///< authenticated, but not the wanted peer
   self_dial = 13,            ///< the address leads to this node
-  mux_violation = 14,        ///< yamux: invalid header, window exceeded, wrong parity ...
+  mux_violation = 14,        ///< yamux, mplex, QUIC: invalid frame, window exceeded, wrong parity ...
   phase_timeout = 15,        ///< a step of the handshake took too long
   idle = 16,                 ///< only keep-alives during the idle timeout
   keepalive_timeout = 17,    ///< no answer to a ping
@@ -39,6 +39,8 @@ enum class transport_errc : std::uint8_t {
   stopped = 27,          ///< the network is shutting down
   superseded = 28,       ///< another connection to this peer is used instead
   misbehaved = 29,       ///< closed because of the peer's score
+  noise_failed = 30,     ///< error in the Noise handshake or in a later message
+  not_allowed = 31,      ///< peers.allow, peers.deny or the embedder keeps the peer out
 };
 
 /// The error's name as written above, used in logs, metrics and documents.

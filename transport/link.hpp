@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The interface between actors and TLS with yamux. A link is an authenticated connection to one peer. A lane
-// is one of its streams. The contract is in docs/protocols/lane.md; tests/support/link_contract.hpp checks it
-// for both implementations.
+// The interface between actors and connections. A link is an authenticated connection to one peer. A lane is
+// one of its streams. The contract is in docs/protocols/lane.md; tests/support/link_contract.hpp checks it
+// for every kind of connection.
 //
 // Each lane is FIFO, without loss or duplicates, until the link closes; then an arbitrary tail may be lost.
 // Lanes are independent: one whose consumer returns no credit does not slow down others.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The network interface of a node: listen, dial, mount protocols, observe links. Two implementations: tcp
-// (Asio, TLS, yamux) and sim.
+// The network interface of a node: listen, dial, mount protocols, observe links. Two implementations:
+// socket_network (TCP and QUIC) and sim.
 #pragma once
 
 #include "messages/types/expected.hpp"

@@ -36,8 +36,16 @@ void gossip::add(listener& to, const record_ptr& what) {
 }
 
 void gossip::announce(const record_ptr& what) {
+  std::vector<listener*> needy;
   for (auto& [who, to] : listeners_)
-    add(to, what);
+    if (needs(to, *what))
+      needy.push_back(&to);
+  if (with_.relay_peers > 0 && needy.size() > with_.relay_peers) {
+    std::ranges::sort(needy, [&](const auto* a, const auto* b) { return is_closer(a->at, b->at, what->at); });
+    needy.resize(with_.relay_peers);
+  }
+  for (auto* to : needy)
+    add(*to, what);
 }
 
 void gossip::offer(const peer_id& to, const record_ptr& what) {
@@ -67,7 +75,7 @@ std::vector<gossip::message> gossip::flush(time_point now) {
   std::vector<message> made;
   for (auto& [who, to] : listeners_) {
     peers_message next;
-    while (!to.waiting.empty() && next.records.size() < records_max && to.out.left(now) > 0) {
+    while (!to.waiting.empty() && next.records.size() < with_.records_per_message && to.out.left(now) > 0) {
       const auto what = to.waiting.extract(to.waiting.begin()).mapped();
       if (!needs(to, *what)) // any more
         continue;

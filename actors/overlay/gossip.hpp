@@ -9,6 +9,11 @@
 
 namespace troupe::overlay {
 
+struct gossip_options {
+  std::size_t relay_peers = 0; ///< peers that are told about one new node, the closest to it; 0 = all
+  std::size_t records_per_message = records_max;
+};
+
 class gossip {
 public:
   static constexpr std::uint32_t told_per_minute = 64;             ///< records to one peer
@@ -17,7 +22,7 @@ public:
   static constexpr std::size_t remembered_max = 8'192;             ///< that one peer knows
   static constexpr duration delay = std::chrono::milliseconds{20}; ///< collects records for one message
 
-  explicit gossip(const address& self) : self_(self) {}
+  explicit gossip(const address& self, const gossip_options& with = {}) : self_(self), with_(with) {}
 
   void joined(const peer_id& who, const address& at, time_point now);
   void left(const peer_id& who) { listeners_.erase(who); }
@@ -25,7 +30,7 @@ public:
   /// The peer told its depth: it needs no peers in farther bins, unless this node is even farther away from
   /// it. Returns true if it needs peers now that it did not need before.
   bool set_depth(const peer_id& who, std::uint8_t depth);
-  /// Tells everybody who needs it and does not know it.
+  /// Tells the peers that need it and do not know it.
   void announce(const record_ptr& what);
   void offer(const peer_id& to, const record_ptr& what);
 
@@ -55,6 +60,7 @@ private:
   void add(listener& to, const record_ptr& what);
 
   address self_;
+  gossip_options with_;
   std::map<peer_id, listener> listeners_;
 };
 

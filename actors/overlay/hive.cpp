@@ -17,7 +17,7 @@ constexpr duration gossip_pause = std::chrono::milliseconds{200};
 
 hive::hive(options with)
   : with_(std::move(with)), handshakes_(with_.self, with_.network, with_.as), table_(with_.self, with_.table),
-    records_(with_.open), gossip_(with_.self), dials_(dials_per_minute, {}) {}
+    records_(with_.open), gossip_(with_.self, with_.telling), dials_(dials_per_minute, {}) {}
 
 void hive::start(time_point now) {
   for (const auto& envelope : std::exchange(with_.restored, {}))
@@ -63,7 +63,7 @@ void hive::meet(const member& who, time_point now) {
   if (who.as == role::full) {
     table_.connect(who.at, now);
     if (const auto record = records_.find(who.at))
-      gossip_.announce(record);
+      announce(record);
   } else {
     table_.forget(who.at); // it may have been a full node before
   }
@@ -95,17 +95,22 @@ const member* hive::sender_of(const received<Message>& came, time_point now) {
 
 // ---- peers tell each other about others
 
+void hive::announce(const record_ptr& who) {
+  if (with_.discovery)
+    gossip_.announce(who);
+}
+
 void hive::handle(const identified& who, time_point) {
   const auto known = records_.add(who.record);
   const auto* const from = handshakes_.find(who.peer);
   if (!known || known->what == record_book::change::none || !from || from->as != role::full)
     return;
-  gossip_.announce(known->record);
+  announce(known->record);
   set_timers();
 }
 
 void hive::handle(const received<peers_message>& came, time_point now) {
-  if (!sender_of(came, now))
+  if (!sender_of(came, now) || !with_.discovery)
     return;
   if (!gossip_.admits(came.from, came.what->records.size(), now))
     return effects_.push(refuse{came.from, overlay_errc::many_records});
@@ -124,7 +129,7 @@ void hive::learn(const peer_id& from, byte_view envelope, time_point now) {
   if (known->what == record_book::change::none && !is_new)
     return;
   table_.renew(known->record->at, now);
-  gossip_.announce(known->record);
+  announce(known->record);
 }
 
 void hive::tell_depth(const peer_id* to) {
@@ -136,7 +141,7 @@ void hive::tell_depth(const peer_id* to) {
 
 void hive::handle(const received<depth_message>& came, time_point now) {
   const auto* const from = sender_of(came, now);
-  if (!from || !gossip_.set_depth(came.from, came.what->depth))
+  if (!from || !with_.discovery || !gossip_.set_depth(came.from, came.what->depth))
     return;
   for (const auto& bin : table_.known())
     for (const auto& one : bin)
@@ -187,13 +192,13 @@ void hive::connect_more(time_point now) {
   };
   for (const auto& [who, since] : dialling_)
     count(who);
-  while (dialling_.size() < dials_max && dialled_.size() + dialling_.size() < with_.peers_max &&
-         dials_.left(now) > 0) {
+  while (with_.discovery && dialling_.size() < dials_max &&
+         dialled_.size() + dialling_.size() < with_.peers_max && dials_.left(now) > 0) {
     const auto who = table_.suggest(now, by_bin);
     if (!who)
       break;
     table_.tried(*who);
-    if (const auto record = records_.find(*who)) {
+    if (const auto record = records_.find(*who); record && is_reachable(*record)) {
       count(*who);
       dials_.take(1);
       start_dial(record, now);
@@ -291,6 +296,8 @@ void hive::follow_lookups(time_point now) {
     const find_message question{ask.id, ask.target, ask.exact};
     if (handshakes_.find(ask.who->who)) {
       effects_.push(send{ask.who->who, encode(question)});
+    } else if (!is_reachable(*ask.who)) {
+      finder_.failed(ask.who->at, now);
     } else {
       unsent_.emplace(ask.who->at, question);
       if (!dialling_.contains(ask.who->at))
@@ -313,13 +320,13 @@ void hive::refresh() {
 void hive::set_timers() {
   if ((handshakes_.any_expected() || !dialling_.empty() || table_.known_count() > table_.connected_count()) &&
       !std::exchange(ticking_, true))
-    effects_.push(arm{tick, tick_every});
+    effects_.push(arm{tick, with_.connects_every});
   if ((depth_is_new_ || gossip_.has_more()) && !std::exchange(telling_, true))
     effects_.push(arm{gossip_timer, gossip::delay});
   const bool has_lost_some = table_.known_count() > table_.connected_count(); // tidy forgets them
   if ((unsaved_ || has_lost_some) && !std::exchange(saving_, true))
     effects_.push(arm{save_timer, saved_every});
-  if (table_.connected_count() > 0 && !std::exchange(refreshing_, true))
+  if (with_.discovery && table_.connected_count() > 0 && !std::exchange(refreshing_, true))
     effects_.push(arm{refresh_timer, refreshed_every});
   if (finder_.open() > 0 && !std::exchange(looking_, true))
     effects_.push(arm{lookup_timer, finder::tick});

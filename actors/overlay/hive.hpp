@@ -44,6 +44,13 @@ public:
     std::size_t peers_max = 64;       ///< dials no more than this many; others may still connect to this node
     std::vector<bytes> restored = {}; ///< records that were saved
     record_book::opener open = open_record;
+    /// Without discovery, the node tells its peers about nobody, and ignores whom they tell about. It only
+    /// dials for lookups.
+    bool discovery = true;
+    gossip_options telling = {};
+    duration connects_every = tick_every; ///< how often it looks for nodes that may be dialled again
+    /// Nodes for which this is false are not dialled. Null: all are.
+    std::function<bool(const node_record&)> is_reachable = nullptr;
   };
 
   // ---- inputs
@@ -143,6 +150,8 @@ private:
   std::vector<finder::known_node> to_ask(const address& target, bool exact) const;
   void table_changed(time_point now);
   void connect_more(time_point now);
+  bool is_reachable(const node_record& who) const { return !with_.is_reachable || with_.is_reachable(who); }
+  void announce(const record_ptr& who);
   void start_dial(const record_ptr& who, time_point now);
   void give_up(const address& who, time_point now); ///< it cannot be reached
   std::set<peer_id> needed() const;

@@ -228,7 +228,15 @@ const std::vector<setting>& overlay_settings() {
     setting{"retry_interval_ms", "wait before a node is dialled again", std::uint64_t{4'200}}.range(
       1, 1'000'000'000),
     setting{"retry_exponent", "each further wait is so many times longer", std::uint64_t{2}}.range(2, 6),
-    setting{"max_retries", "then a node is no longer dialled", std::uint64_t{42}}.range(0, 1'000)};
+    setting{"max_retries", "then a node is no longer dialled", std::uint64_t{42}}.range(0, 1'000),
+    setting{"discovery", "learn of other nodes from peers, dial them, and tell peers about others", true},
+    setting{"relay_peers", "peers that are told about a new node; 0: all that need it", std::uint64_t{0}}
+      .range(0, 1'024),
+    setting{"records_per_message", "nodes that one message tells about", std::uint64_t{records_max}}.range(
+      1, records_max),
+    setting{"connect_interval_ms", "how often the node looks for nodes that may be dialled again",
+            std::uint64_t{500}}
+      .range(10, 5'000)};
   return all;
 }
 
@@ -244,6 +252,9 @@ hive::options options_of(const section_values& with) {
   made.table.retry_interval = std::chrono::milliseconds{number("retry_interval_ms")};
   made.table.retry_exponent = number("retry_exponent");
   made.table.retries_max = number("max_retries");
+  made.discovery = with.flag("discovery");
+  made.telling = {number("relay_peers"), number("records_per_message")};
+  made.connects_every = std::chrono::milliseconds{number("connect_interval_ms")};
   return made;
 }
 
@@ -274,6 +285,9 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   if (!self)
     return unexpected(explained{"the overlay needs an Ed25519 key: make one with troupe keygen"});
   options.self = *self;
+  options.is_reachable = [may_connect = links.may_connect](const node_record& other) {
+    return std::ranges::any_of(other.addresses, [&](const auto& at) { return may_connect(other.who, at); });
+  };
   const auto address = spawn_proxy<hive_lane>(*links.system, links.context.named("overlay-address"));
   const auto counters = std::make_shared<overlay_counters>();
   service_parts parts;

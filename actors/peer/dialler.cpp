@@ -45,7 +45,7 @@ void dialler::hold(time_point until, time_point now) {
 void dialler::dial_ended(bool reached, time_point now) {
   if (!std::exchange(dialling_, false) || reached || linked_ || !kept_)
     return;
-  wait(duration{}, now);
+  wait(duration{}, now, unreachable_wait_max);
 }
 
 void dialler::expire(timer_id timer, time_point now) {
@@ -63,10 +63,10 @@ void dialler::try_now(time_point now, bool again) {
   effects_.push(dial{again});
 }
 
-void dialler::wait(duration lasted, time_point now) {
+void dialler::wait(duration lasted, time_point now, duration most) {
   waiting_ = true;
-  effects_.push(
-    arm{redial_timer, std::max({wait_.failed_after(lasted), held_until_ - now, postponed_until_ - now})});
+  effects_.push(arm{redial_timer, std::max({std::min(wait_.failed_after(lasted), most), held_until_ - now,
+                                            postponed_until_ - now})});
 }
 
 } // namespace troupe::peer

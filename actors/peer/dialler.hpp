@@ -17,6 +17,10 @@ constexpr backoff_options redial_backoff{.min = std::chrono::milliseconds{200},
                                          .jitter_percent = 25,
                                          .healthy_after = std::chrono::seconds{10}};
 
+/// After a failed dial, the wait is at most this long, so that a peer is found soon after a long cut. Longer
+/// waits are for peers whose links keep ending.
+constexpr duration unreachable_wait_max = std::chrono::seconds{4};
+
 class dialler {
 public:
   static constexpr timer_id redial_timer{11};
@@ -46,7 +50,7 @@ public:
 
 private:
   void try_now(time_point now, bool again);
-  void wait(duration lasted, time_point now);
+  void wait(duration lasted, time_point now, duration most = duration::max());
 
   backoff wait_;
   bool kept_ = false;

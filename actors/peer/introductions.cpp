@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/peer/introductions.hpp"
 
+#include "actors/peer/peer_book.hpp"
 #include "messages/codec/peer_record.hpp"
 
 #include <algorithm>
@@ -25,9 +26,16 @@ bool usable_ip6(const bytes& host) {
   return !multicast && !link_local && (!in_zero_block || one);
 }
 
+bool is_tcp(const multiaddr& address) {
+  const auto parts = address.components();
+  return parts.size() == 2 && parts[1].code == multiaddr_code::tcp;
+}
+
 bool usable(const multiaddr& address) {
   const auto parts = address.components();
-  if (parts.size() != 2 || parts[1].code != multiaddr_code::tcp)
+  const bool is_quic =
+    parts.size() == 3 && parts[1].code == multiaddr_code::udp && parts[2].code == multiaddr_code::quic_v1;
+  if (!is_quic && !is_tcp(address))
     return false;
   const auto& port = parts[1].value;
   if (port[0] == 0 && port[1] == 0)
@@ -48,15 +56,28 @@ bool is_loopback(const multiaddr& address) {
           std::all_of(host.begin(), host.end() - 1, [](auto octet) { return octet == 0; }));
 }
 
-std::vector<multiaddr> introducible(const std::vector<multiaddr>& addresses, bool loopback) {
+std::vector<multiaddr> diallable(const std::vector<multiaddr>& addresses, bool loopback) {
   std::vector<multiaddr> kept;
+  std::map<bytes, std::size_t> by_host;
   for (const auto& address : addresses) {
-    if (kept.size() == introduction_addresses_max)
+    if (kept.size() == addresses_max)
       break;
-    const bool known = std::find(kept.begin(), kept.end(), address) != kept.end();
-    if (!known && usable(address) && (loopback || !is_loopback(address)))
+    if (std::ranges::count(kept, address) == 0 && usable(address) && (loopback || !is_loopback(address)) &&
+        ++by_host[address.components().front().value] <= introduction_addresses_max)
       kept.push_back(address);
   }
+  return kept;
+}
+
+std::vector<multiaddr> introducible(const std::vector<multiaddr>& addresses, bool loopback) {
+  auto kept = diallable(addresses, loopback);
+  if (kept.size() <= introduction_addresses_max)
+    return kept;
+  // UDP may be blocked, and older nodes only have TCP.
+  const auto last = kept.begin() + introduction_addresses_max - 1;
+  if (const auto tcp = std::ranges::find_if(kept, is_tcp); tcp != kept.end() && tcp > last)
+    *last = *tcp;
+  kept.resize(introduction_addresses_max);
   return kept;
 }
 
@@ -192,9 +213,9 @@ void introductions::ended(const peer_id& who, bool final, time_point now) {
       ++each.attempts;
       each.not_before = now + each.attempts * retry_after;
       if (final)
-        each.attempts = attempts_max;
+        each.attempts = each.attempts_max;
     }
-  std::erase_if(waiting_, [](const auto& each) { return each.attempts >= attempts_max; });
+  std::erase_if(waiting_, [](const auto& each) { return each.attempts >= each.attempts_max; });
   pump(now);
 }
 
@@ -213,7 +234,10 @@ bool introductions::settle(candidate& next) {
       return false;
     }
     next.what.record.clear();
-    next.what.addresses = introducible(record->addresses, next.loopback);
+    next.what.addresses = diallable(record->addresses, next.loopback);
+    const auto turns =
+      (next.what.addresses.size() + introduction_addresses_max - 1) / introduction_addresses_max;
+    next.attempts_max = std::max(attempts_max, static_cast<std::uint32_t>(turns));
     if (next.what.addresses.empty())
       ++counts_.unusable;
   }
@@ -241,13 +265,18 @@ void introductions::pump(time_point now) {
       at = waiting_.erase(at);
       continue;
     }
-    const auto cost = static_cast<std::uint32_t>(at->what.addresses.size());
+    // The addresses take turns: those of this dial move to the end.
+    auto& all = at->what.addresses;
+    auto addresses = introducible(all, at->loopback);
+    std::ranges::stable_partition(all,
+                                  [&](const auto& one) { return std::ranges::count(addresses, one) == 0; });
+    const auto cost = static_cast<std::uint32_t>(addresses.size());
     bucket->take(cost);
     node_bucket_->take(cost);
     at->dialling = true;
     dialling_.insert(at->what.peer);
     ++counts_.dialled;
-    effects_.push(dial{at->what.peer, at->what.addresses});
+    effects_.push(dial{at->what.peer, std::move(addresses)});
     ++at;
   }
   if (!waiting_.empty() && !std::exchange(ticking_, true))

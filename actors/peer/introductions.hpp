@@ -20,9 +20,11 @@ namespace troupe::peer {
 
 inline const std::string introductions_protocol = "/troupe/introductions/1";
 
-/// Returns the addresses of an introduced peer that may be dialled: TCP on an IP address that is no wildcard
-/// or multicast address. DNS names are left out, as they could lead anywhere. Loopback addresses are included
-/// only if `loopback` is true.
+/// Of the addresses that a stranger has told, returns those that may be dialled: TCP or QUIC on an IP address
+/// that is no wildcard or multicast address. DNS names are left out, as they could lead anywhere. Loopback
+/// addresses are included only if `loopback` is true. One host gets at most introduction_addresses_max.
+std::vector<multiaddr> diallable(const std::vector<multiaddr>& addresses, bool loopback);
+/// The first introduction_addresses_max of these, with one of TCP among them if there is any.
 std::vector<multiaddr> introducible(const std::vector<multiaddr>& addresses, bool loopback);
 bool is_loopback(const multiaddr& address);
 
@@ -120,6 +122,7 @@ private:
     std::uint32_t attempts = 0;
     bool dialling = false;
     time_point not_before;
+    std::uint32_t attempts_max = introductions::attempts_max; ///< more if its addresses need more turns
   };
 
   bool make_room(const peer_id& from);

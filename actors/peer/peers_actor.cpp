@@ -136,8 +136,8 @@ void peers_shell::take(const reach& order) {
 
 /// Strangers must not make this node dial services on its own machine.
 std::vector<multiaddr> peers_shell::usable(const std::vector<multiaddr>& addresses) const {
-  return introducible(
-    addresses, std::ranges::any_of(memory_.connected, [&](const auto& who) { return on_loopback(who); }));
+  return diallable(addresses,
+                   std::ranges::any_of(memory_.connected, [&](const auto& who) { return on_loopback(who); }));
 }
 
 void peers_shell::take(const use_locator& order) {

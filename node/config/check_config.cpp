@@ -19,7 +19,7 @@ bool collide(const listening_place& first, const listening_place& second) {
   const auto covers = [](const std::string& wide, const std::string& host) {
     return wide == host || wide == (host.find(':') == std::string::npos ? "0.0.0.0" : "::");
   };
-  return first.port != 0 && first.port == second.port &&
+  return first.port != 0 && first.port == second.port && first.is_udp == second.is_udp &&
          (covers(first.host, second.host) || covers(second.host, first.host));
 }
 
@@ -75,8 +75,8 @@ std::vector<listening_place> listening_places(const node_config& config) {
       continue;
     std::array<char, INET6_ADDRSTRLEN> host{};
     ::inet_ntop(endpoint->v6 ? AF_INET6 : AF_INET, endpoint->host.data(), host.data(), host.size());
-    places.push_back(
-      {"node.listen", host.data() + (endpoint->zone.empty() ? "" : "%" + endpoint->zone), endpoint->port});
+    places.push_back({"node.listen", host.data() + (endpoint->zone.empty() ? "" : "%" + endpoint->zone),
+                      endpoint->port, endpoint->kind == transport::transport_kind::quic});
   }
   if (const auto api = transport::parse_http_address(config.api))
     places.push_back({"node.api", api->host == "localhost" ? "127.0.0.1" : api->host, api->port});
@@ -93,8 +93,9 @@ std::vector<explained> check_config(const loaded_config& loaded) {
     if (const auto parsed = multiaddr::parse(address); !parsed)
       complain("node.listen", parsed.error().text);
     else if (!transport::to_endpoint(*parsed))
-      complain("node.listen", address + " cannot be listened on: give an /ip4 or /ip6 address and a /tcp "
-                                        "port, such as /ip4/127.0.0.1/tcp/0");
+      complain("node.listen",
+               address + " cannot be listened on: give an /ip4 or /ip6 address and a /tcp "
+                         "port, such as /ip4/127.0.0.1/tcp/0, or /ip4/127.0.0.1/udp/0/quic-v1 for QUIC");
   if (config.listen.empty())
     complain("node.listen", "is empty: give at least one multiaddr");
   for (const auto& address : config.peers)

@@ -25,6 +25,7 @@ struct listening_place {
   const char* key;  ///< of the setting that names it
   std::string host; ///< an IP address or a name
   std::uint16_t port;
+  bool is_udp = false;
 };
 /// Where the node and its API are told to listen. Leaves out what is malformed.
 std::vector<listening_place> listening_places(const node_config& config);

@@ -3,6 +3,8 @@
 
 #include "actors/store/key_file.hpp"
 #include "node/config/check_config.hpp"
+#include "node/config/network_settings.hpp"
+#include "node/config/peer_access.hpp"
 #include "node/tree/node_tree.hpp"
 
 #include <fmt/format.h>
@@ -69,6 +71,9 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
     note(parse_peer_address(address));
   if (config.agent_version.size() > agent_version_max)
     problems.push_back({fmt::format("node.agent_version must have at most {} bytes", agent_version_max)});
+  note(announced_addresses(config));
+  note(network_options_of(key_pair::from_seed({}), config));
+  note(read_peer_access(config.allow, config.deny));
   note(check_key_and_data(config, services));
   for (const auto& service : services)
     if (service.check)

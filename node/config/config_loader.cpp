@@ -188,7 +188,9 @@ private:
 
   void warn_of_literal_paths() {
     for (const auto& each : settings()) {
-      const auto path = each.what.is_path ? std::get<std::string>(each.get(result_.config)) : "";
+      const auto value = each.get(result_.config);
+      const auto* text = std::get_if<std::string>(&value);
+      const auto path = each.what.is_path && text ? *text : "";
       if (path.starts_with('~') || path.starts_with('$'))
         result_.warnings.push_back(fmt::format(
           "{}: {} means ./{}, as that exists in the current folder: move it, or write ./ before it",

@@ -36,6 +36,8 @@ struct node_config {
   bool signed_record = true;         ///< send a signed peer record in identify
   /// Data that peers have not acknowledged yet, for all sessions together.
   std::uint64_t max_retained_bytes = 256u << 20;
+  std::vector<std::string> announce =
+    {}; ///< multiaddrs that peers are told; empty = those that it listens on
 
   // Deprecated
   std::uint64_t batch_operations = 256;
@@ -51,6 +53,8 @@ struct node_config {
   /// Above this, the connection that has been idle for longest is closed.
   std::uint64_t connections_high = 96;
   std::uint64_t connections_grace_s = 30; ///< new connections are not closed during this time
+  std::vector<std::string> allow = {};    ///< peer ids, or files of them; if any are given, no others connect
+  std::vector<std::string> deny = {};     ///< peer ids, or files of them; these never connect
 
   // [transport]
   std::uint64_t max_connections = 1024;
@@ -60,7 +64,9 @@ struct node_config {
   std::uint64_t idle_timeout_inbound_s = 300;
   std::uint64_t idle_timeout_outbound_s = 300;
   bool reuse_address = true;
-  bool early_muxers = true; ///< negotiate the muxer inside the TLS handshake
+  bool early_muxers = true; ///< negotiate the muxer inside the handshake of TLS or Noise
+  std::vector<std::string> security{"tls", "noise"}; ///< for TCP, in the order of preference
+  std::vector<std::string> muxers{"yamux"};          ///< for TCP, in the order of preference; also "mplex"
 
   /// Settings of services that differ from their defaults, such as {"agreement.type", "at2"}. The
   /// services' own tables define them.

@@ -27,6 +27,10 @@ std::vector<node_setting> node_settings() {
   return {
     {"node.listen", one("listen", "multiaddrs to listen on; port 0 picks a free port").with_flag("MULTIADDR"),
      &node_config::listen},
+    {"node.announce",
+     one("announce", "multiaddrs that peers are told; empty: those that the node listens on")
+       .with_flag("MULTIADDR"),
+     &node_config::announce},
     {"node.data",
      one("data", "data directory; empty: use a new key and store nothing").with_flag("DIR").as_path(),
      &node_config::data},
@@ -74,6 +78,14 @@ std::vector<node_setting> peer_settings() {
      one("connections_grace_s", "seconds before a new connection may be closed because of that limit")
        .range(0, day_s),
      &node_config::connections_grace_s},
+    {"peers.allow",
+     one("allow", "peer ids, or files of them; if any are given, no others may connect")
+       .with_flag("ID|FILE")
+       .as_path(),
+     &node_config::allow},
+    {"peers.deny",
+     one("deny", "peer ids, or files of them, that may not connect").with_flag("ID|FILE").as_path(),
+     &node_config::deny},
   };
 }
 
@@ -101,7 +113,12 @@ std::vector<node_setting> transport_settings() {
          "seconds without traffic before an outbound connection is closed; 0: never")
        .range(0, day_s),
      &node_config::idle_timeout_outbound_s},
-    {"transport.early_muxers", one("early_muxers", "negotiate the muxer in the TLS handshake"),
+    {"transport.security", one("security", "tls and noise, in the order in which they are offered over TCP"),
+     &node_config::security},
+    {"transport.muxers",
+     one("muxers", "yamux and mplex, in the order in which they are offered over TCP").with_flag("NAME"),
+     &node_config::muxers},
+    {"transport.early_muxers", one("early_muxers", "negotiate the muxer in the handshake of TLS or Noise"),
      &node_config::early_muxers},
     {"transport.reuse_address",
      one("reuse_address", "listen on a port even if recently closed connections still use it"),
@@ -154,7 +171,7 @@ expected<setting_value, explained> parse_as(const setting_value& like, std::stri
 expected<setting_value, explained> canonical(const node_setting& of, setting_value value) {
   if (auto* addresses = std::get_if<std::vector<std::string>>(&value))
     for (auto& address : *addresses)
-      address = typed::canonical_multiaddr(address);
+      address = of.what.is_path ? std::string{typed::trimmed(address)} : typed::canonical_multiaddr(address);
   const auto* text = std::get_if<std::string>(&value);
   if (!text || text->empty())
     return value;

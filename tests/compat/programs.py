@@ -8,7 +8,7 @@ import json
 import re
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Sequence, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, TypeVar
@@ -60,12 +60,12 @@ def fetch(api: str, method: str, path: str, body: bytes | None = None) -> tuple[
 class Node:
     """A `troupe node` with its data in `folder`. Leaving its `with` block kills it."""
 
-    def __init__(self, troupe: Path, folder: Path, *flags: str | Path, level: str = "warn") -> None:
+    def __init__(self, troupe: Path, folder: Path, *flags: str | Path, level: str = "warn", prefix: Sequence[str] = ()) -> None:
         self.folder = folder
         self.log = folder.with_suffix(".log")
         with self.log.open("w") as log:
             self.process = subprocess.Popen(
-                [troupe, "node", "--data", folder, "--api", "127.0.0.1:0", "--log", level, *flags],
+                [*prefix, troupe, "node", "--data", folder, "--api", "127.0.0.1:0", "--log", level, *flags],
                 stdin=subprocess.PIPE,
                 stdout=log,
                 stderr=subprocess.STDOUT,

@@ -24,6 +24,13 @@ from workers import PASSWORD, Server, Worker, make_folder, wait_until_even
 LOOPBACK = ("--listen", "127.0.0.1:0", "--api", "127.0.0.1:0")
 
 
+def workers_listed_by(worker):
+    """The worker asks the controller, and answers 503 while it cannot reach it."""
+    status, text = worker.text("/api/v1/cluster")
+    assert status == 200, text
+    return json.loads(text)["workers"]
+
+
 class ClusterCase(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
@@ -181,7 +188,7 @@ class Operations(ClusterCase):
             metrics = worker.text("/metrics")[1]
             self.assertIn("troupe_cluster_ready 1\n", metrics)
             expect(worker.metric("workers"), 3)
-            expect(len(json.loads(worker.text("/api/v1/cluster")[1])["workers"]), 3)
+            eventually(lambda worker=worker: expect(len(workers_listed_by(worker)), 3))
             shown = [worker.text(path)[1] for path in ("/statusz", "/api/v1/cluster", "/api/v1/trace")]
             child = Path(f"/proc/{worker.process.pid}/task/{worker.process.pid}/children").read_text().split()[0]
             self.assertNotIn(

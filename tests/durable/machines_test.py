@@ -25,36 +25,10 @@ from durable_node import eventually, expect, run
 from kills_test import CALLERS, SKIPPED, Load, build_checker, check_order, finish, has_go
 from workers import PASSWORD, Server, Worker, make_folder, wait_until_even
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "system"))
+from namespaces import add_machine, address, dropped, run_again_in_namespace  # noqa: E402
+
 SERVER = 4  # the number of its machine
-
-
-def address(machine: int) -> str:
-    return f"10.7.{machine}.2"
-
-
-def add_machine(number: int, at_the_end: ExitStack) -> list[str]:
-    """Returns what has to stand before a command so that it runs there."""
-    holder = subprocess.Popen(
-        ["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
-    )
-    at_the_end.enter_context(holder)
-    assert holder.stdout and holder.stdout.readline()
-    inside = ["nsenter", f"--net=/proc/{holder.pid}/ns/net"]
-    cable = f"cable{number}"
-    router = f"10.7.{number}.1"
-    here = [f"link add {cable} type veth peer eth0 netns {holder.pid}", f"addr add {router}/24 dev {cable}"]
-    there = [f"addr add {address(number)}/24 dev eth0", "link set eth0 up", "link set lo up"]
-    run("ip", "-batch", "-", typed="\n".join([*here, f"link set {cable} up", ""]))
-    run(*inside, "ip", "-batch", "-", typed="\n".join([*there, f"route add default via {router}", ""]))
-    return inside
-
-
-@contextmanager
-def dropped(directions: list[tuple[int, int]]) -> Iterator[None]:
-    rules = "".join(f"rule VERB from {address(a)} to {address(b)} blackhole\n" for a, b in directions)
-    run("ip", "-batch", "-", typed=rules.replace("VERB", "add"))
-    yield
-    run("ip", "-batch", "-", typed=rules.replace("VERB", "del"))
 
 
 class Faults:
@@ -194,11 +168,7 @@ def main(bank: Path, seconds: float) -> int:
                 play(bank, seconds, folder, at_the_end)
             return 0
         build_checker(folder)  # this may download a module, which is impossible in the namespace
-    as_user = [] if os.geteuid() == 0 else ["--map-current-user", "--keep-caps"]
-    unshare = ["unshare", "--net", *as_user]
-    if subprocess.run([*unshare, "true"], check=False).returncode != 0:
-        return SKIPPED
-    return subprocess.run([*unshare, sys.executable, "-B", *sys.argv, "--in-namespace"], check=False).returncode
+    return run_again_in_namespace()
 
 
 if __name__ == "__main__":

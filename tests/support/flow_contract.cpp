@@ -88,9 +88,9 @@ void never_exceeds_the_window(link_harness& on) {
   bulk_nodes bulk_ends{on, {}, {.grants = false}};
   const auto one = bulk_ends.open();
   write_pattern(*one.lane, size, 50'000);
-  REQUIRE(bulk_ends.nodes.wait_received(one.served, window_initial));
+  REQUIRE(bulk_ends.nodes.wait_received(one.served, window_initial - on.window_shortfall()));
   on.pump_a_while();
-  CHECK(received(one.served) == window_initial);
+  CHECK(received(one.served) <= window_initial);
   // Returns credit from outside the handler, in small steps.
   const auto other = one.served->with([](const lane_record& r) { return r.self; });
   std::size_t granted = 0;
@@ -140,7 +140,8 @@ void does_not_let_a_stuck_consumer_stall_others(link_harness& on) {
   write_pattern(*second.lane, size, 10'000);
   CHECK(bulk_ends.nodes.wait_received(first.served, size));
   CHECK(bulk_ends.nodes.wait_received(second.served, size));
-  CHECK(received(stuck_server.at(0)) == window_initial);
+  CHECK(received(stuck_server.at(0)) <= window_initial);
+  CHECK(received(stuck_server.at(0)) >= window_initial - on.window_shortfall());
 }
 
 void moves_megabytes_both_ways(link_harness& on) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Tests of the contract of transport/link.hpp and transport/network.hpp, run with every implementation: sim
-// in the unit tests, tcp in the system tests. An implementation provides a harness with three nodes on one
-// network and calls run_link_contract. docs/protocols/lane.md describes the contract.
+// in the unit tests, each kind of connection in the system tests. An implementation provides a harness with
+// three nodes on one network and calls run_link_contract. docs/protocols/lane.md describes the contract.
 #pragma once
 
 #include "tests/support/link_probe.hpp"
@@ -27,6 +27,8 @@ public:
   virtual multiaddr listen_address() = 0;
   /// An address at which nobody listens.
   virtual multiaddr dead_address() = 0;
+  /// By how many bytes the first window of a lane may be smaller than that of yamux.
+  virtual std::size_t window_shortfall() const { return 0; }
 };
 
 struct link_contract_case {

@@ -44,7 +44,7 @@ std::vector<step> read_session() {
 
 class session {
 public:
-  session() {
+  explicit session(std::string listen) : listen_(std::move(listen)) {
     start('A');
     start('B');
   }
@@ -109,7 +109,8 @@ private:
   void start(char name) {
     auto& process = *nodes_
                        .emplace(name, std::make_unique<child_process>(std::vector<std::string>{
-                                        TROUPE_BINARY, "node", "--anti-entropy", "manual", "--log", "trace"}))
+                                        TROUPE_BINARY, "node", "--anti-entropy", "manual", "--log", "trace",
+                                        "--listen", listen_}))
                        .first->second;
     // The node's id is needed to mask its first line, so `peers` is called before the session.
     const auto first = process.read_line();
@@ -127,9 +128,9 @@ private:
   std::string unmasked(std::string text) const {
     for (const char name : {'A', 'B'}) {
       replace(text, std::string{"i:"} + name, ids_.at(name));
+      // ip:port, as in the README, stands for TCP.
       replace(text, std::string{"ADDR_"} + name,
-              addresses_.at(name).substr(5, addresses_.at(name).find("/tcp/") - 5) + ":" +
-                addresses_.at(name).substr(addresses_.at(name).find("/tcp/") + 5));
+              std::regex_replace(addresses_.at(name), std::regex{"/ip4/(.*)/tcp/"}, "$1:"));
     }
     return text;
   }
@@ -150,6 +151,7 @@ private:
       in.replace(at, what.size(), with);
   }
 
+  std::string listen_;
   std::map<char, std::unique_ptr<child_process>> nodes_;
   std::map<char, std::string> ids_;
   std::map<char, std::string> addresses_;
@@ -161,7 +163,7 @@ private:
 } // namespace
 
 TEST_CASE("example session: the README of the original is repeated line by line", "[system][seed]") {
-  session replay;
+  session replay{GENERATE("/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/udp/0/quic-v1")};
   for (const auto& what : read_session()) {
     if (what.command == "start")
       replay.check_start(what);

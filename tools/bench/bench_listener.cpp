@@ -6,6 +6,7 @@
 #include "tools/cli/commands.hpp"
 
 #include <algorithm>
+#include <ctime>
 #include <fstream>
 #include <iostream>
 
@@ -29,8 +30,11 @@ std::size_t identified_peers(node& of) {
 
 } // namespace
 
-expected<std::unique_ptr<node>, explained> quiet_node(runtime& on) {
+expected<std::unique_ptr<node>, explained> quiet_node(runtime& on, const std::string& transport,
+                                                      const std::string& host) {
   node_config config;
+  config.listen = {"/ip4/" + host + (transport == "quic" ? "/udp/0/quic-v1" : "/tcp/0")};
+  config.security = {transport == "noise" ? "noise" : "tls"};
   config.network = "troupe-bench";
   config.max_connections = 4096;
   config.host_rate = 100'000; // all connections come from one host
@@ -47,7 +51,12 @@ std::uint64_t resident_bytes() {
   return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
-listener::listener(const std::string& troupe_binary) : process_({troupe_binary, "bench", "link-listener"}) {
+std::uint64_t cpu_microseconds() {
+  return static_cast<std::uint64_t>(std::clock()) * 1'000'000 / CLOCKS_PER_SEC;
+}
+
+listener::listener(const std::string& troupe_binary, const std::string& transport)
+  : process_({troupe_binary, "bench", "link-listener", "--transport", transport}), transport_(transport) {
   if (const auto line = process_.read_line())
     if (const auto parsed = multiaddr::parse(*line))
       address_ = *parsed;
@@ -71,9 +80,9 @@ std::size_t listener::identified() {
 
 namespace troupe::cli {
 
-int run_bench_link_listener() {
+int run_bench_link_listener(const std::string& transport, const std::string& host) {
   runtime shared{1};
-  auto started = bench::quiet_node(shared);
+  auto started = bench::quiet_node(shared, transport, host);
   if (!started) {
     complain(started.error().text);
     return exit_failed;
@@ -85,7 +94,9 @@ int run_bench_link_listener() {
   const bench::message_receiver receiver{shared, running};
   std::cout << running.listen_addresses().front().text() << std::endl;
   for (std::string line; std::getline(std::cin, line);)
-    std::cout << (line == "resident" ? bench::resident_bytes() : bench::identified_peers(running))
+    std::cout << (line == "resident" ? bench::resident_bytes()
+                  : line == "cpu"    ? bench::cpu_microseconds()
+                                     : bench::identified_peers(running))
               << std::endl;
   return exit_ok;
 }

@@ -12,27 +12,33 @@
 namespace troupe::bench {
 
 /// A node on loopback without log and data directory. Both processes of the benchmark use one.
-expected<std::unique_ptr<node>, explained> quiet_node(runtime& on);
+/// `transport` is tcp, noise or quic.
+expected<std::unique_ptr<node>, explained> quiet_node(runtime& on, const std::string& transport,
+                                                      const std::string& host = "127.0.0.1");
 
 /// Resident memory of this process in bytes.
 std::uint64_t resident_bytes();
+/// User and system time of this process.
+std::uint64_t cpu_microseconds();
 
 /// Starts the listener process and talks to it.
 class listener {
 public:
-  explicit listener(const std::string& troupe_binary);
+  listener(const std::string& troupe_binary, const std::string& transport);
 
   bool healthy() const { return !address_.empty(); }
   const multiaddr& address() const { return address_; }
-  peer_id id() const { return *address_.peer(); }
+  const std::string& transport() const { return transport_; }
   /// Returns the listener's resident memory, after it has returned free memory to the system.
   std::uint64_t resident();
   /// The number of nodes that are connected to it and identified.
   std::size_t identified();
+  std::uint64_t cpu_used() { return ask_number("cpu"); } ///< in microseconds
 
 private:
   std::uint64_t ask_number(const char* question);
   child_process process_;
+  std::string transport_;
   multiaddr address_;
 };
 

@@ -2,7 +2,7 @@
 #include "tools/bench/dial_bench.hpp"
 
 #include "tools/bench/bench_lanes.hpp"
-#include "transport/tcp/tcp_network.hpp"
+#include "transport/net/socket_network.hpp"
 
 #include <future>
 #include <vector>
@@ -15,8 +15,10 @@ constexpr std::chrono::seconds patience{10};
 /// A network that dials one peer and stores its link.
 class dialler final : public transport::network_observer {
 public:
-  explicit dialler(const multiaddr& to) : to_(to) {
-    auto made = transport::tcp_network::make(transport::tcp_options{key_pair::generate()});
+  dialler(const multiaddr& to, transport::security_protocol security) : to_(to) {
+    transport::network_options options{key_pair::generate()};
+    options.security = {security};
+    auto made = transport::socket_network::make(std::move(options));
     if (made)
       network_ = std::move(*made);
   }
@@ -33,7 +35,7 @@ public:
     auto waiting = up_.get_future();
     return waiting.wait_for(patience) == std::future_status::ready ? waiting.get() : nullptr;
   }
-  transport::tcp_network& network() { return *network_; }
+  transport::socket_network& network() { return *network_; }
 
   void link_up(const transport::link_ptr& up, std::optional<dial_id>) override { up_.set_value(up); }
   void link_identified(const transport::link_ptr&, const transport::identity&) override {}
@@ -42,14 +44,15 @@ public:
 
 private:
   multiaddr to_;
-  std::unique_ptr<transport::tcp_network> network_;
+  std::unique_ptr<transport::socket_network> network_;
   std::promise<transport::link_ptr> up_;
 };
 
-std::vector<std::unique_ptr<dialler>> make_diallers(const multiaddr& to, std::size_t count) {
+std::vector<std::unique_ptr<dialler>> make_diallers(const listener& to, std::size_t count) {
+  using enum transport::security_protocol;
   std::vector<std::unique_ptr<dialler>> made;
   for (std::size_t i = 0; i < count; ++i) {
-    made.push_back(std::make_unique<dialler>(to));
+    made.push_back(std::make_unique<dialler>(to.address(), to.transport() == "noise" ? noise : tls));
     if (made.back()->usable())
       made.back()->start();
   }
@@ -58,22 +61,25 @@ std::vector<std::unique_ptr<dialler>> make_diallers(const multiaddr& to, std::si
 
 } // namespace
 
-double handshakes_per_second(const multiaddr& to, std::size_t count, std::size_t at_once) {
+handshake_figures measure_handshakes(listener& to, std::size_t count, std::size_t at_once) {
   // Keys and certificates are made before the time is measured.
   const auto diallers = make_diallers(to, count);
   for (const auto& each : diallers)
     if (!each->usable())
-      return 0;
+      return {};
+  const auto cpu_before = cpu_microseconds() + to.cpu_used();
   const auto begun = clock::now();
   for (std::size_t i = 0; i < std::min(at_once, count); ++i)
     diallers[i]->dial();
   for (std::size_t i = 0; i < count; ++i) {
     if (!diallers[i]->await_link())
-      return 0;
+      return {};
     if (i + at_once < count)
       diallers[i + at_once]->dial();
   }
-  return static_cast<double>(count) / std::chrono::duration<double>(clock::now() - begun).count();
+  const std::chrono::duration<double> took = clock::now() - begun;
+  const auto cpu_ms = static_cast<double>(cpu_microseconds() + to.cpu_used() - cpu_before) / 1000;
+  return {static_cast<double>(count) / took.count(), cpu_ms / static_cast<double>(count)};
 }
 
 struct idle_connections::impl {
@@ -81,7 +87,7 @@ struct idle_connections::impl {
   std::vector<transport::link_ptr> links;
 };
 
-idle_connections::idle_connections(const multiaddr& to, std::size_t count) : impl_(std::make_unique<impl>()) {
+idle_connections::idle_connections(const listener& to, std::size_t count) : impl_(std::make_unique<impl>()) {
   impl_->diallers = make_diallers(to, count);
   for (const auto& each : impl_->diallers) {
     each->dial();

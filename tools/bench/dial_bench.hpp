@@ -3,20 +3,26 @@
 // keeps one connection per peer.
 #pragma once
 
-#include "messages/types/multiaddr.hpp"
+#include "tools/bench/bench_listener.hpp"
 
 #include <cstddef>
 #include <memory>
 
 namespace troupe::bench {
 
-/// Measured from the first dial to the last link, with at most `at_once` dials under way. 0 if one failed.
-double handshakes_per_second(const multiaddr& to, std::size_t count, std::size_t at_once);
+struct handshake_figures {
+  double per_second = 0;
+  double cpu_ms = 0; ///< of one handshake with its identify, for both processes together
+};
+
+/// Measured from the first dial to the last link, with at most `at_once` dials under way. All figures are 0
+/// if one failed.
+handshake_figures measure_handshakes(listener& to, std::size_t count, std::size_t at_once);
 
 class idle_connections {
 public:
   /// Opens `count` connections and waits until both sides have identified each other.
-  idle_connections(const multiaddr& to, std::size_t count);
+  idle_connections(const listener& to, std::size_t count);
   ~idle_connections();
   idle_connections(const idle_connections&) = delete;
   idle_connections& operator=(const idle_connections&) = delete;

@@ -22,7 +22,6 @@ namespace {
 namespace json = boost::json;
 using bench::samples;
 
-constexpr std::uint64_t stream_bytes = 1u << 30;
 constexpr std::uint64_t message_count = 4'000'000;
 constexpr std::size_t ping_count = 5'000;
 constexpr std::size_t handshake_count = 200;
@@ -31,23 +30,24 @@ constexpr std::size_t handshakes_at_once = 8;
 constexpr std::size_t idle_count = 1'000;
 constexpr unsigned rival_megabytes = 256;
 
-const std::vector<const char*> order{"stream_mb_s",          "streams8_mb_s", "messages_s",
-                                     "ping_p50_us",          "ping_p99_us",   "ping_loaded_p50_us",
-                                     "stream_loaded_mb_s",   "handshakes_s",  "handshakes_sequential_s",
-                                     "idle_connection_bytes"};
+const std::vector<const char*> order{"stream_mb_s",        "streams8_mb_s",        "messages_s",
+                                     "ping_p50_us",        "ping_p99_us",          "ping_loaded_p50_us",
+                                     "stream_loaded_mb_s", "handshakes_s",         "handshakes_sequential_s",
+                                     "handshake_cpu_ms",   "idle_connection_bytes"};
 
 class link_bench {
 public:
   explicit link_bench(const bench_options& options)
-    : options_(options), figures_(std::filesystem::read_symlink("/proc/self/exe").string()) {}
+    : options_(options),
+      figures_(std::filesystem::read_symlink("/proc/self/exe").string(), options.transport) {}
 
   std::string run() {
-    if (auto failure = figures_.start(); !failure.empty())
+    if (auto failure = figures_.start(options_.listener); !failure.empty())
       return failure;
     for (unsigned sample = 1; sample <= options_.samples; ++sample) {
       progress(fmt::format("run {} of {}", sample, options_.samples));
       take_ours();
-      if (wants("stream"))
+      if (wants("stream") && options_.transport == "tcp")
         take_raw();
       if (options_.rivals)
         take_rivals();
@@ -94,6 +94,8 @@ private:
     return succeeded(values) ? json::value(bench::median(values)) : json::value(nullptr);
   }
 
+  std::uint64_t stream_bytes() const { return std::uint64_t{options_.stream_megabytes} << 20; }
+
   bool wants(std::string_view part) const {
     return options_.only.empty() ||
            std::find(options_.only.begin(), options_.only.end(), part) != options_.only.end();
@@ -101,8 +103,8 @@ private:
 
   void take_ours() {
     if (wants("stream")) {
-      ours_["stream_mb_s"].push_back(figures_.stream_mb_s(1, stream_bytes));
-      ours_["streams8_mb_s"].push_back(figures_.stream_mb_s(8, stream_bytes));
+      ours_["stream_mb_s"].push_back(figures_.stream_mb_s(1, stream_bytes()));
+      ours_["streams8_mb_s"].push_back(figures_.stream_mb_s(8, stream_bytes()));
     }
     if (wants("messages"))
       ours_["messages_s"].push_back(figures_.messages_s(message_count));
@@ -112,26 +114,30 @@ private:
       ours_["ping_p99_us"].push_back(idle.empty() ? 0 : bench::percentile(idle, 99));
     }
     if (wants("loaded")) {
-      const auto loaded = figures_.loaded_pings(2 * stream_bytes);
+      const auto loaded = figures_.loaded_pings(2 * stream_bytes());
       ours_["ping_loaded_p50_us"].push_back(loaded.pings.empty() ? 0 : bench::percentile(loaded.pings, 50));
       ours_["stream_loaded_mb_s"].push_back(loaded.stream_mb_s);
     }
     if (wants("handshakes")) {
-      ours_["handshakes_s"].push_back(figures_.handshakes_s(handshake_count, handshakes_at_once));
-      ours_["handshakes_sequential_s"].push_back(figures_.handshakes_s(handshake_count, 1));
+      ours_["handshakes_s"].push_back(figures_.handshakes(handshake_count, handshakes_at_once).per_second);
+      const auto one_by_one = figures_.handshakes(handshake_count, 1);
+      ours_["handshakes_sequential_s"].push_back(one_by_one.per_second);
+      ours_["handshake_cpu_ms"].push_back(one_by_one.cpu_ms);
     }
   }
 
   void take_raw() {
-    if (const auto rate = bench::raw_tls_stream_mb_s(stream_bytes))
+    if (const auto rate = bench::raw_tls_stream_mb_s(stream_bytes()))
       raw_.push_back(*rate);
     else
       raw_.push_back(0);
   }
 
   void take_rivals() {
-    rivals_["js"].push_back(bench::link_rival(bench::rival::js, rival_megabytes));
-    rivals_["go"].push_back(bench::link_rival(bench::rival::go, rival_megabytes));
+    rivals_["js"].push_back(bench::link_rival(
+      bench::rival::js, std::min(rival_megabytes, options_.stream_megabytes), options_.transport));
+    rivals_["go"].push_back(bench::link_rival(
+      bench::rival::go, std::min(rival_megabytes, options_.stream_megabytes), options_.transport));
   }
 
   /// The medians of the figures that every run has, or the reason why a run was skipped.

@@ -2,7 +2,6 @@
 #include "tools/bench/link_figures.hpp"
 
 #include "tools/bench/bench_lanes.hpp"
-#include "tools/bench/dial_bench.hpp"
 #include "tools/bench/message_bench.hpp"
 
 #include <future>
@@ -26,26 +25,27 @@ double rate(std::uint64_t bytes, double seconds) {
 
 } // namespace
 
-std::string link_figures::start() {
-  listener_ = std::make_unique<listener>(binary_);
-  if (!listener_->healthy())
+std::string link_figures::start(const std::string& running_listener) {
+  if (running_listener.empty())
+    listener_ = std::make_unique<listener>(binary_, transport_);
+  const auto address =
+    listener_ ? listener_->address() : multiaddr::parse(running_listener).value_or(multiaddr{});
+  if (!address.peer())
     return "the listening process did not start";
-  auto made = quiet_node(runtime_);
+  peer_ = *address.peer();
+  auto made = quiet_node(runtime_, transport_);
   if (!made)
     return made.error().text;
   node_ = std::move(*made);
-  return connect(*node_) ? "" : "cannot connect to the listening process";
-}
-
-bool link_figures::connect(node& from) {
-  return ask<node::outcome>([&](auto done) { from.connect(listener_->address(), done); }).has_value();
+  const auto connected = ask<node::outcome>([&](auto done) { node_->connect(address, done); });
+  return connected ? "" : "cannot connect to the listening process: " + connected.error().text;
 }
 
 double link_figures::stream_mb_s(std::size_t streams, std::uint64_t total) {
   std::vector<awaited<double>> lanes(streams);
   const auto begun = clock::now();
   for (const auto& lane : lanes)
-    node_->open_stream({listener_->id(), {}, sink_protocol}, source(total / streams, lane.callback()));
+    node_->open_stream({peer_, {}, sink_protocol}, source(total / streams, lane.callback()));
   double longest = 0;
   for (auto& lane : lanes) {
     const double seconds = lane.value.get();
@@ -58,12 +58,12 @@ double link_figures::stream_mb_s(std::size_t streams, std::uint64_t total) {
 }
 
 double link_figures::messages_s(std::uint64_t count) {
-  return messages_per_second(runtime_, *node_, listener_->id(), count);
+  return messages_per_second(runtime_, *node_, peer_, count);
 }
 
 std::vector<double> link_figures::idle_pings(std::size_t count) {
   awaited<std::vector<round_trip>> trips;
-  node_->open_stream({listener_->id(), {}, "/ipfs/ping/1.0.0"}, pings(count, trips.callback()));
+  node_->open_stream({peer_, {}, "/ipfs/ping/1.0.0"}, pings(count, trips.callback()));
   std::vector<double> us;
   for (const auto& trip : trips.value.get())
     us.push_back(trip.us);
@@ -71,16 +71,16 @@ std::vector<double> link_figures::idle_pings(std::size_t count) {
 }
 
 link_figures::loaded link_figures::loaded_pings(std::uint64_t total) {
-  node_->open_stream({listener_->id(), {}, stuck_protocol}, flood());
+  node_->open_stream({peer_, {}, stuck_protocol}, flood());
   awaited<double> bulk;
   awaited<std::vector<round_trip>> trips;
   auto ended = std::make_shared<std::atomic<clock::rep>>(0);
-  node_->open_stream({listener_->id(), {}, sink_protocol},
+  node_->open_stream({peer_, {}, sink_protocol},
                      source(total, [ended, promise = bulk.promise](double seconds) {
                        *ended = clock::now().time_since_epoch().count();
                        promise->set_value(seconds);
                      }));
-  node_->open_stream({listener_->id(), {}, "/ipfs/ping/1.0.0"}, pings(1000, trips.callback()));
+  node_->open_stream({peer_, {}, "/ipfs/ping/1.0.0"}, pings(1000, trips.callback()));
   const double seconds = bulk.value.get();
   loaded result{{}, rate(total, seconds)};
   for (const auto& trip : trips.value.get())
@@ -89,22 +89,22 @@ link_figures::loaded link_figures::loaded_pings(std::uint64_t total) {
   return result;
 }
 
-double link_figures::handshakes_s(std::size_t count, std::size_t at_once) {
-  return handshakes_per_second(listener_->address(), count, at_once);
+handshake_figures link_figures::handshakes(std::size_t count, std::size_t at_once) {
+  return listener_ ? measure_handshakes(*listener_, count, at_once) : handshake_figures{};
 }
 
 double link_figures::idle_connection_bytes(std::size_t count) {
   // Uses a new listener, as memory left over in its allocator from earlier figures would be counted.
-  listener fresh{binary_};
+  listener fresh{binary_, transport_};
   if (!fresh.healthy())
     return 0;
   { // The first connections allocate what all later ones share, so they are not counted.
-    idle_connections warm_up{fresh.address(), 8};
+    idle_connections warm_up{fresh, 8};
     if (!warm_up.echo_on_each(60'000))
       return 0;
   }
   const auto before = fresh.resident();
-  idle_connections many{fresh.address(), count};
+  idle_connections many{fresh, count};
   if (!many.echo_on_each(60'000) || fresh.identified() < count)
     return 0;
   return static_cast<double>(fresh.resident() - before) / static_cast<double>(count);

@@ -2,17 +2,19 @@
 // The figures of `troupe bench link`. Each call measures once; the caller repeats calls and computes medians.
 #pragma once
 
-#include "tools/bench/bench_listener.hpp"
+#include "tools/bench/dial_bench.hpp"
 #include "tools/bench/samples.hpp"
 
 namespace troupe::bench {
 
 class link_figures {
 public:
-  explicit link_figures(const std::string& troupe_binary) : binary_(troupe_binary) {}
+  link_figures(std::string troupe_binary, std::string transport)
+    : binary_(std::move(troupe_binary)), transport_(std::move(transport)) {}
 
-  /// Returns an empty text, or why the processes could not be started.
-  std::string start();
+  /// Returns an empty text, or why the processes could not be started. With the address of a listener that
+  /// runs already, handshakes cannot be measured.
+  std::string start(const std::string& running_listener);
 
   /// MB/s (10^6 bytes) over `streams` lanes of one connection together.
   double stream_mb_s(std::size_t streams, std::uint64_t total);
@@ -25,15 +27,15 @@ public:
     double stream_mb_s;
   };
   loaded loaded_pings(std::uint64_t total);
-  /// Handshakes (connect, TLS, muxer) per second with `at_once` under way, each from a peer with its own key.
-  double handshakes_s(std::size_t count, std::size_t at_once);
+  /// Handshakes (connect, security, muxer) with `at_once` under way, each from a peer with its own key.
+  handshake_figures handshakes(std::size_t count, std::size_t at_once);
   /// The listener's memory per identified connection, after an echo of 60 kB on each.
   double idle_connection_bytes(std::size_t count);
 
 private:
-  bool connect(node& from);
-
   std::string binary_;
+  std::string transport_;
+  peer_id peer_;
   runtime runtime_{1};
   std::unique_ptr<listener> listener_;
   std::unique_ptr<node> node_;

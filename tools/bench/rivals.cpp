@@ -36,8 +36,10 @@ const std::string& prepared() {
   return outcome;
 }
 
-json::object figures_of(const std::vector<std::string>& command) {
+json::object figures_of(const std::vector<std::string>& command,
+                        std::map<std::string, std::string> environment = {}) {
   process_options options;
+  options.environment = std::move(environment);
   options.merge_stderr = false;
   const auto outcome = run(command, {}, options, running_limit);
   boost::system::error_code failed;
@@ -63,9 +65,9 @@ expected<std::vector<std::string>, explained> rival_command(rival which, const s
   return command;
 }
 
-json::object link_rival(rival which, unsigned megabytes) {
+json::object link_rival(rival which, unsigned megabytes, const std::string& transport) {
   const auto command = rival_command(which, "bench", {std::to_string(megabytes)});
-  return command ? figures_of(*command) : skipped(command.error().text);
+  return command ? figures_of(*command, {{"PEER_TRANSPORT", transport}}) : skipped(command.error().text);
 }
 
 json::object opendht_rival(std::size_t nodes, std::size_t lookups) {

@@ -20,7 +20,7 @@ expected<std::vector<std::string>, explained> rival_command(rival which, const s
                                                             const std::vector<std::string>& arguments);
 
 /// The figures of `troupe bench link` for a pair of processes, or {"skipped": reason}.
-boost::json::object link_rival(rival which, unsigned megabytes);
+boost::json::object link_rival(rival which, unsigned megabytes, const std::string& transport);
 
 /// Lets so many nodes of OpenDHT look up values. Returns p50_us, per_second and failed, or {"skipped":
 /// reason}.

@@ -116,12 +116,9 @@ void add_durable_bench(CLI::App& bench, std::function<int()>& chosen) {
   node->callback([&chosen, folder] { chosen = [folder] { return run_bench_durable_node(*folder); }; });
 }
 
-} // namespace
-
-void add_bench(CLI::App& app, std::function<int()>& chosen) {
+void add_link_bench(CLI::App& bench, std::function<int()>& chosen) {
   auto options = std::make_shared<bench_options>();
-  auto* bench = app.add_subcommand("bench", "measure")->require_subcommand(1);
-  auto* link = bench->add_subcommand("link", "streams, messages, pings and handshakes between two processes");
+  auto* link = bench.add_subcommand("link", "streams, messages, pings and handshakes between two processes");
   link->add_flag("--json", options->json, "print JSON only");
   link->add_flag("--rivals", options->rivals, "measure js-libp2p, go-libp2p and raw TLS in the same run");
   link->add_option("--samples", options->samples, "runs of each figure; the median counts")
@@ -130,7 +127,29 @@ void add_bench(CLI::App& app, std::function<int()>& chosen) {
   link->add_option("--only", options->only, "measure these parts only, such as ping,handshakes")
     ->delimiter(',')
     ->check(CLI::IsMember(bench_link_parts));
+  const auto transports = CLI::IsMember({"tcp", "noise", "quic"});
+  link->add_option("--transport", options->transport, "tcp has TLS; noise is TCP with Noise")
+    ->check(transports)
+    ->capture_default_str();
+  link->add_option("--mb", options->stream_megabytes, "MiB for each figure of streams")
+    ->check(CLI::Range(1, 65'536))
+    ->capture_default_str();
+  link->add_option("--listener", options->listener, "")->group("");
   link->callback([&chosen, options] { chosen = [options] { return run_bench_link(*options); }; });
+  auto* listener = bench.add_subcommand("link-listener", "")->group("");
+  auto host = std::make_shared<std::string>("127.0.0.1");
+  listener->add_option("--transport", options->transport);
+  listener->add_option("--host", *host);
+  listener->callback([&chosen, options, host] {
+    chosen = [options, host] { return run_bench_link_listener(options->transport, *host); };
+  });
+}
+
+} // namespace
+
+void add_bench(CLI::App& app, std::function<int()>& chosen) {
+  auto* bench = app.add_subcommand("bench", "measure")->require_subcommand(1);
+  add_link_bench(*bench, chosen);
   auto simulated = std::make_shared<sim_bench_options>();
   auto* sim = bench->add_subcommand("sim", "the laboratory: messages, schedules, swarms and reports");
   sim->add_flag("--json", simulated->json, "print JSON only");
@@ -177,8 +196,6 @@ void add_bench(CLI::App& app, std::function<int()>& chosen) {
   add_chunks_bench(*bench, chosen);
   add_cluster_bench(*bench, chosen);
   add_durable_bench(*bench, chosen);
-  auto* listener = bench->add_subcommand("link-listener", "")->group("");
-  listener->callback([&chosen] { chosen = [] { return run_bench_link_listener(); }; });
 }
 
 } // namespace troupe::cli

@@ -74,7 +74,7 @@ struct file_options : api_options {
   std::string name;
   std::string type;
   bool in_overlay = false;
-  bool pin = false; ///< only in the overlay
+  bool pin = false;               ///< only in the overlay
   std::optional<unsigned> copies; ///< peers to wait for, in the overlay; empty: the node chooses
   bool only_hash = false;
   // for get
@@ -134,6 +134,7 @@ int run_cluster_call(const cluster_options& options);
 
 struct demo_options {
   bool json = false;
+  std::string transport = "tcp"; ///< or quic
 };
 int run_demo(const demo_options& options);
 
@@ -154,7 +155,10 @@ struct bench_options {
   bool json = false;
   bool rivals = false;
   unsigned samples = 5;
-  std::vector<std::string> only; ///< some of bench_link_parts; empty = all
+  std::vector<std::string> only;    ///< some of bench_link_parts; empty = all
+  std::string transport = "tcp";    ///< tcp (with TLS), noise or quic
+  unsigned stream_megabytes = 1024; ///< for each figure of streams
+  std::string listener;             ///< the address of a running `bench link-listener`; empty = start one
 };
 inline const std::vector<std::string> bench_link_parts{"stream", "messages",   "ping",
                                                        "loaded", "handshakes", "idle"};
@@ -233,6 +237,6 @@ int run_bench_cluster(const cluster_bench_options& options);
 /// A process of this benchmark.
 int run_bench_cluster_member(std::uint16_t port);
 /// The second process of the benchmark. Started by run_bench_link only.
-int run_bench_link_listener();
+int run_bench_link_listener(const std::string& transport, const std::string& host);
 
 } // namespace troupe::cli

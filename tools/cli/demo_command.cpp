@@ -56,7 +56,9 @@ private:
 
 class demo {
 public:
-  explicit demo(bool quiet) : quiet_(quiet), begun_(clock::now()) {}
+  explicit demo(const demo_options& options) : quiet_(options.json), begun_(clock::now()) {
+    addresses_.fill(options.transport == "quic" ? "/ip4/127.0.0.1/udp/0/quic-v1" : "/ip4/127.0.0.1/tcp/0");
+  }
 
   bool run() {
     return step("a durable actor counts to 3, its process gets kill -9, and a new one counts on to 4",
@@ -131,7 +133,7 @@ private:
     config.data = fmt::format("{}/node{}", scratch_.path(), i + 1);
     config.network = "troupe-demo";
     config.services.insert_or_assign("broadcast.members", std::string{"voting"});
-    config.listen = {addresses_[i].empty() ? "/ip4/127.0.0.1/tcp/0" : addresses_[i]};
+    config.listen = {addresses_[i]};
     std::filesystem::create_directories(config.data);
     auto made = node::start(runtime_, {config, std::make_shared<spectator>(i + 1, quiet_), {}});
     if (!made) {
@@ -270,7 +272,7 @@ private:
 } // namespace
 
 int run_demo(const demo_options& options) {
-  demo show{options.json};
+  demo show{options};
   const bool ok = show.run();
   if (options.json) {
     std::cout << json::serialize(show.report(ok)) << '\n';

@@ -116,6 +116,9 @@ void add_demo(CLI::App& app, action& chosen) {
   auto options = std::make_shared<demo_options>();
   auto* demo = app.add_subcommand("demo", "four nodes on loopback agree, lose one, and agree again");
   demo->add_flag("--json", options->json, "print JSON only");
+  demo->add_option("--transport", options->transport, "how the nodes connect")
+    ->check(CLI::IsMember({"tcp", "quic"}))
+    ->capture_default_str();
   demo->callback([&chosen, options] { chosen = [options] { return run_demo(*options); }; });
 }
 

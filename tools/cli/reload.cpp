@@ -2,6 +2,7 @@
 #include "tools/cli/reload.hpp"
 
 #include "node/config/check_config.hpp"
+#include "node/config/network_settings.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -19,6 +20,15 @@ void reload_settings(const config_options& options, node_config& current, node& 
     return;
   }
   const auto& wanted = loaded->config;
+  const auto announced = announced_addresses(wanted);
+  const auto applied =
+    announced.and_then([&](const auto&) { return running.set_access(wanted.allow, wanted.deny); });
+  if (!applied)
+    return say(log_level::error, "nothing is changed: " + applied.error().text);
+  running.set_announced(*announced);
+  current.announce = wanted.announce;
+  current.allow = wanted.allow;
+  current.deny = wanted.deny;
   current.log = wanted.log;
   current.peers = wanted.peers;
   out.set_level(parse_log_level(current.log));

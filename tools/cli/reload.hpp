@@ -8,8 +8,9 @@
 
 namespace troupe::cli {
 
-/// Applies the log level and the peers, and logs which other settings need a restart. If the settings are
-/// invalid, logs why and changes nothing. `current` are those that the node runs with.
+/// Applies the log level, the peers, the announced addresses and who may connect. Logs which other settings
+/// need a restart. If the settings are invalid, logs why and changes nothing. `current` are those that the
+/// node runs with.
 void reload_settings(const config_options& options, node_config& current, node& running, console& out);
 
 } // namespace troupe::cli

@@ -1,51 +1,40 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/address/interfaces.hpp"
 
+#include "transport/address/socket_address.hpp"
+
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
 
 namespace troupe::transport {
 namespace {
 
-bool is_loopback(const tcp_endpoint& endpoint) {
-  constexpr std::array<std::uint8_t, 16> v6_loopback{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
-  return endpoint.v6 ? endpoint.host == v6_loopback : endpoint.host[0] == 127;
-}
-
-bool is_link_local(const tcp_endpoint& endpoint) {
+bool is_link_local(const ip_endpoint& endpoint) {
   if (endpoint.v6)
     return endpoint.host[0] == 0xfe && (endpoint.host[1] & 0xc0) == 0x80;
   return endpoint.host[0] == 169 && endpoint.host[1] == 254;
 }
 
-std::optional<tcp_endpoint> read_address(const sockaddr* from) {
-  tcp_endpoint made;
-  if (from && from->sa_family == AF_INET) {
-    sockaddr_in v4{};
-    std::memcpy(&v4, from, sizeof v4);
-    std::memcpy(made.host.data(), &v4.sin_addr, 4);
-    return made;
-  }
-  if (from && from->sa_family == AF_INET6) {
-    sockaddr_in6 v6{};
-    std::memcpy(&v6, from, sizeof v6);
-    made.v6 = true;
-    std::memcpy(made.host.data(), &v6.sin6_addr, 16);
-    return made;
-  }
-  return std::nullopt;
+std::optional<ip_endpoint> read_address(const sockaddr* from) {
+  if (!from || (from->sa_family != AF_INET && from->sa_family != AF_INET6))
+    return std::nullopt;
+  return socket_address{from}.endpoint(transport_kind::tcp);
 }
 
 } // namespace
 
-std::vector<tcp_endpoint> interface_addresses() {
-  std::vector<tcp_endpoint> found;
+bool is_loopback(const ip_endpoint& endpoint) {
+  constexpr std::array<std::uint8_t, 16> v6_loopback{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
+  return endpoint.v6 ? endpoint.host == v6_loopback : endpoint.host[0] == 127;
+}
+
+std::vector<ip_endpoint> interface_addresses() {
+  std::vector<ip_endpoint> found;
   ifaddrs* raw = nullptr;
   if (getifaddrs(&raw) != 0)
     return found;
@@ -59,7 +48,7 @@ std::vector<tcp_endpoint> interface_addresses() {
   return found;
 }
 
-std::vector<multiaddr> expand_wildcard(const multiaddr& bound, const std::vector<tcp_endpoint>& interfaces,
+std::vector<multiaddr> expand_wildcard(const multiaddr& bound, const std::vector<ip_endpoint>& interfaces,
                                        bool dual_stack) {
   const auto endpoint = to_endpoint(bound);
   if (!endpoint || !endpoint->wildcard())
@@ -71,6 +60,7 @@ std::vector<multiaddr> expand_wildcard(const multiaddr& bound, const std::vector
     if (one.v6 != endpoint->v6 && !(endpoint->v6 && dual_stack))
       continue;
     one.port = endpoint->port;
+    one.kind = endpoint->kind;
     expanded.push_back(to_multiaddr(one));
   }
   return expanded;

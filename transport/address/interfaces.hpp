@@ -13,13 +13,15 @@ namespace troupe::transport {
 /// interfaces they fit into identify.
 constexpr std::size_t expanded_max = 16;
 
+bool is_loopback(const ip_endpoint& endpoint);
+
 /// The addresses of the interfaces that are up, loopback last, with port 0. Leaves out link-local ones, which
 /// peers cannot use without our zone. Empty if the system reports none.
-std::vector<tcp_endpoint> interface_addresses();
+std::vector<ip_endpoint> interface_addresses();
 
 /// Returns `bound` itself, or for a wildcard host one address for each interface of its family. A
 /// `dual_stack` :: includes IPv4.
-std::vector<multiaddr> expand_wildcard(const multiaddr& bound, const std::vector<tcp_endpoint>& interfaces,
+std::vector<multiaddr> expand_wildcard(const multiaddr& bound, const std::vector<ip_endpoint>& interfaces,
                                        bool dual_stack);
 
 /// Raises the soft limit of open file descriptors to the hard limit, but not above

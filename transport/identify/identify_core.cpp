@@ -25,6 +25,8 @@ std::vector<multiaddr> best_of(const std::vector<multiaddr>& told, const link& o
 } // namespace
 
 std::vector<multiaddr> identify_service::core::addresses_now() const {
+  if (!chosen_addresses.empty())
+    return chosen_addresses;
   auto made = seams.listen_addresses();
   for (auto& seen : observed.confirmed())
     if (std::find(made.begin(), made.end(), seen) == made.end())

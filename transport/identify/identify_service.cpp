@@ -173,6 +173,11 @@ void identify_service::changed() {
   core_->push_later();
 }
 
+void identify_service::announce(std::vector<multiaddr> addresses) {
+  core_->chosen_addresses = std::move(addresses);
+  changed();
+}
+
 std::vector<multiaddr> identify_service::announced_addresses() const {
   return core_->addresses_now();
 }

@@ -61,7 +61,9 @@ public:
   /// Call when a protocol was mounted or unmounted, or a listen address or an interface changed.
   void changed();
 
-  /// The addresses that we announce: listen addresses and confirmed observed ones.
+  /// Sets the addresses that peers are told. With an empty list, those are the listen addresses and the
+  /// confirmed observed ones.
+  void announce(std::vector<multiaddr> addresses);
   std::vector<multiaddr> announced_addresses() const;
 
 private:

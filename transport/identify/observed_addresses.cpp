@@ -5,7 +5,7 @@
 
 namespace troupe::transport {
 
-void observed_addresses::tell(link_id on, const host_key& observer, const tcp_endpoint& told) {
+void observed_addresses::tell(link_id on, const host_key& observer, const ip_endpoint& told) {
   forget(on);
   if (told.wildcard() || told.port == 0)
     return;

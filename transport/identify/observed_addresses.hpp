@@ -26,7 +26,7 @@ public:
 
   /// Records that the peer on link `on`, at host `observer`, sees us at `told`. Replaces
   /// the link's earlier report.
-  void tell(link_id on, const host_key& observer, const tcp_endpoint& told);
+  void tell(link_id on, const host_key& observer, const ip_endpoint& told);
   /// Removes the report of a closed link.
   void forget(link_id on);
   /// Sorted, so that equal states announce the same.

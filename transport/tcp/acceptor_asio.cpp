@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/tcp/acceptor_asio.hpp"
 
+#include "transport/address/socket_address.hpp"
+
 #include <boost/asio/ip/v6_only.hpp>
 
 #include <fcntl.h>
@@ -10,17 +12,6 @@ namespace {
 
 // Short enough, and 20 attempts a second cost almost nothing.
 constexpr std::chrono::milliseconds pause_after_error{50};
-
-std::string with_advice(const boost::system::error_code& error) {
-  namespace errc = boost::system::errc;
-  if (error == errc::address_in_use)
-    return error.message() + " (choose another port, or stop what uses it)";
-  if (error == errc::permission_denied)
-    return error.message() + " (choose a port above 1023)";
-  if (error == errc::address_not_available)
-    return error.message() + " (choose an address of this machine)";
-  return error.message();
-}
 
 } // namespace
 
@@ -41,7 +32,7 @@ expected<acceptor::tcp::endpoint, explained> acceptor::open(const tcp::endpoint&
   if (!error)
     bound = socket_.local_endpoint(error);
   if (error)
-    return unexpected(explained{with_advice(error)});
+    return unexpected(explained{explain_bind_error(error.value())});
   return bound;
 }
 

@@ -41,6 +41,14 @@ bool install_certificate(SSL_CTX* made, const key_pair& host) {
   return good;
 }
 
+template <class T>
+bytes to_der(int (*encode)(const T*, unsigned char**), const T* object) {
+  bytes der(static_cast<std::size_t>(std::max(encode(object, nullptr), 0)));
+  auto* end = der.data();
+  encode(object, &end);
+  return der;
+}
+
 } // namespace
 
 context::context(ssl_ctx_st* native, wall_clock wall_ms) : native_(native), wall_ms_(std::move(wall_ms)) {
@@ -49,6 +57,14 @@ context::context(ssl_ctx_st* native, wall_clock wall_ms) : native_(native), wall
 
 context::~context() {
   SSL_CTX_free(native_);
+}
+
+bytes context::certificate_der() const {
+  return to_der(i2d_X509, SSL_CTX_get0_certificate(native_));
+}
+
+bytes context::key_der() const {
+  return to_der(i2d_PrivateKey, SSL_CTX_get0_privatekey(native_));
 }
 
 expected<std::unique_ptr<context>, explained> context::make(const key_pair& host, wall_clock wall_ms) {

@@ -28,6 +28,9 @@ public:
 
   std::uint64_t wall_ms() const { return wall_ms_(); }
   ssl_ctx_st* native() { return native_; }
+  /// The certificate and its private key in DER, for the TLS library of QUIC.
+  bytes certificate_der() const;
+  bytes key_der() const;
 
 private:
   context(ssl_ctx_st* native, wall_clock wall_ms);

@@ -25,8 +25,7 @@ struct engine::impl {
   void fail(transport_errc code, std::string detail);
 
   bytes& out;
-  byte_view input; ///< a view of the caller's bytes, or of `kept`
-  bytes kept;      ///< a copy of input that was not used up before the next feed()
+  unread_input input;
   SSL* ssl = nullptr;
   std::size_t handshake_input = 0;
   bool done = false;
@@ -46,13 +45,13 @@ template <class Impl>
 int read_span(BIO* bio, char* to, int size) {
   auto& self = *static_cast<Impl*>(BIO_get_data(bio));
   BIO_clear_retry_flags(bio);
-  if (self.input.empty()) {
+  if (self.input.rest.empty()) {
     BIO_set_retry_read(bio);
     return -1;
   }
-  const auto n = std::min(static_cast<std::size_t>(size), self.input.size());
-  std::memcpy(to, self.input.data(), n);
-  self.input = self.input.subspan(n);
+  const auto n = std::min(static_cast<std::size_t>(size), self.input.rest.size());
+  std::memcpy(to, self.input.rest.data(), n);
+  self.input.rest = self.input.rest.subspan(n);
   if (!self.done)
     self.handshake_input += n;
   return static_cast<int>(n);
@@ -142,7 +141,6 @@ void engine::impl::fail(transport_errc code, std::string why) {
   error = code;
   detail = std::move(why);
   input = {};
-  kept = bytes{};
 }
 
 engine::engine(context& with, role as, std::optional<peer_id> wanted, std::vector<std::string> muxers,
@@ -176,19 +174,8 @@ engine::~engine() = default;
 
 void engine::feed(byte_view ciphertext) {
   auto& self = *impl_;
-  if (self.error != transport_errc::none)
-    return;
-  if (self.input.empty()) {
-    self.kept = bytes{};
-    self.input = ciphertext;
-    return;
-  }
-  bytes joined;
-  joined.reserve(self.input.size() + ciphertext.size());
-  joined.insert(joined.end(), self.input.begin(), self.input.end());
-  joined.insert(joined.end(), ciphertext.begin(), ciphertext.end());
-  self.kept = std::move(joined);
-  self.input = self.kept;
+  if (self.error == transport_errc::none)
+    self.input.add(ciphertext);
 }
 
 handshake_state engine::handshake() {
@@ -219,13 +206,13 @@ std::size_t engine::read(std::span<std::uint8_t> out) {
   std::size_t filled = 0;
   while (filled < out.size() && self.error == transport_errc::none && !self.closed) {
     // Read-ahead is off, so OpenSSL holds at most the rest of the current record.
-    if (self.input.empty() && SSL_pending(self.ssl) == 0)
+    if (self.input.rest.empty() && SSL_pending(self.ssl) == 0)
       break;
     ERR_clear_error();
     std::size_t got = 0;
     const int result = SSL_read_ex(self.ssl, out.data() + filled, out.size() - filled, &got);
     filled += got;
-    if (result <= 0 && (!self.wants_input(result) || self.input.empty()))
+    if (result <= 0 && (!self.wants_input(result) || self.input.rest.empty()))
       break;
   }
   return filled;

@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// TLS 1.3 without I/O (docs/protocols/tls.md): converts between encrypted and plain data. There is one engine
-// per connection. The outgoing buffer belongs to the I/O thread and all its connections share it, so an idle
-// connection needs none. Only the thread that owns `io_buffers` may call an engine.
+// TLS 1.3 as a secure channel (docs/protocols/tls.md).
 #pragma once
 
-#include "messages/types/bytes.hpp"
-#include "messages/types/peer_id.hpp"
-#include "transport/errors.hpp"
+#include "transport/secure_channel.hpp"
 
 #include <memory>
 #include <optional>
@@ -17,19 +13,13 @@ namespace troupe::transport::tls {
 
 class context; // transport/tls/context.hpp
 
-/// Owned by the I/O thread. All calls but feed() may append to `outgoing`, even read(), which
-/// answers key updates. The caller must send or clear `outgoing` after each call. Otherwise the data
-/// would be sent to the next peer.
-struct io_buffers {
-  bytes outgoing;
-};
+using transport::handshake_state;
+using transport::io_buffers;
 
 /// Maximum encrypted input during a handshake. Honest peers need less than 8 KiB.
 constexpr std::size_t handshake_input_max = 64 * 1024;
 
-enum class handshake_state : std::uint8_t { wants_input, done, failed };
-
-class engine {
+class engine final : public secure_channel {
 public:
   enum class role : std::uint8_t { client, server };
 
@@ -37,34 +27,25 @@ public:
   /// is negotiated inside TLS.
   engine(context& with, role as, std::optional<peer_id> wanted, std::vector<std::string> muxers,
          io_buffers& shared);
-  ~engine();
+  ~engine() override;
   engine(const engine&) = delete;
   engine& operator=(const engine&) = delete;
 
-  /// Passes encrypted data from the socket. The view must stay valid until handshake() returns
-  /// wants_input or read() returns less than it was asked for. If feed() is called again before that, the
-  /// engine copies the unread rest.
-  void feed(byte_view ciphertext);
-  /// Continues the handshake. The bytes to send, including alerts, are in io_buffers::outgoing. After failed,
-  /// error() returns the reason. A client finishes before the server has checked its certificate, so a
-  /// refusal appears as an error of the first read().
-  handshake_state handshake();
-  /// Fills `out` with decrypted data. Returning less than out.size() means that more input is needed or the
-  /// session ended (closed() or error()). Only after the handshake.
-  std::size_t read(std::span<std::uint8_t> out);
-  /// Encrypts `plaintext` to io_buffers::outgoing. Returns false if the session has failed or is shut down.
-  /// Only after the handshake.
-  bool write(byte_view plaintext);
-  /// Appends close_notify. No write() after this.
-  void shutdown();
+  void feed(byte_view ciphertext) override;
+  /// If the server refuses the client's certificate, that appears as an error of the client's first read().
+  handshake_state handshake() override;
+  std::size_t read(std::span<std::uint8_t> out) override;
+  bool write(byte_view plaintext) override;
+  /// Appends close_notify.
+  void shutdown() override;
 
-  bool closed() const;          ///< the peer sent close_notify
-  transport_errc error() const; ///< none unless the session failed
-  const std::string& error_detail() const;
+  bool closed() const override;
+  transport_errc error() const override;
+  const std::string& error_detail() const override;
 
-  const peer_id& remote() const; ///< valid after the handshake
+  const peer_id& remote() const override;
   /// The ALPN result: a muxer id or "libp2p", which also stands for a peer without ALPN.
-  const std::string& negotiated() const;
+  const std::string& negotiated() const override;
 
 private:
   struct impl;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/tls/peer_check.hpp"
 
+#include "transport/secure_channel.hpp"
 #include "transport/tls/context.hpp"
 
 #include <openssl/ssl.h>
@@ -32,9 +33,7 @@ int check_certificate(x509_store_ctx_st* store, void*) {
     return refuse(store, check, transport_errc::certificate_refused, proved.error().text);
   check.remote = *proved;
   if (check.wanted && *check.wanted != *proved)
-    return refuse(store, check, transport_errc::wrong_peer,
-                  "another peer answered, " + short_name(*proved) + " instead of " +
-                    short_name(*check.wanted));
+    return refuse(store, check, transport_errc::wrong_peer, explain_wrong_peer(*proved, *check.wanted));
   X509_STORE_CTX_set_error(store, X509_V_OK);
   return 1;
 }

@@ -108,6 +108,7 @@ public:
   const stream_table& streams() const { return table_; }
   bool has(std::uint32_t id) { return table_.find(id) != nullptr; }
   std::size_t queued(std::uint32_t id);
+  bool peer_gone() const { return peer_gone_; }
 
 private:
   using outcome = expected<inbound_payload, transport_errc>;

@@ -3,40 +3,10 @@
 // Owned by the session, which decides when to send.
 #pragma once
 
-#include "messages/types/chunk.hpp"
-#include "transport/yamux/window.hpp"
-
-#include <vector>
+#include "transport/lanes/send_queue.hpp"
+#include "transport/lanes/window.hpp"
 
 namespace troupe::transport::yamux {
-
-/// Chunks in order, sent piece by piece. Reserves its bytes from `budget`. Owns no memory while empty.
-class send_queue {
-public:
-  explicit send_queue(byte_budget& budget) : budget_(&budget) {}
-  send_queue(const send_queue&) = delete;
-  send_queue& operator=(const send_queue&) = delete;
-  ~send_queue() { budget_->release(bytes_); }
-
-  /// Returns false, and takes nothing, if the budget is full.
-  bool push(chunk_ptr more);
-  bool empty() const { return next_ == chunks_.size(); }
-  std::size_t bytes() const { return bytes_; }
-  const chunk_ptr& front() const { return chunks_[next_]; }
-  std::size_t offset() const { return offset_; } ///< of the first unsent byte in the front chunk
-  std::size_t front_left() const { return front()->size() - offset_; }
-  /// Call when `n` bytes, at most front_left(), were sent.
-  void advance(std::size_t n);
-
-private:
-  void clear();
-
-  byte_budget* budget_;
-  std::vector<chunk_ptr> chunks_;
-  std::size_t next_ = 0;
-  std::size_t offset_ = 0;
-  std::size_t bytes_ = 0;
-};
 
 struct stream {
   stream(bool opened_locally, byte_budget& windows, byte_budget& sends)

@@ -19,12 +19,12 @@ bool wait_for(const std::function<bool()>& reached) {
   return true;
 }
 
-tcp_nodes::tcp_nodes(const std::function<void(tcp_options&)>& adjust) {
+tcp_nodes::tcp_nodes(const std::function<void(network_options&)>& adjust, transport_kind kind) : kind_(kind) {
   for (auto& node : nodes_) {
-    tcp_options options{key_pair::generate()};
+    network_options options{key_pair::generate()};
     if (adjust)
       adjust(options);
-    auto made = tcp_network::make(std::move(options));
+    auto made = socket_network::make(std::move(options));
     if (!made)
       throw std::runtime_error{made.error().text};
     node = std::move(*made);
@@ -36,11 +36,11 @@ void tcp_nodes::pump_a_while() {
 }
 
 multiaddr tcp_nodes::listen_address() {
-  return *multiaddr::parse("/ip4/127.0.0.1/tcp/0");
+  return to_multiaddr({false, {127, 0, 0, 1}, 0, {}, kind_});
 }
 
 multiaddr tcp_nodes::dead_address() {
-  return *multiaddr::parse("/ip4/127.0.0.1/tcp/1");
+  return to_multiaddr({false, {127, 0, 0, 1}, 1, {}, kind_});
 }
 
 } // namespace troupe::test

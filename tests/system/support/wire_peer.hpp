@@ -61,7 +61,7 @@ private:
   bool early_muxers_;
   std::unique_ptr<transport::tls::context> identity_;
   transport::tls::io_buffers out_;
-  std::unique_ptr<transport::tls::engine> engine_;
+  std::unique_ptr<transport::secure_channel> engine_;
   bytes ciphertext_;
   bytes plaintext_;
 };

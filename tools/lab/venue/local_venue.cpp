@@ -3,7 +3,7 @@
 
 #include "actors/runtime/shell/clock.hpp"
 #include "actors/runtime/shell/system_config.hpp"
-#include "transport/tcp/tcp_network.hpp"
+#include "transport/net/socket_network.hpp"
 
 #include <caf/actor_registry.hpp>
 
@@ -56,10 +56,10 @@ void local_venue::hand_over(std::function<void()> task) {
 }
 
 expected<network_port, explained> local_venue::open(node_index who, const key_pair& key) {
-  transport::tcp_options options{key};
+  transport::network_options options{key};
   options.admission.per_host.per_second = dials_per_second;
   options.admission.per_host.burst = dials_per_second;
-  auto made = transport::tcp_network::make(std::move(options));
+  auto made = transport::socket_network::make(std::move(options));
   if (!made)
     return unexpected(made.error());
   const auto gate = std::make_shared<gated_network>(std::shared_ptr<transport::network>{std::move(*made)});

@@ -320,4 +320,45 @@ TEST_CASE("hive: false records are refused, and count against their sender", "[s
   CHECK_FALSE(on.last());
 }
 
+TEST_CASE("hive: without discovery, a node keeps to the peers that it was given", "[sim][overlay]") {
+  hive_world all{{}};
+  add_chain(all, 12);
+  const auto hermit = all.add([](hive::options& with) { with.discovery = false; });
+  const auto friend_of_hermit = all.add();
+  all.connect(hermit, 0);
+  all.connect(hermit, friend_of_hermit);
+  all.run(5s);
+  CHECK(all.at(hermit).table().known_count() == all.at(hermit).table().connected_count());
+  CHECK(all.at(friend_of_hermit).table().known_count() == 1);
+}
+
+TEST_CASE("hive: nodes that are not reachable are never dialled", "[sim][overlay]") {
+  hive_world all{{}};
+  add_chain(all, 12);
+  REQUIRE(all.run_until([&] { return is_healthy(all); }, 5s));
+  const auto saved = all.at(0).to_save();
+  REQUIRE(saved.size() > 3);
+  const auto allowed = open_record(saved.back()).value()->who;
+  hive choosy{{.self = all.address_of(0), .restored = saved, .is_reachable = [&](const node_record& other) {
+                 return other.who == allowed;
+               }}};
+  choosy.start({});
+  choosy.handle(hive::find{request_id{1}, all.address_of(1)}, {});
+  std::vector<peer_id> dialled;
+  while (const auto effect = choosy.poll())
+    if (const auto* dial = std::get_if<hive::dial>(&*effect))
+      dialled.push_back(dial->who);
+  CHECK(dialled == std::vector{allowed});
+}
+
+TEST_CASE("hive: a network becomes healthy with few relays and short messages", "[sim][overlay]") {
+  const auto bytes_until_healthy = [](gossip_options telling) {
+    hive_world all{{.node = {.telling = telling}}};
+    add_chain(all, 32);
+    REQUIRE(all.run_until([&] { return is_healthy(all); }, 2min));
+    return all.message_bytes;
+  };
+  CHECK(bytes_until_healthy({1, 2}) < bytes_until_healthy({}));
+}
+
 } // namespace hive_test

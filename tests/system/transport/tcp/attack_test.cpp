@@ -64,7 +64,7 @@ constexpr std::string_view security_header = "\x13/multistream/1.0.0\n";
 
 TEST_CASE("tcp network: a flood of half-open connections is limited and an honest peer gets in",
           "[system][transport][tcp]") {
-  tcp_nodes nodes{[](tcp_options& options) {
+  tcp_nodes nodes{[](network_options& options) {
     options.admission.connections_max = 16;
     options.admission.per_host = {1'000'000, 1'000'000, 16};
   }};
@@ -83,7 +83,7 @@ TEST_CASE("tcp network: a flood of half-open connections is limited and an hones
 
 TEST_CASE("tcp network: one host can connect only as often as its bucket allows",
           "[system][transport][tcp]") {
-  tcp_nodes nodes{[](tcp_options& options) { options.admission.per_host = {1, 10, 16}; }};
+  tcp_nodes nodes{[](network_options& options) { options.admission.per_host = {1, 10, 16}; }};
   started_nodes started{nodes};
   std::vector<std::unique_ptr<bare_socket>> burst;
   for (int i = 0; i < 30; ++i)
@@ -96,7 +96,7 @@ TEST_CASE("tcp network: one host can connect only as often as its bucket allows"
 }
 
 TEST_CASE("tcp network: connections above the limit are closed at once", "[system][transport][tcp]") {
-  tcp_nodes nodes{[](tcp_options& options) { options.admission.connections_max = 1; }};
+  tcp_nodes nodes{[](network_options& options) { options.admission.connections_max = 1; }};
   started_nodes started{nodes};
   const auto ends = started.connect(1, 0);
   const auto second = started.dial(2, nodes.tcp(0).self(), {started.addresses[0]});
@@ -125,7 +125,7 @@ TEST_CASE("tcp network: invalid data in any phase closes the sender's connection
 }
 
 TEST_CASE("tcp network: each phase of a handshake has a time limit", "[system][transport][tcp]") {
-  tcp_nodes nodes{[](tcp_options& options) { options.phase_timeout = std::chrono::milliseconds{300}; }};
+  tcp_nodes nodes{[](network_options& options) { options.phase_timeout = std::chrono::milliseconds{300}; }};
   started_nodes started{nodes};
   const bare_socket silent{started.addresses[0]};
   const bare_socket stops_in_tls{started.addresses[0]};
@@ -135,7 +135,7 @@ TEST_CASE("tcp network: each phase of a handshake has a time limit", "[system][t
 }
 
 TEST_CASE("tcp network: a link without lanes is closed after the idle time", "[system][transport][tcp]") {
-  tcp_nodes nodes{[](tcp_options& options) { options.idle_inbound = std::chrono::milliseconds{300}; }};
+  tcp_nodes nodes{[](network_options& options) { options.idle_inbound = std::chrono::milliseconds{300}; }};
   started_nodes started{nodes};
   const auto ends = started.connect(0, 1);
   CHECK(started.wait_down(1, ends.listener->id()) == transport_errc::idle);
@@ -154,7 +154,7 @@ bool has_ipv6_loopback() {
 }
 
 TEST_CASE("tcp network: listens on IPv6 and on both families at once", "[system][transport][tcp]") {
-  tcp_nodes nodes{[](tcp_options& options) { options.dual_stack = true; }};
+  tcp_nodes nodes{[](network_options& options) { options.dual_stack = true; }};
   started_nodes started{nodes};
   const auto six = nodes.tcp(0).listen(*multiaddr::parse("/ip6/::1/tcp/0"));
   if (!six) {

@@ -58,7 +58,7 @@ std::size_t ups(started_nodes& started, std::size_t i) {
 
 TEST_CASE("tcp network: a dial to a silent address ends in time", "[system][transport][tcp]") {
   const silent_host silent;
-  tcp_nodes nodes{[](tcp_options& options) { options.address_timeout = std::chrono::milliseconds{300}; }};
+  tcp_nodes nodes{[](network_options& options) { options.address_timeout = std::chrono::milliseconds{300}; }};
   started_nodes started{nodes};
   const auto dial = started.dial(0, std::nullopt, silent.addresses(2));
   CHECK(started.wait_failure(0, dial) == transport_errc::dial_timeout);
@@ -84,7 +84,7 @@ TEST_CASE("tcp network: a dial reaches an address after any number of silent one
 
 TEST_CASE("tcp network: dials to silent addresses do not delay other dials", "[system][transport][tcp]") {
   const silent_host silent;
-  tcp_nodes nodes{[](tcp_options& options) {
+  tcp_nodes nodes{[](network_options& options) {
     options.admission.outbound_handshakes_max = 2;
     options.address_timeout = std::chrono::milliseconds{300};
   }};

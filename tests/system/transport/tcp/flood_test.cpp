@@ -50,7 +50,7 @@ std::vector<std::unique_ptr<wire_peer>> half_open(const multiaddr& to, std::size
 
 TEST_CASE("tcp network: memory stays constant and an honest peer gets in with 10,000 half-open connections",
           "[system][transport][tcp][flood]") {
-  tcp_nodes nodes{[](tcp_options& options) {
+  tcp_nodes nodes{[](network_options& options) {
     options.phase_timeout = std::chrono::seconds{2};
     options.admission.connections_max = connections_max;
   }};

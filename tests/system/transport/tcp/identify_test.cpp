@@ -39,7 +39,7 @@ bool has(const std::vector<std::string>& ids, const std::string& id) {
 } // namespace
 
 TEST_CASE("tcp network: both ends of a link identify and get later changes", "[system][transport][tcp]") {
-  tcp_nodes nodes{[](tcp_options& options) {
+  tcp_nodes nodes{[](network_options& options) {
     options.identify.agent_version = "troupe/test";
     options.identify.push_delay = std::chrono::milliseconds{20};
   }};
@@ -62,9 +62,8 @@ TEST_CASE("tcp network: both ends of a link identify and get later changes", "[s
   CHECK(wait_for([&] { return has(observers[1].last().protocols, "/test/late/1"); }));
   const auto second = nodes.node(0).listen(nodes.listen_address());
   REQUIRE(second);
-  CHECK(wait_for([&] {
-    return observers[1].last().listen_addresses == std::vector<multiaddr>{*bound, *second};
-  }));
+  CHECK(wait_for(
+    [&] { return observers[1].last().listen_addresses == std::vector<multiaddr>{*bound, *second}; }));
   for (std::size_t i = 0; i < link_harness::nodes; ++i)
     nodes.node(i).stop();
 }

@@ -22,7 +22,7 @@ constexpr std::size_t piece = 64 * 1024;
 
 /// Node 0 serves `bulk` to a peer that never reads.
 struct slow_stage {
-  explicit slow_stage(const std::function<void(tcp_options&)>& adjust)
+  explicit slow_stage(const std::function<void(network_options&)>& adjust)
     : nodes(adjust), started(nodes), slow(started.addresses[0], {.receive_buffer = 16 * 1024}) {
     nodes.node(0).mount(server.offer({bulk}));
     REQUIRE(slow.upgrade());
@@ -85,7 +85,7 @@ struct slow_stage {
 
 TEST_CASE("tcp network: a peer that never reads is closed after the stall time and delays nobody",
           "[system][transport][tcp]") {
-  slow_stage stage{[](tcp_options& options) { options.stall_timeout = milliseconds{300}; }};
+  slow_stage stage{[](network_options& options) { options.stall_timeout = milliseconds{300}; }};
   const auto served = stage.open(1, 1u << 30);
   stage.write(served, 24u << 20);
   stage.honest_peer_is_served();
@@ -97,7 +97,7 @@ TEST_CASE("tcp network: a peer that never reads is closed after the stall time a
 
 TEST_CASE("tcp network: a stream that nobody reads is reset at its queue limit, alone",
           "[system][transport][tcp]") {
-  slow_stage stage{[](tcp_options& options) { options.session.send_queue_max = 1u << 20; }};
+  slow_stage stage{[](network_options& options) { options.session.send_queue_max = 1u << 20; }};
   const auto full = stage.open(1);
   const auto other = stage.open(3);
   stage.write(full, 2u << 20);
@@ -110,7 +110,7 @@ TEST_CASE("tcp network: a stream that nobody reads is reset at its queue limit, 
 
 TEST_CASE("tcp network: all streams of a peer together stay within the peer's queue limit",
           "[system][transport][tcp]") {
-  slow_stage stage{[](tcp_options& options) { options.peer_sends_max = 2u << 20; }};
+  slow_stage stage{[](network_options& options) { options.peer_sends_max = 2u << 20; }};
   const auto first = stage.open(1);
   const auto second = stage.open(3);
   stage.write(first, 3u << 19);
@@ -122,7 +122,7 @@ TEST_CASE("tcp network: all streams of a peer together stay within the peer's qu
 }
 
 TEST_CASE("tcp network: all peers together stay within the node's queue limit", "[system][transport][tcp]") {
-  slow_stage stage{[](tcp_options& options) { options.node_sends_max = 2u << 20; }};
+  slow_stage stage{[](network_options& options) { options.node_sends_max = 2u << 20; }};
   const auto first = stage.open(1);
   stage.write(first, 3u << 19);
   wire_peer other{stage.started.addresses[0]};
@@ -138,7 +138,7 @@ TEST_CASE("tcp network: all peers together stay within the node's queue limit", 
 
 TEST_CASE("tcp network: a peer that requests answers and never reads them is closed",
           "[system][transport][tcp]") {
-  slow_stage stage{[](tcp_options&) {}};
+  slow_stage stage{[](network_options&) {}};
   bytes pings;
   for (std::uint32_t i = 0; i < 4096; ++i) {
     bytes one(yamux::header_size);
@@ -153,7 +153,7 @@ TEST_CASE("tcp network: a peer that requests answers and never reads them is clo
 
 TEST_CASE("tcp network: a peer that answers no ping is closed after the keep-alive time",
           "[system][transport][tcp]") {
-  slow_stage stage{[](tcp_options& options) {
+  slow_stage stage{[](network_options& options) {
     options.session.keepalive_idle = milliseconds{200};
     options.session.keepalive_timeout = milliseconds{200};
   }};

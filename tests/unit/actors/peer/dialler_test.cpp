@@ -67,8 +67,7 @@ TEST_CASE("dialler: dials once when kept and not again before the result", "[uni
   REQUIRE(drained(machine).dials == 1);
 }
 
-TEST_CASE("dialler: waits longer after each failure up to 30 s with jitter and never gives up",
-          "[unit][peer]") {
+TEST_CASE("dialler: waits longer after each failure up to 4 s and never gives up", "[unit][peer]") {
   dialler machine{random_stream{1}};
   machine.keep(at(0s));
   drained(machine);
@@ -78,12 +77,27 @@ TEST_CASE("dialler: waits longer after each failure up to 30 s with jitter and n
     const auto wait = drained(machine).wait;
     REQUIRE(wait);
     REQUIRE(*wait >= 200ms);
-    REQUIRE(*wait <= 37'500ms);
-    if (i < 7)
+    REQUIRE(*wait <= unreachable_wait_max);
+    if (i < 5)
       REQUIRE(*wait > last);
     last = *wait;
     machine.expire(dialler::redial_timer, at(i * 1min + *wait));
     REQUIRE(drained(machine).dials == 1);
+  }
+  REQUIRE(last == 4s);
+}
+
+TEST_CASE("dialler: waits up to 30 s with jitter for a peer whose links keep ending", "[unit][peer]") {
+  dialler machine{random_stream{1}};
+  machine.keep(at(0s));
+  duration last{};
+  for (int i = 0; i < 20; ++i) {
+    machine.dial_ended(true, at(i * 1min));
+    machine.linked(at(i * 1min));
+    machine.unlinked(at(i * 1min + 1s));
+    last = drained(machine).wait.value();
+    REQUIRE(last <= 37'500ms);
+    machine.expire(dialler::redial_timer, at(i * 1min + 1s + last));
   }
   REQUIRE(last >= 30s);
 }

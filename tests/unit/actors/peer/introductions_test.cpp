@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/peer/introductions.hpp"
 
+#include "actors/peer/peer_book.hpp"
 #include "messages/codec/peer_record.hpp"
 #include "tests/support/sim_nodes.hpp"
 
@@ -175,7 +176,7 @@ TEST_CASE("introductions: addresses that nobody should dial are left out", "[uni
   REQUIRE_FALSE(taken("/ip6/::1/tcp/1", false));
   std::vector<multiaddr> many;
   for (int i = 1; i < 10; ++i)
-    many.push_back(at("/ip4/10.0.0.1/tcp/" + std::to_string(i)));
+    many.push_back(at("/ip4/10.0.0." + std::to_string(i) + "/tcp/1"));
   REQUIRE(introducible(many, false).size() == introduction_addresses_max);
 }
 
@@ -322,6 +323,39 @@ TEST_CASE("introductions: peers without a session are ignored", "[unit][peer]") 
   f.hear(1, {entry(5)});
   REQUIRE(f.dialled.empty());
   REQUIRE(f.machine.snapshot().heard == 0);
+}
+
+TEST_CASE("introductions: the addresses of a record take turns", "[unit][peer]") {
+  const auto key = key_pair::generate();
+  std::vector<multiaddr> addresses;
+  for (int i = 1; i <= 18; ++i)
+    addresses.push_back(at("/ip4/10.0." + std::to_string(i) + ".1/tcp/1"));
+  fixture f;
+  f.join(1);
+  f.hear(1, {{key.id(), {}, make_signed_peer_record(key, 1, addresses)}});
+  std::set<multiaddr> tried;
+  while (f.machine.snapshot().waiting > 0) {
+    REQUIRE(f.last.size() == introduction_addresses_max);
+    tried.insert(f.last.begin(), f.last.end());
+    f.machine.ended(key.id(), false, f.now);
+    f.pass(30s);
+  }
+  CHECK(tried.size() == addresses.size());
+  CHECK(f.dialled.size() == 5);
+}
+
+TEST_CASE("introductions: QUIC leaves room for TCP, and one host gets few dials", "[unit][peer]") {
+  std::vector<multiaddr> addresses;
+  for (int host = 1; host <= 9; ++host)
+    for (int port = 1; port <= 9; ++port)
+      addresses.push_back(
+        at("/ip4/10.0.0." + std::to_string(host) + "/udp/" + std::to_string(port) + "/quic-v1"));
+  const auto tcp = at("/ip4/10.0.1.1/tcp/1");
+  addresses.insert(addresses.begin() + 20, tcp);
+  CHECK(introducible(addresses, false) == std::vector{addresses[0], addresses[1], addresses[2], tcp});
+  const auto dialled = diallable(addresses, false);
+  CHECK(dialled.size() == addresses_max);
+  CHECK(dialled[introduction_addresses_max] == addresses[9]);
 }
 
 } // namespace peer_introductions_test

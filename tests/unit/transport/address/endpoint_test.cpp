@@ -20,14 +20,14 @@ multiaddr address(std::string_view text) {
   return *parsed;
 }
 
-tcp_endpoint v4(std::uint8_t last) {
-  tcp_endpoint made;
+ip_endpoint v4(std::uint8_t last) {
+  ip_endpoint made;
   made.host = {192, 0, 2, last};
   return made;
 }
 
-tcp_endpoint v6(std::uint8_t last) {
-  tcp_endpoint made;
+ip_endpoint v6(std::uint8_t last) {
+  ip_endpoint made;
   made.v6 = true;
   made.host = {0x20, 1, 0xd, 0xb8};
   made.host[15] = last;
@@ -67,7 +67,7 @@ TEST_CASE("endpoint: anything but plain TCP to an IP address is not dialled", "[
 }
 
 TEST_CASE("interfaces: a wildcard becomes one address per interface of its family", "[unit][address]") {
-  const std::vector<tcp_endpoint> interfaces{v4(1), v6(1), v4(2)};
+  const std::vector<ip_endpoint> interfaces{v4(1), v6(1), v4(2)};
   REQUIRE(texts(expand_wildcard(address("/ip4/0.0.0.0/tcp/9"), interfaces, false)) ==
           std::vector<std::string>{"/ip4/192.0.2.1/tcp/9", "/ip4/192.0.2.2/tcp/9"});
   REQUIRE(texts(expand_wildcard(address("/ip6/::/tcp/9"), interfaces, false)) ==
@@ -82,7 +82,7 @@ TEST_CASE("interfaces: a specific address is not changed", "[unit][address]") {
 }
 
 TEST_CASE("interfaces: a wildcard expands to a limited number of addresses", "[unit][address]") {
-  const std::vector<tcp_endpoint> interfaces(100, v4(1));
+  const std::vector<ip_endpoint> interfaces(100, v4(1));
   REQUIRE(expand_wildcard(address("/ip4/0.0.0.0/tcp/9"), interfaces, true).size() == expanded_max);
 }
 

@@ -14,8 +14,8 @@ host_key host(std::uint8_t number) {
   return host_of(bytes{10, 0, 0, number});
 }
 
-tcp_endpoint seen_at(std::uint8_t last, std::uint16_t port = 4001) {
-  tcp_endpoint made;
+ip_endpoint seen_at(std::uint8_t last, std::uint16_t port = 4001) {
+  ip_endpoint made;
   made.host = {192, 0, 2, last};
   made.port = port;
   return made;
@@ -55,7 +55,7 @@ TEST_CASE("observed addresses: wildcards and port 0 are ignored", "[unit][identi
   observed_limits limits;
   limits.observers_min = 1;
   observed_addresses subject{limits};
-  subject.tell(link_id{1}, host(1), tcp_endpoint{});
+  subject.tell(link_id{1}, host(1), ip_endpoint{});
   subject.tell(link_id{2}, host(1), seen_at(1, 0));
   REQUIRE(subject.confirmed().empty());
 }

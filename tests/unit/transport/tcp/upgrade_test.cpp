@@ -19,8 +19,11 @@ using test::tls_node;
 namespace {
 
 struct side {
-  side(tls_node& node, direction way, std::optional<peer_id> wanted = {}, bool early = true)
-    : machine({node.context.get(), &out, way, std::move(wanted), early}) {
+  side(tls_node& node, direction way, std::optional<peer_id> wanted = {}, bool early = true,
+       std::vector<security_protocol> security = {security_protocol::tls},
+       std::vector<muxer_protocol> muxers = {muxer_protocol::yamux})
+    : static_key(node.key), machine({node.context.get(), &out, way, std::move(wanted), early, &static_key,
+                                     std::move(security), std::move(muxers)}) {
     machine.start();
   }
 
@@ -34,6 +37,7 @@ struct side {
   }
 
   tls::io_buffers out;
+  noise::identity static_key;
   upgrade machine;
   std::deque<bytes> kept;
 };
@@ -116,7 +120,7 @@ TEST_CASE("upgrade: a listener sends its header first, and continues after an un
   REQUIRE(as_text(listener.said()) == header);
   REQUIRE(listener.hear(header + message("/noise")) == upgrade_phase::security);
   REQUIRE(as_text(listener.said()) == message("na"));
-  REQUIRE(listener.hear(message("/tls/1.0.0")) == upgrade_phase::tls);
+  REQUIRE(listener.hear(message("/tls/1.0.0")) == upgrade_phase::handshake);
 }
 
 TEST_CASE("upgrade: invalid TLS data ends it", "[unit][tcp]") {
@@ -156,6 +160,29 @@ TEST_CASE("upgrade: data inside TLS before a muxer is agreed is checked", "[unit
     REQUIRE(listener.hear(std::exchange(out.outgoing, {})) == upgrade_phase::failed);
     REQUIRE(listener.machine.error().code == transport_errc::closed_remotely);
   }
+}
+
+TEST_CASE("upgrade: the dialler's order decides, and the error says what is not in common", "[unit][tcp]") {
+  using enum security_protocol;
+  using enum muxer_protocol;
+  fixture f;
+  const auto both = [&](std::vector<security_protocol> security, std::vector<muxer_protocol> muxers) {
+    side dialer{f.ours, direction::outbound, {}, true, {tls, noise}, {mplex, yamux}};
+    side listener{f.theirs, direction::inbound, {}, true, std::move(security), std::move(muxers)};
+    run(dialer, listener);
+    REQUIRE(listener.machine.phase() == upgrade_phase::done);
+    REQUIRE(dialer.machine.muxer() == listener.machine.muxer());
+    return std::pair{dynamic_cast<transport::tls::engine*>(dialer.machine.take_engine().get()) ? tls : noise,
+                     dialer.machine.muxer()};
+  };
+  CHECK(both({noise, tls}, {yamux, mplex}) == std::pair{tls, mplex});
+  CHECK(both({noise}, {yamux}) == std::pair{noise, yamux});
+
+  side dialer{f.ours, direction::outbound, {}, true, {noise}, {yamux}};
+  side listener{f.theirs, direction::inbound, {}, true, {noise}, {mplex}};
+  run(dialer, listener);
+  CHECK(dialer.machine.error().code == transport_errc::negotiation_failed);
+  CHECK(dialer.machine.error().detail == "no muxer in common: the peer does not speak /yamux/1.0.0");
 }
 
 } // namespace upgrade_test

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "node/config/network_settings.hpp"
+
+#include "messages/codec/typed_text.hpp"
+#include "node/config/check_config.hpp"
+#include "node/version.hpp"
+#include "transport/address/endpoint.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+
+namespace troupe {
+namespace {
+
+/// `names` has those of the enumeration's values, in order.
+template <class Protocol>
+expected<std::vector<Protocol>, explained> protocols_named(std::string_view key,
+                                                           const std::vector<std::string>& chosen,
+                                                           const std::array<std::string_view, 2>& names) {
+  const auto advice = fmt::format("give {}, {} or both", names[0], names[1]);
+  if (chosen.empty())
+    return unexpected(explained{fmt::format("{} is empty: {}", key, advice)});
+  std::vector<Protocol> protocols;
+  for (const auto& name : chosen) {
+    const auto found = std::ranges::find(names, typed::lower_case(typed::trimmed(name)));
+    if (found == names.end())
+      return unexpected(explained{fmt::format("{} has the unknown '{}': {}", key, name, advice)});
+    if (const auto protocol = static_cast<Protocol>(found - names.begin());
+        std::ranges::count(protocols, protocol) == 0)
+      protocols.push_back(protocol);
+  }
+  return protocols;
+}
+
+} // namespace
+
+expected<transport::network_options, explained> network_options_of(const key_pair& key,
+                                                                   const node_config& config) {
+  const auto security =
+    protocols_named<transport::security_protocol>("transport.security", config.security, {"tls", "noise"});
+  if (!security)
+    return unexpected(security.error());
+  const auto muxers =
+    protocols_named<transport::muxer_protocol>("transport.muxers", config.muxers, {"yamux", "mplex"});
+  if (!muxers)
+    return unexpected(muxers.error());
+  transport::network_options options{key};
+  options.reuse_address = config.reuse_address;
+  options.admission.connections_max = config.max_connections;
+  options.admission.inbound_handshakes_max = config.max_pending_handshakes;
+  options.admission.per_host.per_second = static_cast<std::uint32_t>(config.host_rate);
+  options.admission.per_host.burst = static_cast<std::uint32_t>(config.host_burst);
+  options.early_muxers = config.early_muxers;
+  options.identify.agent_version = config.agent_version.empty() ? agent_version() : config.agent_version;
+  options.identify.signed_record = config.signed_record;
+  options.idle_inbound = std::chrono::seconds{config.idle_timeout_inbound_s};
+  options.idle_outbound = std::chrono::seconds{config.idle_timeout_outbound_s};
+  options.security = *security;
+  options.muxers = *muxers;
+  return options;
+}
+
+expected<std::vector<multiaddr>, explained> announced_addresses(const node_config& config) {
+  if (config.announce.size() > announced_max)
+    return unexpected(explained{fmt::format("node.announce may have at most {} addresses", announced_max)});
+  std::vector<multiaddr> addresses;
+  for (const auto& text : config.announce) {
+    const auto parsed = parse_peer_address(text);
+    if (!parsed)
+      return unexpected(explained{"node.announce: " + parsed.error().text});
+    const auto address = parsed->without_peer();
+    const auto endpoint = transport::to_endpoint(address);
+    const bool is_name = address.value_of(multiaddr_code::dns) || address.value_of(multiaddr_code::dns4) ||
+                         address.value_of(multiaddr_code::dns6) || address.value_of(multiaddr_code::dnsaddr);
+    if (endpoint ? endpoint->wildcard() || endpoint->port == 0 : !is_name)
+      return unexpected(
+        explained{fmt::format("node.announce: nobody can dial {} (give the host and port at which others "
+                              "reach this node, such as /ip4/203.0.113.7/tcp/4001)",
+                              text)});
+    addresses.push_back(address);
+  }
+  return addresses;
+}
+
+} // namespace troupe

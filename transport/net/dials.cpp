@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "transport/net/dials.hpp"
+
+#include <algorithm>
+
+namespace troupe::transport {
+namespace {
+
+// Which of several errors to report. One from a peer that answered is most useful; self_dial says nothing
+// about the peer's other addresses.
+int weight(transport_errc code) {
+  switch (code) {
+  case transport_errc::address_unusable:
+    return 0;
+  case transport_errc::self_dial:
+    return 1;
+  case transport_errc::not_allowed:
+    return 2;
+  case transport_errc::dial_failed:
+  case transport_errc::dial_timeout:
+    return 3;
+  default:
+    return 4;
+  }
+}
+
+} // namespace
+
+void dial_in_progress::add(const std::vector<multiaddr>& resolved) {
+  for (const auto& address : resolved) {
+    const auto named = address.peer();
+    const auto at = to_endpoint(address);
+    if (!at || (named && request.wanted && *named != *request.wanted) || addresses.size() == addresses_max)
+      continue;
+    const bool known = std::any_of(addresses.begin(), addresses.end(),
+                                   [&](const auto& one) { return one.at == *at && one.named == named; });
+    if (!known)
+      addresses.push_back({*at, named});
+  }
+}
+
+dial_candidate* dial_in_progress::next(time_point now) {
+  const auto found = std::ranges::find_if(addresses, [&](const dial_candidate& address) {
+    return !address.tried && (trying.empty() || now >= next_at(address.at.kind));
+  });
+  return found == addresses.end() ? nullptr : &*found;
+}
+
+void dial_in_progress::began(dial_candidate& address, link_id connection, time_point now, duration limit) {
+  address.tried = true;
+  if (trying.empty())
+    next_at_.fill(now + silence);
+  next_at(address.at.kind) = now + silence;
+  trying.push_back({connection, address.at.kind, now + limit});
+}
+
+void dial_in_progress::progressed(link_id connection, time_point now) {
+  next_at(transport_kind::quic) = now + patience;
+  // A network may let the first packets of UDP through and drop later ones, so TCP never waits for QUIC.
+  if (std::ranges::find(trying, connection, &dial_attempt::connection)->kind == transport_kind::tcp)
+    next_at(transport_kind::tcp) = now + patience;
+}
+
+void dial_in_progress::missed(link_id connection, const transport_error& why) {
+  const auto attempt = std::ranges::find(trying, connection, &dial_attempt::connection);
+  next_at(attempt->kind) = {};
+  trying.erase(attempt);
+  failed(why);
+}
+
+bool dial_in_progress::is_hopeless() const {
+  return trying.empty() && resolving == 0 && std::ranges::all_of(addresses, &dial_candidate::tried);
+}
+
+void dial_in_progress::failed(const transport_error& why) {
+  if (weight(why.code) >= weight(last.code))
+    last = why;
+}
+
+dial_in_progress* dials::add(dial_request request) {
+  const auto id = request.id;
+  if (live_.size() >= max_ || live_.contains(id))
+    return nullptr;
+  auto& made = live_[id];
+  made.request = std::move(request);
+  return &made;
+}
+
+dial_in_progress* dials::find(dial_id id) {
+  const auto found = live_.find(id);
+  return found == live_.end() ? nullptr : &found->second;
+}
+
+dial_in_progress* dials::tried_by(link_id connection) {
+  for (auto& [id, dial] : live_)
+    for (const auto& attempt : dial.trying)
+      if (attempt.connection == connection)
+        return &dial;
+  return nullptr;
+}
+
+std::optional<dial_in_progress> dials::take(dial_id id) {
+  auto node = live_.extract(id);
+  if (node.empty())
+    return std::nullopt;
+  return std::move(node.mapped());
+}
+
+std::vector<dial_id> dials::ids() const {
+  std::vector<dial_id> all;
+  for (const auto& [id, dial] : live_)
+    all.push_back(id);
+  return all;
+}
+
+std::vector<link_id> dials::overdue(time_point now) const {
+  std::vector<link_id> late;
+  for (const auto& [id, dial] : live_)
+    for (const auto& attempt : dial.trying)
+      if (now >= attempt.due)
+        late.push_back(attempt.connection);
+  return late;
+}
+
+} // namespace troupe::transport

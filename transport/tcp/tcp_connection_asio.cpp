@@ -1,0 +1,345 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "transport/tcp/tcp_connection_asio.hpp"
+
+#include "transport/mplex/mplex_muxer.hpp"
+#include "transport/yamux/yamux_muxer.hpp"
+
+#include <exception>
+
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+namespace troupe::transport {
+namespace {
+
+constexpr int reads_per_turn = 4; // then other connections get their turn
+constexpr int writes_per_turn = 4;
+// Encrypted data collected for one write; one more frame may be added.
+constexpr std::size_t write_size = 64 * 1024;
+// No new frames are encrypted while the socket is blocked. So only a peer that makes TLS itself send
+// data can reach this limit.
+constexpr std::size_t unsent_max = 1u << 20;
+
+/// Returns the number of bytes that the socket accepted, or a negative number if it failed.
+ssize_t send_some(int socket, byte_view data) {
+  const auto n = ::send(socket, data.data(), data.size(), MSG_NOSIGNAL);
+  if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
+    return 0;
+  return n;
+}
+
+} // namespace
+
+tcp_connection::tcp_connection(const connection_setup& setup, link_facts facts, upgrade_options how,
+                               tcp::socket socket, tcp::endpoint peer)
+  : connection(setup, std::move(facts)), socket_(std::move(socket)), peer_(std::move(peer)),
+    upgrade_(std::make_unique<upgrade>(std::move(how))), moved_(io_loop::now()) {}
+
+void tcp_connection::start() {
+  if (facts().dialled == direction::inbound)
+    return begin_upgrade();
+  boost::system::error_code failed;
+  socket_.open(peer_.protocol(), failed);
+  if (failed)
+    return fail(transport_errc::dial_failed, failed.message());
+  socket_.async_connect(peer_, [self = shared_as<tcp_connection>()](boost::system::error_code error) {
+    if (!self->alive())
+      return;
+    if (error)
+      self->fail(transport_errc::dial_failed, error.message());
+    else
+      self->begin_upgrade();
+    self->setup_.loop->end_turn();
+  });
+}
+
+socket_address tcp_connection::local_address() const {
+  boost::system::error_code ignored;
+  return socket_address{socket_.local_endpoint(ignored).data()};
+}
+
+void tcp_connection::begin_upgrade() {
+  boost::system::error_code failed;
+  socket_.set_option(tcp::no_delay{true}, failed);
+  socket_.non_blocking(true, failed);
+  if (failed)
+    return fail(transport_errc::connection_lost, failed.message());
+  upgrade_->start();
+  send_outgoing();
+  if (alive())
+    arm_read();
+}
+
+// ---- reading
+
+void tcp_connection::arm_read() {
+  socket_.async_wait(tcp::socket::wait_read,
+                     [self = shared_as<tcp_connection>()](boost::system::error_code error) {
+                       if (!self->alive())
+                         return;
+                       if (error)
+                         self->fail(transport_errc::connection_lost, error.message());
+                       else
+                         self->on_readable();
+                     });
+}
+
+void tcp_connection::on_readable() {
+  try {
+    for (int i = 0; i < reads_per_turn && alive() && !input_ended_ && receive_once(); ++i) {
+    }
+  } catch (const std::exception& thrown) {
+    // If a handler throws because of this peer's data, only this connection is closed.
+    fail(transport_errc::misbehaved, thrown.what());
+  }
+  setup_.loop->end_turn();
+  paused_ = is_linked() && !muxer_->takes_input();
+  if (alive() && !paused_ && !input_ended_)
+    arm_read();
+}
+
+// Returns false if the socket has no more data for now.
+bool tcp_connection::receive_once() {
+  auto& room = setup_.loop->received;
+  const auto n = ::recv(socket_.native_handle(), room.data(), room.size(), 0);
+  if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
+    return false;
+  if (n <= 0) {
+    ended_by_peer(muxer_ && (muxer_->expects_end() || channel_->closed()));
+    return false;
+  }
+  const auto size = static_cast<std::size_t>(n);
+  live_counters::add(setup_.counters->reads);
+  live_counters::add(setup_.counters->bytes_received, size);
+  feed(byte_view{room}.first(size));
+  return size == room.size();
+}
+
+void tcp_connection::ended_by_peer(bool is_orderly) {
+  input_ended_ = is_orderly && is_linked() && muxer_->holds_data();
+  if (input_ended_)
+    return close_link(transport_errc::closed_remotely);
+  fail(is_orderly ? transport_errc::closed_remotely : transport_errc::connection_lost,
+       is_up() ? "the peer closed the connection" : "the peer closed the connection during the handshake");
+}
+
+void tcp_connection::feed(byte_view data) {
+  if (is_lingering())
+    return;
+  if (is_linked())
+    return read_link(data);
+  const auto before = upgrade_->phase();
+  const auto after = upgrade_->feed(data);
+  send_outgoing();
+  if (!alive())
+    return;
+  if (after == upgrade_phase::failed)
+    return fail(upgrade_->error().code, upgrade_->error().detail);
+  if (before != after)
+    progressed();
+  if (after == upgrade_phase::done)
+    upgraded();
+}
+
+void tcp_connection::upgraded() {
+  channel_ = upgrade_->take_engine();
+  const auto protocol = std::exchange(upgrade_, nullptr)->muxer();
+  if (auto refusal = authenticated(channel_->remote()))
+    return fail(refusal->code, std::move(refusal->detail));
+  const auto& limits = setup_.options->session;
+  const auto now = io_loop::now();
+  const bool is_inbound = facts().dialled == direction::inbound;
+  if (protocol == muxer_protocol::yamux)
+    muxer_ = std::make_unique<yamux::yamux_muxer>(is_inbound ? yamux::role::listener : yamux::role::dialer,
+                                                  limits, windows_, sends_, *link(), now);
+  else
+    muxer_ = std::make_unique<mplex::mplex_muxer>(limits, windows_, sends_, *link(), now);
+  muxer_->greet(now);
+  // The dialler finishes the handshake before the listener has checked its identity. It knows that it was
+  // accepted only when the listener sends something.
+  if (is_inbound)
+    heard();
+  read_link({});
+}
+
+void tcp_connection::read_link(byte_view data) {
+  channel_->feed(data);
+  const auto why = muxer_->read(*channel_, io_loop::now());
+  if (why != transport_errc::none) {
+    muxer_->go_away(why);
+    produce(setup_.loop->cipher.outgoing.size() + 1);
+  }
+  if (!setup_.loop->cipher.outgoing.empty())
+    send_outgoing();
+  if (!alive())
+    return;
+  if (why != transport_errc::none)
+    return fail(why, std::string{meaning_of(why)});
+  if (channel_->error() != transport_errc::none)
+    return fail(channel_->error(), channel_->error_detail());
+  if (channel_->closed())
+    return ended_by_peer(true);
+  if (muxer_->wants_to_send())
+    touch();
+}
+
+// ---- sending
+
+void tcp_connection::send() {
+  if (!is_linked())
+    return;
+  muxer_->deliver_held();
+  if (paused_ && muxer_->takes_input()) {
+    paused_ = false;
+    arm_read();
+  }
+  if (input_ended_)
+    return;
+  for (int i = 0; i < writes_per_turn && !blocked_ && muxer_->wants_to_send(); ++i) {
+    if (!produce(write_size))
+      return fail(channel_->error(), channel_->error_detail());
+    send_outgoing();
+    if (!alive())
+      return;
+  }
+  if (!blocked_ && muxer_->wants_to_send())
+    touch();
+}
+
+bool tcp_connection::is_sending() const {
+  return !input_ended_ && (blocked_ || muxer_->wants_to_send() || muxer_->has_queued());
+}
+
+// Encrypts up to about `limit` bytes of waiting frames. Returns false if the channel fails.
+bool tcp_connection::produce(std::size_t limit) {
+  record_writer writer{*channel_, setup_.loop->cipher, setup_.loop->staging, limit};
+  muxer_->produce(writer);
+  const bool is_written = writer.flush();
+  link()->tell_drained();
+  return is_written;
+}
+
+void tcp_connection::send_outgoing() {
+  auto& out = setup_.loop->cipher.outgoing;
+  std::size_t sent = 0;
+  while (!blocked_ && sent < out.size()) {
+    const auto n = send_some(socket_.native_handle(), byte_view{out}.subspan(sent));
+    if (n < 0)
+      return fail(transport_errc::connection_lost, "the connection broke while sending");
+    if (n == 0)
+      break;
+    live_counters::add(setup_.counters->writes);
+    sent += static_cast<std::size_t>(n);
+  }
+  if (sent > 0) {
+    live_counters::add(setup_.counters->bytes_sent, sent);
+    moved_ = io_loop::now();
+    sending_since_ = sending_since_.value_or(moved_);
+  }
+  if (sent < out.size()) {
+    if (unsent_.size() - unsent_from_ + out.size() - sent > unsent_max)
+      return fail(transport_errc::memory_exceeded, "the peer makes us answer and does not read");
+    unsent_.insert(unsent_.end(), out.begin() + static_cast<std::ptrdiff_t>(sent), out.end());
+    arm_write();
+  }
+  out.clear();
+}
+
+void tcp_connection::arm_write() {
+  if (std::exchange(blocked_, true))
+    return;
+  socket_.async_wait(tcp::socket::wait_write,
+                     [self = shared_as<tcp_connection>()](boost::system::error_code error) {
+                       if (!self->alive())
+                         return;
+                       if (error)
+                         return self->fail(transport_errc::connection_lost, error.message());
+                       self->blocked_ = false;
+                       if (self->send_unsent())
+                         self->touch();
+                       self->setup_.loop->end_turn();
+                     });
+}
+
+// Returns true if nothing is left to send.
+bool tcp_connection::send_unsent() {
+  while (unsent_from_ < unsent_.size()) {
+    const auto n = send_some(socket_.native_handle(), byte_view{unsent_}.subspan(unsent_from_));
+    if (n < 0) {
+      fail(transport_errc::connection_lost, "the connection broke while sending");
+      return false;
+    }
+    if (n == 0) {
+      arm_write();
+      return false;
+    }
+    live_counters::add(setup_.counters->writes);
+    live_counters::add(setup_.counters->bytes_sent, static_cast<std::uint64_t>(n));
+    unsent_from_ += static_cast<std::size_t>(n);
+    moved_ = io_loop::now();
+    sending_since_ = sending_since_.value_or(moved_);
+  }
+  unsent_ = {}; // an idle connection owns no buffer
+  unsent_from_ = 0;
+  if (is_lingering())
+    ::shutdown(socket_.native_handle(), SHUT_WR);
+  return true;
+}
+
+// ---- ending
+
+void tcp_connection::watch_peer(time_point now) {
+  if (blocked_ && now - moved_ >= setup_.options->stall_timeout)
+    return fail(transport_errc::keepalive_timeout, "the peer reads nothing");
+  if (is_unanswered(now))
+    return fail(transport_errc::keepalive_timeout, "the peer's host acknowledges nothing");
+  if (const auto why = muxer_->tick(now); why != transport_errc::none)
+    return fail(why, std::string{meaning_of(why)});
+  if (muxer_->wants_to_send())
+    touch();
+}
+
+// The kernel would keep trying for minutes, with ever longer pauses. A ping of ours could not tell more, as
+// it would wait behind the data. A slow link or a slow reader still acknowledges something.
+bool tcp_connection::is_unanswered(time_point now) {
+  const auto limit = setup_.options->unanswered_timeout;
+  if (!sending_since_ || now - *sending_since_ < limit)
+    return false;
+  int queued = 0;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::ioctl(socket_.native_handle(), SIOCOUTQ, &queued) != 0 || queued == 0 ||
+      ::getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) {
+    sending_since_.reset();
+    return false;
+  }
+  // One unanswered attempt may only be on its way.
+  const bool was_repeated = info.tcpi_retransmits >= 2 || info.tcpi_probes >= 2;
+  return was_repeated && std::chrono::milliseconds{info.tcpi_last_ack_recv} >= limit;
+}
+
+bool tcp_connection::say_goodbye() {
+  if (input_ended_)
+    return false;
+  muxer_->go_away(transport_errc::none);
+  produce(write_size);
+  channel_->shutdown();
+  send_outgoing();
+  if (alive() && !blocked_)
+    ::shutdown(socket_.native_handle(), SHUT_WR);
+  if (alive() && std::exchange(paused_, false))
+    arm_read();
+  return true;
+}
+
+void tcp_connection::release(transport_errc) {
+  // The buffers are shared. Data of this connection left in them would be sent to the next peer.
+  setup_.loop->cipher.outgoing.clear();
+  setup_.loop->staging.clear();
+  boost::system::error_code ignored;
+  socket_.close(ignored);
+}
+
+} // namespace troupe::transport
