@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """lossy_link.py TROUPE GO_PEER [RUNS]: one stream of QUIC over a link with 40 ms round trip and 1% loss.
 
-The two ends run in network namespaces of their own. This program carries their packets from one TUN device to the other,
-so it needs root, but no netem in the kernel. It prints the rates of troupe and of go-libp2p in MB/s, as JSON."""
+The two ends run in network namespaces of their own. This program carries their packets from one TUN device to the
+other, so it needs root, but no netem in the kernel. It prints the MB/s of troupe and of go-libp2p, as JSON."""
 
 from __future__ import annotations
 
@@ -42,10 +42,10 @@ def add_end(address: str, at_the_end: ExitStack) -> tuple[int, list[str]]:
     return device, inside
 
 
-def carry(source: int, target: int) -> None:
+def carry(source: int, target: int, is_over: threading.Event) -> None:
     under_way: deque[tuple[float, bytes]] = deque()
-    while True:
-        wait = max(under_way[0][0] - time.monotonic(), 0) if under_way else None
+    while not is_over.is_set():
+        wait = max(under_way[0][0] - time.monotonic(), 0) if under_way else DELAY_S
         if select.select([source], [], [], wait)[0]:
             packet = os.read(source, 2000)
             if random.random() >= LOSS:
@@ -65,12 +65,17 @@ def rate(listen: list[str], dial: list[str]) -> float:
 
 def main(troupe: str, go_peer: str, runs: str = "5") -> None:
     os.environ["PATH"] += ":/usr/sbin"
-    ours = ["bench", "link", "--transport", "quic", "--only", "stream", "--samples", "1", "--json", "--mb", str(MEGABYTES)]
+    ours = ["bench", "link", "--transport", "quic", "--only", "stream", "--samples", "1", "--json"]
+    ours += ["--mb", str(MEGABYTES)]
     rates: dict[str, list[float]] = {"troupe": [], "go": []}
     with ExitStack() as at_the_end:
         (one, listening), (other, dialling) = (add_end(address, at_the_end) for address in (LISTENER, DIALLER))
+        is_over = threading.Event()
         for direction in ((one, other), (other, one)):
-            threading.Thread(target=carry, args=direction, daemon=True).start()
+            carrier = threading.Thread(target=carry, args=(*direction, is_over), daemon=True)
+            carrier.start()
+            at_the_end.callback(carrier.join)  # before the devices go away with their namespaces
+        at_the_end.callback(is_over.set)
         for run in range(int(runs)):
             print(f"run {run + 1} of {runs}", file=sys.stderr)
             listen = [*listening, troupe, "bench", "link-listener", "--transport", "quic", "--host", LISTENER]

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"sort"
+	"strconv"
 	"sync"
 	"time"
 
@@ -115,6 +116,28 @@ func handshakeRate(addr string, count int) (float64, error) {
 		}
 	}
 	return float64(count) / time.Since(begun).Seconds(), nil
+}
+
+// benchStream measures only one stream, to a "bench-listen" that is already running.
+func benchStream(addr, megabytes string) error {
+	count, err := strconv.Atoi(megabytes)
+	if err != nil {
+		return err
+	}
+	node, err := makeNode()
+	if err != nil {
+		return err
+	}
+	defer node.Close()
+	to, err := connect(context.Background(), node, addr)
+	if err != nil {
+		return err
+	}
+	rate, err := pushMany(node, to, count*1000000, 1)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(answer{"stream_mb_s": rate})
 }
 
 func benchDial(megabytes int) error {

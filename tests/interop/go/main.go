@@ -18,10 +18,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
-	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
 	"github.com/libp2p/go-libp2p/p2p/protocol/ping"
-	tls "github.com/libp2p/go-libp2p/p2p/security/tls"
-	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 	"github.com/multiformats/go-multiaddr"
 )
 
@@ -33,6 +30,7 @@ type command struct {
 	Size     uint64 `json:"size"`
 	Protocol string `json:"protocol"`
 	Topic    string `json:"topic"`
+	Text     string `json:"text"`
 }
 
 type answer map[string]any
@@ -150,9 +148,8 @@ func collect(events event.Subscription, identified map[peer.ID]event.EvtPeerIden
 }
 
 func makeNode(more ...libp2p.Option) (host.Host, error) {
-	return libp2p.New(libp2p.NoTransports, libp2p.Transport(tcp.NewTCPTransport), libp2p.Security(tls.ID, tls.New),
-		libp2p.Muxer(yamux.ID, yamux.DefaultTransport), libp2p.ListenAddrStrings("/ip4/127.0.0.1/tcp/0"),
-		libp2p.DisableRelay(), libp2p.ResourceManager(&network.NullResourceManager{}), libp2p.ChainOptions(more...))
+	return libp2p.New(libp2p.NoTransports, chosenTransport, libp2p.DisableRelay(),
+		libp2p.ResourceManager(&network.NullResourceManager{}), libp2p.ChainOptions(more...))
 }
 
 func fullAddrs(node host.Host) []string {
@@ -183,6 +180,9 @@ func run(args []string) error {
 		}
 		return benchDial(megabytes)
 	}
+	if len(args) > 2 && args[0] == "bench-stream" {
+		return benchStream(args[1], args[2])
+	}
 	if len(args) > 1 && args[0] == "bench-topics" {
 		return benchTopics(args[1])
 	}
@@ -208,6 +208,8 @@ func obeyCommands(policy, mode string) error {
 	events, _ := node.EventBus().Subscribe(new(event.EvtPeerIdentificationCompleted))
 	identified := map[peer.ID]event.EvtPeerIdentificationCompleted{}
 	node.SetStreamHandler(exchangeProtocol, serveExchange)
+	var tutorial tutorial
+	node.SetStreamHandler(tutorialProtocol, tutorial.serve)
 	var topics *topics
 	var scores scores
 	if policy != "" {
@@ -230,6 +232,8 @@ func obeyCommands(policy, mode string) error {
 			out.Encode(topics.obey(ctx, asked))
 		} else if asked.Cmd == "score" {
 			out.Encode(scores.report())
+		} else if asked.Cmd == "tutorial_received" {
+			out.Encode(tutorial.report())
 		} else {
 			out.Encode(obey(ctx, node, events, identified, asked))
 		}
@@ -255,6 +259,8 @@ func obey(ctx context.Context, node host.Host, events event.Subscription,
 		return pings(ctx, node, asked)
 	case "exchange", "exchange_back":
 		return exchangeWith(ctx, node, asked)
+	case "tutorial_send":
+		return sendTutorial(ctx, node, asked)
 	case "quit":
 		return answer{"ok": true}
 	}

@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Two js-libp2p processes over loopback, TLS and yamux: prints one JSON object with the figures of `troupe bench link`.
+// Two js-libp2p processes over loopback and PEER_TRANSPORT: prints one JSON object with the figures of `troupe bench link`.
 // Usage: node bench.mjs [MEGABYTES]. The child process listens; this one dials, measures and ends it.
 import './promise_with_resolvers.mjs'
 import { fork } from 'node:child_process'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
-import { tcp } from '@libp2p/tcp'
-import { tls } from '@libp2p/tls'
-import { yamux } from '@chainsafe/libp2p-yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
+import { chosenTransport } from './transports.mjs'
 
 const sink = '/troupe-interop/sink/1'
 const block = new Uint8Array(65536)
 const megabytes = Number(process.argv[2]) || 256
 
-const makeNode = () => createLibp2p({
-  addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
-  transports: [tcp({ socket: { noDelay: true } })],
-  connectionEncrypters: [tls()],
-  streamMuxers: [yamux()],
+const makeNode = async () => createLibp2p({
+  ...await chosenTransport(),
   connectionManager: { inboundConnectionThreshold: 1e6 },
   services: { identify: identify(), ping: ping() }
 })

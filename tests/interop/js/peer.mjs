@@ -11,23 +11,20 @@ import { gossipsub } from '@libp2p/gossipsub'
 import { createTopicScoreParams, defaultPeerScoreThresholds } from '@libp2p/gossipsub/score'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
-import { tcp } from '@libp2p/tcp'
-import { tls } from '@libp2p/tls'
-import { yamux } from '@chainsafe/libp2p-yamux'
+import { lpStream } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
+import { chosenTransport } from './transports.mjs'
 
 const exchangeProtocol = '/troupe-interop/exchange/1'
+const tutorialProtocol = '/test/proto/1.0.0'
 const block = Uint8Array.from({ length: 65536 }, (_, i) => (i * 31 + 7) & 0xff)
 
 const [policy, mode] = process.argv.slice(2)
 const node = await createLibp2p({
   // With a mode the key is fixed, so that a restarted peer is the same peer.
   ...(mode && { privateKey: await generateKeyPairFromSeed('Ed25519', new Uint8Array(32).fill(1)) }),
-  addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
-  transports: [tcp({ socket: { noDelay: true } })],
-  connectionEncrypters: [tls()],
-  streamMuxers: [yamux()],
+  ...await chosenTransport(),
   connectionManager: { inboundConnectionThreshold: 1e6 },
   connectionMonitor: { abortConnectionOnPingFailure: false }, // on a busy machine its pings take longer than it allows
   services: {
@@ -114,6 +111,20 @@ async function exchange(connection, size, protocol) {
   return { sent_equal: sent.equals(confirmed), received_equal: received.equals(claimed) }
 }
 
+const tutorialTexts = []
+
+await node.handle(tutorialProtocol, async (stream) => {
+  const message = await lpStream(stream).read()
+  tutorialTexts.push(new TextDecoder().decode(message.subarray()))
+  await stream.close()
+})
+
+async function sendTutorial(address, text) {
+  const stream = await node.dialProtocol(address, tutorialProtocol)
+  await lpStream(stream).write(new TextEncoder().encode(text))
+  await stream.close()
+}
+
 async function pings(address, count) {
   const times = []
   for (let i = 0; i < count; ++i) times.push(await node.services.ping.ping(address))
@@ -189,6 +200,8 @@ const commands = {
     if (connection === undefined) throw new Error('not connected')
     return exchange(connection, size, protocol ?? exchangeProtocol)
   },
+  tutorial_send: async ({ addr, text }) => { await sendTutorial(multiaddr(addr), text); return {} },
+  tutorial_received: async () => ({ texts: tutorialTexts }),
   quit: async () => { await node.stop(); return {} }
 }
 

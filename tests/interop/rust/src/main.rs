@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-//! A rust-libp2p node with gossipsub in its default configuration, and without identify. It is driven over JSON lines;
-//! the commands are in ../../README.md. Usage: rust_peer defaults|scoring
+//! A rust-libp2p node with gossipsub in its default configuration. It is driven over JSON lines;
+//! the commands are in ../../README.md. Usage: rust_peer [StrictSign|defaults|scoring]
+
+mod exchange;
+mod links;
+mod transports;
 
 use std::collections::{HashMap, HashSet};
 use std::error::Error;
@@ -9,12 +13,23 @@ use std::time::Duration;
 use libp2p::futures::StreamExt;
 use libp2p::gossipsub::{self, IdentTopic, MessageAuthenticity, PeerScoreThresholds, TopicHash, TopicScoreParams};
 use libp2p::identity::Keypair;
-use libp2p::swarm::SwarmEvent;
-use libp2p::{Multiaddr, Swarm, SwarmBuilder, tcp, tls, yamux};
+use libp2p::swarm::{NetworkBehaviour, SwarmEvent, behaviour::toggle::Toggle};
+use libp2p::{PeerId, Swarm, identify, ping};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, BufReader};
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
+
+const COMMAND_LIMIT: Duration = Duration::from_secs(60);
+const PING_INTERVAL: Duration = Duration::from_millis(200);
+
+#[derive(NetworkBehaviour)]
+struct Protocols {
+    router: gossipsub::Behaviour,
+    identify: Toggle<identify::Behaviour>,
+    ping: Toggle<ping::Behaviour>,
+    streams: libp2p_stream::Behaviour,
+}
 
 #[derive(Default)]
 struct Received {
@@ -23,7 +38,8 @@ struct Received {
 }
 
 struct Peer {
-    swarm: Swarm<gossipsub::Behaviour>,
+    swarm: Swarm<Protocols>,
+    identified: HashMap<PeerId, identify::Info>,
     is_scoring: bool,
     lowest_score: Option<f64>,
     received: HashMap<TopicHash, Received>,
@@ -38,23 +54,30 @@ fn number(asked: &Value, field: &str) -> Outcome<u64> {
 }
 
 impl Peer {
-    fn new(is_scoring: bool) -> Outcome<Self> {
+    /// With a mode it has neither identify nor ping: gossipsub must work without them.
+    fn new(mode: Option<&str>) -> Outcome<Self> {
+        let is_scoring = mode == Some("scoring");
         // The key is fixed, so that a restarted peer is the same peer.
         let key = Keypair::ed25519_from_bytes([1; 32])?;
         let mut router = gossipsub::Behaviour::new(MessageAuthenticity::Signed(key.clone()), Default::default())?;
         if is_scoring {
             router.with_peer_score(Default::default(), Default::default())?;
         }
-        let swarm = SwarmBuilder::with_existing_identity(key)
-            .with_tokio()
-            .with_tcp(tcp::Config::default(), tls::Config::new, yamux::Config::default)?
-            .with_behaviour(|_| router)?
-            .build();
-        Ok(Self { swarm, is_scoring, lowest_score: None, received: HashMap::new() })
+        let identify = identify::Behaviour::new(identify::Config::new("ipfs/0.1.0".into(), key.public()));
+        let ping = ping::Behaviour::new(ping::Config::new().with_interval(PING_INTERVAL));
+        let protocols = Protocols {
+            router,
+            identify: mode.is_none().then_some(identify).into(),
+            ping: mode.is_none().then_some(ping).into(),
+            streams: libp2p_stream::Behaviour::new(),
+        };
+        tokio::spawn(exchange::serve(protocols.streams.new_control().accept(exchange::PROTOCOL)?));
+        let swarm = transports::listen(key, protocols)?;
+        Ok(Self { swarm, identified: HashMap::new(), is_scoring, lowest_score: None, received: HashMap::new() })
     }
 
     fn subscribe(&mut self, topic: &IdentTopic) -> Outcome<()> {
-        let router = self.swarm.behaviour_mut();
+        let router = &mut self.swarm.behaviour_mut().router;
         if self.is_scoring {
             // With these two weights, every peer of a quiet topic would get a negative score.
             let parameters = TopicScoreParams {
@@ -73,7 +96,7 @@ impl Peer {
         for i in 0..count {
             let mut data = i.to_be_bytes().to_vec();
             data.resize(size.max(8), 0);
-            self.swarm.behaviour_mut().publish(topic.clone(), data)?;
+            self.swarm.behaviour_mut().router.publish(topic.clone(), data)?;
             if i % 50 == 49 {
                 tokio::task::yield_now().await;
             }
@@ -84,13 +107,17 @@ impl Peer {
     async fn obey(&mut self, line: &str) -> Outcome<Value> {
         let asked: Value = serde_json::from_str(line)?;
         let topic = text(&asked, "topic").map(IdentTopic::new);
+        let address = text(&asked, "addr");
         match text(&asked, "cmd")? {
-            "dial" => self.swarm.dial(text(&asked, "addr")?.parse::<Multiaddr>()?)?,
+            "dial" => return Ok(json!({"ok": true, "peer": self.connect(address?).await?.to_string()})),
+            "identity" => return Ok(self.identity(text(&asked, "peer")?.parse()?).await),
+            "ping" => return self.pings(address?, number(&asked, "count")?.try_into()?).await,
+            "exchange" => return self.exchange(address?, number(&asked, "size")?).await,
             "subscribe" => self.subscribe(&topic?)?,
             "publish" => self.publish(&topic?, number(&asked, "count")?, number(&asked, "size")?.try_into()?).await?,
             "received" => {
                 let topic = topic?.hash();
-                let mesh = self.swarm.behaviour().mesh_peers(&topic).count();
+                let mesh = self.swarm.behaviour().router.mesh_peers(&topic).count();
                 let all = self.received.entry(topic).or_default();
                 return Ok(json!({"ok": true, "count": all.count, "different": all.different.len(), "mesh": mesh}));
             }
@@ -103,25 +130,29 @@ impl Peer {
         Ok(json!({"ok": true}))
     }
 
-    fn handle(&mut self, event: SwarmEvent<gossipsub::Event>) {
+    fn handle(&mut self, event: SwarmEvent<ProtocolsEvent>) {
         match event {
             SwarmEvent::NewListenAddr { address, .. } => {
                 let id = self.swarm.local_peer_id().to_string();
                 println!("{}", json!({"event": "ready", "peer": id, "addrs": [format!("{address}/p2p/{id}")]}));
             }
-            SwarmEvent::Behaviour(gossipsub::Event::Message { message, .. }) => {
+            SwarmEvent::Behaviour(ProtocolsEvent::Router(gossipsub::Event::Message { message, .. })) => {
                 let all = self.received.entry(message.topic).or_default();
                 all.count += 1;
                 all.different.insert(message.data);
             }
-            SwarmEvent::Behaviour(slow @ gossipsub::Event::SlowPeer { .. }) => eprintln!("{slow:?}"),
-            SwarmEvent::OutgoingConnectionError { error, .. } => eprintln!("cannot connect: {error}"),
+            SwarmEvent::Behaviour(ProtocolsEvent::Router(slow @ gossipsub::Event::SlowPeer { .. })) => {
+                eprintln!("{slow:?}")
+            }
+            SwarmEvent::Behaviour(ProtocolsEvent::Identify(identify::Event::Received { peer_id, info, .. })) => {
+                self.identified.insert(peer_id, info);
+            }
             _ => {}
         }
     }
 
     fn note_scores(&mut self) {
-        let router = self.swarm.behaviour();
+        let router = &self.swarm.behaviour().router;
         let scores = self.swarm.connected_peers().filter_map(|each| router.peer_score(each));
         self.lowest_score = scores.chain(self.lowest_score).reduce(f64::min);
     }
@@ -130,11 +161,10 @@ impl Peer {
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Outcome<()> {
     let mut peer = match std::env::args().nth(1).as_deref() {
-        Some("defaults") => Peer::new(false)?,
-        Some("scoring") => Peer::new(true)?,
-        _ => return Err("usage: rust_peer defaults|scoring".into()),
+        None | Some("StrictSign") => Peer::new(None)?,
+        mode @ Some("defaults" | "scoring") => Peer::new(mode)?,
+        _ => return Err("usage: rust_peer [StrictSign|defaults|scoring]".into()),
     };
-    peer.swarm.listen_on("/ip4/127.0.0.1/tcp/0".parse()?)?;
     let mut lines = BufReader::new(tokio::io::stdin()).lines();
     let mut samples = tokio::time::interval(Duration::from_millis(20));
     loop {
@@ -144,7 +174,8 @@ async fn main() -> Outcome<()> {
             line = lines.next_line() => {
                 let Some(line) = line? else { return Ok(()) };
                 let failure = |error: Box<dyn Error>| json!({"ok": false, "error": "Error", "message": error.to_string()});
-                println!("{}", peer.obey(&line).await.unwrap_or_else(failure));
+                let answer = tokio::time::timeout(COMMAND_LIMIT, peer.obey(&line)).await;
+                println!("{}", answer.unwrap_or_else(|late| Err(late.into())).unwrap_or_else(failure));
             }
         }
     }
