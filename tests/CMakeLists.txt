@@ -111,13 +111,18 @@ if(TROUPE_TESTS)
   file(GLOB interop_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/interop/*.cpp)
   add_executable(interop_tests ${interop_sources})
   target_link_libraries(interop_tests PRIVATE troupe_test_support Catch2::Catch2WithMain Boost::json OpenSSL::Crypto)
-  target_compile_definitions(interop_tests PRIVATE TROUPE_GO_PEER="${go_peer}")
+  target_compile_definitions(interop_tests PRIVATE TROUPE_GO_PEER="${go_peer}"
+    TROUPE_RUST_FOLDER="${CMAKE_CURRENT_BINARY_DIR}/gossip_peers")
   troupe_precompile(unoptimised interop_tests)
   add_test(NAME "interop: prepare the peers" COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/interop/prepare ${go_peer})
   set_tests_properties("interop: prepare the peers" PROPERTIES LABELS interop TIMEOUT 900 FIXTURES_SETUP interop_peers
     PROCESSORS ${whole_core} COST 300)
   catch_discover_tests(interop_tests SKIP_IS_FAILURE TEST_PREFIX ""
     PROPERTIES LABELS interop TIMEOUT 240 FIXTURES_REQUIRED interop_peers SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
+  # The cases with rust-libp2p are hidden, and build their peer themselves.
+  add_test(NAME "interop rust: every transport" COMMAND interop_tests [rust])
+  set_tests_properties("interop rust: every transport" PROPERTIES LABELS full TIMEOUT 5400 RUN_SERIAL ON
+    SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
 endif()
 if(TROUPE_TESTS)
   find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)

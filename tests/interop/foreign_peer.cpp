@@ -14,6 +14,7 @@ namespace troupe::test {
 namespace {
 
 const std::string folder = troupe::in_source_tree("tests/interop");
+const std::string rust_folder = TROUPE_RUST_FOLDER;
 
 /// The number after `prefix` in the output of the command, or 0 if it cannot run.
 int version_of(const std::vector<std::string>& command, const std::string& prefix) {
@@ -28,16 +29,30 @@ int version_of(const std::vector<std::string>& command, const std::string& prefi
 }
 
 std::vector<std::string> command_of(foreign kind, const std::string& policy) {
-  auto command = kind == foreign::js ? std::vector<std::string>{"node", folder + "/js/peer.mjs"}
-                                     : std::vector<std::string>{TROUPE_GO_PEER};
+  std::vector<std::string> command{TROUPE_GO_PEER};
+  if (kind == foreign::js)
+    command = {"node", folder + "/js/peer.mjs"};
+  if (kind == foreign::rust)
+    command = {rust_folder + "/debug/rust_peer"};
   if (!policy.empty())
     command.push_back(policy);
   return command;
 }
 
+/// The script `prepare` leaves this peer out, so that an ordinary run needs no Rust.
+void build_rust_peer() {
+  static const auto built = run({"cargo", "build", "--locked", "--manifest-path", folder + "/rust/Cargo.toml",
+                                 "--target-dir", rust_folder},
+                                {}, {}, child_process::seconds{3000});
+  INFO(built.output);
+  REQUIRE(built.code == 0);
+}
+
 } // namespace
 
 std::string missing(foreign kind) {
+  if (kind == foreign::rust)
+    return version_of({"cargo", "--version"}, "cargo 1.") < 89 ? "Rust >= 1.89 is not installed" : "";
   if (kind == foreign::js) {
     if (version_of({"node", "--version"}, "v") < 20)
       return "Node >= 20 is not installed";
@@ -53,17 +68,20 @@ std::string missing(foreign kind) {
 
 bool available(foreign kind) {
   const auto lacking = missing(kind);
+  if (lacking.empty() && kind == foreign::rust)
+    build_rust_peer();
   if (lacking.empty())
     return true;
   const char* ci = std::getenv("CI");
-  if (ci && std::string{ci} == "true")
+  if (kind != foreign::rust && ci && std::string{ci} == "true")
     FAIL(lacking);
   troupe::test::report_skip(lacking);
   return false;
 }
 
-foreign_peer::foreign_peer(foreign kind, const std::string& policy)
-  : process_(command_of(kind, policy), {.merge_stderr = false, .environment = {}, .directory = {}}) {
+foreign_peer::foreign_peer(foreign kind, const std::string& policy, const std::string& transport)
+  : process_(command_of(kind, policy),
+             {.merge_stderr = false, .environment = {{"PEER_TRANSPORT", transport}}, .directory = {}}) {
   const auto line = process_.read_line(child_process::seconds{30});
   REQUIRE(line);
   const auto ready = boost::json::parse(*line).as_object();

@@ -259,6 +259,7 @@ class Cases:
                 self.exchange(pair, "30 topics", TOPICS, 20, 100)
                 self.exchange(pair, "10,000 small messages", TOPICS[:1], 10_000, 100)
                 self.exchange(pair, "200 messages of 57,000 bytes", TOPICS[1:2], 200, 57_000)
+                self.exchange(pair, "200 messages of 60,000 bytes", TOPICS[2:3], 200, 60_000)
                 pair.restart_peer()
                 self.exchange(pair, "after a restart of the peer", TOPICS, 20, 100)
                 pair.restart_node()
@@ -272,11 +273,6 @@ class Cases:
         def test_scoring(self) -> None:
             self.play("scoring")
 
-        def test_burst_of_60_kb(self) -> None:
-            with ExitStack() as stack:
-                pair = Pair(stack, [*self.command, "scoring"], self.step)
-                self.exchange(pair, "200 messages of 60,000 bytes", TOPICS[:1], 200, 60_000)
-
 
 class Rust(Cases.Common):
     step = 2_000  # rust-libp2p drops its own messages if 5,000 wait for a peer, or if one has waited for 5 s.
@@ -287,11 +283,6 @@ class Rust(Cases.Common):
         manifest = HERE / "rust" / "Cargo.toml"
         run("cargo", "build", "--locked", "--manifest-path", manifest, "--target-dir", BUILD, timeout=BUILDING_S)
         cls.command = [BUILD / "debug" / "rust_peer"]
-
-    @unittest.expectedFailure
-    def test_burst_of_60_kb(self) -> None:
-        """rust-libp2p counts up to 8 KiB behind an RPC against its limit of 64 KiB, so it fails with itself, too."""
-        super().test_burst_of_60_kb()
 
 
 class Go(Cases.Common):

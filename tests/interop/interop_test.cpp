@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A troupe node with js-libp2p and go-libp2p, where each side dials: connect, identify, ping, a wrong
+// A troupe node with js-, go- and rust-libp2p, where each side dials: connect, identify, ping, a wrong
 // expected id, classic muxer negotiation, 64 MiB in each direction, and a protocol mounted at run time.
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/crypto/keys.hpp"
 #include "tests/interop/exchange.hpp"
 #include "tests/interop/foreign_peer.hpp"
 #include "tests/interop/our_node.hpp"
+#include "tests/support/link_probe.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -23,17 +24,17 @@ namespace {
 
 constexpr std::uint64_t megabyte = 1u << 20;
 
-node_config with_muxers(bool early) {
-  node_config config;
+node_config with_muxers(bool early, const std::string& transport) {
+  auto config = test::config_for(transport);
   config.early_muxers = early;
   return config;
 }
 
-void dial_them(foreign kind, bool early) {
-  our_node ours{with_muxers(early)};
+void dial_them(foreign kind, bool early, const std::string& transport = "tcp") {
+  our_node ours{with_muxers(early, transport)};
   ours.running->mount(test::serve_exchange());
-  foreign_peer theirs{kind};
-  REQUIRE(ours.connect(theirs.address()));
+  foreign_peer theirs{kind, {}, transport};
+  REQUIRE(ours.reach(theirs.address()));
   REQUIRE_FALSE(ours.identified(theirs.id()).agent.empty());
   const auto peer = *parse_peer_id(theirs.id());
   for (int i = 0; i < 5; ++i) {
@@ -48,10 +49,10 @@ void dial_them(foreign kind, bool early) {
   REQUIRE(moved.received_equal);
 }
 
-void they_dial(foreign kind, bool early) {
-  our_node ours{with_muxers(early)};
+void they_dial(foreign kind, bool early, const std::string& transport = "tcp") {
+  our_node ours{with_muxers(early, transport)};
   ours.running->mount(test::serve_exchange());
-  foreign_peer theirs{kind};
+  foreign_peer theirs{kind, {}, transport};
   const auto dialled = theirs.ask({{"cmd", "dial"}, {"addr", ours.address()}});
   REQUIRE(dialled.at("ok").as_bool());
   REQUIRE(dialled.at("peer").as_string() == to_base58(ours.running->self()));
@@ -70,10 +71,10 @@ void they_dial(foreign kind, bool early) {
   REQUIRE(moved.at("received_equal").as_bool());
 }
 
-void wrong_id_refused(foreign kind) {
-  our_node ours;
+void wrong_id_refused(foreign kind, const std::string& transport = "tcp") {
+  our_node ours{test::config_for(transport)};
   ours.running->mount(test::serve_exchange());
-  foreign_peer theirs{kind};
+  foreign_peer theirs{kind, {}, transport};
   const auto somebody = key_pair::generate().id();
   const auto wrong = multiaddr::parse(theirs.address())->without_peer().with_peer(somebody);
   REQUIRE_FALSE(ours.connect(wrong.text()));
@@ -95,6 +96,53 @@ void mounted_late(foreign kind) {
   REQUIRE(reached.at("received_equal").as_bool());
   ours.running->unmount("/late/1");
   REQUIRE_FALSE(theirs.ask(exchange).at("ok").as_bool());
+}
+
+/// The protocol of nim-libp2p's first tutorial: one message with its length in front.
+void tutorial_works(foreign kind, const std::string& transport) {
+  const std::string protocol = "/test/proto/1.0.0";
+  const std::string text = "Hello p2p!";
+  const auto message = static_cast<char>(text.size()) + text;
+  test::lane_server server;
+  our_node ours{test::config_for(transport)};
+  ours.running->mount(
+    server.offer({protocol}, {}, {.on_finished = [](transport::lane& self) { self.finish(); }}));
+  foreign_peer theirs{kind, {}, transport};
+  REQUIRE(
+    theirs.ask({{"cmd", "tutorial_send"}, {"addr", ours.address()}, {"text", text}}).at("ok").as_bool());
+  REQUIRE(test::becomes_true([&] {
+    return server.count() == 1 && server.at(0)->with([&](const auto& lane) {
+      return lane.finished && as_text(lane.received) == message;
+    });
+  }));
+
+  const auto log = test::make_lane_log();
+  ours.running->open_stream({*parse_peer_id(theirs.id()), {}, protocol}, test::make_probe(log));
+  const auto lane = [&] { return log->with([](const auto& record) { return record.self; }); };
+  REQUIRE(test::becomes_true([&] { return lane() != nullptr; }));
+  lane()->write(chunk::copy_of(as_bytes(message)));
+  lane()->finish();
+  CHECK(test::becomes_true(
+    [&] { return theirs.ask({{"cmd", "tutorial_received"}}).at("texts") == json::array{text}; }));
+}
+
+void everything_works(foreign kind, const std::string& transport) {
+  if (!available(kind))
+    return;
+  SECTION("we dial") {
+    dial_them(kind, true, transport);
+  }
+  SECTION("they dial") {
+    they_dial(kind, true, transport);
+  }
+  SECTION("a wrong id") {
+    wrong_id_refused(kind, transport);
+  }
+  if (kind == foreign::rust)
+    return;
+  SECTION("the tutorial") {
+    tutorial_works(kind, transport);
+  }
 }
 
 } // namespace
@@ -146,4 +194,27 @@ TEST_CASE("interop go: a wrong expected id is refused by both", "[interop]") {
 TEST_CASE("interop go: a protocol mounted at run time can be opened", "[interop]") {
   if (available(foreign::go))
     mounted_late(foreign::go);
+}
+TEST_CASE("interop js: both sides dial with Noise", "[interop]") {
+  everything_works(foreign::js, "noise");
+}
+TEST_CASE("interop js: both sides dial with Noise and mplex", "[interop]") {
+  everything_works(foreign::js, "mplex");
+}
+TEST_CASE("interop js: both sides dial with QUIC", "[interop]") {
+  everything_works(foreign::js, "quic");
+}
+TEST_CASE("interop go: both sides dial with Noise", "[interop]") {
+  everything_works(foreign::go, "noise");
+}
+TEST_CASE("interop go: both sides dial with Noise and mplex", "[interop]") {
+  everything_works(foreign::go, "mplex");
+}
+TEST_CASE("interop go: both sides dial with QUIC", "[interop]") {
+  everything_works(foreign::go, "quic");
+}
+TEST_CASE("interop rust: both sides dial with each transport", "[.rust]") {
+  const std::string transport = GENERATE("tcp", "noise", "mplex", "quic");
+  CAPTURE(transport);
+  everything_works(foreign::rust, transport);
 }

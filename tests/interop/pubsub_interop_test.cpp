@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A troupe node in topics of js-libp2p and go-libp2p: 10,000 messages in each direction, none lost and none
+// A troupe node in topics of js-, go- and rust-libp2p: many messages in each direction, none lost and none
 // twice.
 #include "actors/pubsub/pubsub_interface.hpp"
 #include "messages/codec/peer_id_text.hpp"
@@ -15,10 +15,11 @@
 namespace pubsub_interop_test {
 
 using namespace troupe;
+using test::becomes_true;
 using test::foreign;
 using test::foreign_peer;
 
-constexpr std::uint64_t messages = 10'000;
+enum class dialler : std::uint8_t { we, they };
 
 struct inbox {
   std::mutex guard;
@@ -26,13 +27,17 @@ struct inbox {
   std::set<std::string> different = {};
 };
 
-void exchange(foreign kind, bool with_signatures) {
+void exchange(foreign kind, bool with_signatures, const std::string& transport = "tcp",
+              dialler who = dialler::we) {
   if (!test::available(kind))
     return;
-  node_config config;
+  CAPTURE(transport, who);
+  // rust-libp2p drops its own messages if 5,000 wait for a peer, or if one has waited for 5 s.
+  const std::uint64_t messages = kind == foreign::rust ? 2'000 : 10'000;
+  auto config = test::config_for(transport);
   config.services.insert_or_assign("pubsub.signed", with_signatures);
   test::our_node ours{config};
-  foreign_peer theirs{kind, with_signatures ? "StrictSign" : "StrictNoSign"};
+  foreign_peer theirs{kind, with_signatures ? "StrictSign" : "StrictNoSign", transport};
   const pubsub::topics topics{*ours.running};
   inbox came;
   const auto subscription = topics.subscribe("chat", [&](const pubsub::message_ptr& what) {
@@ -41,7 +46,10 @@ void exchange(foreign kind, bool with_signatures) {
     came.different.emplace(as_text(what->data()));
   });
   REQUIRE(theirs.ask({{"cmd", "subscribe"}, {"topic", "chat"}}).at("ok").as_bool());
-  REQUIRE(ours.connect(theirs.address()));
+  if (who == dialler::we)
+    REQUIRE(ours.reach(theirs.address()));
+  else
+    REQUIRE(theirs.ask({{"cmd", "dial"}, {"addr", ours.address()}}).at("ok").as_bool());
 
   const auto our_mesh = [&] {
     const auto all = ask<pubsub::topic_reports>([&](auto done) { topics.list(done); });
@@ -50,13 +58,6 @@ void exchange(foreign kind, bool with_signatures) {
     });
   };
   const auto received = [&] { return theirs.ask({{"cmd", "received"}, {"topic", "chat"}}); };
-  const auto becomes_true = [](const auto& holds) {
-    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{60};
-    while (!holds())
-      if (std::chrono::steady_clock::now() > until)
-        return false;
-    return true;
-  };
   REQUIRE(becomes_true(our_mesh));
   REQUIRE(becomes_true([&] { return received().at("mesh").to_number<int>() == 1; }));
 
@@ -91,6 +92,16 @@ TEST_CASE("interop go: topics with signatures", "[interop]") {
 }
 TEST_CASE("interop go: topics without signatures", "[interop]") {
   exchange(foreign::go, false);
+}
+TEST_CASE("interop js: topics over the other transports", "[interop]") {
+  exchange(foreign::js, false, GENERATE("noise", "mplex", "quic"));
+}
+TEST_CASE("interop go: topics over the other transports", "[interop]") {
+  exchange(foreign::go, false, GENERATE("noise", "mplex", "quic"));
+}
+TEST_CASE("interop rust: topics over each transport", "[.rust]") {
+  const std::string transport = GENERATE("tcp", "noise", "mplex", "quic");
+  exchange(foreign::rust, true, transport, GENERATE(dialler::we, dialler::they));
 }
 
 } // namespace pubsub_interop_test

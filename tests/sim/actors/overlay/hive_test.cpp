@@ -353,7 +353,7 @@ TEST_CASE("hive: nodes that are not reachable are never dialled", "[sim][overlay
 
 TEST_CASE("hive: a network becomes healthy with few relays and short messages", "[sim][overlay]") {
   const auto bytes_until_healthy = [](gossip_options telling) {
-    hive_world all{{.node = {.telling = telling}}};
+    hive_world all{{.node = {.self = {}, .telling = telling}}};
     add_chain(all, 32);
     REQUIRE(all.run_until([&] { return is_healthy(all); }, 2min));
     return all.message_bytes;

@@ -114,7 +114,7 @@ TEST_CASE("tcp network: a yamux frame of 4 GiB is refused", "[system][transport]
     attack(violation, [](wire_peer& peer) {
       REQUIRE(peer.upgrade());
       peer.open(1, "/ipfs/ping/1.0.0");
-      peer.send_frame(frame_type::window_update, 0, 1, huge - yamux::initial_window);
+      peer.send_frame(frame_type::window_update, 0, 1, huge - initial_window);
       peer.send_frame(frame_type::window_update, 0, 1, huge);
     });
   }

@@ -49,7 +49,7 @@ struct side {
   }
 
   key_pair host;
-  identity ours;
+  noise::identity ours;
   io_buffers out;
   noise_channel channel;
   std::deque<bytes> kept;
@@ -133,7 +133,7 @@ TEST_CASE("noise: a peer cannot use the identity of another", "[unit][noise]") {
   side initiator{1, role::initiator};
   side responder{2, role::responder};
   auto& thief = GENERATE(true, false) ? initiator : responder;
-  const identity victim{test::tls_host(3)};
+  const noise::identity victim{test::tls_host(3)};
   thief.ours.host_key = victim.host_key;
   thief.ours.proof = victim.proof;
   REQUIRE_FALSE(shake_hands(initiator, responder));
