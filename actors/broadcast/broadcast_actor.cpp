@@ -360,10 +360,13 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
      .mode = settings.text("tree") == "pocket" ? raintree::tree_mode::pocket : raintree::tree_mode::interval,
      .candidates = settings.number("candidates")},
     listed->list, receiver);
-  const pubsub::topics topics{links, std::any_cast<const pubsub::running&>(pubsub->second)};
+  const auto& gossip = std::any_cast<const pubsub::running&>(pubsub->second);
+  const pubsub::topics topics{links, gossip};
+  auto parameters = gossip.parameters_of(protocol_name);
   // Each message is signed by its origin. A second signature would only cost time.
   // Nobody is punished for an invalid one, as a peer of another network cannot know which are valid here.
-  topics.configure(protocol_name, false, {.scoring = {.invalid_weight = 0}});
+  parameters.scoring.invalid_weight = 0;
+  topics.configure(protocol_name, false, parameters);
   const setup with{links,   topics, tree.at,
                    address, voters, std::make_shared<raintree::member_list>(listed->list)};
   const deduplicator_setup receiving{

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/pubsub/outlets.hpp"
 
-#include "actors/pubsub/message_ids.hpp"
-
 #include <algorithm>
+#include <array>
 
 namespace troupe::pubsub {
 namespace {
+
+/// Any other name may be that of a program with rust-libp2p. Go programs are named after their module.
+constexpr std::array<std::string_view, 6> agents_without_pauses{"troupe",     "go-libp2p", "js-libp2p",
+                                                                "nim-libp2p", "kubo",      "github.com/"};
 
 /// Proposes a protocol that nobody speaks. rust-libp2p reads the streams that are open before it negotiates a
 /// new one, so its refusal shows that it has read all that was sent before.
 peer::open_stream probe_of(const peer_id& to, std::weak_ptr<outlet> paused) {
   peer::stream_events events;
+  events.opened = [](const peer::stream& on, std::string_view) { on.reset(); };
+  events.message = [](byte_view) {};
   events.closed = [paused = std::move(paused)](transport::transport_errc) {
     if (const auto queue = paused.lock())
       queue->resume();
@@ -65,7 +70,8 @@ bool outlets::take(outlet_opened& up) {
 }
 
 void outlets::identified(const peer_id& who, std::string_view agent) {
-  if (ids_of_agent(agent) == message_ids::rust)
+  if (std::ranges::none_of(agents_without_pauses,
+                           [&](auto name) { return agent.find(name) != std::string_view::npos; }))
     return;
   not_rust_.insert(who);
   if (const auto queue = find(who))

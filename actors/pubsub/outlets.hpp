@@ -44,7 +44,8 @@ public:
   // False if it is about an old stream:
   bool take(outlet_opened& up);
   bool take(const outlet_closed& down);
-  /// Turns off the pauses for this peer, unless `agent` (from the identify protocol) names rust-libp2p.
+  /// Turns off the pauses for this peer if `agent` (from the identify protocol) shows that it is not
+  /// rust-libp2p.
   void identified(const peer_id& who, std::string_view agent);
   void forget(const peer_id& who) {
     all_.erase(who);

@@ -43,6 +43,8 @@ struct running {
   std::shared_ptr<submission::desk> desk;
   std::shared_ptr<users_by_topic> users;
   std::function<bool()> may_have_queued = nullptr; ///< whether queues to peers may hold own messages
+  /// What the settings say for a topic.
+  std::function<parameters(const std::string& topic)> parameters_of = nullptr;
 };
 
 // ---- for embedders

@@ -111,7 +111,7 @@ verdict_on_setting set_score(configuration& in, const scoped_entry& entry) {
   const auto equals = assignment.find('=');
   const auto name = typed::trimmed(assignment.substr(0, equals));
   auto digits = typed::trimmed(assignment.substr(equals + 1));
-  digits.remove_prefix(digits.starts_with('+') ? 1 : 0);
+  digits.remove_prefix(digits.starts_with('+') && !digits.starts_with("+-") ? 1 : 0);
   double value = 0;
   const auto [stop, failed] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
   if (equals == std::string_view::npos || failed != std::errc{} || stop != digits.data() + digits.size())

@@ -94,6 +94,7 @@ expected<void, explained> peer_scoring::check() const {
   return first_broken(
     {{colocation_weight <= 0 && penalty_weight <= 0,
       "colocation_weight and penalty_weight punish a peer, so they cannot be positive"},
+     {application_weight >= 0, "application_weight is negative, so a bad rating would reward a peer"},
      {is_decay(penalty_decay), "penalty_decay must be above 0 and below 1"},
      {colocation_threshold >= 1, "colocation_threshold is below 1, so every peer would be punished"},
      {topics_cap >= 0 && penalty_threshold >= 0, "topics_cap and penalty_threshold cannot be negative"},
@@ -122,6 +123,10 @@ expected<void, explained> peer_scoring::check_free_rider(const topic_scoring& to
                             "and its deficit costs only "
                             "{:g} (lower mesh_time_weight or mesh_time_cap, or raise delivery_threshold)",
                             earned, owed)});
+  if (owed > 0 && earned > 0 && earned >= opportunistic_threshold &&
+      topic.delivery_activation > std::chrono::hours{1})
+    return unexpected(explained{"a peer that forwards nothing would keep a good score for more than an hour "
+                                "(lower delivery_activation_ms)"});
   if (earned - owed > 0 && earned - owed >= opportunistic_threshold)
     return unexpected(explained{fmt::format(
       "a peer that forwards nothing would never be replaced: its time in the mesh earns {:g}, which reaches "

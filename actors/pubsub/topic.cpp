@@ -424,6 +424,8 @@ void topic::expire(timer_id timer, time_point now) {
     return welcome_newcomers();
   }
   forget_late(now);
+  seen_.expire(now);
+  rejected_.expire(now);
   mesh_.heartbeat(now);
   welcome_newcomers();
   announce();

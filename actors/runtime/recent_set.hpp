@@ -19,10 +19,14 @@ public:
   recent_set(std::size_t capacity, duration keep) : capacity_(capacity), keep_(keep) {}
 
   bool contains(std::uint64_t key) const { return numbers_.contains(key); }
-  /// Returns false if the key was there. Forgets keys that are too old, or one too many.
-  bool insert(std::uint64_t key, time_point now) {
+  /// Forgets keys that are too old.
+  void expire(time_point now) {
     while (!order_.empty() && (is_stale(order_.front()) || order_.front().since + keep_ <= now))
       drop_front();
+  }
+  /// Returns false if the key was there. Forgets keys that are too old, or one too many.
+  bool insert(std::uint64_t key, time_point now) {
+    expire(now);
     if (!numbers_.emplace(key, next_).second)
       return false;
     order_.push_back({key, next_++, now});

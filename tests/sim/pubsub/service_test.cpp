@@ -37,6 +37,20 @@ struct two_nodes {
   }
 };
 
+TEST_CASE("pubsub: a quiet topic forgets ids, so the same content is delivered again later",
+          "[sim][pubsub]") {
+  two_nodes on;
+  for (const auto& each : on.topics)
+    each.configure("t", false);
+  std::size_t came = 0;
+  const auto subscription = on.topics[1].subscribe("t", [&](const auto&) { ++came; });
+  for (const auto pause : {1s, 10s, 125s}) {
+    on.pass(pause);
+    REQUIRE(on.publish(0, "t") == "sent");
+  }
+  CHECK(came == 2);
+}
+
 TEST_CASE("pubsub: messages to topics that nobody uses take no room from others", "[sim][pubsub]") {
   two_nodes on;
   for (int i = 0; i < 1'100; ++i)

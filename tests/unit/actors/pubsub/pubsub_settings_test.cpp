@@ -30,6 +30,9 @@ TEST_CASE("pubsub settings: wrong, contradictory and toothless scores are explai
   const auto [given, explanation] = GENERATE(table<entries, std::string>({
     {{"first_cap"}, "is not NAME=NUMBER"},
     {{"first_cap=1,5"}, "is not NAME=NUMBER"},
+    {{"invalid_weight=+-2"}, "is not NAME=NUMBER"},
+    {{"application_weight=-1"}, "a bad rating would reward"},
+    {{"deficit_weight=-1", "delivery_activation_ms=1e9", "mesh_time_cap=3600"}, "for more than an hour"},
     {{"first_cap=nan"}, "is not from"},
     {{"retention_ms=-1"}, "is not from 0"},
     {{"firstcap=1"}, "names no parameter"},
