@@ -67,9 +67,19 @@ void link_set::choose() {
 bool link_set::settled() {
   if (std::exchange(settled_, true))
     return false;
+  if (bound_)
+    find(*bound_)->was_settled = true;
   if (!waiting_)
     close_surplus();
   return true;
+}
+
+void link_set::established(incarnation boot) {
+  if (std::exchange(remote_boot_, boot).value_or(boot) == boot || settled_)
+    return;
+  for (auto& one : links_)
+    if (one.was_settled && one.link != bound_)
+      close_one(one, transport_errc::connection_lost);
 }
 
 void link_set::expire(timer_id timer, time_point) {

@@ -51,6 +51,9 @@ public:
   void followed(link_id link, time_point now);
   /// It is known whether the bound link has a session. Returns false if that was known before.
   bool settled();
+  /// A session with this incarnation of the peer has begun on the bound link. If that shows that the peer has
+  /// restarted, its former links are closed at once, as all that is written to them is lost.
+  void established(incarnation boot);
   /// Closes every link.
   void close_all(transport::transport_errc why);
   void expire(timer_id timer, time_point now);
@@ -64,6 +67,7 @@ private:
     link_id link;
     bool preferred;       // dialled by the node with the smaller peer id
     bool closing = false; // must not carry the session any more
+    bool was_settled = false;
   };
   std::vector<entry>::iterator find(link_id link);
   void choose();
@@ -73,6 +77,7 @@ private:
   bool we_are_smaller_;
   std::vector<entry> links_; // in the order they came up
   std::optional<link_id> bound_;
+  std::optional<incarnation> remote_boot_;
   bool settled_ = false;
   bool waiting_ = false; // the surplus timer is running
   effect_queue<effect> effects_;

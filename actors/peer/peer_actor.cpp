@@ -342,6 +342,7 @@ private:
   void serve(const session::established& up) {
     context_.line(log_level::debug, "session up with " + short_name(remote_));
     ++setup_.counters->sessions;
+    links_.established(up.remote);
     tell(up);
   }
   void serve(const session::ended& over) { tell(over); }

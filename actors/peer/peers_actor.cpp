@@ -165,8 +165,11 @@ void peers_shell::take(const located& found) {
   if (is_news && is_redialled(who) && peers_.contains(who) && peers_.at(who).links.empty())
     send(self_, child_of(who), peer_order{keep_peer{}});
   else if (!is_news && memory_.kept.contains(who) && !memory_.connected.contains(who)) {
+    const auto known = peers_.find(who);
+    const bool has_error = known != peers_.end() && !known->second.dial_error.empty();
+    const auto error = has_error ? known->second.dial_error : "it does not answer";
     const std::string why = before.empty() ? "no node of the network knows where it is"
-                                           : "it does not answer, and no node knows another address of it";
+                                           : error + ", and no node knows another address of it";
     memory_.configured.missed(who, {}, why, now());
     tell_all(memory_.trouble_watchers, trouble{who, why, {}});
   }

@@ -106,6 +106,8 @@ void peers_shell::take(const dial_missed& missed) {
   context_.line(log_level::debug, "dial failed: " + missed.why.detail);
   const auto owner = desk_.missed(missed.which, missed.why.code, now());
   dial_lost(owner);
+  if (const auto known = owner ? peers_.find(owner->who) : peers_.end(); known != peers_.end())
+    known->second.dial_error = missed.why.detail;
   if (owner && missed.why.code != transport_errc::self_dial && !memory_.connected.contains(owner->who))
     memory_.configured.missed(owner->who, owner->addresses, missed.why.detail, now());
   if (owner && owner->what == dial_desk::kind::peer && missed.why.code == transport_errc::wrong_peer)

@@ -74,6 +74,7 @@ private:
     incarnation remote;
     std::map<link_id, connection> links;
     std::optional<link_id> kept_link; ///< carries the session; new streams are opened on it
+    std::string dial_error = {};      ///< of the last dial; told if a search finds no other address
     time_point since{};               ///< when its first link came up or its last one went
     std::optional<time_point> used;   ///< when it was last seen in use
     bool sent = false;                ///< a service has sent to it since the last check

@@ -113,8 +113,10 @@ expected<int, explained> run(const config_options& options, const node_config& c
   const auto announce = [&](const std::vector<multiaddr>& addresses) {
     for (const auto& address : addresses)
       out->say(fmt::format("[P2P] listening on {}", address.text()));
+    const bool has_key = !config.key.empty() && config.key != node_config{}.key;
     if (config.data.empty())
-      out->say("[P2P] no --data directory: a fresh key, and nothing is stored");
+      out->say(
+        fmt::format("[P2P] no --data directory: {}nothing is stored", has_key ? "" : "a fresh key, and "));
   };
   auto started = node::start(shared, {config, out, announce, [&](const std::string& why) {
                                         why_it_gave_up.set_value(why);

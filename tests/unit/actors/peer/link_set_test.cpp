@@ -46,6 +46,18 @@ time_point at(duration after) {
 
 } // namespace
 
+TEST_CASE("link set: the link of a peer that has restarted is closed at once", "[unit][peer]") {
+  const bool has_restarted = GENERATE(true, false);
+  link_set links{true};
+  links.up(one, by_them, at(0s));
+  links.established(incarnation{1});
+  links.settled();
+  links.up(two, by_them, at(1s));
+  drained(links);
+  links.established(incarnation{has_restarted ? 2u : 1u});
+  CHECK(drained(links) == (has_restarted ? lines{"close 1 connection_lost"} : lines{}));
+}
+
 TEST_CASE("link set: a single link is kept, whoever dialled it", "[unit][peer]") {
   for (const bool smaller : {true, false})
     for (const bool dialled : {by_us, by_them}) {
