@@ -33,6 +33,17 @@ expected<std::vector<Protocol>, explained> protocols_named(std::string_view key,
   return protocols;
 }
 
+bool can_be_dialled(const multiaddr& address) {
+  if (address.value_of(multiaddr_code::dnsaddr))
+    return true;
+  auto text = address.text();
+  if (text.starts_with("/dns")) // any host can stand in for the name
+    text.replace(0, text.find('/', text.find('/', 1) + 1), "/ip4/127.0.0.1");
+  const auto resolved = multiaddr::parse(text);
+  const auto endpoint = resolved ? transport::to_endpoint(*resolved) : std::nullopt;
+  return endpoint && !endpoint->wildcard() && endpoint->port != 0;
+}
+
 } // namespace
 
 expected<transport::network_options, explained> network_options_of(const key_pair& key,
@@ -56,6 +67,7 @@ expected<transport::network_options, explained> network_options_of(const key_pai
   options.identify.signed_record = config.signed_record;
   options.idle_inbound = std::chrono::seconds{config.idle_timeout_inbound_s};
   options.idle_outbound = std::chrono::seconds{config.idle_timeout_outbound_s};
+  options.dial_quic = config.dial_quic;
   options.security = *security;
   options.muxers = *muxers;
   return options;
@@ -70,10 +82,7 @@ expected<std::vector<multiaddr>, explained> announced_addresses(const node_confi
     if (!parsed)
       return unexpected(explained{"node.announce: " + parsed.error().text});
     const auto address = parsed->without_peer();
-    const auto endpoint = transport::to_endpoint(address);
-    const bool is_name = address.value_of(multiaddr_code::dns) || address.value_of(multiaddr_code::dns4) ||
-                         address.value_of(multiaddr_code::dns6) || address.value_of(multiaddr_code::dnsaddr);
-    if (endpoint ? endpoint->wildcard() || endpoint->port == 0 : !is_name)
+    if (!can_be_dialled(address))
       return unexpected(
         explained{fmt::format("node.announce: nobody can dial {} (give the host and port at which others "
                               "reach this node, such as /ip4/203.0.113.7/tcp/4001)",

@@ -36,8 +36,8 @@ struct node_config {
   bool signed_record = true;         ///< send a signed peer record in identify
   /// Data that peers have not acknowledged yet, for all sessions together.
   std::uint64_t max_retained_bytes = 256u << 20;
-  std::vector<std::string> announce =
-    {}; ///< multiaddrs that peers are told; empty = those that it listens on
+  /// Multiaddrs that peers are told; empty = those that it listens on.
+  std::vector<std::string> announce = {};
 
   // Deprecated
   std::uint64_t batch_operations = 256;
@@ -67,6 +67,7 @@ struct node_config {
   bool early_muxers = true; ///< negotiate the muxer inside the handshake of TLS or Noise
   std::vector<std::string> security{"tls", "noise"}; ///< for TCP, in the order of preference
   std::vector<std::string> muxers{"yamux"};          ///< for TCP, in the order of preference; also "mplex"
+  bool dial_quic = true;
 
   /// Settings of services that differ from their defaults, such as {"agreement.type", "at2"}. The
   /// services' own tables define them.

@@ -118,6 +118,7 @@ std::vector<node_setting> transport_settings() {
     {"transport.muxers",
      one("muxers", "yamux and mplex, in the order in which they are offered over TCP").with_flag("NAME"),
      &node_config::muxers},
+    {"transport.dial_quic", one("dial_quic", "dial the QUIC addresses of peers"), &node_config::dial_quic},
     {"transport.early_muxers", one("early_muxers", "negotiate the muxer in the handshake of TLS or Noise"),
      &node_config::early_muxers},
     {"transport.reuse_address",

@@ -8,7 +8,7 @@ import json
 import re
 import subprocess
 import time
-from collections.abc import Callable, Sequence, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, TypeVar
@@ -60,7 +60,9 @@ def fetch(api: str, method: str, path: str, body: bytes | None = None) -> tuple[
 class Node:
     """A `troupe node` with its data in `folder`. Leaving its `with` block kills it."""
 
-    def __init__(self, troupe: Path, folder: Path, *flags: str | Path, level: str = "warn", prefix: Sequence[str] = ()) -> None:
+    def __init__(
+        self, troupe: Path, folder: Path, *flags: str | Path, level: str = "warn", prefix: Sequence[str] = ()
+    ) -> None:
         self.folder = folder
         self.log = folder.with_suffix(".log")
         with self.log.open("w") as log:

@@ -10,18 +10,17 @@ import http.client
 import os
 import random
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing
 from pathlib import Path
 
-from durable_node import eventually, expect, run
+from durable_node import eventually, expect
 from kills_test import CALLERS, SKIPPED, Load, build_checker, check_order, finish, has_go
 from workers import PASSWORD, Server, Worker, make_folder, wait_until_even
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Two QUIC sessions, and a hostile network between them. The input says what their users do, and which
-// datagrams are lost, repeated, changed or made up, from the first packet on. Nothing may end the process,
-// and what a stream delivers must be what was written.
+// datagrams are lost, repeated, changed or made up, from the first packet on. It can also replace the frames
+// of a packet before that is encrypted, as a hostile peer would. Nothing may end the process, and unless
+// frames were replaced, a stream must deliver what was written.
 #include "messages/types/assert.hpp"
 #include "tests/support/fuzz_script.hpp"
 #include "tests/support/quic_pair.hpp"
@@ -12,6 +13,30 @@ using namespace troupe::transport;
 namespace {
 
 constexpr std::uint8_t filling = 0x5a;
+
+bytes hostile_frames; ///< for the next packet that is long enough
+
+/// Adds a frame of the input's own, or one of a known type with small numbers, which gets further.
+void add_frame(test::fuzz_script& script) {
+  // How many numbers each type begins with.
+  constexpr std::string_view numbers = "0047322111222233121112113100320";
+  const auto type = static_cast<std::uint8_t>(script.next() % 32);
+  if (type == numbers.size()) {
+    std::ranges::copy(script.take(script.next()), std::back_inserter(hostile_frames));
+    return;
+  }
+  hostile_frames.push_back(type);
+  for (int left = numbers[type] - '0'; left > 0; --left)
+    hostile_frames.push_back(script.next() % 16);
+  std::size_t size = 0;
+  if (type == 0x18) // a connection id and its token
+    size = hostile_frames.back() + 16u;
+  else if (type == 0x1a || type == 0x1b) // a challenge for a path
+    size = 8;
+  else if (type == 0x06 || type == 0x07 || (type & 0xfa) == 0x0a) // data with its length
+    size = hostile_frames.back();
+  hostile_frames.insert(hostile_frames.end(), size, script.next());
+}
 
 void use(test::quic_end& end, test::fuzz_script& script, time_point now) {
   if (!end.events.has_heard || end.session.error())
@@ -52,11 +77,27 @@ bytes forge(test::fuzz_script& script, const std::vector<bytes>& seen) {
 
 } // namespace
 
+// Takes the place of the library's function.
+extern "C" int ngtcp2_crypto_encrypt_cb(std::uint8_t* dest, const ngtcp2_crypto_aead* aead,
+                                        const ngtcp2_crypto_aead_ctx* aead_ctx, const std::uint8_t* plaintext,
+                                        std::size_t plaintextlen, const std::uint8_t* nonce,
+                                        std::size_t noncelen, const std::uint8_t* aad, std::size_t aadlen) {
+  bytes frames;
+  if (!hostile_frames.empty() && hostile_frames.size() <= plaintextlen) {
+    frames = std::exchange(hostile_frames, {});
+    frames.resize(plaintextlen);
+    plaintext = frames.data();
+  }
+  return ngtcp2_crypto_encrypt(dest, aead, aead_ctx, plaintext, plaintextlen, nonce, noncelen, aad, aadlen);
+}
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static test::quic_node dialling{1};
   static test::quic_node listening{2};
   test::quic_pair pair{dialling, listening, {}, {.streams = {3, 3, 3}}, 1u << 20};
   test::fuzz_script script{{data, size}};
+  hostile_frames.clear();
+  bool is_honest = true;
   std::vector<bytes> seen;
   unsigned losses = 0; // one bit for each of the next datagrams
   pair.network = [&](bytes& datagram) {
@@ -88,12 +129,21 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       losses = script.next();
       pair.now += std::chrono::milliseconds{action};
       break;
+    case 6:
+      if (action < 224) {
+        add_frame(script);
+        is_honest = false;
+      } else {
+        pair.map_port(action);
+      }
+      break;
     default:
       pair.run_until([] { return false; }, 1 + action / 32);
     }
   }
   for (const auto* end : {&pair.dialler, &pair.listener})
     for (const auto& [id, stream] : end->events.streams)
-      TROUPE_ASSERT(std::ranges::count(stream.received, filling) == std::ssize(stream.received));
+      TROUPE_ASSERT(!is_honest ||
+                    std::ranges::count(stream.received, filling) == std::ssize(stream.received));
   return 0;
 }

@@ -30,7 +30,8 @@ struct quic_end final : transport::quic::session_host {
       return unexpected{transport::transport_error{transport::transport_errc::not_allowed, {}}};
     return &events;
   }
-  void transmit(const transport::quic::udp_path&, byte_view packets, std::size_t size) override {
+  void transmit(const transport::quic::udp_path& path, byte_view packets, std::size_t size) override {
+    sent_to = path.remote;
     for (; !packets.empty(); packets = packets.subspan(outbox.back().size()))
       outbox.push_back(to_bytes(packets.first(std::min(size, packets.size()))));
   }
@@ -42,6 +43,7 @@ struct quic_end final : transport::quic::session_host {
   std::optional<peer_id> remote;
   stream_recorder events;
   std::vector<bytes> outbox;
+  transport::socket_address sent_to; ///< the last packet
   transport::byte_budget windows, sends;
   transport::quic::session session;
 };
@@ -75,6 +77,13 @@ public:
   }
   bool connect() {
     return run_until([this] { return dialler.events.has_heard && listener.events.has_heard; });
+  }
+
+  /// A router gives the dialler this port.
+  void map_port(std::uint16_t port) {
+    auto outside = back_.local.endpoint(transport::transport_kind::quic);
+    outside.port = port;
+    forth_.remote = transport::socket_address{outside};
   }
 
   void to_dialler(byte_view datagram) { dialler.session.receive(back_, datagram, now); }

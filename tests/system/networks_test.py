@@ -58,7 +58,8 @@ class Settings(NodesCase):
         private = self.start_service(allow, "--listen", "/ip4/127.0.0.1/tcp/0", *QUIC)
         over_quic = private.wait_for_line(r"listening on (\S+quic-v1\S+)")
         first, second = self.start("--peer", private.address), self.start("--peer", over_quic)
-        eventually(lambda: self.assertRegex(private.http("/metrics").decode(), r'connections_ended_total{reason="not_allowed"} [2-9]'))
+        two_refused = r'connections_ended_total{reason="not_allowed"} ([2-9]|\d\d)'
+        eventually(lambda: self.assertRegex(private.http("/metrics").decode(), two_refused))
         self.assertIn("troupe_links_total 0\n", private.http("/metrics").decode())
 
         members.write_text(f"\ufeff {first.id}  # one\r\n\r\n{second.address}")
@@ -86,6 +87,7 @@ class Settings(NodesCase):
         mistakes = {
             'node.announce = ["/ip4/0.0.0.0/tcp/1"]': "nobody can dial",
             'node.announce = ["/ip4/192.0.2.7/udp/1"]': "nobody can dial",
+            'node.announce = ["/dns4/localhost/udp/1"]': "nobody can dial",
             f"node.announce = {[f'192.0.2.{n}:1' for n in range(17)]}": "at most 16",
             'node.listen = ["/ip4/127.0.0.1/udp/0"]': "quic-v1",
             'peers.allow = ["12D3KooWshort"]': "is no peer id, and as a file",
@@ -106,11 +108,22 @@ class Settings(NodesCase):
         node, other, stranger = self.start(), self.start("--muxer", "mplex"), self.start(*QUIC)
         for target, explanation in (
             ("/ip4/127.0.0.1/udp/1/quic-v1", "refused"),
-            (stranger.address.replace(stranger.id, other.id), "another peer answered"),
+            (stranger.address.replace(stranger.id, self.start().id), "another peer answered"),
             (other.address, "no muxer in common"),
         ):
             node.ask(f"peer {target}")
             node.wait_for_line(f"({explanation})")
+
+    def test_the_settings_of_topics_hold_for_broadcasts(self):
+        hub = self.start_service("[pubsub]\nd = 0\nd_low = 0\nd_high = 0\n")
+        other = self.start("--peer", hub.address)
+        other.wait_until("topic /troupe/broadcast/1")
+        time.sleep(2.5)  # two heartbeats, in which a mesh would form
+        eventually(lambda: expect(hub.json("/api/v1/pubsub")["topics"][0]["peers"][0]["in_mesh"], False))
+
+    def test_dialling_quic_can_be_turned_off(self):
+        node = self.start_service("transport.dial_quic = false", "--peer", self.start(*QUIC).address)
+        node.wait_for_line("(does not dial QUIC)")
 
 
 class Quic(NodesCase):
@@ -137,7 +150,9 @@ class Cuts(NodesCase):
         machines = [add_machine(number, self.at_the_end) for number in (1, 2)]
         groups = []
         for transport in TRANSPORTS:
-            first, second = (self.start("--listen", f"/ip4/{address(n + 1)}/{transport}", prefix=machines[n]) for n in (0, 1))
+            first, second = (
+                self.start("--listen", f"/ip4/{address(n + 1)}/{transport}", prefix=machines[n]) for n in (0, 1)
+            )
             first.ask("trust me")
             second.ask(f"peer {first.address}")
             join(first, second, first, 2)

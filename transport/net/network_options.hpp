@@ -35,6 +35,7 @@ struct network_options {
   std::vector<muxer_protocol> muxers{muxer_protocol::yamux};
   bool early_muxers = true; ///< negotiate the muxer in the handshake; if off, with multistream after it
 
+  bool dial_quic = true;
   bool udp_offload = true; ///< let one system call carry many packets of QUIC (GSO and GRO)
 
   /// The limits on streams and queues and the times of keep-alives also hold for mplex and QUIC.
@@ -72,5 +73,8 @@ struct network_counters {
   /// Closed streams of both directions by transport_errc, including refused ones.
   std::array<std::uint64_t, 32> lanes_ended{};
 };
+
+using tcp_options = network_options;   ///< deprecated
+using tcp_counters = network_counters; ///< deprecated
 
 } // namespace troupe::transport

@@ -28,4 +28,6 @@ public:
   virtual void check_links() = 0;
 };
 
+using tcp_network = socket_network; ///< deprecated
+
 } // namespace troupe::transport

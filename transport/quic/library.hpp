@@ -31,6 +31,7 @@ using close_reason = ngtcp2_ccerr;
 using path_statistics = ngtcp2_conn_info;
 constexpr auto application_close = NGTCP2_CCERR_TYPE_APPLICATION;
 constexpr auto transport_close = NGTCP2_CCERR_TYPE_TRANSPORT;
+constexpr auto application_level = NGTCP2_ENCRYPTION_LEVEL_1RTT;
 
 inline close_reason peer_close_reason(ngtcp2_conn* conn) {
   return *ngtcp2_conn_get_ccerr(conn);
@@ -42,8 +43,8 @@ inline path_statistics statistics_of(ngtcp2_conn* conn) {
   return statistics;
 }
 
-inline int shut_down_stream(ngtcp2_conn* conn, std::int64_t id, std::uint64_t code) {
-  return ngtcp2_conn_shutdown_stream(conn, 0, id, code);
+inline void shut_down_stream(ngtcp2_conn* conn, std::int64_t id, std::uint64_t code) {
+  ngtcp2_conn_shutdown_stream(conn, 0, id, code);
 }
 
 inline byte_view token_of(const ngtcp2_pkt_hd& header) {
@@ -64,6 +65,7 @@ using close_reason = ngtcp2_connection_close_error;
 using path_statistics = ngtcp2_conn_stat;
 constexpr auto application_close = NGTCP2_CONNECTION_CLOSE_ERROR_CODE_TYPE_APPLICATION;
 constexpr auto transport_close = NGTCP2_CONNECTION_CLOSE_ERROR_CODE_TYPE_TRANSPORT;
+constexpr auto application_level = NGTCP2_CRYPTO_LEVEL_APPLICATION;
 
 inline close_reason peer_close_reason(ngtcp2_conn* conn) {
   close_reason reason{};
@@ -77,8 +79,11 @@ inline path_statistics statistics_of(ngtcp2_conn* conn) {
   return statistics;
 }
 
-inline int shut_down_stream(ngtcp2_conn* conn, std::int64_t id, std::uint64_t code) {
-  return ngtcp2_conn_shutdown_stream(conn, id, code);
+// The later frame is sent first. A peer with this version would never answer for a stream of which it first
+// hears by RESET_STREAM.
+inline void shut_down_stream(ngtcp2_conn* conn, std::int64_t id, std::uint64_t code) {
+  ngtcp2_conn_shutdown_stream_write(conn, id, code);
+  ngtcp2_conn_shutdown_stream_read(conn, id, code);
 }
 
 inline byte_view token_of(const ngtcp2_pkt_hd& header) {

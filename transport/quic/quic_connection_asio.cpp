@@ -2,6 +2,7 @@
 #include "transport/quic/quic_connection_asio.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <system_error>
 #include <utility>
 
@@ -76,6 +77,8 @@ void quic_connection::send() {
   const bool has_more = session_.send(now);
   if (fail_on_error())
     return;
+  if (socket_error_ != 0)
+    return unreachable(socket_error_);
   if (is_linked())
     link()->tell_drained();
   if (has_more)
@@ -99,7 +102,8 @@ void quic_connection::wake_at(time_point due) {
 }
 
 void quic_connection::watch_peer(time_point now) {
-  session_.watch_peer(setup_.options->unanswered_timeout, now);
+  if (session_.watch_peer(setup_.options->unanswered_timeout, now))
+    touch();
   fail_on_error();
 }
 
@@ -120,7 +124,10 @@ expected<stream_events*, transport_error> quic_connection::peer_proved(const pee
 }
 
 void quic_connection::transmit(const udp_path& path, byte_view packets, std::size_t packet_size) {
-  socket_->send(path, packets, packet_size);
+  const int error = socket_->send(path, packets, packet_size);
+  // Before the first answer, no packet is a probe for a larger size.
+  if (!has_answer_ && error != EAGAIN && error != ENOBUFS && error != EINTR)
+    socket_error_ = error;
 }
 
 // A peer chooses its tokens, so it could name one that another connection has.

@@ -56,7 +56,7 @@ private:
   route_table& routes_;
   std::set<std::string, std::less<>> own_routes_;
   std::shared_ptr<udp_socket> socket_;
-  int socket_error_ = 0; ///< of connect()
+  int socket_error_ = 0; ///< of connect(), or of the first packet
   session session_;
   boost::asio::steady_timer timer_;
   time_point timer_due_ = time_point::max();

@@ -64,7 +64,8 @@ private:
     const auto id = setup_.owner->accepted(from);
     if (!id) {
       const auto refusal = greeter::refusal(initial);
-      return listener.send(path, refusal, refusal.size());
+      listener.send(path, refusal, refusal.size());
+      return;
     }
     const auto inbound = std::make_shared<quic_connection>(
       setup_, link_facts{*id, {}, from, direction::inbound}, context_, routes_);

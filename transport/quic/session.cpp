@@ -12,6 +12,8 @@ namespace {
 
 // The guess of the specification, 333 ms, would delay the repetition of a lost first packet by a second.
 constexpr std::chrono::milliseconds round_trip_guess{100};
+// ngtcp2 0.12 does not repeat a lost ping.
+constexpr std::chrono::milliseconds ping_again_after{500};
 constexpr std::uint64_t first_tls_alert = NGTCP2_CRYPTO_ERROR, last_tls_alert = first_tls_alert + 255;
 
 /// The result points into `path`, which ngtcp2 does not change.
@@ -19,26 +21,24 @@ ngtcp2_path native_path(udp_path& path) {
   return {{path.local.data(), path.local.size()}, {path.remote.data(), path.remote.size()}, nullptr};
 }
 
-udp_path path_of(const ngtcp2_path& path) {
-  return {socket_address{path.local.addr}, socket_address{path.remote.addr}};
+bool is_same_host(const socket_address& one, const socket_address& other) {
+  return one.endpoint(transport_kind::quic).host == other.endpoint(transport_kind::quic).host;
 }
 
-/// Collects packets for one system call. They must have one path and one size, except that the last may be
-/// shorter.
+/// Collects packets for one system call. They must have one size, except that the last may be shorter.
 class packet_batch {
 public:
-  packet_batch(session_host& host, bytes& buffer) : host_(host), start_(buffer.data()), end_(start_) {}
+  packet_batch(session_host& host, const udp_path& path, bytes& buffer)
+    : host_(host), path_(path), start_(buffer.data()), end_(start_) {}
 
   std::uint8_t* room() const { return end_; }
 
   /// A packet was written to room(). A probe for a larger packet size must go `alone`, as it may be refused.
-  void add(const udp_path& path, std::size_t size, bool alone) {
-    if (alone || size > packet_size_ || !(path == path_))
+  void add(std::size_t size, bool alone) {
+    if (alone || size > packet_size_)
       flush();
-    if (start_ == end_) {
+    if (start_ == end_)
       packet_size_ = size;
-      path_ = path;
-    }
     end_ += size;
     if (alone || size < packet_size_)
       flush();
@@ -52,22 +52,26 @@ public:
 
 private:
   session_host& host_;
+  const udp_path& path_;
   std::uint8_t* start_;
   std::uint8_t* end_;
-  udp_path path_;
   std::size_t packet_size_ = 0;
 };
 
 } // namespace
 
 struct session::callbacks {
-  /// No exception may pass through ngtcp2. If a handler throws, only this connection is closed.
+  /// The session that has last called ngtcp2. ngtcp2 does not pass it to decrypt().
+  static inline thread_local session* receiver = nullptr;
+
+  /// No exception may pass through ngtcp2. If a handler throws, only this connection is closed. After an
+  /// error, such as a refused peer, ngtcp2 must not read the rest of the datagram.
   template <class Action>
   static int guarded(void* user, Action action) {
     auto& self = *static_cast<session*>(user);
     try {
       action(self);
-      return 0;
+      return self.error_ ? NGTCP2_ERR_CALLBACK_FAILURE : 0;
     } catch (const std::exception& thrown) {
       self.fail(transport_errc::misbehaved, thrown.what());
       return NGTCP2_ERR_CALLBACK_FAILURE;
@@ -85,13 +89,32 @@ struct session::callbacks {
     return remote ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
   }
 
+  static int decrypt(std::uint8_t* out, const ngtcp2_crypto_aead* cipher, const ngtcp2_crypto_aead_ctx* key,
+                     const std::uint8_t* data, std::size_t size, const std::uint8_t* nonce,
+                     std::size_t nonce_size, const std::uint8_t* header, std::size_t header_size) {
+    if (ngtcp2_crypto_decrypt_cb(out, cipher, key, data, size, nonce, nonce_size, header, header_size) != 0 ||
+        !receiver->filter_.admit({out, size - cipher->max_overhead}))
+      return NGTCP2_ERR_DECRYPT;
+    // Only a genuine packet is a sign of life.
+    receiver->has_decrypted_ = true;
+    receiver->unanswered_since_.reset();
+    receiver->streams_.answer_due.reset();
+    return 0;
+  }
+
   static void add_crypto(ngtcp2_callbacks& all) {
     all.client_initial = ngtcp2_crypto_client_initial_cb;
     all.recv_client_initial = ngtcp2_crypto_recv_client_initial_cb;
-    all.recv_crypto_data = ngtcp2_crypto_recv_crypto_data_cb;
+    // After the handshake, TLS only has tickets, which we do not use. For a KeyUpdate, ngtcp2 would abort.
+    all.recv_crypto_data = [](ngtcp2_conn* conn, auto level, std::uint64_t offset, const std::uint8_t* data,
+                              std::size_t size, void* user) {
+      if (level == application_level || ngtcp2_conn_get_handshake_completed(conn) != 0)
+        return 0;
+      return ngtcp2_crypto_recv_crypto_data_cb(conn, level, offset, data, size, user);
+    };
     all.recv_retry = ngtcp2_crypto_recv_retry_cb;
     all.encrypt = ngtcp2_crypto_encrypt_cb;
-    all.decrypt = ngtcp2_crypto_decrypt_cb;
+    all.decrypt = decrypt;
     all.hp_mask = ngtcp2_crypto_hp_mask_cb;
     all.update_key = ngtcp2_crypto_update_key_cb;
     all.delete_crypto_aead_ctx = ngtcp2_crypto_delete_crypto_aead_ctx_cb;
@@ -110,9 +133,9 @@ struct session::callbacks {
       return guarded(user, [](session& self) { self.streams_.confirmed(); });
     };
     all.recv_stateless_reset = [](auto*, auto*, void* user) {
-      return guarded(user, [](session& self) {
-        self.fail(transport_errc::connection_lost, "the peer no longer knows the connection");
-      });
+      static_cast<session*>(user)->fail(transport_errc::connection_lost,
+                                        "the peer no longer knows the connection");
+      return 0;
     };
     all.get_new_connection_id = [](auto*, ngtcp2_cid* id, std::uint8_t* token, std::size_t, void* user) {
       return guarded(user, [&](session& self) {
@@ -201,6 +224,7 @@ void session::begin(direction side, ngtcp2_settings& settings, ngtcp2_transport_
   limits.initial_max_stream_data_bidi_remote = announced_window;
   limits.initial_max_data = connection_window_;
   limits.initial_max_streams_bidi = options_.streams.inbound_max;
+  limits.disable_active_migration = 1;
   limits.max_idle_timeout = nanoseconds_of(options_.keepalive_idle + options_.keepalive_timeout);
 
   tls_ = context_.tls->begin_session(side);
@@ -221,8 +245,8 @@ void session::connect(const udp_path& path, std::optional<peer_id> wanted, time_
   const auto theirs = random_connection_id();
   const auto ours = random_connection_id();
   const auto table = callbacks::table();
-  auto ends = path;
-  const auto native = native_path(ends);
+  path_ = first_path_ = path;
+  const auto native = native_path(first_path_);
   if (const int code = ngtcp2_conn_client_new(&conn_, &theirs, &ours, &native, NGTCP2_PROTO_VER_V1, &table,
                                               &settings, &limits, nullptr, this)) {
     conn_ = nullptr;
@@ -246,8 +270,8 @@ void session::accept(const udp_path& path, const proven_initial& initial, time_p
   std::ranges::copy(context_.greetings.token_for(ours), limits.stateless_reset_token);
   limits.stateless_reset_token_present = 1;
   const auto table = callbacks::table();
-  auto ends = path;
-  const auto native = native_path(ends);
+  path_ = first_path_ = path;
+  const auto native = native_path(first_path_);
   if (const int code = ngtcp2_conn_server_new(&conn_, &header.scid, &ours, &native, header.version, &table,
                                               &settings, &limits, nullptr, this)) {
     conn_ = nullptr;
@@ -279,16 +303,17 @@ void session::handshake_completed() {
 // ---- packets
 
 void session::receive(const udp_path& path, byte_view datagram, time_point now) {
-  if (error_ || datagram.empty())
+  const bool has_moved = !(path.remote == path_.remote);
+  if (error_ || datagram.empty() || (has_moved && !is_same_host(path.remote, path_.remote)))
     return;
-  // Not after the call, in which a handler may begin a probe.
-  unanswered_since_.reset();
-  streams_.answer_due.reset();
-  auto ends = path;
-  const auto native = native_path(ends);
+  callbacks::receiver = this;
+  has_decrypted_ = false;
+  const auto native = native_path(first_path_);
   if (const int code =
         ngtcp2_conn_read_pkt(conn_, &native, nullptr, datagram.data(), datagram.size(), timestamp_of(now)))
     library_failed(code);
+  else if (has_moved && has_decrypted_) // a router has given the peer another port
+    path_.remote = path.remote;
 }
 
 time_point session::expiry() const {
@@ -297,28 +322,30 @@ time_point session::expiry() const {
 }
 
 bool session::send(time_point now) {
+  callbacks::receiver = this; // ngtcp2 may read packets that it has put aside
   if (!error_ && expiry() <= now)
     if (const int code = ngtcp2_conn_handle_expiry(conn_, timestamp_of(now)))
       library_failed(code);
   if (error_)
     return false;
+  streams_.send_resets();
   // ngtcp2 has no call for a ping, but sends one if its keep-alive is overdue.
   const bool pings = std::exchange(streams_.wants_ping, false);
-  if (pings)
+  if (pings) {
     ngtcp2_conn_set_keep_alive_timeout(conn_, 1);
+    pinged_at_ = now;
+  }
   auto left =
     std::clamp<std::size_t>(ngtcp2_conn_get_send_quantum(conn_) / packet_max, 1, session_context::burst_max);
-  packet_batch batch{host_, context_.packets};
-  ngtcp2_path_storage path;
-  ngtcp2_path_storage_zero(&path);
+  packet_batch batch{host_, path_, context_.packets};
   for (; left > 0; --left) {
-    const auto written = write_packet(path.path, batch.room(), now);
+    const auto written = write_packet(batch.room(), now);
     if (written < 0)
       library_failed(static_cast<int>(written));
     if (written <= 0)
       break;
     const auto size = static_cast<std::size_t>(written);
-    batch.add(path_of(path.path), size, size > ngtcp2_conn_get_path_max_tx_udp_payload_size(conn_));
+    batch.add(size, size > ngtcp2_conn_get_path_max_tx_udp_payload_size(conn_));
   }
   batch.flush();
   if (error_)
@@ -326,8 +353,10 @@ bool session::send(time_point now) {
   if (pings)
     ngtcp2_conn_set_keep_alive_timeout(conn_, nanoseconds_of(keepalive_));
   // During the handshake, ngtcp2 0.12 would space out packets by a guessed round trip.
-  if (ngtcp2_conn_get_handshake_completed(conn_) != 0)
+  if (ngtcp2_conn_get_handshake_completed(conn_) != 0) {
     ngtcp2_conn_update_pkt_tx_time(conn_, timestamp_of(now));
+    filter_.handshake_ended();
+  }
   if (!unanswered_since_ && statistics_of(conn_).bytes_in_flight > 0)
     unanswered_since_ = now;
   return left == 0;
@@ -335,7 +364,7 @@ bool session::send(time_point now) {
 
 // Fills one packet with the data of as many streams as fit. Returns its size, 0 if nothing may be sent now,
 // or an error of ngtcp2.
-ngtcp2_ssize session::write_packet(ngtcp2_path& path, std::uint8_t* out, time_point now) {
+ngtcp2_ssize session::write_packet(std::uint8_t* out, time_point now) {
   stream_offer offer;
   for (bool has_credit = true;;) {
     if (has_credit)
@@ -345,7 +374,7 @@ ngtcp2_ssize session::write_packet(ngtcp2_path& path, std::uint8_t* out, time_po
     const auto flags = NGTCP2_WRITE_STREAM_FLAG_MORE | (offer.finishes ? NGTCP2_WRITE_STREAM_FLAG_FIN : 0u);
     ngtcp2_ssize taken = -1;
     const auto written =
-      ngtcp2_conn_writev_stream(conn_, &path, nullptr, out, packet_max, &taken, flags, offer.id,
+      ngtcp2_conn_writev_stream(conn_, nullptr, nullptr, out, packet_max, &taken, flags, offer.id,
                                 offer.pieces.data(), offer.count, timestamp_of(now));
     if (written == NGTCP2_ERR_STREAM_DATA_BLOCKED) {
       if (ngtcp2_conn_get_max_stream_data_left(conn_, offer.id) == 0)
@@ -369,11 +398,19 @@ bool session::has_unacknowledged() const {
 
 // ---- ending
 
-void session::watch_peer(duration limit, time_point now) {
+bool session::watch_peer(duration limit, time_point now) {
   if (streams_.answer_due && now >= *streams_.answer_due)
     fail(transport_errc::keepalive_timeout, std::string{meaning_of(transport_errc::keepalive_timeout)});
   else if (unanswered_since_ && now - *unanswered_since_ >= limit)
     fail(transport_errc::keepalive_timeout, "the peer acknowledges nothing");
+  else if (streams_.is_stuck(limit, now)) // a new connection finds the packet size anew
+    fail(transport_errc::keepalive_timeout,
+         "data does not arrive; the path may have become too narrow for its packets");
+  const bool is_overdue =
+    streams_.answer_due || (unanswered_since_ && now - *unanswered_since_ >= ping_again_after);
+  if (is_overdue && now - pinged_at_ >= ping_again_after)
+    streams_.wants_ping = true;
+  return streams_.wants_ping;
 }
 
 // The first error is kept, as those of callbacks say more than ngtcp2 does afterwards.
@@ -421,23 +458,20 @@ void session::close(transport_errc why, time_point now) {
       library_error_ == NGTCP2_ERR_DROP_CONN || library_error_ == NGTCP2_ERR_RETRY ||
       library_error_ == NGTCP2_ERR_RECV_VERSION_NEGOTIATION)
     return;
+  // Never an application's close, for which ngtcp2 0.12 can abort at the end of the handshake.
   close_reason reason{};
   reason.type = transport_close;
-  if (library_error_ == NGTCP2_ERR_CRYPTO)
+  if (why == transport_errc::not_allowed || why == transport_errc::too_many_handshakes)
+    reason.error_code = NGTCP2_CONNECTION_REFUSED;
+  else if (library_error_ == NGTCP2_ERR_CRYPTO)
     reason.error_code = first_tls_alert + ngtcp2_conn_get_tls_alert(conn_);
   else if (library_error_ != 0)
     reason.error_code = ngtcp2_err_infer_quic_transport_error_code(library_error_);
-  else if (why == transport_errc::not_allowed || why == transport_errc::too_many_handshakes)
-    reason.error_code = NGTCP2_CONNECTION_REFUSED;
-  else
-    reason.type = application_close;
   std::array<std::uint8_t, packet_max> packet{};
-  ngtcp2_path_storage path;
-  ngtcp2_path_storage_zero(&path);
-  const auto written = ngtcp2_conn_write_connection_close(conn_, &path.path, nullptr, packet.data(),
+  const auto written = ngtcp2_conn_write_connection_close(conn_, nullptr, nullptr, packet.data(),
                                                           packet.size(), &reason, timestamp_of(now));
   if (const auto size = static_cast<std::size_t>(written); written > 0)
-    host_.transmit(path_of(path.path), {packet.data(), size}, size);
+    host_.transmit(path_, {packet.data(), size}, size);
 }
 
 } // namespace troupe::transport::quic

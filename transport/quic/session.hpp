@@ -5,6 +5,7 @@
 #pragma once
 
 #include "transport/quic/credentials.hpp"
+#include "transport/quic/frame_filter.hpp"
 #include "transport/quic/greeter.hpp"
 #include "transport/quic/streams.hpp"
 
@@ -49,19 +50,21 @@ public:
   void connect(const udp_path& path, std::optional<peer_id> wanted, time_point now);
   void accept(const udp_path& path, const proven_initial& initial, time_point now);
 
+  /// Ignores datagrams of another host than that of the handshake.
   void receive(const udp_path& path, byte_view datagram, time_point now);
   /// Handles the timers that are due, and writes one burst. Returns true if more could be sent at once.
   bool send(time_point now);
   time_point expiry() const;
-  /// Sets the error if a probe was not answered, or if sent data was not acknowledged for `limit`.
-  void watch_peer(duration limit, time_point now);
+  /// Sets the error if a probe was not answered, or if sent data was not acknowledged for `limit`. Returns
+  /// true if there is a ping to send.
+  bool watch_peer(duration limit, time_point now);
   /// Tells the peer, unless it is gone or knows. Only the destructor may follow.
   void close(transport_errc why, time_point now);
 
   const std::optional<transport_error>& error() const { return error_; }
   muxer& streams() { return streams_; }
   bool has_unacknowledged() const;
-  socket_address local_address() const { return socket_address{ngtcp2_conn_get_path(conn_)->local.addr}; }
+  socket_address local_address() const { return path_.local; }
   bool is_probing() const { return streams_.answer_due.has_value(); }
 
 private:
@@ -69,7 +72,7 @@ private:
 
   void begin(direction side, ngtcp2_settings& settings, ngtcp2_transport_params& limits, time_point now);
   void handshake_completed();
-  ngtcp2_ssize write_packet(ngtcp2_path& path, std::uint8_t* out, time_point now);
+  ngtcp2_ssize write_packet(std::uint8_t* out, time_point now);
   void library_failed(int code);
   transport_error why_peer_closed() const;
   void fail(transport_errc code, std::string detail);
@@ -79,14 +82,19 @@ private:
   const yamux::session_options& options_;
   std::size_t connection_window_;
   stream_set streams_;
+  frame_filter filter_;
   ngtcp2_crypto_conn_ref reference_{}; ///< how the callbacks of GnuTLS find the session
   tls_session tls_{nullptr, gnutls_deinit};
   ngtcp2_conn* conn_ = nullptr;
+  udp_path path_;              ///< follows the peer's port
+  udp_path first_path_;        ///< the only one that ngtcp2 knows, as it can abort when a peer moves twice
+  bool has_decrypted_ = false; ///< a packet of the current datagram
   bool is_inbound_ = false;
   std::optional<peer_id> wanted_;
   std::optional<peer_id> remote_; ///< from its certificate; only proved when the handshake is complete
   duration keepalive_{};
   std::optional<time_point> unanswered_since_;
+  time_point pinged_at_;
   std::optional<transport_error> error_;
   int library_error_ = 0;
 };

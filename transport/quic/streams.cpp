@@ -111,7 +111,7 @@ void stream_set::reset(stream_id id) {
   // ngtcp2 may still read the chunks that it has been given.
   of->chunks.resize(of->next_chunk + (of->next_offset > 0 ? 1 : 0));
   of->memory.release(std::exchange(of->unsent, 0));
-  shut_down_stream(conn_, quic_id_of(id), reset_code);
+  to_reset_.push_back(quic_id_of(id));
 }
 
 void stream_set::probe(duration limit, time_point now) {
@@ -131,7 +131,7 @@ void stream_set::opened(std::int64_t id) {
     return;
   confirmed();
   if (!windows_.reserve(initial_window)) {
-    shut_down_stream(conn_, id, reset_code);
+    to_reset_.push_back(id);
     return events_->stream_refused();
   }
   add(id);
@@ -159,6 +159,8 @@ void stream_set::acknowledged(std::int64_t id, std::size_t n) {
   if (!of)
     return;
   of->memory.release(n);
+  if (n > 0)
+    of->unacknowledged_since.reset();
   for (of->acknowledged += n; of->next_chunk > 0 && of->acknowledged >= of->chunks.front()->size();
        --of->next_chunk) {
     of->acknowledged -= of->chunks.front()->size();
@@ -189,12 +191,17 @@ void stream_set::closed(std::int64_t id, bool has_failed) {
     events_->stream_ended(lane_of(id), is_whole ? transport_errc::none : transport_errc::lane_reset);
   }
   streams_.erase(id);
-  if (ngtcp2_conn_is_local_stream(conn_, id) ==
-      0) // the limit of QUIC counts all streams that were ever opened
+  // The limit of QUIC counts all streams that were ever opened.
+  if (ngtcp2_conn_is_local_stream(conn_, id) == 0)
     ngtcp2_conn_extend_max_streams_bidi(conn_, 1);
 }
 
 // ---- writing packets
+
+void stream_set::send_resets() {
+  for (const auto id : std::exchange(to_reset_, {}))
+    shut_down_stream(conn_, id, reset_code);
+}
 
 void stream_set::make_ready(std::int64_t id, stream& of) {
   if (of.has_output() && !std::exchange(of.is_ready, true))
@@ -252,6 +259,7 @@ void stream_set::blocked() {
 void stream_set::stopped() {
   const auto id = ready_.front();
   auto& of = leave_ready();
+  of.is_stopped = true;
   of.finish_sent = of.unsent == 0;
   end_if_finished(id);
 }
@@ -261,6 +269,17 @@ bool stream_set::has_unacknowledged() const {
     const stream& of = entry.second;
     return !of.is_reset && (of.memory.used() > 0 || of.has_output());
   });
+}
+
+bool stream_set::is_stuck(duration limit, time_point now) {
+  for (auto& [id, of] : streams_) {
+    if (of.is_reset || of.is_stopped || of.memory.used() == of.unsent)
+      continue;
+    of.unacknowledged_since = of.unacknowledged_since.value_or(now);
+    if (now - *of.unacknowledged_since >= limit)
+      return true;
+  }
+  return false;
 }
 
 } // namespace troupe::transport::quic

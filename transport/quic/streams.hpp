@@ -55,6 +55,8 @@ public:
   void closed(std::int64_t id, bool has_failed);
 
   // ---- writing packets; streams take turns
+  /// Passes the resets on to ngtcp2. Within a callback, it could free the data that is being delivered.
+  void send_resets();
   void next_offer(stream_offer& offer);
   /// A packet has taken `n` bytes of the offer.
   void taken(const stream_offer& offer, std::size_t n);
@@ -64,6 +66,8 @@ public:
   void stopped();
   /// True while data of a stream that was not reset is unsent or unacknowledged.
   bool has_unacknowledged() const;
+  /// True if a stream's sent data has not been acknowledged for `limit`. Call it regularly.
+  bool is_stuck(duration limit, time_point now);
 
   /// Set by probe(). The session sends the ping, and clears this when the peer answers.
   std::optional<time_point> answer_due;
@@ -80,11 +84,13 @@ private:
     std::size_t next_chunk = 0;           ///< has the first unsent byte
     std::size_t next_offset = 0;
     std::size_t unsent = 0;
+    std::optional<time_point> unacknowledged_since;
     bool finish_wanted = false;
     bool finish_sent = false;
     bool finish_received = false;
     bool is_reset = false;
-    bool is_ready = false; ///< is in ready_
+    bool is_stopped = false; ///< by the peer, so lost data is not sent again
+    bool is_ready = false;   ///< is in ready_
 
     bool has_output() const { return window && (unsent > 0 || (finish_wanted && !finish_sent)); }
   };
@@ -105,6 +111,7 @@ private:
   bool confirmed_ = false;
   std::map<std::int64_t, stream> streams_; ///< until ngtcp2 has closed them
   std::size_t outbound_ = 0;               ///< lanes that we have opened
+  std::vector<std::int64_t> to_reset_;     ///< each stream at most once
   fifo<std::int64_t> ready_;
   std::size_t turn_used_ = 0; ///< bytes that the first stream of ready_ has sent in its turn
 };

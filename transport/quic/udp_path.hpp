@@ -9,8 +9,6 @@ namespace troupe::transport::quic {
 struct udp_path {
   socket_address local; ///< never a wildcard: an answer must come from the address that the peer has used
   socket_address remote;
-
-  friend bool operator==(const udp_path&, const udp_path&) = default;
 };
 
 } // namespace troupe::transport::quic

@@ -21,8 +21,9 @@ bool set_option(int socket, int level, int name, int value) {
 
 /// Room for the two control messages of a datagram: its packet size and its local address.
 struct control_buffer {
-  alignas(
-    cmsghdr) std::array<std::uint8_t, CMSG_SPACE(sizeof(int)) + 2 * CMSG_SPACE(sizeof(in6_pktinfo))> data{};
+  static constexpr std::size_t size = CMSG_SPACE(sizeof(int)) + 2 * CMSG_SPACE(sizeof(in6_pktinfo));
+
+  alignas(cmsghdr) std::array<std::uint8_t, size> data{};
   std::size_t used = 0;
 
   template <class Value>
@@ -162,18 +163,20 @@ std::size_t udp_socket::receive_once() {
 
 // ---- sending
 
-void udp_socket::send(const udp_path& path, byte_view packets, std::size_t packet_size) {
+int udp_socket::send(const udp_path& path, byte_view packets, std::size_t packet_size) {
+  int error = 0;
   if (can_segment_ && packets.size() > packet_size) {
-    const int error = send_once(path, packets, packet_size);
+    error = send_once(path, packets, packet_size);
     if (error != EIO && error != EINVAL)
-      return;
+      return error;
     can_segment_ = error != EIO; // the network card cannot compute the checksums
   }
   while (!packets.empty()) {
     const auto packet = packets.first(std::min(packet_size, packets.size()));
-    send_once(path, packet, packet_size);
+    error = send_once(path, packet, packet_size);
     packets = packets.subspan(packet.size());
   }
+  return error;
 }
 
 // Returns 0 or an errno.

@@ -26,8 +26,8 @@ public:
   /// Calls `received` until the socket is closed. `failed` gets the errno of an error that the network
   /// reports.
   void start(receiver received, std::function<void(int)> failed = nullptr);
-  /// A packet that the system does not take is lost, and QUIC sends its content again.
-  void send(const udp_path& path, byte_view packets, std::size_t packet_size);
+  /// A packet that the system does not take is lost, and QUIC sends its content again. Returns 0 or an errno.
+  int send(const udp_path& path, byte_view packets, std::size_t packet_size);
   void close();
 
 private:

@@ -59,8 +59,9 @@ TEST_CASE("endpoint: a peer id after the port is allowed", "[unit][address]") {
   REQUIRE(to_endpoint(address(std::string{"/ip4/127.0.0.1/tcp/1/p2p/"} + id)));
 }
 
-TEST_CASE("endpoint: anything but plain TCP to an IP address is not dialled", "[unit][address]") {
-  for (const auto* text : {"/ip4/127.0.0.1/udp/4001/quic-v1", "/ip4/127.0.0.1/tcp/1/ws", "/ip4/127.0.0.1",
+TEST_CASE("endpoint: anything but plain TCP or QUIC v1 to an IP address is not dialled", "[unit][address]") {
+  for (const auto* text : {"/ip4/127.0.0.1/udp/4001", "/ip4/127.0.0.1/tcp/1/quic-v1",
+                           "/ip4/127.0.0.1/udp/1/quic-v1/ws", "/ip4/127.0.0.1/tcp/1/ws", "/ip4/127.0.0.1",
                            "/dns4/example.com/tcp/1", "/tcp/1", "/ip6zone/eth0/ip4/127.0.0.1/tcp/1"})
     REQUIRE_FALSE(to_endpoint(address(text)));
   REQUIRE_FALSE(to_endpoint(multiaddr{}));

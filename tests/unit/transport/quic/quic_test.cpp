@@ -22,6 +22,11 @@ transport_errc error_of(const test::quic_end& end) {
   return end.session.error() ? end.session.error()->code : transport_errc::none;
 }
 
+bool has_given_up(quic_pair& pair) {
+  pair.dialler.session.watch_peer(8s, pair.now);
+  return pair.dialler.session.error().has_value();
+}
+
 /// The next datagram of the dialler, which is not delivered.
 bytes intercept(quic_pair& pair) {
   pair.dialler.session.send(pair.now);
@@ -49,8 +54,8 @@ TEST_CASE_METHOD(two_nodes, "quic: a dialler that the listener refuses never thi
   SECTION("it is not allowed") {
     pair.listener.refuses = true;
   }
-  SECTION("its certificate is not valid yet") {
-    *b.tls.wall_ms = 0;
+  SECTION("its certificate has expired") {
+    *b.tls.wall_ms = 300'000'000'000'000; // after the year 9999
     expected = transport_errc::tls_failed;
   }
   REQUIRE(pair.run_until([&] { return pair.dialler.is_closed; }));
@@ -184,10 +189,7 @@ TEST_CASE_METHOD(two_nodes, "quic: budgets limit windows and unacknowledged data
 TEST_CASE_METHOD(two_nodes, "quic: an idle connection stays, and one that is cut ends", "[unit][quic]") {
   quic_pair pair{a, b};
   REQUIRE(pair.connect());
-  const auto is_over = [&] {
-    pair.dialler.session.watch_peer(8s, pair.now);
-    return pair.dialler.session.error().has_value();
-  };
+  const auto is_over = [&] { return has_given_up(pair); };
   pair.dialler.session.streams().probe(1s, pair.now);
   REQUIRE_FALSE(pair.run_until(is_over, 70'000));
   pair.network = [](bytes&) { return false; };
@@ -203,6 +205,83 @@ TEST_CASE_METHOD(two_nodes, "quic: an idle connection stays, and one that is cut
   REQUIRE(pair.run_until(is_over));
   CHECK(error_of(pair.dialler) == transport_errc::keepalive_timeout);
   CHECK(pair.now - cut == limit);
+}
+
+TEST_CASE_METHOD(two_nodes, "quic: a lost ping is repeated", "[unit][quic]") {
+  quic_pair pair{a, b};
+  REQUIRE(pair.connect());
+  pair.run_until([] { return false; }, 2'000);
+  pair.dialler.session.streams().probe(2s, pair.now);
+  intercept(pair);
+  CHECK_FALSE(pair.run_until([&] { return has_given_up(pair); }, 10'000));
+}
+
+TEST_CASE_METHOD(two_nodes, "quic: a connection ends if its path no longer carries full packets",
+                 "[unit][quic]") {
+  quic_pair pair{a, b};
+  REQUIRE(pair.connect());
+  pair.run_until([] { return false; }, 2'000);
+  pair.network = [](bytes& datagram) { return datagram.size() <= 1'250; };
+  pair.dialler.session.streams().write(pair.dialler.session.streams().open(), chunk::copy_of(bytes(100'000)));
+  CHECK(pair.run_until(
+    [&] {
+      pair.listener.session.streams().probe(1min, pair.now); // small packets keep coming
+      return has_given_up(pair);
+    },
+    9'000));
+}
+
+TEST_CASE_METHOD(two_nodes, "quic: a stream that is reset before the peer knows it frees its memory",
+                 "[unit][quic]") {
+  quic_pair pair{a, b};
+  REQUIRE(pair.connect());
+  pair.run_until([] { return false; }, 2'000);
+  auto& ours = pair.dialler.session.streams();
+  const auto id = ours.open();
+  ours.write(id, chunk::copy_of(bytes(100)));
+  intercept(pair);
+  ours.reset(id);
+  CHECK(pair.run_until([&] { return pair.dialler.sends.used() == 0; }, 2'000));
+}
+
+TEST_CASE_METHOD(two_nodes, "quic: a listener follows its peer to another port, but to no other host",
+                 "[unit][quic]") {
+  quic_pair pair{a, b};
+  REQUIRE(pair.connect());
+  pair.run_until([] { return false; }, 2'000);
+  pair.dialler.session.streams().probe(1s, pair.now);
+  auto datagram = intercept(pair);
+  const auto is_followed = [&](std::uint8_t host) {
+    const socket_address from{ip_endpoint{false, {10, 0, 0, host}, 5000, {}}};
+    pair.listener.session.receive({b.address, from}, datagram, pair.now);
+    pair.now += 10ms;
+    pair.listener.session.streams().probe(1s, pair.now);
+    pair.listener.session.send(pair.now);
+    return pair.listener.sent_to == from;
+  };
+  CHECK_FALSE(is_followed(3));
+  datagram.back() ^= 1;
+  CHECK_FALSE(is_followed(1));
+  datagram.back() ^= 1;
+  CHECK(is_followed(1));
+}
+
+TEST_CASE("quic: withdrawn connection ids are hidden from ngtcp2", "[unit][quic]") {
+  const bytes others{0x03, 9, 0, 1, 0, 0, 0, 1, 1, 1, 0x0e, 0, 0x40, 0x18, 2, 0x18, 0x18}; // ACK and STREAM
+  const auto packet_with = [&](bytes last_frame) {
+    last_frame.resize(28);
+    last_frame.insert(last_frame.begin(), others.begin(), others.end());
+    return last_frame;
+  };
+  quic::frame_filter filter;
+  auto withdrawal = packet_with({0x18, 20, 20, 8});
+  CHECK_FALSE(filter.admit(withdrawal));
+  filter.handshake_ended();
+  CHECK(filter.admit(withdrawal));
+  CHECK(withdrawal == packet_with({0x18, 20, 20, 8}));
+  auto late = packet_with({0x18, 19, 0, 8});
+  CHECK(filter.admit(late));
+  CHECK(late == packet_with({0x01}));
 }
 
 } // namespace quic_test
