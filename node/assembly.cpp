@@ -176,7 +176,14 @@ expected<void, explained> assembly::open_network(const node::options& with) {
   access_ = std::make_shared<access_filter>(with.may_connect);
   auto network = network_options_of(key_, config).and_then([this](transport::network_options options) {
     options.identify.first_seq = first_seq_;
-    options.may_connect = std::bind_front(&access_filter::admits, access_);
+    options.may_connect = [access = access_, context = context_](const peer_id& who,
+                                                                 const multiaddr& address) {
+      const bool is_admitted = access->admits(who, address);
+      if (!is_admitted)
+        context.line(log_level::debug,
+                     fmt::format("{} at {} is not allowed", to_base58(who), address.text()));
+      return is_admitted;
+    };
     return transport::socket_network::make(std::move(options));
   });
   if (!network)

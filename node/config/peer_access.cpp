@@ -35,9 +35,10 @@ expected<void, explained> add_peers_of_file(std::string_view name, std::set<peer
     if (entry.empty())
       continue;
     const auto who = peer_named_by(entry);
-    if (!who)
+    if (!who) // not quoted, as the user may have named a key file
       return unexpected(explained{
-        fmt::format("{}:{}: '{}' is no peer id (write one whole id on each line)", *path, number, entry)});
+        fmt::format("{}:{}: this line is no peer id (write one whole id, such as 12D3KooW.., on each line)",
+                    *path, number)});
     peers.insert(*who);
   }
   return {};

@@ -104,10 +104,24 @@ class Settings(NodesCase):
         file.write_text('node.listen = ["/ip4/0.0.0.0/tcp/4001", "/ip4/0.0.0.0/udp/4001/quic-v1"]')
         run(*check)
 
+    def test_a_key_file_in_place_of_a_list_is_not_printed(self):
+        key = self.folder / "secret.key"
+        key.write_bytes(b"\x08\x01\x12\x40hush")
+        done = subprocess.run([TROUPE, "config", "check", "--allow", key], capture_output=True, check=False)
+        self.assertIn(b"secret.key:1: this line is no peer id", done.stderr)
+        self.assertNotIn(b"hush", done.stderr + done.stdout)
+
+    def test_the_log_names_a_refused_peer(self):
+        stranger = self.start()
+        node = self.start("--deny", stranger.id, level="debug")
+        stranger.ask(f"peer {node.address}")
+        node.wait_for_line(rf"({stranger.id}) at \S+ is not allowed")
+
     def test_a_failed_dial_says_what_failed(self):
         node, other, stranger = self.start(), self.start("--muxer", "mplex"), self.start(*QUIC)
         for target, explanation in (
             ("/ip4/127.0.0.1/udp/1/quic-v1", "refused"),
+            ("/ip4/127.0.0.1/udp/1", "/udp/PORT/quic-v1"),
             (stranger.address.replace(stranger.id, self.start().id), "another peer answered"),
             (other.address, "no muxer in common"),
         ):

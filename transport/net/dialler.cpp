@@ -34,6 +34,9 @@ void dialler::add(dial_in_progress& dial, const std::vector<multiaddr>& addresse
     const auto peer = dial.request.wanted ? dial.request.wanted : address.peer();
     if (peer && options_.may_connect && !options_.may_connect(*peer, address.without_peer()))
       dial.failed({transport_errc::not_allowed, std::string{meaning_of(transport_errc::not_allowed)}});
+    else if (!to_endpoint(address))
+      dial.failed({transport_errc::address_unusable,
+                   "an address needs /tcp/PORT or /udp/PORT/quic-v1 behind its host"});
     else if (!options_.dial_quic && address.value_of(multiaddr_code::udp))
       dial.failed({transport_errc::address_unusable, "this node does not dial QUIC (transport.dial_quic)"});
     else
