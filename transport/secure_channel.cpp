@@ -6,7 +6,8 @@
 namespace troupe::transport {
 
 std::string explain_wrong_peer(const peer_id& answered, const peer_id& wanted) {
-  return "another peer answered, " + to_base58(answered) + " instead of " + to_base58(wanted);
+  return "another peer answered, " + short_name(answered) + " instead of " + short_name(wanted) +
+         "; its id is " + to_base58(answered);
 }
 
 } // namespace troupe::transport

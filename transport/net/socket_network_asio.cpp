@@ -199,7 +199,7 @@ expected<multiaddr, transport_error> network_core::listen(const multiaddr& at) {
   if (!port)
     return failed(port.error().text);
   endpoint->port = *port;
-  const auto bound = to_multiaddr(*endpoint);
+  auto bound = to_multiaddr(*endpoint);
   change_addresses([&](own_addresses& own) {
     own.set_interfaces(interface_addresses());
     return own.add_listener(bound);
