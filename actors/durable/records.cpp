@@ -15,7 +15,7 @@ using byte_vector = flatbuffers::Vector<std::uint8_t>;
 /// What is empty is left out of a record.
 class record_builder : public flatbuffers::FlatBufferBuilder {
 public:
-  record_builder() : FlatBufferBuilder(512) {}
+  record_builder() : flatbuffers::FlatBufferBuilder(512) {}
 
   flatbuffers::Offset<byte_vector> add(std::string_view data) {
     return data.empty() ? flatbuffers::Offset<byte_vector>{}
