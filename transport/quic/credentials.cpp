@@ -50,7 +50,8 @@ tls_session credentials::begin_session(direction side) const {
   const bool is_server = side == direction::inbound;
   gnutls_session_t raw = nullptr;
   const unsigned role = is_server ? GNUTLS_SERVER : GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT;
-  if (gnutls_init(&raw, role | GNUTLS_NO_TICKETS) != 0)
+  // By default a dialler makes keys for two groups, although all peers have the first.
+  if (gnutls_init(&raw, role | GNUTLS_NO_TICKETS | GNUTLS_KEY_SHARE_TOP) != 0)
     return {nullptr, gnutls_deinit};
   tls_session session{raw, gnutls_deinit};
   auto name = to_bytes(as_bytes("libp2p"));

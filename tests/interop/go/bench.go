@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sort"
 	"strconv"
 	"sync"
@@ -99,6 +100,21 @@ func pingTimes(node host.Host, to peer.ID, count int) ([]float64, error) {
 	return times, nil
 }
 
+// cpuMillis is the CPU time that all threads of this process and of the listener have used.
+func cpuMillis(listenerPID int) float64 {
+	total := 0.0
+	for _, pid := range []int{os.Getpid(), listenerPID} {
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+		for _, thread := range threads {
+			nanos := 0.0
+			text, _ := os.ReadFile(thread)
+			fmt.Sscan(string(text), &nanos)
+			total += nanos / 1e6
+		}
+	}
+	return total
+}
+
 func handshakeRate(addr string, count int) (float64, error) {
 	node, err := makeNode()
 	if err != nil {
@@ -165,14 +181,14 @@ func benchDial(megabytes int) error {
 	if err != nil {
 		return err
 	}
-	result, err := figures(node, to, addr, megabytes*1000000)
+	result, err := figures(node, to, addr, megabytes*1000000, child.Process.Pid)
 	if err != nil {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(result)
 }
 
-func figures(node host.Host, to peer.ID, addr string, size int) (answer, error) {
+func figures(node host.Host, to peer.ID, addr string, size, listenerPID int) (answer, error) {
 	stream, err := pushMany(node, to, size, 1)
 	if err != nil {
 		return nil, err
@@ -194,7 +210,11 @@ func figures(node host.Host, to peer.ID, addr string, size int) (answer, error) 
 	if err := <-bulk; err != nil {
 		return nil, err
 	}
-	handshakes, err := handshakeRate(addr, 60)
+	const count = 60
+	cpuBefore := cpuMillis(listenerPID)
+	handshakes, err := handshakeRate(addr, count)
+	cpu := (cpuMillis(listenerPID) - cpuBefore) / count
 	return answer{"stream_mb_s": stream, "streams8_mb_s": streams8, "ping_p50_us": idle[len(idle)/2],
-		"ping_p99_us": idle[len(idle)*99/100], "ping_loaded_p50_us": loaded[len(loaded)/2], "handshakes_s": handshakes}, err
+		"ping_p99_us": idle[len(idle)*99/100], "ping_loaded_p50_us": loaded[len(loaded)/2], "handshakes_s": handshakes,
+		"handshake_cpu_ms": cpu}, err
 }
