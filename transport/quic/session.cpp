@@ -248,7 +248,7 @@ void session::connect(const udp_path& path, std::optional<peer_id> wanted, time_
   path_ = first_path_ = path;
   const auto native = native_path(first_path_);
   if (const int code = ngtcp2_conn_client_new(&conn_, &theirs, &ours, &native, NGTCP2_PROTO_VER_V1, &table,
-                                              &settings, &limits, nullptr, this)) {
+                                              &settings, &limits, memory_.allocator(), this)) {
     conn_ = nullptr;
     return library_failed(code);
   }
@@ -273,7 +273,7 @@ void session::accept(const udp_path& path, const proven_initial& initial, time_p
   path_ = first_path_ = path;
   const auto native = native_path(first_path_);
   if (const int code = ngtcp2_conn_server_new(&conn_, &header.scid, &ours, &native, header.version, &table,
-                                              &settings, &limits, nullptr, this)) {
+                                              &settings, &limits, memory_.allocator(), this)) {
     conn_ = nullptr;
     return library_failed(code);
   }

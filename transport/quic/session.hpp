@@ -7,6 +7,7 @@
 #include "transport/quic/credentials.hpp"
 #include "transport/quic/frame_filter.hpp"
 #include "transport/quic/greeter.hpp"
+#include "transport/quic/library_memory.hpp"
 #include "transport/quic/streams.hpp"
 
 namespace troupe::transport::quic {
@@ -85,6 +86,7 @@ private:
   frame_filter filter_;
   ngtcp2_crypto_conn_ref reference_{}; ///< how the callbacks of GnuTLS find the session
   tls_session tls_{nullptr, gnutls_deinit};
+  library_memory memory_;
   ngtcp2_conn* conn_ = nullptr;
   udp_path path_;              ///< follows the peer's port
   udp_path first_path_;        ///< the only one that ngtcp2 knows, as it can abort when a peer moves twice

@@ -22,7 +22,7 @@ constexpr std::uint32_t announced_window = initial_window - 1;
 /// What one stream would like to put into the next packet. Without a stream, `id` is -1.
 struct stream_offer {
   std::int64_t id = -1;
-  std::array<ngtcp2_vec, 16> pieces;
+  std::array<ngtcp2_vec, 4> pieces; ///< ngtcp2 has a pool for frames of so many
   std::size_t count = 0;
   std::size_t size = 0;
   bool finishes = false;
