@@ -25,7 +25,7 @@ bool is_wanted(const wire::StreamWanted& answer, std::size_t place) {
 
 chunk_ptr request_frame(std::uint64_t id, const digest& address, std::uint8_t hops) {
   const auto field = to_wire(address);
-  return make_frame(wire::CreateChunkRequest, id, &field, hops);
+  return make_frame(wire::CreateChunkRequest, id, &field, hops, chunks_version);
 }
 
 chunk_ptr offered_frame(std::uint32_t id, std::uint64_t first, std::uint64_t last, std::uint64_t newest,

@@ -43,9 +43,12 @@ struct troupe::frame_type<Table> : std::integral_constant<std::uint16_t, troupe:
 namespace troupe::chunks {
 
 constexpr std::size_t span_size = 8;          ///< bytes before the content of a chunk, little endian
-constexpr std::size_t chunk_data_max = 4'104; ///< bytes of a chunk with its span
+constexpr std::size_t chunk_data_max = 4'112; ///< bytes of a chunk with its span, and a marker
 constexpr std::size_t batch_max = 512;        ///< hashes in one offer
 constexpr std::size_t proof_max = 8'192;      ///< bytes
+
+/// Version 2 adds chunks with parity, copies of roots, and updates of feeds.
+constexpr std::uint8_t chunks_version = 2;
 
 /// The chunks of one kind that a node has. Each has a number.
 struct stream_name {
@@ -106,7 +109,8 @@ inline chunk_ptr invite_frame(const stream_name& stream, std::uint64_t epoch, st
 }
 inline chunk_ptr subscribe_frame(std::uint32_t id, const stream_name& stream, std::uint64_t first,
                                  std::uint64_t last) {
-  return make_frame(wire::CreateStreamSubscribeDirect, id, stream.name.c_str(), &stream.key, first, last);
+  return make_frame(wire::CreateStreamSubscribeDirect, id, stream.name.c_str(), &stream.key, first, last,
+                    chunks_version);
 }
 chunk_ptr offered_frame(std::uint32_t id, std::uint64_t first, std::uint64_t last, std::uint64_t newest,
                         const std::vector<digest>& hashes, const bytes& proof = {});
@@ -123,7 +127,7 @@ inline chunk_ptr refused_frame(const stream_name& stream, quit_reason why) {
                     static_cast<std::uint8_t>(why));
 }
 inline chunk_ptr stored_frame(const stream_name& stream, std::uint64_t last) {
-  return make_frame(wire::CreateStreamStoredDirect, stream.name.c_str(), &stream.key, last);
+  return make_frame(wire::CreateStreamStoredDirect, stream.name.c_str(), &stream.key, last, chunks_version);
 }
 /// Many deliveries in few buffers. Chunks without data are left out.
 std::vector<chunk_ptr> encode_deliveries(std::uint32_t id, const std::vector<bytes>& chunks);

@@ -56,22 +56,43 @@ expected<std::vector<indexed_fragment>, erasure_errc> chosen(std::span<const ind
   return result;
 }
 
-/// The coefficients that compute the missing parts of the payload from the chosen fragments.
+/// The coefficients that compute the missing parts of the payload from the chosen fragments. These end with
+/// one parity fragment for each missing part. Only their equations are solved, as the cost is cubic.
 bytes rows_for(const std::vector<std::size_t>& missing, const std::vector<indexed_fragment>& given,
                erasure_code code) {
   const auto matrix = matrix_of(code);
+  const auto lost = missing.size();
+  const auto present = code.needed - lost;
+  const auto factor = [&](std::size_t parity, std::size_t part) {
+    return matrix[given[present + parity].index * code.needed + part];
+  };
   bytes square;
-  for (const auto& one : given)
-    square.insert(square.end(), matrix.begin() + static_cast<std::ptrdiff_t>(one.index * code.needed),
-                  matrix.begin() + static_cast<std::ptrdiff_t>((one.index + 1) * code.needed));
+  for (std::size_t parity = 0; parity < lost; ++parity)
+    for (const auto part : missing)
+      square.push_back(factor(parity, part));
   bytes inverse(square.size());
-  const auto singular = gf_invert_matrix(square.data(), inverse.data(), static_cast<int>(code.needed));
-  TROUPE_ASSERT(singular == 0); // cannot fail: any rows of a Cauchy matrix are independent
-  bytes rows;
-  for (const auto index : missing)
-    rows.insert(rows.end(), inverse.begin() + static_cast<std::ptrdiff_t>(index * code.needed),
-                inverse.begin() + static_cast<std::ptrdiff_t>((index + 1) * code.needed));
+  const auto singular = gf_invert_matrix(square.data(), inverse.data(), static_cast<int>(lost));
+  TROUPE_ASSERT(singular == 0); // cannot fail: any square of a Cauchy matrix has an inverse
+  bytes rows(lost * code.needed);
+  for (std::size_t row = 0; row < lost; ++row)
+    for (std::size_t parity = 0; parity < lost; ++parity) {
+      const auto weight = rows[row * code.needed + present + parity] = inverse[row * lost + parity];
+      for (std::size_t i = 0; i < present; ++i)
+        rows[row * code.needed + i] ^= gf_mul(weight, factor(parity, given[i].index));
+    }
   return rows;
+}
+
+/// Computes the parity fragments from the parts of the payload.
+void fill_parity(std::vector<std::uint8_t*> sources, std::span<bytes> parity, erasure_code code,
+                 std::size_t length) {
+  std::vector<std::uint8_t*> results;
+  for (auto& fragment : parity)
+    results.push_back(fragment.data());
+  const auto matrix = matrix_of(code);
+  combine(length, code.needed,
+          {matrix.begin() + static_cast<std::ptrdiff_t>(code.needed * code.needed), matrix.end()},
+          std::move(sources), std::move(results));
 }
 
 void require(erasure_code code) {
@@ -89,14 +110,22 @@ std::vector<bytes> encode(byte_view payload, erasure_code code) {
     std::copy(part.begin(), part.end(), fragments[i].begin());
   }
   std::vector<std::uint8_t*> sources;
-  std::vector<std::uint8_t*> results;
-  for (std::size_t i = 0; i < code.total; ++i)
-    (i < code.needed ? sources : results).push_back(fragments[i].data());
-  const auto matrix = matrix_of(code);
-  combine(length, code.needed,
-          {matrix.begin() + static_cast<std::ptrdiff_t>(code.needed * code.needed), matrix.end()},
-          std::move(sources), std::move(results));
+  for (std::size_t i = 0; i < code.needed; ++i)
+    sources.push_back(fragments[i].data());
+  fill_parity(std::move(sources), std::span{fragments}.subspan(code.needed), code, length);
   return fragments;
+}
+
+std::vector<bytes> encode_parity(byte_view payload, erasure_code code) {
+  require(code);
+  TROUPE_ASSERT(payload.size() % code.needed == 0);
+  const auto length = payload.size() / code.needed;
+  std::vector<std::uint8_t*> sources;
+  for (std::size_t i = 0; i < code.needed; ++i)
+    sources.push_back(const_cast<std::uint8_t*>(payload.data()) + i * length); // ISA-L only reads them
+  std::vector<bytes> parity(code.total - code.needed, bytes(length));
+  fill_parity(std::move(sources), parity, code, length);
+  return parity;
 }
 
 expected<bytes, erasure_errc> decode(std::span<const indexed_fragment> fragments, erasure_code code,

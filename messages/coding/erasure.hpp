@@ -39,6 +39,8 @@ constexpr std::size_t fragment_size(std::size_t size, std::size_t needed) {
 
 /// Returns all `total` fragments in order. The payload is padded with zeros to a multiple of `needed`.
 std::vector<bytes> encode(byte_view payload, erasure_code code);
+/// Only the fragments behind the first `needed`, of a payload that needs no padding.
+std::vector<bytes> encode_parity(byte_view payload, erasure_code code);
 /// Restores the payload of `size` bytes from any `needed` of its fragments; additional ones and
 /// duplicates are ignored. Does not notice fragments of different payloads: compare hashes if the
 /// fragments are not trusted.

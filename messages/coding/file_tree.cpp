@@ -33,10 +33,7 @@ std::uint64_t pieces(std::uint64_t bytes, std::uint64_t each) {
 
 /// The span of the chunks directly below an intermediate chunk. The last one can have less.
 std::uint64_t span_below(std::uint64_t span) {
-  std::uint64_t each = chunk_size;
-  while (each <= (span - 1) / chunk_branches)
-    each *= chunk_branches;
-  return each;
+  return tree_shape{span}.child_size();
 }
 
 /// Goes from an intermediate chunk to the one below it that has a certain byte, and returns its index.
@@ -90,6 +87,8 @@ const char* describe(tree_errc code) {
     return "the file is shorter";
   case tree_errc::wrong_proof:
     return "the chunks do not belong to the file";
+  case tree_errc::false_parity:
+    return "the file was stored with false parity, which cannot replace lost chunks";
   }
   return "unknown error";
 }
@@ -98,8 +97,7 @@ expected<std::uint64_t, tree_errc> checked_span(byte_view chunk) {
   if (chunk.size() < span_size)
     return unexpected{tree_errc::wrong_size};
   const auto span = span_in(chunk);
-  const auto size = span <= chunk_size ? span : pieces(span, span_below(span)) * sizeof(digest);
-  if (chunk.size() - span_size != size)
+  if (chunk.size() - span_size != tree_shape{span}.content_size())
     return unexpected{tree_errc::wrong_size};
   return span;
 }
@@ -108,27 +106,34 @@ expected<std::uint64_t, tree_errc> checked_span(byte_view chunk) {
 
 digest tree_builder::pass_on(std::uint64_t span, byte_view content) {
   const auto address = address_of(span, content);
-  bytes chunk(span_size + content.size());
-  std::memcpy(chunk.data(), &span, span_size);
-  std::ranges::copy(content, chunk.begin() + span_size);
-  made_(address, std::move(chunk));
+  made_(address, make_chunk(span, content));
   return address;
 }
 
-void tree_builder::add_to(std::size_t number, const digest& address, std::uint64_t span) {
+void tree_builder::add_to(std::size_t number, const digest& address, std::uint64_t span, byte_view content) {
   if (number == levels_.size())
     levels_.emplace_back();
-  auto& [addresses, below] = levels_[number];
+  auto& [addresses, below, contents] = levels_[number];
   addresses.insert(addresses.end(), address.begin(), address.end());
   below += span;
-  if (addresses.size() == chunk_size)
+  if (parity_ > 0) {
+    contents.insert(contents.end(), content.begin(), content.end());
+    contents.resize(addresses.size() / sizeof(digest) * chunk_size);
+  }
+  if (addresses.size() == (chunk_branches - parity_) * sizeof(digest))
     move_up(number);
 }
 
 void tree_builder::move_up(std::size_t number) {
-  const auto [addresses, span] = std::exchange(levels_[number], {});
-  const bool is_single = addresses.size() == sizeof(digest); // it makes no chunk
-  add_to(number + 1, is_single ? address_at(addresses, 0) : pass_on(span, addresses), span);
+  auto [addresses, span, contents] = std::exchange(levels_[number], {});
+  if (addresses.size() == sizeof(digest)) // a single one makes no chunk
+    return add_to(number + 1, address_at(addresses, 0), span, contents);
+  if (parity_ > 0)
+    for (const auto& content : parity_of(contents, parity_))
+      std::ranges::copy(pass_on(chunk_size, content), std::back_inserter(addresses));
+  contents.clear();
+  levels_[number].contents = std::move(contents); // new memory would cost page faults
+  add_to(number + 1, pass_on(tree_shape{span, parity_}.span(), addresses), span, addresses);
 }
 
 std::optional<digest> tree_builder::skip(std::uint64_t& offset, byte_view chunk) {
@@ -144,7 +149,7 @@ std::optional<digest> tree_builder::skip(std::uint64_t& offset, byte_view chunk)
   levels_.resize(std::max(levels_.size(), height + 1));
   const auto content = chunk.subspan(span_size);
   for (std::size_t i = 0; i < index; ++i)
-    add_to(height, address_at(content, i), each);
+    add_to(height, address_at(content, i), each, {});
   offset -= index * each;
   return address_at(content, index);
 }
@@ -154,7 +159,15 @@ digest tree_builder::finish() {
   for (std::size_t i = 0; i + 1 < levels_.size() || levels_[i].addresses.size() > sizeof(digest); ++i)
     if (!levels_[i].addresses.empty())
       move_up(i);
-  return address_at(levels_.back().addresses, 0);
+  const auto& [addresses, size, content] = levels_.back();
+  const auto address = address_at(addresses, 0);
+  if (parity_ > 0) {
+    const tree_shape shape{size, size > chunk_size ? parity_ : std::uint8_t{0}};
+    const auto root = make_chunk(shape.span(), byte_view{content}.first(shape.content_size()));
+    for (std::uint8_t number = 0; const auto& copy : addresses_of_copies(address))
+      made_(copy, copy_of_root(root, number++));
+  }
+  return address;
 }
 
 void file_splitter::add(byte_view more) {
@@ -173,90 +186,6 @@ digest file_splitter::finish() {
   if (!content_.empty() || tree_.empty()) // an empty file is one empty chunk
     tree_.add(content_);
   return tree_.finish();
-}
-
-// ---- reading
-
-file_joiner::file_joiner(const digest& root, std::uint64_t first, std::uint64_t end)
-  : first_(first), end_(end) {
-  constexpr auto unknown = ~std::uint64_t{0}; // until the root has come
-  parts_.emplace(0, part{root, unknown});
-}
-
-std::vector<digest> file_joiner::next(std::size_t ahead) {
-  std::vector<digest> made;
-  const auto request = [&](std::uint64_t offset, part& what) {
-    if (std::exchange(what.requested, true))
-      return;
-    if (!awaited_.contains(what.address))
-      made.push_back(what.address);
-    awaited_.emplace(what.address, offset);
-  };
-  const auto has_room = [&] { return awaited_.size() + ready_ < ahead; };
-  // What is below an intermediate chunk is only known when it has come. So it is requested twice as early,
-  // but not much earlier, as the addresses in it take memory.
-  for (auto& [offset, what] : parts_) {
-    if (!has_room() || (offset - parts_.begin()->first) / chunk_size / 2 >= ahead)
-      break;
-    if (what.span > chunk_size)
-      request(offset, what);
-  }
-  // Data behind an intermediate chunk has to wait. It would take the room of what is needed earlier.
-  for (auto& [offset, what] : parts_) {
-    if (!has_room() || what.span > chunk_size)
-      break;
-    request(offset, what);
-  }
-  return made;
-}
-
-expected<void, tree_errc> file_joiner::add(const digest& address, byte_view chunk) {
-  const auto [begin, end] = awaited_.equal_range(address);
-  if (begin == end)
-    return {};
-  const auto span = checked_span(chunk);
-  if (!span)
-    return unexpected{span.error()};
-  if (!size_)
-    size_ = parts_.begin()->second.span = *span;
-  if (first_ > *size_)
-    return unexpected{tree_errc::beyond_end};
-  if (std::any_of(begin, end, [&](const auto& one) { return parts_.at(one.second).span != *span; }))
-    return unexpected{tree_errc::wrong_span};
-  for (auto one = begin; one != end; one = awaited_.erase(one))
-    fill(one->second, chunk.subspan(span_size));
-  return {};
-}
-
-void file_joiner::fill(std::uint64_t offset, byte_view content) {
-  const auto at = parts_.find(offset);
-  const auto span = at->second.span;
-  if (first_ == *size_) { // there is nothing to read
-    parts_.erase(at);
-    return;
-  }
-  if (span <= chunk_size) {
-    at->second.content = to_bytes(content.subspan(first_ > offset ? first_ - offset : 0));
-    ++ready_;
-    return;
-  }
-  parts_.erase(at);
-  const auto each = span_below(span);
-  for (std::size_t i = 0; i < content.size() / sizeof(digest); ++i) {
-    const auto size = std::min(each, span - i * each);
-    if (offset + i * each + size > first_ && offset + i * each < end_)
-      parts_.emplace(offset + i * each, part{address_at(content, i), size});
-  }
-}
-
-bytes file_joiner::take() {
-  bytes made;
-  for (; !parts_.empty() && parts_.begin()->second.content; --ready_) {
-    const auto& next = *parts_.begin()->second.content;
-    made.insert(made.end(), next.begin(), next.end());
-    parts_.erase(parts_.begin());
-  }
-  return made;
 }
 
 // ---- batches

@@ -3,11 +3,12 @@
 // proves that chunks belong to it. Chunks are 8 bytes of span, then up to 4 KiB of content. Pure.
 #pragma once
 
-#include "messages/coding/chunk_tree.hpp"
+#include "messages/coding/parity_group.hpp"
 #include "messages/types/expected.hpp"
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -23,11 +24,13 @@ using chunk_taker = std::function<void(const digest& address, bytes chunk)>;
 /// complete.
 class tree_builder {
 public:
-  explicit tree_builder(chunk_taker made) : made_(std::move(made)) {}
+  /// With `parity`, it also makes parity chunks and the copies of the root. Then it needs all content.
+  explicit tree_builder(chunk_taker made, std::uint8_t parity = 0)
+    : made_(std::move(made)), parity_(parity) {}
   /// The next address of the lowest level. `span`: bytes of the file below it.
-  void add(const digest& address, std::uint64_t span) { add_to(0, address, span); }
+  void add(const digest& address, std::uint64_t span) { add_to(0, address, span, {}); }
   /// The next chunk of the file itself, which is passed on, too.
-  void add(byte_view content) { add(pass_on(content.size(), content), content.size()); }
+  void add(byte_view content) { add_to(0, pass_on(content.size(), content), content.size(), content); }
   /// Continues a file after its first batches, without their content. Call it before anything is added: with
   /// the root, and then with each chunk whose address it returns, until it returns nothing. `offset`: where
   /// the next batch begins in the chunk, which must be before its end.
@@ -40,19 +43,21 @@ private:
   struct level {
     bytes addresses; ///< that are in no chunk yet, fewer than chunk_branches
     std::uint64_t span = 0;
+    bytes contents = {}; ///< of these chunks, each padded to chunk_size; only with parity
   };
-  void add_to(std::size_t number, const digest& address, std::uint64_t span);
+  void add_to(std::size_t number, const digest& address, std::uint64_t span, byte_view content);
   void move_up(std::size_t number);
   digest pass_on(std::uint64_t span, byte_view content);
 
   chunk_taker made_;
+  std::uint8_t parity_;
   std::vector<level> levels_; // the lowest first
 };
 
 /// Cuts a file into chunks. Each is passed on as soon as it is complete, those of the file itself in order.
 class file_splitter {
 public:
-  explicit file_splitter(chunk_taker made) : tree_(std::move(made)) {}
+  explicit file_splitter(chunk_taker made, std::uint8_t parity = 0) : tree_(std::move(made), parity) {}
   void add(byte_view more);
   std::optional<digest> skip(std::uint64_t& offset, byte_view chunk) { return tree_.skip(offset, chunk); }
   digest finish();
@@ -67,13 +72,14 @@ enum class tree_errc : std::uint8_t {
   wrong_size,     ///< a chunk has more or fewer addresses, or bytes, than its span needs
   beyond_end,     ///< the file has no such byte or batch
   wrong_proof,    ///< the addresses do not belong to the file
+  false_parity,   ///< a restored chunk has another address
 };
 /// A one-line explanation.
 const char* describe(tree_errc code);
 
-/// The span of a chunk of a file. Fails with wrong_size if the length of the chunk does not fit the span. The
-/// address does not tell that: it stays the same when zeros are added to the end of a chunk, or cut off. So
-/// whoever gets a chunk of a file from another node should check this, too.
+/// The span of a chunk of a file without parity. Fails with wrong_size if the length of the chunk does not
+/// fit the span. The address does not tell that: it stays the same when zeros are added to the end, or cut
+/// off.
 expected<std::uint64_t, tree_errc> checked_span(byte_view chunk);
 
 /// Reads bytes of a file from `first` on. It says which chunks it needs, and gets them in any order. After an
@@ -90,27 +96,53 @@ public:
   std::vector<digest> next(std::size_t ahead);
   /// A chunk has come. Its address must have been checked. Chunks that are not awaited are ignored.
   expected<void, tree_errc> add(const digest& address, byte_view chunk);
+  /// A chunk will not come. Returns the first byte that cannot be read, if nothing can replace the chunk.
+  std::optional<std::uint64_t> lose(const digest& address);
+  /// Chunks that were on their way at the last call already are late: next() returns what can replace them.
+  void note_delay();
+  /// Call it after either of these. A group with repeated chunks can have enough already.
+  expected<void, tree_errc> restore();
+  /// Whether a chunk is on its way that parity or a copy may be able to replace.
+  bool minds_delay() const { return !open_.empty() && (!shape_ || shape_->parity > 0); }
+  /// Chunks that are on their way, and no longer needed.
+  std::vector<digest> take_unneeded();
   /// The content that is complete up to here, in order; may be empty.
   bytes take();
-  bool done() const { return size_ && parts_.empty(); } ///< everything was taken
+  bool done() const { return shape_ && parts_.empty(); } ///< everything was taken
   /// Of the file. Nothing before the first chunk has come.
-  std::optional<std::uint64_t> size() const { return size_; }
+  std::optional<std::uint64_t> size() const { return shape_ ? std::optional{shape_->size} : std::nullopt; }
+  const std::optional<tree_shape>& shape() const { return shape_; }
 
 private:
+  struct group {
+    parity_group chunks;
+    std::uint64_t offset; ///< in the file
+  };
   struct part {
     digest address;
-    std::uint64_t span;
+    tree_shape shape;
+    std::shared_ptr<group> siblings = {}; ///< null without parity, and once the chunk is there
     bool requested = false;
     std::optional<bytes> content = {}; ///< of a chunk that waits to be taken
   };
-  void fill(std::uint64_t offset, byte_view content);
+  void request(const digest& address);
+  void request(std::uint64_t offset, part& needed);
+  void replace(const part& missing);
+  std::optional<std::uint64_t> first_unreadable() const;
+  expected<void, tree_errc> place(const digest& address, byte_view chunk);
+  void fill(std::uint64_t offset, byte_view chunk);
 
   std::uint64_t first_;
   std::uint64_t end_;
-  std::optional<std::uint64_t> size_;
+  std::optional<tree_shape> shape_;
   std::map<std::uint64_t, part> parts_;          // what was not taken yet, by offset in the file
   std::multimap<digest, std::uint64_t> awaited_; // offsets of the parts that wait for a chunk
   std::size_t ready_ = 0;                        // parts with content
+  std::map<digest, bool> open_;                  // chunks on their way; true: note_delay() has seen it
+  std::vector<digest> due_;                      // those of them that next() has not returned yet
+  std::vector<digest> spare_;                    // those that may not be needed any more
+  std::vector<digest> copies_;                   // of the root, while they are looked for
+  std::vector<std::shared_ptr<group>> repairs_;  // groups of which all chunks were requested
 };
 
 // ---- batches: the data chunks of a file, 128 at a time, as they are streamed

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A folder is a file that lists its entries (docs/protocols/folders.md). Pure.
+#pragma once
+
+#include "messages/crypto/sha256.hpp"
+#include "messages/types/expected.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::folders {
+
+constexpr std::string_view listing_head = "troupe-folder 1\n";
+constexpr std::size_t listing_size_max = 4U << 20U; ///< bytes
+/// Bytes of the listings above one entry. A reader has all of them in memory.
+constexpr std::size_t path_listings_max = 32U << 20U;
+constexpr std::size_t levels_max = 64; ///< folders within each other, with the outermost one
+constexpr std::uint64_t entries_max = 1'000'000;
+constexpr std::size_t entry_name_max = 255; ///< bytes
+
+enum class store_kind : std::uint8_t { blocks, overlay };
+
+/// The address of a file or folder in either store.
+struct file_address {
+  store_kind store = store_kind::blocks;
+  digest hash{};
+
+  std::string text() const;
+  static std::optional<file_address> parse(std::string_view text);
+  friend bool operator==(const file_address&, const file_address&) = default;
+};
+
+enum class entry_kind : std::uint8_t { file, program, folder };
+std::string_view name_of(entry_kind kind);
+
+struct entry {
+  entry_kind kind = entry_kind::file;
+  std::uint64_t size = 0; ///< bytes; for a folder those of its listing
+  digest hash{};          ///< zeros if the file is empty, or not stored yet
+  std::string name = {};
+
+  bool is_folder() const { return kind == entry_kind::folder; }
+  friend bool operator==(const entry&, const entry&) = default;
+};
+
+/// The error completes the sentence "The name ..".
+expected<void, explained> check_name(std::string_view name);
+
+/// KIND SIZE ADDRESS NAME, and a newline.
+std::string line_of(const entry& listed, store_kind store);
+/// `line` has no newline. The address may be `-`.
+expected<entry, explained> parse_line(std::string_view line, store_kind store);
+
+/// Accepts only the one spelling of a listing, with safe names in the right order.
+expected<std::vector<entry>, explained> parse_listing(std::string_view text, store_kind store);
+
+/// The error for a folder that is over one of the limits, if it is.
+expected<void, explained> check_limits(std::size_t levels, std::uint64_t entries, std::size_t path_listings);
+
+} // namespace troupe::folders

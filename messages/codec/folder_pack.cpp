@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "messages/codec/folder_pack.hpp"
+
+#include "messages/codec/utf8.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::folders {
+
+// ---- pack_reader
+
+pack_result pack_reader::add(std::string_view piece) {
+  constexpr std::size_t line_max = 32'768; // an error can have a whole path
+  pack_result done;
+  while (done && !piece.empty()) {
+    if (is_complete())
+      return unexpected(explained{"the pack goes on behind its end"});
+    const auto some = piece.substr(0, left_ > 0 ? left_ : std::min(piece.find('\n'), line_max) + 1);
+    piece.remove_prefix(some.size());
+    if (left_ > 0) {
+      left_ -= some.size();
+      done = content(some).and_then([&] { return left_ == 0 ? end_file(current_) : pack_result{}; });
+    } else if (line_.append(some).size() > line_max) {
+      return unexpected(explained{"a line of the pack is too long"});
+    } else if (line_.ends_with('\n')) {
+      done = take_line(line_);
+      line_.clear();
+    }
+  }
+  return done;
+}
+
+pack_result pack_reader::take_line(std::string_view line) {
+  if (line == pack_end) {
+    names_.pop_back();
+    return end_folder();
+  }
+  line.remove_suffix(1);
+  if (line.starts_with(pack_error))
+    return unexpected(explained{printable(line.substr(pack_error.size()))});
+  auto next = parse_line(line, store_);
+  if (!next)
+    return unexpected(next.error());
+  current_ = *std::move(next);
+  if (std::exchange(names_.back(), current_.name) >= current_.name)
+    return unexpected(explained{path() + " occurs twice, or the names are not sorted by their bytes"});
+  if (const auto fits = check_limits(names_.size() + (current_.is_folder() ? 1 : 0), ++entries_, 0); !fits)
+    return unexpected(explained{path() + ": " + fits.error().text});
+  if (current_.is_folder())
+    return begin(current_, 0).map([&] { names_.emplace_back(); });
+  const auto skipped = std::min(skipped_, current_.size);
+  skipped_ -= skipped;
+  left_ = current_.size - skipped;
+  return begin(current_, skipped).and_then([&] { return left_ == 0 ? end_file(current_) : pack_result{}; });
+}
+
+std::string pack_reader::path() const {
+  return fmt::format("{}", fmt::join(names_, "/"));
+}
+
+// ---- folder_cutter
+
+pack_result folder_cutter::begin(const entry& next, std::uint64_t) {
+  if (next.is_folder())
+    open_.push_back({next.name});
+  return {};
+}
+
+pack_result folder_cutter::content(std::string_view piece) {
+  files_.add(as_bytes(piece));
+  return {};
+}
+
+pack_result folder_cutter::end_file(const entry& file) {
+  return list({file.kind, file.size, file.size > 0 ? files_.finish() : digest{}, file.name});
+}
+
+pack_result folder_cutter::end_folder() {
+  const auto folder = std::move(open_.back());
+  open_.pop_back();
+  files_.add(as_bytes(folder.listing));
+  root_ = files_.finish();
+  if (open_.empty())
+    return {};
+  open_.back().below = std::max(open_.back().below, folder.listing.size() + folder.below);
+  return list({entry_kind::folder, folder.listing.size(), root_, folder.name});
+}
+
+pack_result folder_cutter::list(const entry& stored) {
+  if (open_.back().listing.append(line_of(stored, store())).size() > listing_size_max)
+    return unexpected(explained{
+      path() + ": its folder has too many entries for a listing of 4 MiB (move some into subfolders)"});
+  auto on_path = open_.back().below;
+  for (const auto& folder : open_)
+    on_path += folder.listing.size();
+  return check_limits(0, 0, on_path);
+}
+
+expected<digest, explained> folder_cutter::finish() const {
+  if (!is_complete())
+    return unexpected(explained{"the pack ends before its last line `end`"});
+  return root_;
+}
+
+} // namespace troupe::folders
