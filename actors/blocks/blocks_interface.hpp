@@ -51,7 +51,8 @@ public:
   /// Deletes what is stored of a file.
   void remove(const content_id& id, answer<std::monostate> done) const;
   void transfers(std::function<void(downloads)> done) const;
-  /// Downloads what is missing, and keeps the file until unpin(). Files that are put here are pinned, too.
+  /// Downloads what is missing, and keeps the file or folder until unpin(). Files that are put here are
+  /// pinned, too.
   void pin(const content_id& id, answer<manifest> done) const;
   /// From now on the file is only cached: it expires, and gives way to pinned files.
   void unpin(const content_id& id, answer<std::monostate> done) const;
@@ -114,8 +115,6 @@ public:
   }
 
 private:
-  void download_for(const content_id& id, bool whole, const answer<manifest>& done) const;
-
   service_pointer service_; // null: the node runs without files
 };
 

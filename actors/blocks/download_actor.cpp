@@ -28,6 +28,8 @@ struct download_state {
   /// With the parts that each needs.
   std::map<std::weak_ptr<const void>, part_range, std::owner_less<>> readers;
   bool is_probe = false;
+  std::optional<digest> folder; ///< see wait_order
+  bool is_listing = false;
   std::optional<file_problem> result; ///< once it is over: for those who wait for something that is not here
   bool lacks_manifest = false;        ///< it is known, but the store does not have it
   time_point link_use_told_at{};
@@ -46,7 +48,8 @@ struct download_state {
       post(me, download_input{download::searched{found}});
     };
     request_from<overlay::providers::sought>(
-      service->links.caller, service->providers, search_limit, overlay::providers::seek{file},
+      service->links.caller, service->providers, search_limit,
+      overlay::providers::seek{folder.value_or(file)},
       [tell](const overlay::providers::sought& how) { tell(how.found > 0); },
       [tell](const std::string&) { tell(false); });
   }
@@ -68,6 +71,8 @@ struct download_state {
       core->feed(download::stored{from, number, how});
     };
     auto part = check_part(*core->machine().about(), order.number, std::move(order.what));
+    if (part && order.number == 0 && core->machine().about()->size <= folders::listing_size_max)
+      is_listing = as_text(part->what().data).starts_with(folders::listing_head);
     part && !is_probe
       ? store::ask<&library::add_part>(service->store, {*std::move(part)}, asker{self}, was_stored)
       : was_stored(part.map([](const auto&) {}));
@@ -82,10 +87,11 @@ struct download_state {
                        : file_problem{end.has_stalled ? 503u : 404u, "", end.has_stalled};
     result->text = end.how ? "the file has no such part" : end.how.error().text;
     service->failed += end.how ? 0 : 1;
-    // Not after each part, as nothing is lost that cannot be downloaded again.
-    store::tell<&library::sync>(service->store, {});
+    // Not after each part or entry, as nothing is lost that cannot be downloaded again.
+    if (!folder)
+      store::tell<&library::sync>(service->store, {});
     answer();
-    post(owner, download_over{file});
+    post(owner, download_over{file, folder.has_value()});
   }
 
   void take(const pieces_came& came) {
@@ -104,6 +110,8 @@ struct download_state {
     if (waiting.size() >= waiting_max)
       return order.done(unexpected(file_problem{503, "too many wait for this file: try again later"}));
     waiting.push_back(order);
+    if (order.folder && order.folder != file)
+      folder = order.folder;
     const auto first = order.number.value_or(0);
     readers[order.reader] = {first,
                              order.number || order.whole ? std::min(order.last - first, ~first - 1) + 1 : 0};
@@ -131,6 +139,8 @@ struct download_state {
       const bool is_here = order.whole    ? machine.complete()
                            : order.number ? machine.has(*order.number)
                                           : machine.about() && !lacks_manifest;
+      if (is_here && order.is_listing)
+        *order.is_listing = is_listing;
       if (is_here || result)
         is_here ? order.done({}) : order.done(unexpected(*result));
       return is_here || result.has_value();

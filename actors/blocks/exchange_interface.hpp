@@ -8,6 +8,7 @@
 #include "actors/blocks/peer_context.hpp"
 #include "actors/overlay/overlay_interface.hpp"
 #include "actors/peer/protocol_interface.hpp"
+#include "actors/store/entry_reader.hpp"
 #include "actors/store/orders_interface.hpp"
 
 #include <atomic>
@@ -22,7 +23,8 @@ using store_actor =
                      &library::add_manifest, &library::add_part, &library::holding, &library::status,
                      &library::list, &library::read, &library::remove, &library::sync, &library::pin,
                      &library::make_room_for_pin, &library::unpin, &library::collect_garbage,
-                     &library::free_space, &library::check_some>;
+                     &library::free_space, &library::check_some, &library::add_entries, &library::pin_entries,
+                     &library::full_status>;
 
 /// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
 /// when none of its readers exists any more.
@@ -34,6 +36,9 @@ struct wait_order {
   reply_promise<expected<void, file_problem>> done;
   std::uint32_t last = ~std::uint32_t{0}; ///< the reader needs the parts from `number` to this one
   bool is_probe = false;                  ///< the parts must come from other nodes, and are not stored
+  /// The outermost folder, if the file is an entry. Only that one is announced, and searched for.
+  std::optional<digest> folder = {};
+  std::shared_ptr<bool> is_listing = nullptr; ///< a probe sets it before it answers
 };
 struct get_downloads {
   reply_promise<expected<downloads, file_problem>> done;
@@ -63,6 +68,23 @@ struct running {
 /// node's caller in any case.
 void repair(const service_pointer& service, const digest& file, std::optional<std::uint32_t> number,
             std::function<void()> then = nullptr);
+
+// ---- folders. Callbacks run on the node's caller
+
+using outcome_taker = std::function<void(expected<void, file_problem>)>;
+
+/// Reads a folder and its entries.
+folders::file_source file_source_of(const service_pointer& service, const digest& folder);
+/// Like files::find. `folder`: as in wait_order.
+void find_manifest(const service_pointer& service, const digest& file, std::optional<digest> folder,
+                   const files::answer<manifest>& done);
+void put_folder(const service_pointer& service, std::shared_ptr<http_body> pack,
+                files::answer<content_id> done);
+/// Gets and keeps all entries, if the file is a pinned folder.
+void complete_folder(const service_pointer& service, const digest& file, const outcome_taker& done);
+/// Like files::check_peers, for the entries. The listings are stored.
+void probe_entries(const service_pointer& service, const digest& folder,
+                   const std::weak_ptr<const void>& asker, const outcome_taker& done);
 
 /// Adds the actors to `parts`, with their lane, and completes `service` with their addresses.
 void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::home<library>> files,
@@ -103,6 +125,7 @@ using download_handle = handle<takes<look_at_readers>, takes<download_input>, ta
                                takes<wait_order>, takes<get_report>>;
 struct download_over {
   digest file;
+  bool is_entry = false; ///< of a folder
 };
 /// A download makes progress with pieces of this peer.
 struct link_in_use {

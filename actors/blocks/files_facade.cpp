@@ -48,8 +48,9 @@ private:
 /// Reads a file from the store, and waits for parts that are missing.
 class file_reader final : public fetched_body, public std::enable_shared_from_this<file_reader> {
 public:
-  file_reader(service_pointer service, const content_id& id, std::uint64_t first, std::uint64_t end)
-    : service_(std::move(service)), id_(id), at_(first), end_(end) {}
+  file_reader(service_pointer service, const content_id& id, std::uint64_t first, std::uint64_t end,
+              std::optional<digest> folder = {})
+    : service_(std::move(service)), id_(id), folder_(folder), at_(first), end_(end) {}
 
   void next(taker take) override {
     service_ ? read(guarded(service_->links.context, std::move(take)), true)
@@ -72,6 +73,8 @@ private:
   void pass_on(byte_view part, const taker& take) {
     const auto data = part.subspan(std::min<std::size_t>(part.size(), at_ % part_size));
     at_ += data.size();
+    if (part.size() < part_size) // the last one
+      end_ = at_;
     take(std::string{as_text(data)});
   }
   void fail(const file_problem& why, const taker& take) {
@@ -95,25 +98,63 @@ private:
                     false,
                     weak_from_this(),
                     {service_->links.caller, came},
-                    static_cast<std::uint32_t>(std::min<std::uint64_t>((end_ - 1) / part_size, UINT32_MAX))});
+                    static_cast<std::uint32_t>(std::min<std::uint64_t>((end_ - 1) / part_size, UINT32_MAX)),
+                    false,
+                    folder_});
   }
 
   const service_pointer service_;
   const content_id id_;
+  const std::optional<digest> folder_;
   std::uint64_t at_;
-  const std::uint64_t end_;
+  std::uint64_t end_;
   bool is_worth_retrying_ = false;
 };
 
+/// Answers with the manifest when the download has got so far.
+void download_for(const service_pointer& service, const content_id& id, bool whole,
+                  std::optional<digest> folder, const files::answer<manifest>& done) {
+  const auto reader = std::make_shared<const int>(0);
+  const auto came = [service, id, done, reader](const expected<void, file_problem>& how) {
+    if (!how)
+      return done(unexpected(how.error()));
+    ask_for_user<&library::status>(service, {id}, done,
+                                   [](const auto& user, const auto& known) { user(known->about); });
+  };
+  post(service->network,
+       wait_order{
+         id.hash, std::nullopt, whole, reader, {service->links.caller, came}, UINT32_MAX, false, folder});
+}
+
 } // namespace
+
+folders::file_source file_source_of(const service_pointer& service, const digest& folder) {
+  const auto open = [service, folder](const digest& file, std::uint64_t first, std::uint64_t size) {
+    return std::make_shared<file_reader>(service, content_id{content::manifest, file}, first,
+                                         first + std::min(size, ~first), folder);
+  };
+  return {folders::store_kind::blocks, open, store::runner(service->links.caller)};
+}
+
+void find_manifest(const service_pointer& service, const digest& file, std::optional<digest> folder,
+                   const files::answer<manifest>& done) {
+  const content_id id{content::manifest, file};
+  store::ask<&library::status>(service->store, {id}, service->links.caller, [=](const auto& known) {
+    if (known)
+      return done(known->about);
+    known.error() == blocks_errc::unknown_file ? download_for(service, id, false, folder, done)
+                                               : done(unexpected(file_problem::of(known.error())));
+  });
+}
 
 file_problem file_problem::of(blocks_errc why) {
   using enum blocks_errc;
-  const unsigned status = why == unknown_file                        ? 404
-                          : why == too_long || why == wrong_size     ? 422
-                          : why == quota_exceeded || why == no_space ? 507
-                          : why == restarted                         ? 503
-                                                                     : 500;
+  const unsigned status = why == unknown_file                                             ? 404
+                          : why == in_pinned_folder                                       ? 409
+                          : why == too_long || why == wrong_size || why == invalid_folder ? 422
+                          : why == quota_exceeded || why == no_space                      ? 507
+                          : why == restarted                                              ? 503
+                                                                                          : 500;
   return {status, why == wrong_size ? "an empty file cannot be stored" : describe(why)};
 }
 
@@ -139,29 +180,14 @@ void files::put(std::shared_ptr<http_body> content, std::string name, std::strin
     ->start();
 }
 
-/// Answers with the manifest when the download has got so far.
-void files::download_for(const content_id& id, bool whole, const answer<manifest>& done) const {
-  const auto reader = std::make_shared<const int>(0);
-  const auto came = [of = *this, id, done, reader](const expected<void, file_problem>& how) {
-    if (!how)
-      return done(unexpected(how.error()));
-    of.status(
-      id, [done](const auto& known) { done(known.map([](const file_status& file) { return file.about; })); });
-  };
-  post(service_->network, wait_order{id.hash, std::nullopt, whole, reader, {service_->links.caller, came}});
-}
-
 void files::find(const content_id& id, answer<manifest> done) const {
-  status(id, [id, done, of = *this](const expected<file_status, file_problem>& known) {
-    known || known.error().status != 404
-      ? done(known.map([](const file_status& file) { return file.about; }))
-      : of.download_for(id, false, guarded(of.service_->links.context, done));
-  });
+  if (admit(service_, done))
+    find_manifest(service_, id.hash, std::nullopt, done);
 }
 
 void files::fetch(const content_id& id, answer<manifest> done) const {
   if (admit(service_, done))
-    download_for(id, true, done);
+    download_for(service_, id, true, std::nullopt, done);
 }
 
 std::shared_ptr<http_body> files::read(const content_id& id, std::uint64_t first, std::uint64_t size) const {
@@ -170,7 +196,7 @@ std::shared_ptr<http_body> files::read(const content_id& id, std::uint64_t first
 }
 
 void files::status(const content_id& id, answer<file_status> done) const {
-  ask_for_user<&library::status>(service_, {id}, std::move(done));
+  ask_for_user<&library::full_status>(service_, {id}, std::move(done));
 }
 
 void files::list(answer<file_list> done) const {
@@ -178,13 +204,15 @@ void files::list(answer<file_list> done) const {
 }
 
 void files::remove(const content_id& id, answer<std::monostate> done) const {
-  ask_for_user<&library::remove>(
-    service_, {id}, std::move(done), [service = service_](const auto& user, auto) {
-      service->links.news("blocks");
-      user(std::monostate{});
-      // The user does not wait for this. If it fails, the store tries again, and logs why.
-      store::free_space<&library::free_space>(service, false, answer<int>{[](const auto&) {}}, 0);
-    });
+  ask_for_user<&library::remove>(service_, {id, service_ ? service_->expiry() : 0}, std::move(done),
+                                 [service = service_](const auto& user, auto) {
+                                   service->links.news("blocks");
+                                   user(std::monostate{});
+                                   // The user does not wait for this. If it fails, the store tries again, and
+                                   // logs why.
+                                   store::free_space<&library::free_space>(
+                                     service, false, answer<int>{[](const auto&) {}}, 0);
+                                 });
 }
 
 void files::pin(const content_id& id, answer<manifest> done) const {
@@ -199,13 +227,25 @@ void files::pin(const content_id& id, answer<manifest> done) const {
   const auto synced = [service = service_, id, tell](const answer<manifest>& user, auto) {
     ask_for_user<&library::status>(service, {id}, user, tell);
   };
-  const auto listed = [of = *this, id, synced](const answer<manifest>& user, auto) {
-    of.fetch(id, [service = of.service_, user, synced](const expected<manifest, file_problem>& about) {
-      about ? ask_for_user<&library::sync>(service, {}, user, synced) : user(about);
+  const auto get_all = [of = *this, id, synced](const answer<manifest>& user, bool was_pinned) {
+    const auto completed = [=](const expected<void, file_problem>& entries) {
+      if (entries)
+        return ask_for_user<&library::sync>(of.service_, {}, user, synced);
+      if (!was_pinned && (entries.error().status == 507 || entries.error().status == 422)) // it never will be
+        store::tell<&library::unpin>(of.service_->store, {id, of.service_->expiry()});
+      user(unexpected(entries.error()));
+    };
+    of.fetch(id, [=](const expected<manifest, file_problem>& about) {
+      about ? complete_folder(of.service_, id.hash, completed) : user(about);
     });
   };
-  find(id, [service = service_, id, done, listed](const expected<manifest, file_problem>& about) {
-    about ? ask_for_user<&library::pin>(service, {id}, done, listed) : done(about);
+  const auto list_pin = [service = service_, id, get_all](const answer<manifest>& user, const auto& before) {
+    ask_for_user<&library::pin>(
+      service, {id}, user,
+      [get_all, was_pinned = before->is_pinned](const auto& same, auto) { get_all(same, was_pinned); });
+  };
+  find(id, [service = service_, id, done, list_pin](const expected<manifest, file_problem>& about) {
+    about ? ask_for_user<&library::status>(service, {id}, done, list_pin) : done(about);
   });
 }
 
@@ -231,12 +271,23 @@ void files::check_peers(const content_id& id, std::weak_ptr<const void> asker,
                         answer<std::monostate> done) const {
   if (!admit(service_, done))
     return;
-  const auto came = [done](const expected<void, file_problem>& how) {
+  const auto tell = [done](const expected<void, file_problem>& how) {
     done(how.map([] { return std::monostate{}; }));
   };
-  post(service_->network,
-       wait_order{
-         id.hash, std::nullopt, true, std::move(asker), {service_->links.caller, came}, UINT32_MAX, true});
+  const auto is_listing = std::make_shared<bool>(false);
+  const auto came = [service = service_, id, asker, is_listing,
+                     tell](const expected<void, file_problem>& how) {
+    how && *is_listing ? probe_entries(service, id.hash, asker, tell) : tell(how);
+  };
+  post(service_->network, wait_order{id.hash,
+                                     std::nullopt,
+                                     true,
+                                     std::move(asker),
+                                     {service_->links.caller, came},
+                                     UINT32_MAX,
+                                     true,
+                                     {},
+                                     is_listing});
 }
 
 void files::transfers(std::function<void(downloads)> done) const {

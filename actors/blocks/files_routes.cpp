@@ -16,15 +16,22 @@ constexpr const char* unknown_type = "application/octet-stream";
 namespace json = boost::json;
 
 json::object object_of(const file_status& of) {
-  return {{"cid", of.id.text()},
-          {"name", mended_utf8(of.about.name)},
-          {"type", mended_utf8(of.about.type)},
-          {"size", of.about.size},
-          {"tree", to_hex(of.about.tree)},
-          {"parts", of.parts_all()},
-          {"stored", of.parts},
-          {"pinned", of.is_pinned},
-          {"expires_ms", of.expires_ms > 0 ? json::value(of.expires_ms) : json::value(nullptr)}};
+  json::object told{{"cid", of.id.text()},
+                    {"name", mended_utf8(of.about.name)},
+                    {"type", mended_utf8(of.about.type)},
+                    {"size", of.about.size},
+                    {"tree", to_hex(of.about.tree)},
+                    {"parts", of.parts_all()},
+                    {"stored", of.parts},
+                    {"pinned", of.is_pinned},
+                    {"expires_ms", of.expires_ms > 0 ? json::value(of.expires_ms) : json::value(nullptr)},
+                    {"folder", of.folder.has_value()}};
+  if (of.folder) {
+    told["entries"] = of.folder->entries;
+    told["missing"] = of.folder->missing;
+    told["total"] = of.folder->size;
+  }
+  return told;
 }
 
 json::object object_of(const download::report& of) {

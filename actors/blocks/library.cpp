@@ -44,6 +44,23 @@ std::size_t level_of(std::uint64_t leaves) {
   return std::min(part_level, tree_depth(leaves));
 }
 
+/// Gives the parts of a file, whose blocks are stored, their proofs. The manifest comes last: if the node is
+/// killed before, nothing is left of the file.
+expected<void, blocks_errc> declare_file(value_store& in, const block_tree& tree,
+                                         const value_store::collection_entry& file) {
+  const auto& leaves = tree.leaves();
+  for (std::size_t first = 0; first < leaves.size(); first += part_blocks) {
+    std::vector<value_store::value> blocks;
+    for (auto i = first; i < std::min(first + part_blocks, leaves.size()); ++i)
+      blocks.push_back({leaves[i], {}});
+    if (const auto done = in.put(file.id, static_cast<std::uint32_t>(first / part_blocks),
+                                 joined(tree.path(first, level_of(leaves.size()))), blocks);
+        !done)
+      return checked(done);
+  }
+  return checked(in.declare(file));
+}
+
 /// By how many bytes the quota is exceeded once `coming` more are stored.
 std::uint64_t excess(const value_store& values, std::uint64_t coming) {
   return std::max(values.used() + coming, values.quota()) - values.quota();
@@ -64,8 +81,10 @@ const char* describe(blocks_errc code) {
                              "--data it is at most 1 GiB)",
                              "no space is left on the disk",
                              "the disk refused a read or a write",
-                             "a part of the node has restarted: try again"};
-  static_assert(texts.size() == static_cast<std::size_t>(blocks_errc::restarted));
+                             "a part of the node has restarted: try again",
+                             "a pinned folder needs this file (remove or unpin that folder)",
+                             "a listing of the folder is invalid, or the folder is over a limit"};
+  static_assert(texts.size() == static_cast<std::size_t>(blocks_errc::invalid_folder));
   return texts.at(static_cast<std::size_t>(code) - 1);
 }
 
@@ -93,54 +112,73 @@ file_writer::~file_writer() {
     in_->discard(place_);
 }
 
-expected<void, blocks_errc> file_writer::add(const new_part& next) {
-  if (size_ + next.content_.size() > file_size_max)
-    return unexpected(blocks_errc::too_long);
-  if (size_ % part_size != 0 || next.content_.empty() || next.content_.size() > part_size)
-    return unexpected(blocks_errc::wrong_size);
+expected<void, blocks_errc> file_writer::store_blocks(std::span<const value_store::value> blocks) {
   if (added_ > in_->quota())
     return unexpected(blocks_errc::quota_exceeded);
-  const auto number = static_cast<std::uint32_t>(size_ / part_size);
   const auto used = in_->used();
-  return checked(in_->put(place_, number, {}, values_of(next.content_, next.blocks_), store::writer::owner))
-    .map([&] {
-      size_ += next.content_.size();
-      added_ += in_->used() - std::min(used, in_->used());
-      leaves_.insert(leaves_.end(), next.blocks_.begin(), next.blocks_.end());
-    });
+  return checked(in_->put(place_, parts_++, {}, blocks, store::writer::owner)).map([&] {
+    added_ += in_->used() - std::min(used, in_->used());
+  });
+}
+
+expected<void, blocks_errc> file_writer::add(const new_part& next) {
+  auto& file = files_.empty() ? files_.emplace_back() : files_.back();
+  if (file.size + next.content_.size() > file_size_max)
+    return unexpected(blocks_errc::too_long);
+  if (file.size % part_size != 0 || next.content_.empty() || next.content_.size() > part_size)
+    return unexpected(blocks_errc::wrong_size);
+  return store_blocks(values_of(next.content_, next.blocks_)).map([&] {
+    file.size += next.content_.size();
+    file.leaves.insert(file.leaves.end(), next.blocks_.begin(), next.blocks_.end());
+  });
+}
+
+expected<void, blocks_errc> file_writer::add(new_entries next) {
+  std::vector<value_store::value> blocks;
+  for (byte_view rest{next.content}; const auto& [key, size] : next.blocks) {
+    blocks.push_back({key, rest.first(size)});
+    rest = rest.subspan(size);
+  }
+  std::ranges::move(next.files, std::back_inserter(files_));
+  return blocks.empty() ? expected<void, blocks_errc>{} : store_blocks(blocks);
 }
 
 expected<content_id, blocks_errc>
 file_writer::finish(const std::string& name, const std::string& type, std::uint64_t expires_ms,
                     const std::function<expected<void, blocks_errc>(const digest& file)>& make_room) {
-  if (size_ == 0)
+  if (files_.empty() || files_.back().size == 0)
     return unexpected(blocks_errc::wrong_size);
   if (mended_utf8(name).size() > name_size_max || mended_utf8(type).size() > name_size_max)
     return unexpected(blocks_errc::too_long);
-  const block_tree tree{std::move(leaves_)};
-  const auto& leaves = tree.leaves();
-  const manifest about{tree.root(), size_, mended_utf8(name), mended_utf8(type)};
-  const auto id = id_of(about);
-  const auto before = checked(in_->find(id.hash));
-  if (!before)
-    return unexpected(before.error());
-  if (const auto room = make_room ? make_room(id.hash) : expected<void, blocks_errc>{}; !room)
-    return unexpected(room.error());
-  // The blocks are stored. Now the parts get their proofs.
+  // A listing goes before its entries. So what a crash leaves is an incomplete folder, which `rm` can delete.
+  std::vector<digest> added;
+  std::vector<value_store::collection_entry> changed;
+  content_id id{};
   expected<void, blocks_errc> done;
-  for (std::size_t first = 0; done && first < leaves.size(); first += part_blocks) {
-    std::vector<value_store::value> blocks;
-    for (auto i = first; i < std::min(first + part_blocks, leaves.size()); ++i)
-      blocks.push_back({leaves[i], {}});
-    done = checked(in_->put(id.hash, static_cast<std::uint32_t>(first / part_blocks),
-                            joined(tree.path(first, level_of(leaves.size()))), blocks));
+  for (bool is_entry = false; done && !files_.empty(); files_.pop_back(), is_entry = true) {
+    const block_tree tree{std::move(files_.back().leaves)};
+    const manifest about{tree.root(), files_.back().size, is_entry ? "" : mended_utf8(name),
+                         is_entry ? "" : mended_utf8(type)};
+    const auto hash = id_of(about).hash;
+    if (!is_entry) {
+      id = {content::manifest, hash};
+      done = make_room ? make_room(hash) : done;
+    }
+    done = done.and_then([&] { return checked(in_->find(hash)); }).and_then([&](const auto& before) {
+      const auto until = !is_entry ? expires_ms : before && before->expires_ms == 0 ? 0 : kept_for_folder;
+      if (!before)
+        added.push_back(hash);
+      else if (before->expires_ms != until)
+        changed.push_back(*before);
+      return declare_file(*in_, tree, {hash, until, encode(about)});
+    });
   }
-  // The manifest comes last. If the node is killed before, nothing is left of the file.
-  if (done)
-    done = checked(in_->declare({id.hash, expires_ms, encode(about)}).and_then([&] { return in_->sync(); }));
+  done = done.and_then([&] { return checked(in_->sync()); });
   if (!done) {
-    if (!*before)
-      in_->discard(id.hash);
+    for (const auto& file : changed) // if that fails, too, the file only stays longer
+      static_cast<void>(in_->declare(file));
+    for (; !added.empty(); added.pop_back())
+      in_->discard(added.back());
     return unexpected(done.error());
   }
   std::exchange(in_, nullptr)->discard(place_);
@@ -165,6 +203,14 @@ expected<void, blocks_errc> library::add_to_upload(const store::upload_ticket& u
   return added;
 }
 
+expected<void, blocks_errc> library::add_entries(const store::upload_ticket& upload, new_entries next) {
+  auto* const writer = uploads_.find(upload);
+  const auto added = writer ? writer->add(std::move(next)) : unexpected(blocks_errc::restarted);
+  if (!added)
+    uploads_.end(upload);
+  return added;
+}
+
 expected<content_id, blocks_errc> library::finish_upload(const store::upload_ticket& upload,
                                                          const std::string& name, const std::string& type) {
   auto* const writer = uploads_.find(upload);
@@ -177,6 +223,7 @@ expected<content_id, blocks_errc> library::finish_upload(const store::upload_tic
       unfinished.push_back(other.place());
   });
   return writer->finish(name, type, 0, [&](const digest& spared) {
+    folders_.note_pin(spared);
     return checked(store::excess_with(*in_, {writer->place()}, unfinished)).and_then([&](std::uint64_t over) {
       return make_room(over, 0, spared);
     });
@@ -191,7 +238,7 @@ expected<std::vector<digest>, blocks_errc> library::cached_files() {
     std::ranges::stable_sort(all, {}, &value_store::collection_entry::expires_ms);
     std::vector<digest> files;
     for (const auto& collection : all)
-      if (collection.expires_ms > 0)
+      if (collection.expires_ms > 0 && collection.expires_ms != kept_for_folder)
         files.push_back(collection.id);
     return files;
   });
@@ -213,12 +260,41 @@ expected<void, blocks_errc> library::make_room(std::uint64_t bytes, std::uint64_
   return checked(count.map([](auto) {}));
 }
 
+expected<void, blocks_errc> library::make_room_for_missing(std::uint64_t bytes, const digest& but) {
+  const auto lacks_on_disk = bytes - std::min(bytes, in_->room(store::writer::peer));
+  return make_room(bytes > 0 ? std::max(excess(*in_, bytes), lacks_on_disk) : 0, 0, but);
+}
+
+expected<std::vector<digest>, blocks_errc> library::pin_entries(const content_id& id) {
+  const auto folder = status(id).and_then([&](const file_status& known) {
+    return known.is_pinned ? contents_of(known) : std::optional<stored_folders::contents>{};
+  });
+  std::vector<digest> missing;
+  if (!folder || !*folder)
+    return folder.map([&](const auto&) { return missing; });
+  if (!(*folder)->is_valid)
+    return unexpected(blocks_errc::invalid_folder);
+  std::uint64_t bytes = 0;
+  for (const auto& entry : (*folder)->entries) {
+    const auto known = status({content::manifest, entry.hash});
+    if (known ? known->about.size != entry.size : known.error() != blocks_errc::unknown_file)
+      return unexpected(known ? blocks_errc::invalid_folder : known.error());
+    if (known && known->parts == known->parts_all())
+      continue;
+    missing.push_back(entry.hash);
+    bytes = std::min(bytes + entry.size - (known ? known->parts * part_size : 0), file_size_max);
+  }
+  return checked(folders_.keep(**folder))
+    .and_then([&] { return make_room_for_missing(bytes, id.hash); })
+    .map([&] { return missing; });
+}
+
 expected<void, blocks_errc> library::pin(const content_id& id) {
   return status(id).and_then([&](const file_status& known) {
     const auto missing =
       std::min(known.about.size, std::uint64_t{known.parts_all() - known.parts} * part_size);
-    const auto lacks_on_disk = missing - std::min(missing, in_->room(store::writer::peer));
-    return make_room(missing > 0 ? std::max(excess(*in_, missing), lacks_on_disk) : 0, 0, id.hash)
+    folders_.note_pin(id.hash);
+    return make_room_for_missing(missing, id.hash)
       .and_then([&] { return checked(in_->declare({id.hash, 0, encode(known.about)})); })
       .and_then([&] { return sync(); });
   });
@@ -230,11 +306,16 @@ expected<void, blocks_errc> library::make_room_for_pin(const content_id& id) {
 }
 
 expected<void, blocks_errc> library::unpin(const content_id& id, std::uint64_t expires_ms) {
-  return find(id).and_then([&](const file& known) {
-    const auto changed = known.expires_ms == 0 ? in_->declare({id.hash, expires_ms, encode(known.about)})
-                                               : expected<void, store::store_errc>{};
-    return checked(changed).and_then([&] { return sync(); });
+  return release(id, expires_ms, false).and_then([&] { return sync(); });
+}
+
+expected<void, blocks_errc> library::release(const content_id& id, std::uint64_t expires_ms, bool deletes) {
+  const auto is_released = find(id).and_then([&](const file& known) {
+    return checked(folders_.release({id.hash, known.expires_ms, encode(known.about)}, expires_ms, deletes));
   });
+  if (is_released && !*is_released)
+    return unexpected(blocks_errc::in_pinned_folder);
+  return is_released.map([](bool) {});
 }
 
 expected<std::uint64_t, blocks_errc> library::collect_garbage() {
@@ -273,10 +354,10 @@ expected<bool, blocks_errc> library::verify(const file_status& known, std::uint3
 
 expected<store::check_report, blocks_errc> library::check_some(store::check_report report) {
   if (report.next == decltype(report.next){} || checking_.empty()) { // checks at the same time share the list
-    const auto all = list();
+    const auto all = all_files();
     if (!all)
       return unexpected(all.error());
-    checking_ = all->files;
+    checking_ = *all;
     report.total = 0;
     for (const auto& known : checking_)
       report.total += known.parts;
@@ -344,22 +425,71 @@ expected<file_holding, blocks_errc> library::holding(const digest& manifest_hash
 expected<file_status, blocks_errc> library::status(const content_id& id) {
   return find(id).and_then([&](const file& known) {
     return checked(in_->parts_of(id.hash)).map([&](const auto& parts) {
-      return file_status{id, known.about, known.expires_ms == never ? 0 : known.expires_ms,
-                         static_cast<std::uint32_t>(parts.size()), known.expires_ms == 0};
+      return file_status{id, known.about, known.expires_ms >= kept_for_folder ? 0 : known.expires_ms,
+                         static_cast<std::uint32_t>(parts.size()),
+                         known.expires_ms == 0 || known.expires_ms == kept_for_folder};
     });
   });
 }
 
-expected<file_list, blocks_errc> library::list() {
+/// Nothing if the file is no folder.
+expected<std::optional<stored_folders::contents>, blocks_errc>
+library::contents_of(const file_status& known) {
+  const auto is_folder = checked(folders_.is_folder({known.id.hash, 0, encode(known.about)}));
+  if (!is_folder || !*is_folder)
+    return is_folder.map([](bool) { return std::optional<stored_folders::contents>{}; });
+  return checked(folders_.contents_of(known.id.hash)).map([](auto folder) {
+    return std::optional{std::move(folder)};
+  });
+}
+
+/// Adds the entries of a folder to `listed`, unless that is null.
+expected<file_status, blocks_errc> library::inspect(const content_id& id, std::set<digest>* listed) {
+  auto known = status(id);
+  const auto folder = known.and_then([&](const file_status& found) { return contents_of(found); });
+  if (!folder || !*folder)
+    return folder ? known : unexpected(folder.error());
+  for (std::size_t i = 0; listed && i < (*folder)->entries.size(); ++i)
+    listed->insert((*folder)->entries[i].hash);
+  return checked(folders_.status_of(**folder)).map([&](const folder_status& entries) {
+    known->folder = entries;
+    return *known;
+  });
+}
+
+expected<std::vector<file_status>, blocks_errc> library::all_files() {
   const auto all = checked(in_->collections());
+  std::vector<file_status> files;
+  for (std::size_t i = 0; all && i < all->size(); ++i)
+    if (const auto known = status({content::manifest, (*all)[i].id}))
+      files.push_back(*known);
+    else if (known.error() != blocks_errc::unknown_file)
+      return unexpected(known.error());
+  return all.map([&](const auto&) { return std::move(files); });
+}
+
+expected<file_list, blocks_errc> library::list() {
+  auto all = checked(in_->collections());
   if (!all)
     return unexpected(all.error());
+  // Most folders come before their entries then, which need not be looked at.
+  std::ranges::stable_sort(*all, {}, &value_store::collection_entry::expires_ms);
   file_list listed{{}, in_->used(), in_->quota()};
-  for (const auto& collection : *all)
-    if (const auto known = status({content::manifest, collection.id}))
+  std::set<digest> entries, pins;
+  for (const auto& collection : *all) {
+    if (collection.expires_ms == 0)
+      pins.insert(collection.id);
+    else if (entries.contains(collection.id))
+      continue;
+    if (const auto known = inspect({content::manifest, collection.id}, &entries))
       listed.files.push_back(*known);
     else if (known.error() != blocks_errc::unknown_file)
       return unexpected(known.error());
+  }
+  std::erase_if(listed.files, [&](const auto& known) {
+    return entries.contains(known.id.hash) && !pins.contains(known.id.hash);
+  });
+  std::ranges::sort(listed.files, {}, [](const file_status& known) { return known.id.hash; });
   return listed;
 }
 
@@ -388,8 +518,8 @@ expected<file_part, blocks_errc> library::read(const content_id& id, std::uint64
   return file_part{std::move(*data), path_in((*stored)->about)};
 }
 
-expected<void, blocks_errc> library::remove(const content_id& id) {
-  return find(id).and_then([&](const auto&) { return checked(in_->remove(id.hash)); }).and_then([&] {
+expected<void, blocks_errc> library::remove(const content_id& id, std::uint64_t expires_ms) {
+  return release(id, expires_ms, true).and_then([&] {
     return checked(in_->sync(store::sync_scope::log)); // a full disk may have no room for the index
   });
 }
@@ -406,7 +536,7 @@ expected<bool, blocks_errc> library::tidy(std::uint64_t wall_ms) {
 
 std::string library::broken_invariant() {
   const auto is_too_long = [](const file_status& each) { return each.parts > each.parts_all(); };
-  const auto all = list().value_or(file_list{}).files;
+  const auto all = all_files().value_or(std::vector<file_status>{});
   return std::ranges::any_of(all, is_too_long) ? "a file has too many parts" : in_->broken_invariant();
 }
 

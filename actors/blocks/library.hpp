@@ -3,6 +3,8 @@
 // are stored in parts of 1 MiB, each with the proof that it belongs to the file. Blocking. Single-threaded.
 #pragma once
 
+#include "actors/blocks/entry_cutter.hpp"
+#include "actors/blocks/stored_folders.hpp"
 #include "actors/store/check_report.hpp"
 #include "actors/store/segments/value_store.hpp"
 #include "actors/store/upload_table.hpp"
@@ -36,6 +38,8 @@ enum class blocks_errc : std::uint8_t {
   no_space,
   store_failed,
   restarted, ///< the actor that owns the store has restarted, and the order is lost
+  in_pinned_folder,
+  invalid_folder,
 };
 /// A one-line explanation.
 const char* describe(blocks_errc code);
@@ -82,6 +86,7 @@ struct file_status {
   std::uint64_t expires_ms = 0; ///< since 1970; 0: never
   std::uint32_t parts = 0;      ///< that are stored
   bool is_pinned = true;        ///< it was put or pinned here. Otherwise it is only cached
+  std::optional<folder_status> folder = {}; ///< only in a list, and from files::status
 
   std::uint32_t parts_all() const { return parts_in(about); }
 };
@@ -106,6 +111,8 @@ public:
   ~file_writer();
 
   expected<void, blocks_errc> add(const new_part& next);
+  /// In place of parts, for a folder. The last file is its listing.
+  expected<void, blocks_errc> add(new_entries next);
   /// Returns the file's address when it is durable. After an error, there is no new file.
   expected<content_id, blocks_errc>
   finish(const std::string& name, const std::string& type, std::uint64_t expires_ms,
@@ -113,10 +120,12 @@ public:
   const digest& place() const { return place_; }
 
 private:
+  expected<void, blocks_errc> store_blocks(std::span<const store::value_store::value> blocks);
+
   std::shared_ptr<store::value_store> in_; // null after finish()
   digest place_;                           // the collection of its parts until the address is known
-  std::vector<digest> leaves_;
-  std::uint64_t size_ = 0;
+  std::vector<new_entries::file> files_;   // the last one is that with the address
+  std::uint32_t parts_ = 0;
   std::uint64_t added_ = 0;
 };
 
@@ -141,6 +150,7 @@ public:
   /// Cached files give way to it when it is finished, or at once if the disk has no room for `size` bytes.
   expected<void, blocks_errc> begin_upload(const store::upload_ticket& upload, std::uint64_t size = 0);
   expected<void, blocks_errc> add_to_upload(const store::upload_ticket& upload, const new_part& next);
+  expected<void, blocks_errc> add_entries(const store::upload_ticket& upload, new_entries next);
   expected<content_id, blocks_errc> finish_upload(const store::upload_ticket& upload, const std::string& name,
                                                   const std::string& type);
 
@@ -153,12 +163,18 @@ public:
   expected<file, blocks_errc> find(const content_id& id);
   expected<file_holding, blocks_errc> holding(const digest& manifest_hash);
   expected<file_status, blocks_errc> status(const content_id& id);
+  /// The same, and for a folder what is here of its entries.
+  expected<file_status, blocks_errc> full_status(const content_id& id) { return inspect(id, nullptr); }
+  /// Leaves out the entries of folders, unless they are pinned themselves.
   expected<file_list, blocks_errc> list();
   /// A whole part, verified.
   expected<file_part, blocks_errc> read(const content_id& id, std::uint64_t number);
 
-  /// Fails if the file is unknown.
-  expected<void, blocks_errc> remove(const content_id& id);
+  /// Fails if the file is unknown. `expires_ms`: for entries that only a cached folder still lists.
+  expected<void, blocks_errc> remove(const content_id& id, std::uint64_t expires_ms = never);
+  /// If the file is a pinned folder: keeps the entries that are here, and makes room for those that its
+  /// stored listings lack. Returns these.
+  expected<std::vector<digest>, blocks_errc> pin_entries(const content_id& id);
   /// Keeps a known file for ever, and makes room for its missing parts.
   expected<void, blocks_errc> pin(const content_id& id);
   /// Makes that room again if the file is still pinned, as cached files may have taken it.
@@ -182,12 +198,18 @@ public:
   std::string broken_invariant();
 
 private:
+  expected<void, blocks_errc> release(const content_id& id, std::uint64_t expires_ms, bool deletes);
+  expected<std::optional<stored_folders::contents>, blocks_errc> contents_of(const file_status& known);
+  expected<file_status, blocks_errc> inspect(const content_id& id, std::set<digest>* listed);
+  expected<std::vector<file_status>, blocks_errc> all_files();
+  expected<void, blocks_errc> make_room_for_missing(std::uint64_t bytes, const digest& but);
   blocks_errc drop_damaged(const digest& manifest_hash, std::uint32_t number);
   expected<bool, blocks_errc> verify(const file_status& known, std::uint32_t number);
   expected<std::vector<digest>, blocks_errc> cached_files();
   expected<void, blocks_errc> make_room(std::uint64_t bytes, std::uint64_t possible, const digest& but);
 
   std::shared_ptr<store::value_store> in_;
+  stored_folders folders_{*in_};
   store::upload_table<file_writer> uploads_;
   std::uint64_t last_upload_;
   std::vector<std::pair<digest, std::uint32_t>> damaged_;

@@ -83,6 +83,8 @@ struct network_state {
       return order.done(unexpected(
         file_problem{503, "too many files are being downloaded: try again when some are complete"}));
     queued.push_back(order);
+    if (order.folder) // these come by the thousand, and the downloads also look by themselves
+      return;
     for (const auto& [file, key] : keys) // some may have no readers any more
       post(download_of(file), look_at_readers{});
   }
@@ -105,8 +107,10 @@ struct network_state {
     if (const auto gone = keys.extract(over.file))
       static_cast<void>(children->remove(gone.mapped()));
     downloads_changed();
-    offer(over.file);
-    note_if_incomplete_pin(over.file);
+    if (!over.is_entry) {
+      offer(over.file);
+      note_if_incomplete_pin(over.file);
+    }
     probes.erase(over.file);
     std::erase_if(queued, [&](const wait_order& order) {
       const bool is_due = order.reader.expired() || has_turn(order);
@@ -133,16 +137,17 @@ struct network_state {
   // ---- pinned files that lack parts
 
   static bool is_incomplete_pin(const expected<file_status, blocks_errc>& file) {
-    return file && file->is_pinned && file->parts < file->parts_all();
+    return file && file->is_pinned &&
+           (file->parts < file->parts_all() || (file->folder && file->folder->missing > 0));
   }
   void note_if_incomplete_pin(const digest& file) {
-    store::ask<&library::status>(service->store, {{content::manifest, file}}, asker{self},
-                                 [this, file](const auto& stored) {
-                                   if (is_incomplete_pin(stored))
-                                     incomplete_pins.insert(file);
-                                   if (!pins_pause)
-                                     plan_pins();
-                                 });
+    store::ask<&library::full_status>(service->store, {{content::manifest, file}}, asker{self},
+                                      [this, file](const auto& stored) {
+                                        if (is_incomplete_pin(stored))
+                                          incomplete_pins.insert(file);
+                                        if (!pins_pause)
+                                          plan_pins();
+                                      });
   }
   void plan_pins() {
     if (incomplete_pins.empty())
@@ -157,13 +162,13 @@ struct network_state {
     const auto go_on = [me = handle<takes<complete_pins>>{self}, file = *next] {
       post(me, complete_pins{file});
     };
-    store::ask<&library::status>(service->store, {{content::manifest, *next}}, asker{self},
-                                 [this, file = *next, go_on](const auto& stored) {
-                                   if (is_incomplete_pin(stored))
-                                     return repair(service, file, std::nullopt, go_on);
-                                   incomplete_pins.erase(file);
-                                   go_on();
-                                 });
+    store::ask<&library::full_status>(service->store, {{content::manifest, *next}}, asker{self},
+                                      [this, file = *next, go_on](const auto& stored) {
+                                        if (is_incomplete_pin(stored))
+                                          return repair(service, file, std::nullopt, go_on);
+                                        incomplete_pins.erase(file);
+                                        go_on();
+                                      });
   }
 
   // ---- news
@@ -188,11 +193,12 @@ struct network_state {
         return service->links.context.line(log_level::error, std::string{"files cannot be announced: "} +
                                                                describe(all.error()));
       overlay::providers::offer complete{{}, true};
-      for (const auto& file : all->files)
+      for (const auto& file : all->files) {
         if (file.parts == file.parts_all())
           complete.files.push_back(file.id.hash);
-        else if (file.is_pinned)
+        if (is_incomplete_pin(file))
           repair(service, file.id.hash, std::nullopt);
+      }
       post(service->providers, std::move(complete));
     });
   }
@@ -285,9 +291,12 @@ void repair(const service_pointer& service, const digest& file, std::optional<st
   };
   store::ask<&library::make_room_for_pin>(service->store, {{content::manifest, file}}, service->links.caller,
                                           [](const auto&) {}); // without room, the download fails and says so
+  const auto came = [service, file, log](const expected<void, file_problem>& done) {
+    done ? complete_folder(service, file, log) : log(done);
+  };
   post(service->network,
        wait_order{
-         file, number, !number, reader, {service->links.caller, log}, number.value_or(~std::uint32_t{0})});
+         file, number, !number, reader, {service->links.caller, came}, number.value_or(~std::uint32_t{0})});
 }
 
 void add_network(const std::shared_ptr<running>& service, service_parts& parts) {

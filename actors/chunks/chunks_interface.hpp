@@ -23,6 +23,20 @@ struct chunk_problem {
   static chunk_problem of(store::store_errc why);
 };
 
+struct put_options {
+  std::uint8_t parity = 0; ///< parity chunks in each group of 128, up to parity_max
+  bool is_pack = false;    ///< the content is a whole folder (docs/protocols/folders.md)
+};
+
+/// What other nodes have of a file or folder.
+struct health {
+  std::uint64_t chunks = 0;
+  std::uint64_t size = 0;     ///< bytes of these
+  std::uint64_t missing = 0;  ///< chunks that no other node has delivered
+  std::uint64_t repaired = 0; ///< those of them that other nodes have again
+  std::string why_lost = {};  ///< empty if all of the content can be read
+};
+
 /// Files as trees of chunks. Methods may be called from any thread. Answers come on threads of the runtime,
 /// so callbacks must not block; their exceptions are logged.
 class files {
@@ -36,7 +50,10 @@ public:
   /// Stores a file here, and answers with its address when it is durable. Its chunks then move to the nodes
   /// that are responsible for them: see store_state::only_here. A light node answers when a full one has the
   /// file. `whole_body` makes a body of a text.
-  void put(std::shared_ptr<http_body> content, answer<digest> done) const;
+  void put(std::shared_ptr<http_body> content, answer<digest> done) const {
+    put_with(std::move(content), {}, std::move(done));
+  }
+  void put_with(std::shared_ptr<http_body> content, put_options options, answer<digest> done) const;
   /// Answers with the number of copies when so many connected peers have each chunk of a file that was put
   /// here. 0: two, or one if only one full node is connected. Fails when there are too few, or they make no
   /// progress.
@@ -47,8 +64,8 @@ public:
   /// come.
   std::shared_ptr<http_body> read(const digest& file, std::uint64_t first = 0,
                                   std::uint64_t size = ~std::uint64_t{0}) const;
-  /// Gets all chunks of a file, and keeps them here until unpin(). Answers with their number. After an error
-  /// or a restart, the node tries again, unless the file does not fit.
+  /// Gets all chunks of a file or folder, and keeps them here until unpin(). Answers with their number. After
+  /// an error or a restart, the node tries again, unless the file does not fit.
   void pin(const digest& file, answer<std::uint64_t> done) const { pin(file, false, std::move(done)); }
   /// Gets the missing chunks of a file that pin() was called for before.
   void complete_pin(const digest& file, answer<std::uint64_t> done) const {
@@ -70,12 +87,25 @@ public:
   void check(std::function<bool(const store::check_report&)> goes_on, answer<store::check_report> done) const;
   /// The content as other nodes deliver it now. What this node has is neither used nor changed.
   std::shared_ptr<http_body> read_from_peers(const digest& file) const;
+  /// Requests every chunk of a file or folder from other nodes, while `goes_on` is null or returns true.
+  /// `repairs`: restores the missing ones from parity or from this node, and waits until peers have them.
+  void check_health(const digest& file, bool repairs, std::function<bool(const health&)> goes_on,
+                    answer<health> done) const;
   const service_pointer& service() const { return service_; } ///< internal
 
   // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
 
   auto put(std::shared_ptr<http_body> content, completion_token auto token) const {
     return with_token<answer<digest>>(std::move(token), [=, *this](auto done) { this->put(content, done); });
+  }
+  auto put_with(std::shared_ptr<http_body> content, put_options options, completion_token auto token) const {
+    return with_token<answer<digest>>(std::move(token),
+                                      [=, *this](auto done) { this->put_with(content, options, done); });
+  }
+  auto check_health(const digest& file, bool repairs, std::function<bool(const health&)> goes_on,
+                    completion_token auto token) const {
+    return with_token<answer<health>>(
+      std::move(token), [=, *this](auto done) { this->check_health(file, repairs, goes_on, done); });
   }
   auto await_copies(const digest& file, std::size_t copies, completion_token auto token) const {
     return with_token<answer<std::size_t>>(std::move(token),

@@ -16,6 +16,9 @@ std::vector<metric> metrics_of(const chunk_counters& from) {
           counter("forwarded_total", "requests of peers for chunks that are not here", from.forwarded),
           counter("refused_total", "messages of peers that broke a rule", from.refused),
           counter("damaged_total", "chunks that were found damaged on the disk", from.damaged),
+          counter("feed_lookups_total", "updates that were requested to find the latest one of a feed",
+                  from.feed_lookups),
+          gauge("feed_followers", "users that follow a feed", from.followers),
           gauge("fetching", "chunks that this node looks for", from.fetching),
           gauge("lag", "chunks that peers have, and this node has not looked at yet", from.lag)};
 }
@@ -82,6 +85,7 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
   add_streams(service, parts);
   parts.children.push_back(make_child({"uploads"}, service->uploads, spawn_caller));
   parts.children.push_back(make_pins(files{service}));
+  add_feeds(service, parts);
 }
 
 service chunks_service() {

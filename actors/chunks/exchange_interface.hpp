@@ -12,6 +12,7 @@
 #include "actors/chunks/sync/upstream.hpp"
 #include "actors/overlay/overlay_interface.hpp"
 #include "actors/peer/protocol_interface.hpp"
+#include "actors/store/entry_reader.hpp"
 #include "actors/store/orders_interface.hpp"
 
 #include <atomic>
@@ -29,7 +30,8 @@ using store_actor =
                      &chunk_store::add_to_upload, &chunk_store::finish_upload, &chunk_store::release,
                      &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin, &chunk_store::end_pin,
                      &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe,
-                     &chunk_store::kept_files, &chunk_store::last_numbers, &chunk_store::check_some,
+                     &chunk_store::kept_files, &chunk_store::describe_upload, &chunk_store::list_upload,
+                     &chunk_store::latest_update, &chunk_store::add_update, &chunk_store::check_some,
                      &chunk_store::collect_garbage, &chunk_store::free_space>;
 
 // ---- retrieval
@@ -53,7 +55,7 @@ struct want_copies {
   std::uint64_t size; ///< bytes
   /// Nothing: as many as a put needs, which is one on a light node, and none on a full one.
   std::optional<std::size_t> copies;
-  bin_numbers last = {}; ///< see handover::file
+  upload_summary upload = {};
   reply_promise<expected<std::size_t, chunk_problem>> done = {};
 };
 /// A user's file needs the room of chunks that peers count on. The answer comes when they no longer do.
@@ -86,13 +88,27 @@ struct read_more {
 };
 using downloads_handle = stream_taker::extend<takes<read_more>, takes<downloads::leave>, takes<moved>>;
 
+// ---- feeds
+
+using update_promise = reply_promise<expected<feed_update, chunk_problem>>;
+struct want_latest {
+  digest feed;
+  update_promise done;
+};
+/// The update lacks its number and signature. The answer comes when it is durable.
+struct publish_update {
+  feed_update update;
+  update_promise done;
+};
+using feeds_handle = handle<takes<want_latest>, takes<publish_update>>;
+
 // ---- the service
 
 /// For the metrics.
 struct chunk_counters {
   using counter = std::atomic<std::uint64_t>;
   counter synced{0}, sent{0}, offered{0}, retrieved{0}, not_found{0}, forwarded{0}, refused{0}, damaged{0},
-    fetching{0}, lag{0};
+    fetching{0}, lag{0}, feed_lookups{0}, followers{0};
 };
 
 /// What all parts of the service share. It outlives restarts of the actors, and is for any thread.
@@ -107,10 +123,14 @@ struct running {
   streams_handle streams = {};
   downloads_handle downloads = {};
   caller_handle uploads = {}; ///< cuts files into chunks
+  feeds_handle feeds = {};
   mutable chunk_counters counters = {};
+  mutable std::atomic<duration> patience{answer_times{}.patience()}; ///< see retrieval::patience
 
   /// Gets chunks from this node, or else from others. The answers come on the actor `by`.
   chunk_source source(const asker& by, duration within, std::uint64_t reader = 0) const;
+  /// Only asks other nodes, and keeps nothing. The answers come on the node's caller.
+  chunk_source probe(duration within, std::uint64_t reader = 0) const;
   void punish(const peer_id& peer, std::string why, std::uint32_t points) const {
     ++counters.refused;
     post(links.peers, peer::misbehaved{peer, std::move(why), points});
@@ -130,9 +150,34 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
 void add_retrieval(const std::shared_ptr<running>& service, service_parts& parts);
 void add_downloads(const std::shared_ptr<running>& service, service_parts& parts);
 void add_streams(const std::shared_ptr<running>& service, service_parts& parts);
+void add_feeds(const std::shared_ptr<running>& service, service_parts& parts);
 child make_pins(const files& of);
 std::vector<api_route> chunk_routes(const files& of);
 std::vector<console_command> chunk_commands(const files& of);
+
+// ---- what the classes for embedders are made of. Callbacks run on the node's caller
+
+constexpr std::chrono::seconds file_find_limit{8}; ///< HTTP requests must be answered within 10 s
+constexpr std::chrono::seconds file_chunk_limit{10};
+constexpr std::size_t copies_max = 32; ///< that a request may wait for
+
+/// `is_probe`: as in want_chunk.
+folders::file_source file_source_of(const service_pointer& service, bool is_probe = false);
+void find_shape(const service_pointer& service, const digest& file, bool is_probe,
+                const files::answer<tree_shape>& done);
+/// Waits until peers have what was put under the address. It reads want_copies::upload from the store.
+void await_upload(const service_pointer& service, const want_copies& wanted,
+                  const files::answer<std::size_t>& done);
+/// Stores a file here. The answer has its address and size.
+void store_upload(const service_pointer& service, std::shared_ptr<http_body> content, put_options options,
+                  files::answer<want_copies> done);
+/// `pinned`: the result of chunk_store::begin_pin.
+void pin_chunks(const service_pointer& service, const digest& file, std::uint64_t pinned,
+                const files::answer<std::uint64_t>& done);
+void check_chunks(const service_pointer& service, const digest& file, bool repairs,
+                  const std::function<bool(const health&)>& goes_on, const files::answer<health>& done);
+/// Serves an upload, with the parameters pin, copies and parity.
+void serve_upload(const files& of, bool is_pack, const http_request& asked, const http_reply& reply);
 
 // ---- the children of `streams`: a server for each peer, and a syncer for each stream of a peer
 

@@ -11,6 +11,13 @@
 
 namespace troupe {
 
+/// Runs a job on the actor after a pause. From any thread.
+inline void run_after(const caller_handle& actor, duration pause, std::function<void()> work) {
+  post(actor, call{[pause, work = std::move(work)](caller_handle::pointer self) {
+         send_after(self, caller_handle{self}, pause, resume{work});
+       }});
+}
+
 class job final : public http_body, public std::enable_shared_from_this<job> {
 public:
   /// The server ends an answer that is silent for 10 s, so an empty line follows after this time.
@@ -58,10 +65,7 @@ public:
     }
     take_ = std::move(take);
     if (!std::exchange(is_timed_, true))
-      post(timers_, call{[weak = weak_from_this()](caller_handle::pointer self) {
-             send_after(self, caller_handle{self}, silent_max,
-                        resume{[weak] { break_silence(weak.lock()); }});
-           }});
+      run_after(timers_, silent_max, [weak = weak_from_this()] { break_silence(weak.lock()); });
   }
 
 private:

@@ -63,6 +63,16 @@ inline std::optional<bool> switch_in(const http_request& asked, const std::strin
   return value;
 }
 
+/// 0 if the parameter is missing. Nothing, after an answer, if it is no number up to `highest`.
+inline std::optional<std::uint64_t> count_in(const http_request& asked, const std::string& name,
+                                             std::uint64_t highest, const http_reply& reply) {
+  const auto value = asked.has_parameter(name) ? typed::parse_number(asked.parameter(name)) : 0;
+  if (value && *value <= highest)
+    return value;
+  reply(http_error(400, name + " must be a number from 0 to " + std::to_string(highest)));
+  return std::nullopt;
+}
+
 /// Returns ADDRESS from a path such as /api/v1/SERVICE/ADDRESS/pin.
 inline std::string address_in_path(std::string_view path) {
   path.remove_prefix(path.find('/', std::string_view{"/api/v1/"}.size()) + 1);

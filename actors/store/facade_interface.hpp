@@ -5,6 +5,7 @@
 
 #include "actors/store/check_report.hpp"
 #include "actors/store/orders_interface.hpp"
+#include "actors/store/packed_folder.hpp"
 #include "actors/store/upload_table.hpp"
 #include "messages/types/http.hpp"
 
@@ -68,6 +69,11 @@ void check_store(const Service& service, const check_report& so_far,
       ? done(*report)
       : check_store<Method>(service, *report, goes_on, done);
   });
+}
+
+/// For folders::file_source::run.
+inline auto runner(const caller_handle& actor) {
+  return [actor](std::function<void()> job) { post(actor, resume{std::move(job)}); };
 }
 
 /// Reads a body, and sends orders to a store for its pieces. The store undoes an upload that is abandoned

@@ -4,5 +4,6 @@
 // Stable (docs/embedding.md): parse_peer_id, short_name, printable.
 #pragma once
 
+#include "messages/codec/hex.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/utf8.hpp"

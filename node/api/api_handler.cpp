@@ -64,11 +64,13 @@ std::optional<http_response> refusal(const http_request& asked, const api_access
   return refused;
 }
 
-/// `*` in the pattern stands for one segment.
+/// `*` in the pattern stands for one segment, and `**` at its end for one or more.
 bool matches(std::string_view pattern, std::string_view path) {
   if (!path.starts_with(pattern.substr(0, pattern.find('*')))) // this rules out most routes quickly
     return false;
   while (!pattern.empty() && !path.empty()) {
+    if (pattern == "/**")
+      return true;
     const auto part = pattern.substr(0, pattern.find('/', 1));
     const auto given = path.substr(0, path.find('/', 1));
     if (part != given && (part != "/*" || given == "/"))

@@ -2,6 +2,7 @@
 #include "node/api/api_server.hpp"
 
 #include "actors/durable/kinds_interface.hpp"
+#include "actors/folders/folders_interface.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/traceparent.hpp"
@@ -193,6 +194,20 @@ bool gives_way(const api_route& route, const std::vector<api_route>& embedders) 
          std::ranges::any_of(embedders, [&](const api_route& own) { return takes_requests_of(route, own); });
 }
 
+/// Adds routes that belong to no service, unless the program uses their prefix already.
+void add_unless_taken(std::vector<guarded_route>& routes, const std::string& prefix,
+                      std::vector<api_route> added) {
+  if (std::ranges::any_of(routes,
+                          [&](const auto& own) { return (own.route.path + "/").starts_with(prefix + "/"); }))
+    return;
+  for (auto& each : added) {
+    each.path.insert(0, prefix);
+    if (std::ranges::none_of(
+          routes, [&](const auto& own) { return own.is_embedders && takes_requests_of(each, own.route); }))
+      routes.push_back({std::move(each)});
+  }
+}
+
 } // namespace
 
 struct api_server::impl {
@@ -231,6 +246,10 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
   std::erase_if(routes, [&](const guarded_route& one) { return gives_way(one.route, with.routes); });
   for (auto& each : with.routes)
     routes.push_back({.route = std::move(each), .is_embedders = true});
+  if (nodes.front()->handles_of("blocks") || nodes.front()->handles_of("chunks"))
+    add_unless_taken(routes, "/api/v1/files", folders::folder_routes(folders::tree{*nodes.front()}));
+  if (const chunks::feeds feeds{*nodes.front()}; feeds.service())
+    add_unless_taken(routes, "/api/v1/feeds", chunks::feed_routes(feeds));
   for (auto& each : page_routes(with.front_page))
     routes.push_back(std::move(each));
   *document = openapi_document(routes, durable::kinds_running_on(*nodes.front()), !with.token.empty());

@@ -104,7 +104,10 @@ private:
   static std::string pattern_of(std::string_view path) {
     std::string pattern;
     for (const auto& segment : segments_in(path))
-      pattern += segment.starts_with('{') ? "/*" : "/" + segment;
+      if (segment == "{path}")
+        pattern += "/**";
+      else
+        pattern += segment.starts_with('{') ? "/*" : "/" + segment;
     return pattern;
   }
 

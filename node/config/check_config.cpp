@@ -78,8 +78,9 @@ std::vector<listening_place> listening_places(const node_config& config) {
     places.push_back({"node.listen", host.data() + (endpoint->zone.empty() ? "" : "%" + endpoint->zone),
                       endpoint->port, endpoint->kind == transport::transport_kind::quic});
   }
-  if (const auto api = transport::parse_http_address(config.api))
-    places.push_back({"node.api", api->host == "localhost" ? "127.0.0.1" : api->host, api->port});
+  for (const auto& [key, address] : {std::pair{"node.api", config.api}, {"node.gateway", config.gateway}})
+    if (const auto at = transport::parse_http_address(address))
+      places.push_back({key, at->host == "localhost" ? "127.0.0.1" : at->host, at->port});
   return places;
 }
 
@@ -112,6 +113,9 @@ std::vector<explained> check_config(const loaded_config& loaded) {
     else if (!at->loopback() && config.api_token.empty())
       complain("node.api", "is not a loopback address: set node.api_token, or listen on 127.0.0.1");
   }
+  if (const auto at = transport::parse_http_address(config.gateway);
+      !at && config.gateway != "off" && !config.gateway.empty())
+    complain("node.gateway", at.error().text);
   const auto places = listening_places(config);
   for (const auto& place : places)
     if (place.host.starts_with("::ffff:") && place.key == std::string_view{"node.listen"})

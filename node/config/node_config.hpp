@@ -38,6 +38,8 @@ struct node_config {
   std::uint64_t max_retained_bytes = 256u << 20;
   /// Multiaddrs that peers are told; empty = those that it listens on.
   std::vector<std::string> announce = {};
+  /// host:port at which folders and feeds are served to browsers; "off" or "" = nowhere
+  std::string gateway = "off";
 
   // Deprecated
   std::uint64_t batch_operations = 256;

@@ -45,6 +45,10 @@ std::vector<node_setting> node_settings() {
        .with_flag("HOST:PORT"),
      &node_config::api},
     {"node.api_token", one("api_token", "bearer token of the API"), &node_config::api_token},
+    {"node.gateway",
+     one("gateway", "host:port at which browsers can read folders and feeds; off: none")
+       .with_flag("HOST:PORT"),
+     &node_config::gateway},
     {"node.log",
      one("log", "lowest level to log")
        .one_of({"trace", "debug", "info", "warn", "error", "off"})
@@ -183,7 +187,7 @@ expected<setting_value, explained> canonical(const node_setting& of, setting_val
     return store::expand_path(*text).map([](std::string path) { return setting_value{std::move(path)}; });
   if (of.key == "node.network") // the loader trims it, unless the data directory has it so
     return value;
-  if (of.key == "node.api")
+  if (of.key == "node.api" || of.key == "node.gateway")
     return typed::canonical_host_port(word);
   const auto lower = typed::lower_case(word);
   return std::ranges::count(of.what.choices, lower) > 0 ? lower : std::string{word};

@@ -109,11 +109,12 @@ double storing_seconds(std::size_t count) {
     or_throw(store::value_store::open(std::make_shared<store::folder_storage>(at / "log"), index, {}));
   const auto into = or_throw(chunks::chunk_store::open(values.store, {}, true, 1));
   random_stream rng{count};
-  bytes data(stored_together * chunks::chunk_data_max);
+  constexpr auto chunk_bytes = chunks::span_size + chunks::chunk_size;
+  bytes data(stored_together * chunk_bytes);
   rng.fill(data);
   std::vector<store::value_store::value> items;
   for (std::size_t i = 0; i < stored_together; ++i)
-    items.push_back({{}, byte_view{data}.subspan(i * chunks::chunk_data_max, chunks::chunk_data_max)});
+    items.push_back({{}, byte_view{data}.subspan(i * chunk_bytes, chunk_bytes)});
   const auto begun = std::chrono::steady_clock::now();
   for (std::size_t done = 0; done < count; done += stored_together) {
     for (auto& one : items)

@@ -77,11 +77,14 @@ struct file_options : api_options {
   bool pin = false;               ///< only in the overlay
   std::optional<unsigned> copies; ///< peers to wait for, in the overlay; empty: the node chooses
   bool only_hash = false;
+  std::uint8_t parity = 0; ///< only in the overlay
   // for get
   std::uint64_t offset = 0;            ///< bytes
   std::optional<std::uint64_t> length; ///< bytes; empty: up to the end
   // for gc
   bool all = false;
+  // for check
+  bool repair = false;
 };
 int run_put(const file_options& options);
 int run_get(const file_options& options);

@@ -4,6 +4,8 @@
 #include "messages/codec/manifest.hpp"
 #include "messages/coding/block_tree.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <bit>
 #include <span>
@@ -33,6 +35,23 @@ void content_root::add(byte_view more) {
 
 digest content_root::finish() {
   return in_overlay_ ? chunks_.finish() : root_above(blocks::hash_block(block_), before_ + 1, path_);
+}
+
+digest content_root::finish_entry() {
+  return in_overlay_ ? finish()
+                     : blocks::id_of({finish(), before_ * blocks::block_size + block_.size()}).hash;
+}
+
+bool content_root::add_from(int file, std::uint64_t size) {
+  bytes piece(std::min<std::uint64_t>(size, blocks::block_size));
+  for (std::uint64_t at = 0; at < size;) {
+    const auto got = ::pread(file, piece.data(), piece.size(), static_cast<off_t>(at));
+    if (got <= 0)
+      return false;
+    add(byte_view{piece}.first(static_cast<std::size_t>(got)));
+    at += static_cast<std::uint64_t>(got);
+  }
+  return true;
 }
 
 /// The block completes a full tree, whose root takes the place of the lower levels.

@@ -21,7 +21,7 @@ namespace json = boost::json;
 /// Asks about one file. `rest`: what follows its address in the path.
 expected<std::string, explained> ask_about(const file_options& options, const char* method,
                                            const char* rest = "") {
-  return place_of(options.cid).and_then([&](const file_place& at) {
+  return resolve_place(options, options.cid).and_then([&](const file_place& at) {
     return ask_node(options, method, at.path + rest);
   });
 }
@@ -29,6 +29,10 @@ expected<std::string, explained> ask_about(const file_options& options, const ch
 /// Nodes of earlier releases do not tell it.
 bool is_pinned(const json::object& file) {
   return file.contains("pinned") && file.at("pinned").as_bool();
+}
+
+bool is_folder(const json::object& file) {
+  return file.contains("folder") && file.at("folder").as_bool();
 }
 
 std::optional<std::string> expiry_of(const json::object& file) {
@@ -58,13 +62,16 @@ void list_blocks(const json::object& store) {
     const auto& one = each.as_object();
     const bool is_coming = std::ranges::any_of(
       downloads, [&](const auto& other) { return other.as_object().at("cid") == one.at("cid"); });
-    const auto stored = one.at("stored").to_number<std::uint64_t>();
-    const auto all = std::max<std::uint64_t>(one.at("parts").to_number<std::uint64_t>(), 1);
+    const auto entries = number_in(one, "entries").value_or(0); // of a folder
+    const auto stored =
+      one.at("stored").to_number<std::uint64_t>() + entries - number_in(one, "missing").value_or(0);
+    const auto all = std::max<std::uint64_t>(one.at("parts").to_number<std::uint64_t>(), 1) + entries;
     const auto expiry = expiry_of(one);
     const auto* const kept = is_pinned(one) ? "pinned" : "not pinned";
-    list_row(text_in(one, "cid"), size_text(one.at("size").to_number<std::uint64_t>()),
+    list_row(text_in(one, "cid"),
+             size_text(one.at(is_folder(one) ? "total" : "size").to_number<std::uint64_t>()),
              fmt::format("{}%", 100 * stored / all),
-             text_in(one, "name") + (is_coming ? " (downloading)" : ""),
+             text_in(one, "name") + (is_folder(one) ? "(folder)" : "") + (is_coming ? " (downloading)" : ""),
              expiry ? "expires " + *expiry : kept);
   }
   for (const auto& each : downloads)
@@ -83,8 +90,8 @@ void list_overlay(const json::object& store) {
     if (const auto only_here = one.at("only_here").to_number<std::uint64_t>(); only_here > 0)
       kept += fmt::format(", {} chunks only here", only_here);
     // Without a pin, the node does not know how much of the file it has.
-    list_row(text_in(one, "address"), size ? size_text(*size) : "-",
-             is_pinned(one) && is_complete ? "100%" : "-", "", kept);
+    list_row(text_in(one, "address"), size && !is_folder(one) ? size_text(*size) : "-",
+             is_pinned(one) && is_complete ? "100%" : "-", is_folder(one) ? "(folder)" : "", kept);
   }
   if (store.at("used").to_number<std::uint64_t>() > 0)
     std::cout << "overlay: " << space_text(store) << '\n';
@@ -102,6 +109,21 @@ expected<std::string, explained> ask_overlay_files(const file_options& options) 
   return answer->body;
 }
 
+/// The entries of a folder, or one file.
+void list_entries(const json::object& place) {
+  const auto print = [](const json::object& entry) {
+    const auto kind = text_in(entry, "kind");
+    const auto name = text_in(entry, "name");
+    std::cout << fmt::format("{:<7}  {:>9}  {}\n", kind,
+                             kind == "folder" ? "-" : size_text(number_in(entry, "size").value()),
+                             name.empty() ? text_in(entry, "address") : name);
+  };
+  if (!place.contains("entries"))
+    return print(place);
+  for (const auto& entry : place.at("entries").as_array())
+    print(entry.as_object());
+}
+
 // ---- stat
 
 void describe_blocks(const json::object& file) {
@@ -113,6 +135,10 @@ void describe_blocks(const json::object& file) {
                            file.at("stored").to_number<std::uint64_t>(),
                            file.at("parts").to_number<std::uint64_t>(), is_pinned(file) ? "yes" : "no",
                            expiry_of(file).value_or("never"));
+  if (is_folder(file))
+    std::cout << fmt::format("folder  {} different entries with {} bytes; {} of them are missing here\n",
+                             number_in(file, "entries").value(), number_in(file, "total").value(),
+                             number_in(file, "missing").value());
 }
 
 void describe_overlay(const json::object& file) {
@@ -122,11 +148,17 @@ void describe_overlay(const json::object& file) {
                            size ? fmt::format("{} bytes", *size) : "unknown", is_pinned(file) ? "yes" : "no",
                            file.at("complete").as_bool() ? "" : ", but chunks are still missing",
                            only_here == 0 ? "no chunk is" : fmt::format("{} chunks are", only_here));
+  if (is_folder(file))
+    std::cout << "folder  yes; the size is that of its listing\n";
+  if (const auto parity = number_in(file, "parity").value_or(0); parity > 0)
+    std::cout << fmt::format("parity  {} chunks in each group\n", parity);
 }
 
 } // namespace
 
 int run_ls(const file_options& options) {
+  if (!options.cid.empty())
+    return print_answer("ls", ask_path(options, options.cid), options.json, list_entries);
   const auto blocks = ask_node(options, "GET", "/blocks");
   if (!blocks)
     return fail("ls", blocks.error().text);
@@ -160,7 +192,7 @@ int run_rm(const file_options& options) {
 }
 
 int run_pin(const file_options& options) {
-  const auto done = place_of(options.cid).and_then([&](const file_place& at) {
+  const auto done = resolve_place(options, options.cid).and_then([&](const file_place& at) {
     const interruption told{
       [] { return "pin: interrupted before the node had the whole file (run the same command again)"; }};
     progress_line shown{options.json ? "" : "pin", 0};

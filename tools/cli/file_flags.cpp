@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/cli/file_flags.hpp"
 
+#include "messages/codec/typed_text.hpp"
+#include "messages/coding/chunk_kinds.hpp"
 #include "tools/cli/commands.hpp"
 
 #include <CLI/CLI.hpp>
@@ -21,8 +23,12 @@ std::string refuse_controls(const std::string& value) {
   return std::ranges::any_of(value, is_control) ? "cannot have control characters" : std::string{};
 }
 
+std::string refuse_start(const std::string& path) {
+  return refuse_path(path.substr(0, path.find('/')));
+}
+
 void add_put_options(CLI::App& put, file_options& to) {
-  put.add_option("file", to.file, "default or -: standard input")->type_name("FILE");
+  put.add_option("file", to.file, "a file or a folder; default or -: standard input")->type_name("FILE");
   auto* const name = put.add_option("--name", to.name, "another name for the file")->type_name("NAME");
   auto* const type = put.add_option("--type", to.type, "its MIME type, such as text/plain")
                        ->type_name("TYPE")
@@ -41,6 +47,16 @@ void add_put_options(CLI::App& put, file_options& to) {
       "full node is connected")
     ->type_name("N")
     ->check(CLI::Range(0u, copies_max))
+    ->needs(overlay);
+  const auto set_parity = [&to](const std::string& text) {
+    const auto parity = text == "true" ? chunks::parity_default : typed::parse_number(text).value_or(0);
+    if (parity < 1 || parity > chunks::parity_max)
+      throw CLI::ValidationError{"must be a number from 1 to 64"};
+    to.parity = static_cast<std::uint8_t>(parity);
+  };
+  put.add_flag("--parity")
+    ->description("keep it readable if 32 of each 128 chunks are lost; --parity=N: 1 to 64 of them")
+    ->each(set_parity)
     ->needs(overlay);
   put.add_flag("--only-hash", to.only_hash, "only print the address: store nothing, and ask no node");
 }
@@ -73,21 +89,27 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
     to.first->add_option("address", to.second->cid, help)
       ->required()
       ->type_name("ADDRESS")
-      ->check(refuse_path);
+      ->check(refuse_start);
   };
-  const auto put = add("put", "store a file on a running node, and print its address", run_put);
+  const auto put = add("put", "store a file or folder on a running node, and print its address", run_put);
   add_put_options(*put.first, *put.second);
-  const auto get = add("get", "get a file from a running node, which downloads it if necessary", run_get);
-  const auto* const any_address = "zDv.., or 64 hexadecimal digits if it was put into the overlay";
+  const auto get =
+    add("get", "get a file or folder from a running node, which downloads it if necessary", run_get);
+  const auto* const any_address =
+    "zDv.., or 64 hexadecimal digits if it was put into the overlay, or feed:ID; /PATH may follow";
   add_address(get, any_address);
   get.first->add_option("--offset", get.second->offset, "skip so many bytes")->type_name("BYTES");
   get.first->add_option("--length", get.second->length, "get at most so many bytes")->type_name("BYTES");
   get.first
     ->add_option("-o,--output", get.second->file,
-                 "write to this file, or into this folder; -: standard output. Default: the file's own name, "
+                 "write to this file, or into this folder, which for a folder must be new or empty; -: "
+                 "standard output. Default: the file's own name, "
                  "or standard output if that is piped and --json is not given")
     ->type_name("FILE");
-  add("ls", "list the files of a running node with their pins and expiry, and its downloads", run_ls);
+  const auto ls =
+    add("ls", "list the files of a running node with their pins and expiry, and its downloads; or a folder",
+        run_ls);
+  ls.first->add_option("address", ls.second->cid, any_address)->type_name("ADDRESS")->check(refuse_start);
   add_address(add("stat", "tell what a running node has of a file, and how long it keeps it", run_stat),
               any_address);
   add_address(add("rm", "delete a file from a running node", run_rm), any_address);
@@ -102,13 +124,18 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
                      "files can be lost");
   const auto check =
     add("check", "verify what a running node has stored, or that other nodes can deliver a file", run_check);
+  auto* const checked =
+    check.first
+      ->add_option(
+        "address", check.second->cid,
+        "get this file from other nodes, and leave the node's own copy alone. Default: read and verify "
+        "all that the node has stored")
+      ->type_name("ADDRESS")
+      ->check(refuse_start);
   check.first
-    ->add_option(
-      "address", check.second->cid,
-      "get this file from other nodes, and leave the node's own copy alone. Default: read and verify "
-      "all that the node has stored")
-    ->type_name("ADDRESS")
-    ->check(refuse_path);
+    ->add_flag("--repair", check.second->repair,
+               "in the overlay: store missing chunks again, from parity or from this node's copy")
+    ->needs(checked);
 }
 
 } // namespace troupe::cli

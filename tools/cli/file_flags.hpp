@@ -13,6 +13,9 @@ namespace troupe::cli {
 
 /// Sets `chosen` to the function of the given subcommand.
 void add_files(CLI::App& app, std::function<int()>& chosen);
+/// Likewise for `troupe feed`.
+void add_feed(CLI::App& app, std::function<int()>& chosen);
+
 /// --api and --token.
 struct api_options;
 void add_api_options(CLI::App& command, api_options& to);

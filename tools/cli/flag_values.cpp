@@ -35,9 +35,13 @@ flag_value read_path(const std::string& text) {
 }
 
 flag_value read_file_address(const std::string& text) {
-  const auto address = typed::canonical_id(text);
+  const auto start = text.substr(0, text.find('/'));
+  const auto path = text.substr(start.size()); // names keep their blanks and capitals
+  if (const auto feed = typed::lower_case(typed::trimmed(start)); feed.starts_with("feed:"))
+    return feed + path;
+  const auto address = typed::canonical_id(start);
   const auto id = blocks::parse_content_id(address);
-  return id ? id->text() : address;
+  return (id ? id->text() : address) + path;
 }
 
 flag_value read_id(const std::string& text) {

@@ -6,6 +6,7 @@
 #include "tools/cli/commands.hpp"
 #include "tools/cli/content_root.hpp"
 #include "tools/cli/file_access.hpp"
+#include "tools/cli/get_folder.hpp"
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/open_file.hpp"
 #include "tools/cli/progress_line.hpp"
@@ -47,17 +48,39 @@ struct remote_file {
   std::string root;      ///< of the tree that proves its content, in hex
   std::string name = {}; ///< chosen by a stranger; files of the overlay have none
   std::uint64_t size = 0;
+  std::uint8_t parity = 0;
+  std::optional<std::string> kind =
+    {}; ///< only if a path has led to it; then `root` is the hash of its entry
 };
 
-/// The size of the body that an answer to HEAD leaves out.
-std::uint64_t size_in(const http_response& answer) {
+/// 0 if the answer has no such header.
+std::uint64_t header_number(const http_response& answer, std::string_view header) {
   for (const auto& [name, value] : answer.headers)
-    if (name == "content-length")
+    if (name == header)
       return std::strtoull(value.c_str(), nullptr, 10);
   return 0;
 }
 
+/// Further requests name the root, as a feed may change meanwhile.
+remote_file entry_at(const std::string& path, const json::object& told) {
+  const auto root = text_in(told, "root");
+  const auto address =
+    folders::file_address::parse(told.at("address").is_null() ? root : text_in(told, "address")).value();
+  return {address.text(),
+          address.store == folders::store_kind::overlay,
+          "/files/" + root + path.substr(std::min(path.find('/'), path.size())),
+          to_hex(address.hash),
+          text_in(told, "name"),
+          number_in(told, "size").value(),
+          static_cast<std::uint8_t>(number_in(told, "parity").value_or(0)),
+          text_in(told, "kind")};
+}
+
 expected<remote_file, explained> find_file(const file_options& options) {
+  if (is_path(options.cid))
+    return ask_path(options, options.cid).map([&](const std::string& told) {
+      return entry_at(options.cid, json::parse(told).as_object());
+    });
   const auto at = place_of(options.cid);
   if (!at)
     return unexpected(at.error());
@@ -76,7 +99,8 @@ expected<remote_file, explained> find_file(const file_options& options) {
       return unexpected(head.error());
     if (head->status != 200)
       return unexpected(explained{refusal(*head)});
-    made.size = size_in(*head);
+    made.size = header_number(*head, "content-length");
+    made.parity = static_cast<std::uint8_t>(header_number(*head, "troupe-parity"));
     return made;
   }
   const auto told = ask_node(options, "GET", made.path + "/status");
@@ -114,7 +138,7 @@ unexpected<explained> cannot_write(const std::string& name) {
 /// The last part of a name that a stranger has chosen, or the address.
 std::string own_name(const remote_file& about) {
   const auto last = fs::path{about.name}.filename().string();
-  return last.empty() || last.front() == '.' ? about.address : last;
+  return last.empty() || (last.front() == '.' && !about.kind) ? about.address : last;
 }
 
 /// The open file that a name stands for. A shell passes >(command) as /dev/fd/N. Opening such a name again
@@ -173,13 +197,18 @@ expected<open_file, explained> open_alone(const std::string& name, mode_t mode) 
   return unexpected(explained{"another get writes to " + name});
 }
 
+/// Nothing if the content goes to a file of its own.
+std::optional<int> descriptor_for(const file_options& options) {
+  const bool is_piped = options.file.empty() && !options.json && ::isatty(STDOUT_FILENO) == 0;
+  return is_piped ? STDOUT_FILENO : descriptor_in(options.file);
+}
+
 /// Opens what an interrupted `get` has left, or a new file. A part of a file always begins anew, as its bytes
 /// cannot be checked.
 expected<target, explained> open_target(const file_options& options, const remote_file& about,
                                         bool is_whole) {
   target made{options.file};
-  const bool is_piped = options.file.empty() && !options.json && ::isatty(STDOUT_FILENO) == 0;
-  if (const auto number = is_piped ? STDOUT_FILENO : descriptor_in(options.file)) {
+  if (const auto number = descriptor_for(options)) {
     if (::fcntl(*number, F_GETFD) < 0) // otherwise a connection to the node could get this number
       return cannot_write(options.file);
     if (*number == STDOUT_FILENO)
@@ -204,7 +233,9 @@ expected<target, explained> open_target(const file_options& options, const remot
     last.parent_path() / fmt::format("{}.{}.part", last.filename().string().substr(0, 200),
                                      is_whole ? about.address.substr(about.address.size() - 8) : "range");
   // In place of another file it is private until it is complete, as it does not have that one's group yet.
-  auto partial = open_alone(made.partial.string(), made.old ? 0600 : 0666);
+  auto partial = open_alone(made.partial.string(), made.old                              ? 0600
+                                                   : about.kind == "program" && is_whole ? 0777
+                                                                                         : 0666);
   if (!partial)
     return unexpected(partial.error());
   made.to = *std::move(partial);
@@ -238,6 +269,8 @@ expected<void, explained> download(const file_options& options, const remote_fil
   for (int attempt = 0; into.size < part.size;) {
     const auto before = into.size;
     http_request request{"GET", about.path};
+    if (about.kind == "folder")
+      request.query = {{"format", "raw"}};
     request.headers = {
       {"Range", fmt::format("bytes={}-{}", part.first + before, part.first + part.size - 1)}};
     bool is_full = false; // the target cannot be written
@@ -274,16 +307,9 @@ expected<void, explained> download(const file_options& options, const remote_fil
 
 /// Whether the file has this address. What an earlier `get` has left may have been changed.
 bool is_intact(const target& what, const remote_file& about) {
-  content_root root{about.in_overlay};
-  std::string piece(std::size_t{1} << 16, '\0');
-  for (std::uint64_t at = 0; at < what.size;) {
-    const auto got = ::pread(what.to.get(), piece.data(), piece.size(), static_cast<off_t>(at));
-    if (got <= 0)
-      return false;
-    root.add(as_bytes(std::string_view{piece}.substr(0, static_cast<std::size_t>(got))));
-    at += static_cast<std::uint64_t>(got);
-  }
-  return to_hex(root.finish()) == about.root;
+  content_root root{about.in_overlay, about.parity};
+  return root.add_from(what.to.get(), what.size) &&
+         to_hex(about.kind ? root.finish_entry() : root.finish()) == about.root;
 }
 
 /// Copies the complete content into the old file, which so keeps all that decides who may use it. Unlike
@@ -358,6 +384,20 @@ expected<void, explained> finish(const remote_file& about, const wanted_part& pa
   return {};
 }
 
+/// Whether the file has turned out to be a folder. Only its content tells that of a bare address.
+bool is_listing(const remote_file& about, const target& got) {
+  std::string start(folders::listing_head.size(), '\0');
+  return !about.kind && !got.partial.empty() && got.size == about.size &&
+         about.size <= folders::listing_size_max &&
+         ::pread(got.to.get(), start.data(), start.size(), 0) > 0 && start == folders::listing_head;
+}
+
+int get_as_folder(const file_options& options, const remote_file& about) {
+  return get_folder(options, about.kind ? about.path : "/files/" + about.address,
+                    folders::file_address::parse(about.address).value(),
+                    options.file.empty() ? own_name(about) : options.file);
+}
+
 /// Downloads what is missing, and tells the user what happens.
 expected<void, explained> complete(const file_options& options, const remote_file& about,
                                    const wanted_part& part, target& into) {
@@ -374,7 +414,9 @@ expected<void, explained> complete(const file_options& options, const remote_fil
              : fmt::format("get: interrupted (the same command goes on from {})", size_text(size));
   }};
   const auto done = download(options, about, part, into, shown);
-  return done && !into.partial.empty() ? finish(about, part, into, is_resumed, shown) : done;
+  return done && !into.partial.empty() && !is_listing(about, into)
+           ? finish(about, part, into, is_resumed, shown)
+           : done;
 }
 
 } // namespace
@@ -387,13 +429,23 @@ int run_get(const file_options& options) {
     return fail("get", fmt::format("the file has only {} bytes", about->size));
   const auto rest = about->size - options.offset;
   const wanted_part part{options.offset, std::min(options.length.value_or(rest), rest)};
+  const bool may_be_folder = part.size == about->size && !descriptor_for(options);
+  if (may_be_folder && about->kind == "folder")
+    return get_as_folder(options, *about);
   auto into = open_target(options, *about, part.size == about->size);
+  if (!into && may_be_folder && !about->kind) // a folder can have targets that a file cannot have
+    if (const auto told = ask_path(options, options.cid); told && json::parse(*told).at("kind") == "folder")
+      return get_as_folder(options, *about);
   if (!into)
     return fail("get", into.error().text);
   if (const auto done = complete(options, *about, part, *into); !done)
     return into->has_reader ? fail("get", done.error().text) : exit_ok;
   if (into->partial.empty())
     return exit_ok;
+  if (is_listing(*about, *into)) {
+    ::unlink(into->partial.c_str());
+    return get_as_folder(options, *about);
+  }
   if (options.json)
     std::cout << json::serialize(json::object{{"file", into->name}, {"size", part.size}}) << '\n';
   else

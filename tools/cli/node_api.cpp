@@ -2,6 +2,7 @@
 #include "tools/cli/node_api.hpp"
 
 #include "messages/codec/hex.hpp"
+#include "messages/codec/percent_encoding.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 #include "messages/crypto/sha256.hpp"
@@ -33,7 +34,8 @@ std::string refusal(const http_response& answer) {
 
 std::string refusal_at(const api_options& options, const std::string& path, const http_response& answer) {
   // With 404 a file is unknown, or the route is.
-  if (answer.status == 404 && path.starts_with("/chunks") && runs_without_chunks(options))
+  if (answer.status == 404 && (path.starts_with("/chunks") || path.starts_with("/feeds")) &&
+      runs_without_chunks(options))
     return "the node runs without chunks (set its chunks.enabled and overlay.enabled, or use another node)";
   return refusal(answer);
 }
@@ -55,6 +57,25 @@ expected<file_place, explained> place_of(const std::string& address) {
   return unexpected(explained{address + " is no address: it begins with zDv, or has 64 hexadecimal digits"});
 }
 
+bool is_path(std::string_view argument) {
+  return argument.starts_with("feed:") || argument.find('/') != std::string_view::npos;
+}
+
+expected<std::string, explained> ask_path(const api_options& options, const std::string& path) {
+  return ask_node(options, "GET", "/files/" + path, {{"format", "json"}});
+}
+
+expected<file_place, explained> resolve_place(const api_options& options, const std::string& path) {
+  if (!is_path(path))
+    return place_of(path);
+  return ask_path(options, path).and_then([&](const std::string& told) -> expected<file_place, explained> {
+    const auto about = json::parse(told).as_object();
+    if (about.at("address").is_null())
+      return unexpected(explained{path + " is empty, so nothing of it is stored"});
+    return place_of(text_in(about, "address"));
+  });
+}
+
 expected<http_response, explained> transfer(const api_options& options, http_request request,
                                             std::chrono::milliseconds within,
                                             const transport::http_sink& take) {
@@ -62,6 +83,9 @@ expected<http_response, explained> transfer(const api_options& options, http_req
   if (!at)
     return unexpected(explained{fmt::format("--api {}: {}", options.api, at.error().text)});
   request.path = "/api/v1" + request.path;
+  if (request.path.starts_with("/api/v1/files/")) // a name may have "%2F" in it
+    for (const char letter : request.path)
+      request.raw_path += letter == '/' ? "/" : percent_encoded({&letter, 1});
   auto answer = transport::http_fetch({at->host, at->port, options.token}, request, within, take);
   if (answer && answer->status == 401)
     return unexpected(explained{"the node wants a token (give its node.api_token with --token)"});

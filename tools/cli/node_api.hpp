@@ -61,6 +61,12 @@ struct file_place {
 };
 /// Fails if the argument is not the address of a file.
 expected<file_place, explained> place_of(const std::string& address);
+/// Whether it is more than an address: ADDRESS/PATH, or feed:ID with or without a path.
+bool is_path(std::string_view argument);
+/// What the node tells about an address or path, as JSON.
+expected<std::string, explained> ask_path(const api_options& options, const std::string& path);
+/// Like place_of, and lets the node resolve a path.
+expected<file_place, explained> resolve_place(const api_options& options, const std::string& path);
 
 /// Prints the answer with `print`, or as it is with --json. Errors begin with `command`. Returns the exit
 /// code.

@@ -5,6 +5,7 @@
 
 #include "actors/trace/trace_interface.hpp"
 #include "node/api/api_server.hpp"
+#include "node/api/gateway.hpp"
 #include "node/console/console.hpp"
 #include "node/program.hpp"
 #include "node/repl/line_source.hpp"
@@ -100,6 +101,15 @@ void reload(const config_options& options, node_config& current, node& running, 
   say_ready(running);
 }
 
+expected<gateway, explained> start_gateway(const node& running, const node_config& config, auto& out) {
+  if (config.gateway == "off" || config.gateway.empty())
+    return gateway{};
+  auto started = gateway::start(running, config.gateway);
+  if (started)
+    out.say("[GATEWAY] " + started->url());
+  return started;
+}
+
 /// Returns the exit code, or why the node did not start or gave up. After it returns, signals end the process
 /// again, even if it is blocked in printing the reason.
 expected<int, explained> run(const config_options& options, const node_config& config) {
@@ -125,6 +135,9 @@ expected<int, explained> run(const config_options& options, const node_config& c
   if (!started)
     return unexpected(started.error());
   auto& running = **started;
+  auto sites = start_gateway(running, config, *out);
+  if (!sites)
+    return unexpected(sites.error());
   std::unique_ptr<api_server> api;
   if (config.api != "off") {
     auto serving = api_server::start(shared, {&running}, {config.api, config.api_token});
@@ -156,6 +169,7 @@ expected<int, explained> run(const config_options& options, const node_config& c
   }
   hangups.reset();
   tell_service_manager("STOPPING=1");
+  *sites = {};
   api.reset(); // it must not accept messages that the node no longer sends
   running.stop();
   if (gave_up.wait_for(std::chrono::seconds{0}) != std::future_status::ready)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe put`: stores a file through a running node, or only computes its address.
+// `troupe put`: stores a file or folder through a running node, or only computes its address.
+#include "messages/codec/folder_pack.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/manifest.hpp"
 #include "messages/codec/typed_text.hpp"
@@ -27,6 +28,10 @@ namespace json = boost::json;
 
 constexpr std::chrono::hours put_limit{24}; // a light node only answers when a full one has the file
 
+folders::store_kind store_of(const file_options& options) {
+  return options.in_overlay ? folders::store_kind::overlay : folders::store_kind::blocks;
+}
+
 // ---- without a node
 
 /// The manifest that a node makes, without its tree and size. These are the rules of its route for uploads.
@@ -53,16 +58,31 @@ expected<std::string, explained> hash_only(const file_options& options, const st
   if (!about)
     return unexpected(about.error());
   progress_line shown{options.json ? "" : "put", from.size()};
-  content_root root{options.in_overlay};
+  const content_root fresh{options.in_overlay, options.parity};
+  auto root = fresh;
+  folders::folder_cutter folder{store_of(options),
+                                {[&](byte_view content) { root.add(content); },
+                                 [&] { return std::exchange(root, fresh).finish_entry(); }}};
   for (;;) {
     const auto piece = from.next();
     if (!piece)
       return unexpected(piece.error());
     if (piece->empty())
       break;
-    root.add(as_bytes(*piece));
+    if (!from.is_folder())
+      root.add(as_bytes(*piece));
+    else if (const auto added = folder.add(*piece); !added)
+      return unexpected(added.error());
     shown.add(piece->size());
   }
+  if (from.is_folder())
+    return folder.finish().map([&](const digest& hash) {
+      const auto address = folders::file_address{store_of(options), hash}.text();
+      json::object told{{"address", address}};
+      if (!options.in_overlay)
+        told["cid"] = address;
+      return json::serialize(told);
+    });
   if (options.in_overlay)
     return json::serialize(json::object{{"address", to_hex(root.finish())}});
   about->size = from.taken();
@@ -109,10 +129,14 @@ std::string last_step(const file_options& options) {
 expected<std::string, explained> send_file(const file_options& options, const std::string& name,
                                            put_source& from) {
   http_request request{"POST", options.in_overlay ? "/chunks" : "/blocks"};
-  if (!options.in_overlay) // there, files have no names
+  if (from.is_folder())
+    request = {"POST", "/files", {{"overlay", options.in_overlay ? "true" : "false"}}};
+  else if (!options.in_overlay) // there, files have no names
     request.query = {{"name", name}};
-  else if (options.pin)
-    request.query = {{"pin", "true"}};
+  if (options.pin)
+    request.query.emplace_back("pin", "true");
+  if (options.parity > 0)
+    request.query.emplace_back("parity", std::to_string(options.parity));
   if (!options.type.empty())
     request.headers = {{"Content-Type", options.type}};
   if (from.size() > 0) // a node with a full disk only deletes other data if it knows that the file then fits
@@ -166,9 +190,11 @@ int run_put(const file_options& options) {
   if (options.file.empty() && ::isatty(STDIN_FILENO) != 0)
     return usage_error("put", "name a file, or pipe something into it");
   const std::filesystem::path file{options.file == "-" ? "" : options.file};
-  auto from = put_source::open(file.string());
+  auto from = put_source::open(file.string(), store_of(options));
   if (!from)
     return fail("put", from.error().text);
+  if (from->is_folder() && !(options.name.empty() && options.type.empty()))
+    return usage_error("put", "a folder has no --name or --type");
   const auto name = options.name.empty() ? file.filename().string() : options.name;
   const auto answer = options.only_hash ? hash_only(options, name, *from) : send_file(options, name, *from);
   std::string address;

@@ -16,14 +16,20 @@ constexpr std::size_t read_at_once = 1u << 20;
 
 } // namespace
 
-expected<put_source, explained> put_source::open(const std::string& name) {
+expected<put_source, explained> put_source::open(const std::string& name, folders::store_kind store) {
   put_source made;
   made.from_ = open_file{name.empty() ? STDIN_FILENO : ::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
   const auto shown = name.empty() ? "standard input" : name;
   if (!made.from_ || ::fstat(made.from_.get(), &made.known_) != 0)
     return unexpected(explained{fmt::format("{} cannot be read: {}", shown, std::strerror(errno))});
-  if (S_ISDIR(made.known_.st_mode))
-    return unexpected(explained{shown + " is a folder: put its files one by one, or as an archive"});
+  if (S_ISDIR(made.known_.st_mode)) {
+    if (name.empty())
+      return unexpected(explained{shown + " is a folder: give its name"});
+    const auto pack = folders::pack_of_directory(made.name_ = name, made.store_ = store);
+    if (!pack)
+      return unexpected(pack.error());
+    made.pack_ = *pack;
+  }
   made.start_ = ::lseek(made.from_.get(), 0, SEEK_CUR);
   return made;
 }
@@ -39,6 +45,8 @@ expected<std::string, explained> put_source::next() {
 }
 
 bool put_source::rewind() {
+  if (pack_)
+    return open(name_, store_).map([this](put_source again) { *this = std::move(again); }).has_value();
   if (S_ISREG(known_.st_mode)) {
     if (::lseek(from_.get(), start_, SEEK_SET) < 0)
       return false;
@@ -51,10 +59,17 @@ bool put_source::rewind() {
 }
 
 std::uint64_t put_source::size() const {
+  if (pack_)
+    return pack_->known_size().value_or(0);
   return S_ISREG(known_.st_mode) ? static_cast<std::uint64_t>(known_.st_size) : 0;
 }
 
 expected<std::string, explained> put_source::read_piece() {
+  if (pack_) {
+    expected<std::string, explained> packed;
+    pack_->next([&](auto next) { packed = std::move(next); }); // it answers at once
+    return packed;
+  }
   std::string piece(read_at_once, '\0');
   std::size_t filled = 0;
   while (filled < piece.size() && !has_ended_) { // a pipe gives less at once

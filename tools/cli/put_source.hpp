@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The file or pipe that `troupe put` reads, piece by piece.
+// The file, folder or pipe that `troupe put` reads, piece by piece.
 #pragma once
 
-#include "messages/types/expected.hpp"
+#include "actors/folders/packs.hpp"
 #include "tools/cli/open_file.hpp"
 
 #include <cstdint>
@@ -14,8 +14,10 @@ namespace troupe::cli {
 
 class put_source {
 public:
-  /// Without a name it is standard input.
-  static expected<put_source, explained> open(const std::string& name);
+  /// Without a name it is standard input. A folder is read as a pack for this store.
+  static expected<put_source, explained> open(const std::string& name, folders::store_kind store = {});
+
+  bool is_folder() const { return pack_ != nullptr; }
 
   /// An empty piece is the end. Fails there if the file was changed meanwhile.
   expected<std::string, explained> next();
@@ -37,6 +39,9 @@ private:
   std::string first_;   ///< piece of a pipe
   std::uint64_t taken_ = 0;
   bool has_ended_ = false;
+  std::shared_ptr<http_body> pack_;
+  std::string name_;
+  folders::store_kind store_{};
 };
 
 } // namespace troupe::cli

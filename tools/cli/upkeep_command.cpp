@@ -114,16 +114,20 @@ int check_stores(const file_options& options) {
 }
 
 int check_file(const file_options& options) {
-  const auto done = place_of(options.cid).and_then([&](const file_place& at) {
+  const auto done = resolve_place(options, options.cid).and_then([&](const file_place& at) -> job_result {
+    if (options.repair && !at.in_overlay)
+      return unexpected(explained{"only files of the overlay can be repaired (pin this one on more nodes)"});
     const interruption told{[] { return "check: interrupted"; }};
     progress_line shown{options.json ? "" : "check", 0};
     shown.show("getting the file from other nodes");
-    return run_job(options, at.path + "/check", {}, [&](const json::object& now) {
-      if (const auto checked = number_in(now, "checked")) {
-        const auto total = number_in(now, "total");
-        shown.show(size_text(*checked) + (total ? " of " + size_text(*total) : ""));
-      }
-    });
+    return run_job(options, at.path + "/check",
+                   options.repair ? http_fields{{"repair", "true"}} : http_fields{},
+                   [&](const json::object& now) {
+                     if (const auto checked = number_in(now, "checked")) {
+                       const auto total = number_in(now, "total");
+                       shown.show(size_text(*checked) + (total ? " of " + size_text(*total) : ""));
+                     }
+                   });
   });
   if (!done)
     return fail("check", done.error().text);
@@ -131,6 +135,12 @@ int check_file(const file_options& options) {
   const auto* const why = done->if_contains("why");
   if (!available || !available->is_bool())
     return fail("check", unreadable_answer().text);
+  if (const auto missing = number_in(*done, "missing").value_or(0); missing > 0 && !options.json)
+    std::cout << fmt::format(
+      "{} of {} chunks {}\n", missing, number_in(*done, "chunks").value_or(0),
+      options.repair
+        ? fmt::format("were missing, and {} are stored again", number_in(*done, "repaired").value_or(0))
+        : "are missing (--repair stores those again that it can restore)");
   if (options.json)
     std::cout << json::serialize(*done) << '\n';
   else if (available->get_bool())

@@ -35,8 +35,9 @@ struct downloads_state {
   /// Finds the size of a file, unless it is stored here.
   void operator()(const downloads::look& order) {
     const auto came = [this, order](const found_chunk& root) {
-      const auto size = checked_span(root.value_or(bytes{}));
-      core->feed(downloads::found{order.reader, size ? std::optional{*size} : std::nullopt});
+      const auto shape = checked_shape(root.value_or(bytes{}));
+      const bool has_stream = shape && shape->parity == 0;
+      core->feed(downloads::found{order.reader, has_stream ? std::optional{shape->size} : std::nullopt});
     };
     store::ask<&chunk_store::read>(
       service->store, {{order.file}}, self,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What users see of the chunks: HTTP routes and console commands.
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/store/facade_interface.hpp"
 #include "actors/store/upkeep_interface.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/peer_id_text.hpp"
@@ -15,8 +16,6 @@ namespace troupe::chunks {
 namespace {
 
 namespace json = boost::json;
-
-constexpr std::size_t copies_max = 32;
 
 std::string state_json(const store_state& stored, const sync_state& now) {
   json::array pinned;
@@ -74,18 +73,6 @@ void ask_state(const files& of, std::string (*describe)(const store_state&, cons
   });
 }
 
-/// 0 if the parameter is missing. Nothing, after an answer, if it is not a valid number.
-std::optional<std::size_t> copies_in(const http_request& asked, const http_reply& reply) {
-  const auto text = typed::trimmed(asked.parameter("copies"));
-  std::size_t copies = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), copies);
-  if (!asked.has_parameter("copies") ||
-      (error == std::errc{} && end == text.data() + text.size() && copies <= copies_max))
-    return copies;
-  reply(http_error(400, fmt::format("copies must be a number from 0 to {}", copies_max)));
-  return std::nullopt;
-}
-
 /// A busy node tells the client to try again.
 http_response with_retry_hint(http_response answer, const chunk_problem& why) {
   if (why.status == 503 && !why.is_final)
@@ -93,39 +80,14 @@ http_response with_retry_hint(http_response answer, const chunk_problem& why) {
   return answer;
 }
 
-void put_file(const files& of, const http_request& asked, const http_reply& reply) {
-  if (auto why = refused_upload(asked))
-    return reply(*std::move(why));
-  const auto pins = switch_in(asked, "pin", reply);
-  const auto copies = pins ? copies_in(asked, reply) : std::nullopt;
-  if (!copies)
-    return;
-  const auto body = asked.body ? asked.body : whole_body("");
-  body->allow(UINT64_MAX);
-  of.put(body, [=](const expected<digest, chunk_problem>& file) {
-    if (!file)
-      return reply(with_retry_hint(http_error(file.error().status, file.error().text), file.error()));
-    const auto tell = [reply, address = to_hex(*file)](const auto& how) {
-      json::object answer{{"address", address}}; // the file is stored in any case
-      if (!how)
-        answer["error"] = how.error().text;
-      const http_response told{how ? 200 : how.error().status, "application/json",
-                               json::serialize(answer) + "\n"};
-      reply(how ? told : with_retry_hint(told, how.error()));
-    };
-    const auto spread = [=](const expected<std::uint64_t, chunk_problem>& pinned) {
-      pinned && *copies > 0 ? of.await_copies(*file, *copies, tell) : tell(pinned);
-    };
-    *pins ? of.pin(*file, spread) : spread(0);
-  });
-}
-
 json::object file_json(const kept_file& file) {
   return {{"address", to_hex(file.address)},
           {"size", file.size ? json::value(*file.size) : json::value(nullptr)},
           {"pinned", file.is_pinned},
           {"complete", file.is_complete},
-          {"only_here", file.only_here}};
+          {"only_here", file.only_here},
+          {"folder", file.is_folder},
+          {"parity", file.parity}};
 }
 
 void list_files(const files& of, const http_reply& reply) {
@@ -150,7 +112,7 @@ void describe_file(const files& of, const digest& file, const http_request&, con
 }
 
 void await_copies(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
-  const auto copies = copies_in(asked, reply);
+  const auto copies = count_in(asked, "copies", copies_max, reply);
   if (!copies)
     return;
   const auto tell_left = [of, file](const job::reporter& report) {
@@ -164,28 +126,38 @@ void await_copies(const files& of, const digest& file, const http_request& asked
                   report.outcome([](std::size_t found) { return fmt::format(R"({{"copies":{}}})", found); }));
 }
 
-/// Reads the rest of the content while the client waits.
-void drain(const std::shared_ptr<http_body>& content, std::uint64_t size, const job::reporter& report) {
-  content->next([=](const expected<std::string, explained>& piece) {
-    if (!piece || piece->empty())
-      store::availability(report)(piece.map([](const auto&) {}));
-    else if (report.progress(fmt::format(R"({{"checked":{}}})", size + piece->size())))
-      drain(content, size + piece->size(), report);
-  });
+std::string health_json(const health& found) {
+  json::object told{{"available", found.why_lost.empty()},
+                    {"chunks", found.chunks},
+                    {"missing", found.missing},
+                    {"repaired", found.repaired}};
+  if (!found.why_lost.empty())
+    told["why"] = found.why_lost;
+  return json::serialize(told);
 }
 
-void check_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
-  drain(of.read_from_peers(file), 0, job::start(of.service()->links.caller, reply));
+void check_file(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
+  const auto repairs = switch_in(asked, "repair", reply);
+  if (!repairs)
+    return;
+  const auto report = job::start(of.service()->links.caller, reply);
+  const auto progress = [report](const health& so_far) {
+    return report.progress(fmt::format(R"({{"checked":{}}})", so_far.size));
+  };
+  of.check_health(file, *repairs, progress, report.outcome(health_json));
 }
 
 void get_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
-  of.find(file, or_refuse(reply, [of, file, reply](std::uint64_t size) {
-            auto answer =
-              served_file(to_hex(file),
-                          {size, [of, file](auto first, auto count) { return of.read(file, first, count); }});
-            answer.headers.emplace_back("Content-Disposition", "attachment");
-            reply(std::move(answer));
-          }));
+  files::answer<tree_shape> found = or_refuse(reply, [of, file, reply](const tree_shape& shape) {
+    auto answer = served_file(
+      to_hex(file), {shape.size, [of, file](auto first, auto count) { return of.read(file, first, count); }});
+    answer.headers.emplace_back("Content-Disposition", "attachment");
+    if (shape.parity > 0) // a client needs it to compute the address
+      answer.headers.emplace_back("Troupe-Parity", std::to_string(shape.parity));
+    reply(std::move(answer));
+  });
+  if (store::admit(of.service(), found))
+    find_shape(of.service(), file, false, found);
 }
 
 /// Without `wait`, it answers when the file is found.
@@ -226,13 +198,44 @@ http_handler with_file(const files& of,
 
 } // namespace
 
+void serve_upload(const files& of, bool is_pack, const http_request& asked, const http_reply& reply) {
+  if (auto why = refused_upload(asked))
+    return reply(*std::move(why));
+  const auto pins = switch_in(asked, "pin", reply);
+  const auto copies = pins ? count_in(asked, "copies", copies_max, reply) : std::nullopt;
+  const auto parity = copies ? count_in(asked, "parity", parity_max, reply) : std::nullopt;
+  if (!parity)
+    return;
+  const auto body = asked.body ? asked.body : whole_body("");
+  body->allow(UINT64_MAX);
+  of.put_with(
+    body, {static_cast<std::uint8_t>(*parity), is_pack}, [=](const expected<digest, chunk_problem>& file) {
+      if (!file)
+        return reply(with_retry_hint(http_error(file.error().status, file.error().text), file.error()));
+      const auto tell = [reply, address = to_hex(*file)](const auto& how) {
+        json::object answer{{"address", address}}; // the file is stored in any case
+        if (!how)
+          answer["error"] = how.error().text;
+        const http_response told{how ? 200 : how.error().status, "application/json",
+                                 json::serialize(answer) + "\n"};
+        reply(how ? told : with_retry_hint(told, how.error()));
+      };
+      const auto spread = [=](const expected<std::uint64_t, chunk_problem>& pinned) {
+        pinned && *copies > 0 ? of.await_copies(*file, *copies, tell) : tell(pinned);
+      };
+      *pins ? of.pin(*file, spread) : spread(0);
+    });
+}
+
 std::vector<api_route> chunk_routes(const files& of) {
   const auto state = [of](const http_request&, const http_reply& reply) {
     ask_state(of, state_json, answer_with(reply, std::identity{}));
   };
-  const auto put = [of](const http_request& asked, const http_reply& reply) { put_file(of, asked, reply); };
+  const auto put = [of](const http_request& asked, const http_reply& reply) {
+    serve_upload(of, false, asked, reply);
+  };
   // A name is allowed, as for other files, but those in the overlay do not keep it.
-  const std::vector<std::string> parameters{"pin", "copies", "name"};
+  const std::vector<std::string> parameters{"pin", "copies", "name", "parity"};
   std::vector<api_route> routes{
     {"", state},
     {"/files", [of](const http_request&, const http_reply& reply) { list_files(of, reply); }},
@@ -241,7 +244,7 @@ std::vector<api_route> chunk_routes(const files& of) {
     {"/*", with_file(of, get_file)},
     {"/*", with_file(of, change_file<&files::remove>), "DELETE"},
     {"/*/status", with_file(of, describe_file)},
-    {"/*/check", with_file(of, check_file), "POST"},
+    {.path = "/*/check", .serve = with_file(of, check_file), .method = "POST", .parameters = {"repair"}},
     {.path = "/*/copies", .serve = with_file(of, await_copies), .method = "POST", .parameters = {"copies"}},
     {.path = "/*/pin", .serve = with_file(of, pin_file), .method = "POST", .parameters = {"wait"}},
     {"/*/pin", with_file(of, change_file<&files::unpin>), "DELETE"}};

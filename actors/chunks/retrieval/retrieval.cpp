@@ -46,12 +46,20 @@ void retrieval::end_wait(const waiter_key& who, found_chunk chunk) {
   if (!request)
     return effects_.push(answer{gone.mapped().user, std::move(chunk)});
   if (requests_.erase(*request) > 0) // otherwise it was cancelled
-    effects_.push(send{request->first, answer_frame(request->second, chunk ? &*chunk : nullptr)});
+    reply(*request, gone.mapped().version, std::move(chunk).value_or(bytes{}));
+}
+
+/// An empty chunk was not found. A peer hears the same of a kind that it would take for a false chunk.
+void retrieval::reply(const request_key& request, std::uint8_t version, const bytes& chunk) {
+  const bool is_sent = !chunk.empty() && (version >= 2 || !needs_version_2(chunk));
+  effects_.push(send{request.first, answer_frame(request.second, is_sent ? &chunk : nullptr)});
 }
 
 void retrieval::handle(const leave& reader, time_point) {
   for (auto next = waiters_.begin(); next != waiters_.end();)
-    if (const auto at = next++; at->second.reader == reader.reader) {
+    if (const auto at = next++;
+        at->second.reader == reader.reader &&
+        (reader.only.empty() || std::ranges::count(reader.only, at->first.first) > 0)) {
       tell(at->first.first, fetch::leave{at->first.second});
       end_wait(waiter_key{at->first}, unexpected(fetch_errc::cancelled));
     }
@@ -62,7 +70,7 @@ void retrieval::handle(const leave& reader, time_point) {
 void retrieval::handle(const from_peer<wire::ChunkRequest>& request, time_point) {
   const auto id = request.message->id();
   if (const auto known = recent_.find(address_in(*request.message)); known != recent_.end())
-    effects_.push(send{request.peer, answer_frame(id, &known->second)});
+    reply({request.peer, id}, request.message->version(), known->second);
   else if (request.message->hops() == 0 || requests_.contains({request.peer, id}))
     effects_.push(send{request.peer, answer_frame(id, nullptr)});
   else
@@ -75,12 +83,13 @@ bool retrieval::handle(const looked_up& found, time_point now) {
     std::distance(requests_.lower_bound({peer, 0}), requests_.upper_bound({peer, ~std::uint64_t{0}}));
   const bool is_answered = !found.chunk.empty() || open >= std::ptrdiff_t{requests_max};
   if (is_answered)
-    effects_.push(send{peer, answer_frame(request->id(), found.chunk.empty() ? nullptr : &found.chunk)});
+    reply({peer, request->id()}, request->version(), found.chunk);
   if (is_answered || requests_.contains({peer, request->id()}))
     return false;
   const auto* const origin = around_->place_of(peer);
   const fetch::wait how{0, {}, origin ? std::optional{*origin} : std::nullopt, request->hops()};
-  add(address_in(*request), {how, forwarded_within, 0, 0, false, request_key{peer, request->id()}}, now);
+  add(address_in(*request),
+      {how, forwarded_within, 0, 0, false, request_key{peer, request->id()}, request->version()}, now);
   return true;
 }
 

@@ -30,6 +30,7 @@ public:
   /// Cancels what this reader has wanted. The answers are errors.
   struct leave {
     std::uint64_t reader;
+    std::vector<digest> only = {}; ///< empty: all chunks
   };
   /// A peer has these chunks. Those that somebody waits for are requested from it at once.
   struct offered {
@@ -99,6 +100,8 @@ public:
   void expire(timer_id, time_point) {}
   std::optional<effect> poll() { return effects_.poll(); }
   std::size_t snapshot() const { return fetches_.size(); }
+  /// After this time without an answer, a chunk is late.
+  duration patience() const { return times_.patience(); }
   /// The key of the fetch that has made this request, or empty.
   std::string fetch_of(std::uint64_t request) const;
 
@@ -112,6 +115,7 @@ private:
     std::uint64_t reader = 0;
     bool is_probe = false;
     std::optional<request_key> request = {}; ///< if a peer waits
+    std::uint8_t version = chunks_version;   ///< of that peer
   };
   struct open_fetch {
     std::string key;
@@ -122,6 +126,7 @@ private:
 
   void add(const digest& chunk, waiter who, time_point now);
   void look_for(const digest& chunk);
+  void reply(const request_key& request, std::uint8_t version, const bytes& chunk);
   void tell(const digest& chunk, decltype(tell_fetch::input) input);
   std::vector<waiter_key> waiting_for(const digest& chunk) const;
   void end_wait(const waiter_key& who, found_chunk chunk);

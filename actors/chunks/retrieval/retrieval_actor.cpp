@@ -44,21 +44,24 @@ fetch_inside::behavior_type fetch_actor(self_ptr<fetch_inside, fetch_state> self
     core.feed(waiter);
   if (plan.second.empty()) // all have left while it was restarted
     wiring(fetch::over{});
-  return {[&core](const retrieval::tell_fetch& told) {
-            std::visit([&](const auto& input) { core.feed(input); }, told.input);
-          },
-          [&core](const from_peer<wire::ChunkAnswer>& answer) {
-            if (!core.machine().has_asked(answer.peer, answer.message->id()))
-              return;
-            const auto chunk = bytes_in(answer.message->data());
-            if (chunk.empty() || (checked_span(chunk) && address_of_chunk(chunk) == core.own().chunk))
-              return core.feed_from(
-                answer.peer, fetch::answered{answer.message->id(),
-                                             chunk.empty() ? std::nullopt : std::optional{to_bytes(chunk)}});
-            core.own().service->punish(answer.peer, "sent a false chunk", false_chunk_cost);
-            core.feed(fetch::failed{answer.peer});
-          },
-          [&core](timer_fired fired) { core.wake(fired); }};
+  return {
+    [&core](const retrieval::tell_fetch& told) {
+      std::visit([&](const auto& input) { core.feed(input); }, told.input);
+    },
+    [&core](const from_peer<wire::ChunkAnswer>& answer) {
+      if (!core.machine().has_asked(answer.peer, answer.message->id()))
+        return;
+      const auto chunk = bytes_in(answer.message->data());
+      const bool is_found = checked_address(chunk) == core.own().chunk;
+      // Version 1 also passes on chunks of files that are too large to exist.
+      if (is_found || chunk.empty() || (checked_span(chunk) && address_of_chunk(chunk) == core.own().chunk))
+        return core.feed_from(
+          answer.peer,
+          fetch::answered{answer.message->id(), is_found ? std::optional{to_bytes(chunk)} : std::nullopt});
+      core.own().service->punish(answer.peer, "sent a false chunk", false_chunk_cost);
+      core.feed(fetch::failed{answer.peer});
+    },
+    [&core](timer_fired fired) { core.wake(fired); }};
 }
 
 // ---- their owner
@@ -115,7 +118,8 @@ struct retrieval_state {
       : was_read(std::vector<bytes>(1));
   }
   void operator()(retrieval::retrieved order) const {
-    ++service->counters.retrieved;
+    if (++service->counters.retrieved % 8 == 0) // it takes a while to compute
+      service->patience = core->machine().patience();
     if (!order.belongs_here)
       return;
     const auto chunk = std::make_shared<const bytes>(std::move(order.chunk));

@@ -12,11 +12,11 @@ std::uint64_t chunk_space::excess(std::uint64_t coming) const {
 
 /// Whether a group belongs on other nodes, and has got there. They do not count on this node in turn.
 bool chunk_space::is_passed_on(const place& at) const {
-  return at.first < depth() && groups_.all().at(at).last <= safe_[at.first];
+  return at.first < depth() && is_within(at, safe_);
 }
 
 bool chunk_space::would_come_back(const place& at) const {
-  return serves_ && at.first >= depth() && groups_.all().at(at).last <= copied_[at.first];
+  return serves_ && at.first >= depth() && is_within(at, copied_);
 }
 
 store_result<> chunk_space::make_room_for_peer(std::uint64_t coming) {
@@ -35,7 +35,7 @@ store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std
     if (group.use == role::held && !serves_)
       ranked.emplace_back(0, group.age, at);
     else if (group.use != role::pinned &&
-             (by == store::writer::owner ? group.last <= safe_[at.first] : is_passed_on(at)))
+             (by == store::writer::owner ? is_within(at, safe_) : is_passed_on(at)))
       ranked.emplace_back(1 + std::min(at.first, depth()), group.age, at);
   std::ranges::sort(ranked);
   std::vector<place> places;

@@ -66,7 +66,9 @@ store_result<> chunk_store::load() {
 store_result<std::vector<bytes>> chunk_store::read(const std::vector<digest>& addresses) {
   std::vector<bytes> chunks;
   for (const auto& address : addresses) {
-    auto chunk = filter_->may_have(address) ? values_->read_all({&address, 1}, chunk_data_max) : bytes{};
+    auto chunk = filter_->may_have(address) && !unsynced_updates_.contains(address)
+                   ? values_->read_all({&address, 1}, chunk_data_max)
+                   : bytes{};
     if (!chunk && chunk.error() == store_errc::record_damaged)
       chunk = values_->forget(address).map([] { return bytes{}; });
     if (!chunk)
@@ -111,12 +113,13 @@ store_result<std::vector<kept_file>> chunk_store::kept_files(const std::optional
   return for_all(addresses,
                  [&](const digest& file) {
                    return read({file}).map([&](const std::vector<bytes>& root) {
-                     const auto size = checked_span(root.front());
+                     const auto shape = checked_shape(root.front());
                      const auto pin = groups_.pins().find(file);
                      const bool is_pinned = pin != groups_.pins().end();
-                     files.push_back({file, size ? std::optional{*size} : std::nullopt, is_pinned,
+                     files.push_back({file, shape ? std::optional{shape->size} : std::nullopt, is_pinned,
                                       !is_pinned || pin->second.chunks == all_chunks,
-                                      groups_.count_above(space_.copied(), file)});
+                                      groups_.count_above(space_.copied(), file), groups_.is_bundle(file),
+                                      shape.value_or(tree_shape{}).parity});
                    });
                  })
     .map([&] { return std::move(files); });
@@ -131,11 +134,11 @@ store_summary chunk_store::summary() const {
 
 /// Lists chunks in new groups, and stores the data that is missing. The groups of an upload only take a
 /// number for their id, and are not declared yet: if the node ends, they are deleted when it starts again.
-store_result<> chunk_store::add(std::span<const store::value_store::value> chunks, role use,
-                                const digest& file, open_upload* upload) {
+store_result<> chunk_store::add(const chunk_batch& batch, role use, const digest& file, open_upload* upload,
+                                std::uint64_t update) {
   std::array<std::vector<store::value_store::value>, bins> by_bin;
   std::set<digest> seen;
-  for (const auto& chunk : chunks)
+  for (const auto& chunk : batch.chunks)
     if (seen.insert(chunk.key).second) {
       by_bin[std::min(overlay::proximity(self_, chunk.key), bins - 1)].push_back(chunk);
       filter_->add(chunk.key);
@@ -150,12 +153,15 @@ store_result<> chunk_store::add(std::span<const store::value_store::value> chunk
         return unexpected(first.error());
       const auto id = group_table::id_for({bin, *first});
       const auto used = values_->used();
+      const group_traits traits{batch.is_bundle,
+                                std::ranges::any_of(some, needs_version_2, &store::value_store::value::data)};
       auto done = values_->put(id, 0, {}, some, by);
       if (done && upload) {
+        upload->traits.add(traits);
         upload->groups.emplace_back(id, some.size());
         upload->bytes += values_->used() - std::min(used, values_->used());
       } else if (done) {
-        done = groups_.save({bin, *first}, {id, ledger_.newest()[bin], use, file});
+        done = groups_.save({bin, *first}, {id, ledger_.newest()[bin], use, file, 0, traits, update});
       }
       if (!done) {
         values_->discard(id);
@@ -185,6 +191,8 @@ store_result<std::vector<bool>> chunk_store::find_missing(const std::vector<dige
     if (missing.back())
       continue;
     found.chunks.push_back({addresses[i], {}});
+    if (auto* const open = uploads_.find(upload))
+      open->traits.needs_version_2 |= needs_version_2((*chunks)[i]);
     if (!upload)
       rely_on(addresses[i]);
   }
@@ -206,7 +214,8 @@ store_result<> chunk_store::put(const chunk_batch& batch) {
   }
   if (missing.empty())
     return {};
-  return space_.make_room_for_peer(size).and_then([&] { return add(missing, role::held, {}, nullptr); });
+  return space_.make_room_for_peer(size).and_then(
+    [&] { return add({std::move(missing)}, role::held, {}, nullptr); });
 }
 
 store_result<stream_progress> chunk_store::find_progress(const digest& stream, std::uint64_t epoch,
@@ -231,7 +240,7 @@ store_result<> chunk_store::set_counted_on(std::size_t first_bin) {
   return {};
 }
 
-store_result<> chunk_store::set_copies(const bin_numbers& copied, const bin_numbers& safe) {
+store_result<> chunk_store::set_copies(const confirmed_numbers& copied, const confirmed_numbers& safe) {
   space_.set_copies(copied, safe);
   return {};
 }
@@ -268,7 +277,7 @@ store_result<> chunk_store::add_to_upload(const ticket& upload, const chunk_batc
   }
   // The owner's upload may exceed the quota until it is finished.
   auto done = open->by == writer::peer && size > 0 ? space_.make_room_for_peer(size) : store_result<>{};
-  done = done.and_then([&] { return add(batch.chunks, role::own, {}, open); });
+  done = done.and_then([&] { return add(batch, role::own, {}, open); });
   if (done && open->bytes > values_->quota())
     done = unexpected(store_errc::quota_exceeded);
   if (!done)
@@ -301,12 +310,16 @@ store_result<> chunk_store::finish_upload(const ticket& upload, const digest& fi
 
 /// Gives the groups their numbers. They replace those of an earlier upload of the file.
 store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
-  const auto earlier = groups_.of_file(file, role::own);
+  auto earlier = groups_.of_file(file, role::own);
+  // A folder has the same address as its listing, and a small file the same with parity as without.
+  std::erase_if(earlier, [&](const place& at) { return groups_.all().at(at).traits != upload.traits; });
+  const auto use = file == digest{} ? role::held : role::own;
   std::vector<place> published;
   const auto number = [&](const std::pair<digest, std::size_t>& staged) {
     const std::size_t bin = staged.first[1];
     return ledger_.take_numbers(bin, staged.second).and_then([&](std::uint64_t first) {
-      const auto saved = groups_.save({bin, first}, {staged.first, ledger_.newest()[bin], role::own, file});
+      const auto saved =
+        groups_.save({bin, first}, {staged.first, ledger_.newest()[bin], use, file, 0, upload.traits});
       return saved.map([&] { published.emplace_back(bin, first); });
     });
   };
@@ -319,11 +332,6 @@ store_result<> chunk_store::publish(open_upload& upload, const digest& file) {
   if (done || !removed)
     upload.groups.erase(upload.groups.begin(), upload.groups.begin() + std::ssize(published));
   return done;
-}
-
-store_result<> chunk_store::release(const digest& file) {
-  return for_all(groups_.of_file(file, role::own),
-                 [&](const place& at) { return groups_.change_use(at, role::held); });
 }
 
 store_result<bool> chunk_store::remove(const digest& file) {
@@ -362,7 +370,7 @@ store_result<bool> chunk_store::pin(const ticket& upload, const digest& root, st
   if (end <= known->second.chunks) // by an earlier upload, or by another one at the same time
     return true;
   const auto done =
-    add(batch.chunks, role::pinned, root, nullptr).and_then([&] { return groups_.save_pin(root, end); });
+    add(batch, role::pinned, root, nullptr).and_then([&] { return groups_.save_pin(root, end); });
   return done ? true : give_up_pin(root, done.error());
 }
 
@@ -397,14 +405,39 @@ store_result<bool> chunk_store::give_up_pin(const digest& root, store_errc why) 
 store_result<> chunk_store::unpin(const digest& root) {
   const auto pin = groups_.pins().find(root);
   auto own = groups_.of_file(root, role::own);
+  if (std::ranges::any_of(own, [&](const place& at) { return !groups_.all().at(at).traits.is_plain(); }))
+    own.clear(); // they stay, as they can have more than the pin, such as copies of roots
   const auto use = own.empty() ? role::held : role::own;
   if (pin == groups_.pins().end() || pin->second.chunks != all_chunks)
     own.clear(); // otherwise the pinned groups replace them
+
   const auto change = [&](const place& at) { return groups_.change_use(at, use); };
   return groups_.drop_pin(root)
     .and_then([&] { return for_all(groups_.of_file(root, role::pinned), change); })
     .and_then([&] { return for_all(own, [&](const place& at) { return groups_.remove(at); }); })
     .and_then([&] { return sync(); });
+}
+
+// ---- own feeds
+
+/// The group that pins an update is also the record of its number, so a crash leaves both or neither.
+store_result<bool> chunk_store::add_update(const feed_update& update) {
+  for (; !unsynced_updates_.empty(); unsynced_updates_.erase(unsynced_updates_.begin()))
+    if (const auto forgotten = values_->forget(*unsynced_updates_.begin()); !forgotten)
+      return unexpected(forgotten.error());
+  const auto feed = update.feed();
+  const auto address = address_of_update(feed, update.number);
+  const auto is_taken = update.number <= groups_.latest_update(feed) ? true : values_->has(address);
+  if (!is_taken || *is_taken)
+    return is_taken.map(std::logical_not{});
+  const auto chunk = encode_update(update);
+  const auto added = add({{{address, chunk}}}, role::pinned, feed, nullptr, update.number);
+  const auto synced = added.and_then([&] { return sync(); });
+  if (const auto bin = std::min(overlay::proximity(self_, address), bins - 1); added && !synced)
+    static_cast<void>(groups_.remove({bin, ledger_.newest()[bin]})); // otherwise the number is skipped
+  if (!synced && values_->has(address).value_or(true))
+    unsynced_updates_.insert(address);
+  return synced.map([] { return true; });
 }
 
 // ---- upkeep

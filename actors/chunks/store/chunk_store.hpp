@@ -8,6 +8,7 @@
 #include "actors/chunks/store/chunk_space.hpp"
 #include "actors/chunks/store/progress_table.hpp"
 #include "actors/store/upload_table.hpp"
+#include "messages/coding/chunk_kinds.hpp"
 
 namespace troupe::chunks {
 
@@ -15,6 +16,7 @@ namespace troupe::chunks {
 struct chunk_batch {
   std::vector<store::value_store::value> chunks; ///< each has 8 bytes of span, then the content
   std::shared_ptr<const void> owner = nullptr;   ///< of their data
+  bool is_bundle = false;                        ///< see group_traits
 };
 /// What the other actors have to know about the store.
 struct store_summary {
@@ -37,6 +39,8 @@ struct kept_file {
   bool is_pinned;
   bool is_complete;        ///< false: a pin still lacks chunks
   std::uint64_t only_here; ///< about how many of its chunks no connected peer has
+  bool is_folder = false;  ///< then `size` is that of its listing
+  std::uint8_t parity = 0;
 };
 
 class chunk_store {
@@ -69,7 +73,12 @@ public:
   store_result<store_state> status();
   /// All files that were put or pinned here, or only this one if it is among them.
   store_result<std::vector<kept_file>> kept_files(const std::optional<digest>& only);
-  store_result<bin_numbers> last_numbers(const digest& file) { return groups_.last_numbers(file); }
+  store_result<upload_summary> describe_upload(const digest& address) {
+    return groups_.describe_upload(address);
+  }
+  store_result<listed_chunks> list_upload(const digest& address, std::uint64_t first, std::size_t count) {
+    return groups_.list_upload(address, first, count);
+  }
   store_result<store::check_report> check_some(const store::check_report& so_far) {
     return groups_.check_some(so_far);
   }
@@ -95,7 +104,7 @@ public:
   store_result<> set_counted_on(std::size_t first_bin);
   /// Up to the numbers `copied`, a connected peer has all chunks of each bin. Up to `safe`, so many have them
   /// that they may be deleted here.
-  store_result<> set_copies(const bin_numbers& copied, const bin_numbers& safe);
+  store_result<> set_copies(const confirmed_numbers& copied, const confirmed_numbers& safe);
   /// While it lasts, the owner's files may replace safe chunks that this node is responsible for. Without
   /// one, begin_upload(), finish_upload() and end_pin() fail with `relied_on` instead, and can be repeated.
   store_result<> set_withdrawal(const withdrawal& current);
@@ -106,10 +115,10 @@ public:
   store_result<> begin_upload(const ticket& upload, store::writer by, std::uint64_t size = 0);
   store_result<> add_to_upload(const ticket& upload, const chunk_batch& batch);
   /// Makes the file durable. It is kept until peers have it. Its chunks get new numbers, even if they were
-  /// here.
+  /// here. If `file` has only zeros, they are held for others.
   store_result<> finish_upload(const ticket& upload, const digest& file);
   /// The chunks that were put with this file count as chunks of others from now on.
-  store_result<> release(const digest& file);
+  store_result<> release(const digest& file) { return groups_.release(file); }
   /// Unpins the file, and deletes its chunks, except for those that the node has to hold for others, or that
   /// other files need. Returns whether the file was put or pinned here.
   store_result<bool> remove(const digest& file);
@@ -126,6 +135,12 @@ public:
   store_result<bool> end_pin(const digest& root, std::uint64_t count);
   /// Its chunks count as those of others from now on, unless the file was also put here.
   store_result<> unpin(const digest& root);
+
+  // ---- own feeds
+
+  store_result<std::uint64_t> latest_update(const digest& feed) { return groups_.latest_update(feed); }
+  /// Pins an update. It is durable before anybody can read it. Returns false if its number is taken.
+  store_result<bool> add_update(const feed_update& update);
 
   // ---- upkeep
   /// See chunk_space::collect_garbage. Returns the bytes that it has freed.
@@ -147,6 +162,7 @@ private:
     std::vector<std::pair<digest, std::size_t>> groups = {}; ///< their ids, and how many chunks they have
     std::uint64_t bytes = 0;                                 ///< that it has added to the store
     bool is_relied_on = false; ///< a peer may have heard that one of its chunks is here
+    group_traits traits = {};
   };
 
   chunk_store(std::shared_ptr<store::value_store> values, const digest& self,
@@ -154,8 +170,8 @@ private:
     : values_(std::move(values)), filter_(std::move(filter)), self_(self) {}
 
   store_result<> load();
-  store_result<> add(std::span<const store::value_store::value> chunks, role use, const digest& file,
-                     open_upload* upload);
+  store_result<> add(const chunk_batch& batch, role use, const digest& file, open_upload* upload,
+                     std::uint64_t update = 0);
   void rely_on(const digest& address);
   store_result<> publish(open_upload& upload, const digest& file);
   store_result<> make_room_for(std::vector<digest> groups, store::writer by, const open_upload* finishing);
@@ -170,7 +186,8 @@ private:
   progress_table progress_{*values_};
   store::upload_table<open_upload> uploads_;
   std::optional<address_filter> unfinished_; // the chunks of open uploads
-  std::uint64_t damage_told_ = 0;            // value_store::forgotten() when a loss was noted for it
+  std::set<digest> unsynced_updates_; // that the disk has failed to take, and to forget. Nobody may read them
+  std::uint64_t damage_told_ = 0;     // value_store::forgotten() when a loss was noted for it
 };
 
 /// What this node has stored.

@@ -51,9 +51,13 @@ void group_table::load(const std::vector<store::value_store::collection_entry>& 
       const role use{fields.u8()};
       found.use = use == role::own || use == role::pinned ? use : role::held;
     }
+    if (!fields.done()) {
+      found.traits = {fields.u8() != 0, fields.u8() != 0};
+      found.update = fields.u64();
+    }
     remember(at, found);
     ++counts[at.first];
-    if (found.use == role::pinned)
+    if (found.use == role::pinned && found.update == 0)
       pins_[found.file].was_complete = true; // unless its record follows and says otherwise
   }
   // The order of groups in different bins is not stored. But all bins grow at the same time.
@@ -64,12 +68,16 @@ void group_table::load(const std::vector<store::value_store::collection_entry>& 
 
 void group_table::remember(const place& at, const group& which) {
   groups_.emplace(at, which);
-  if (which.use == role::own || which.use == role::pinned)
+  if (which.update > 0)
+    feeds_[which.file][which.update] = at;
+  else if (which.use == role::own || which.use == role::pinned)
     files_[which.file].insert(at);
 }
 
 void group_table::forget(const place& at) {
   const auto gone = groups_.extract(at);
+  if (gone && gone.mapped().update > 0)
+    feeds_[gone.mapped().file].erase(gone.mapped().update);
   const auto file = gone ? files_.find(gone.mapped().file) : files_.end();
   if (file != files_.end() && file->second.erase(at) > 0 && file->second.empty())
     files_.erase(file);
@@ -78,6 +86,8 @@ void group_table::forget(const place& at) {
 store_result<> group_table::save(const place& at, group changed) {
   packer fields;
   fields.raw(changed.file).u64(changed.last).u64(at.second).u8(static_cast<std::uint8_t>(changed.use));
+  if (!changed.traits.is_plain())
+    fields.u8(changed.traits.is_bundle).u8(changed.traits.needs_version_2).u64(changed.update);
   return values_.declare({changed.id, 0, fields.take()}).map([&] {
     changed.age = changed.age > 0 ? changed.age : ++added_;
     forget(at);
@@ -134,12 +144,12 @@ std::vector<group_table::place> group_table::of_file(const digest& file, role us
   return places;
 }
 
-std::uint64_t group_table::count_above(const bin_numbers& copied,
+std::uint64_t group_table::count_above(const confirmed_numbers& copied,
                                        const std::optional<digest>& only_of) const {
   std::uint64_t count = 0;
   const auto add = [&](const place& at, const group& which) {
-    if (which.last > copied[at.first])
-      count += which.last - std::max(copied[at.first], at.second - 1);
+    if (const auto confirmed = copied.of(which.traits)[at.first]; which.last > confirmed)
+      count += which.last - std::max(confirmed, at.second - 1);
   };
   if (only_of) {
     const auto own = of_file(*only_of, role::own); // if the file is pinned, too, it has each chunk twice
@@ -149,23 +159,91 @@ std::uint64_t group_table::count_above(const bin_numbers& copied,
   }
   for (std::size_t bin = 0; bin < bin_count; ++bin) {
     const auto begin = groups_.lower_bound({bin, 0});
-    for (auto at = groups_.lower_bound({bin + 1, 0}); at != begin && (--at)->second.last > copied[bin];)
+    for (auto at = groups_.lower_bound({bin + 1, 0});
+         at != begin && (--at)->second.last > copied.by_version_2[bin];)
       add(at->first, at->second);
   }
   return count;
 }
 
-store_result<bin_numbers> group_table::last_numbers(const digest& file) {
-  bin_numbers last{};
-  for (const auto& at : of_file(file, role::own)) {
-    last[at.first] = groups_.at(at).last;
+bool group_table::is_bundle(const digest& file) const {
+  return files_.contains(file) && std::ranges::any_of(files_.at(file), [&](const place& at) {
+           return groups_.at(at).traits.is_bundle;
+         });
+}
+
+std::uint64_t group_table::latest_update(const digest& feed) const {
+  const auto known = feeds_.find(feed);
+  return known == feeds_.end() || known->second.empty() ? 0 : known->second.rbegin()->first;
+}
+
+/// Other groups than own ones only count if the stream of a file could not replace them.
+std::vector<group_table::place> group_table::of_upload(const digest& address) {
+  if (auto own = of_file(address, role::own); !own.empty())
+    return own;
+  std::vector<place> places;
+  const auto pinned = pins_.find(address);
+  const auto released = std::ranges::find(released_, address, [](const auto& entry) { return entry.first; });
+  const auto update = decode_update(values_.read_all({&address, 1}, chunk_data_max).value_or(bytes{}));
+  if (update && feeds_.contains(update->feed())) {
+    const auto& all = feeds_.at(update->feed());
+    for (auto at = all.upper_bound(update->number); at != all.begin() && places.size() < updates_given;)
+      if (--at;
+          values_.has(address_of_update(update->feed(), at->first)).value_or(false)) // or it was damaged
+        places.push_back(at->second);
+  } else if (released != released_.end() &&
+             std::ranges::all_of(released->second, [&](const place& at) { return groups_.contains(at); })) {
+    places = released->second;
+  } else if (pinned != pins_.end() && pinned->second.chunks == all_chunks) {
+    places = of_file(address, role::pinned);
+  }
+  if (std::ranges::all_of(places, [&](const place& at) { return groups_.at(at).traits.is_plain(); }))
+    places.clear();
+  return places;
+}
+
+store_result<upload_summary> group_table::describe_upload(const digest& address) {
+  upload_summary summary;
+  for (const auto& at : of_upload(address)) {
+    const auto& which = groups_.at(at);
+    summary.last[at.first] = std::max(summary.last[at.first], which.last);
+    summary.chunks += which.last - at.second + 1;
+    summary.traits.add(which.traits);
     if (values_.forgotten() == 0)
       continue;
-    const auto list = values_.part(groups_.at(at).id, 0);
+    const auto list = values_.part(which.id, 0);
     if (!list || !*list || !values_.has_all_of(**list))
       return unexpected(list ? store::store_errc::record_damaged : list.error());
   }
-  return last;
+  return summary;
+}
+
+store_result<listed_chunks> group_table::list_upload(const digest& address, std::uint64_t first,
+                                                     std::size_t count) {
+  listed_chunks found{{}, first, first - 1};
+  for (const auto& at : of_upload(address)) {
+    const auto before = found.newest;
+    found.newest += groups_.at(at).last - at.second + 1;
+    if (found.newest <= found.last || found.addresses.size() == count)
+      continue;
+    const auto chunks = chunks_of(groups_.at(at));
+    if (!chunks || chunks->size() != found.newest - before)
+      return unexpected(chunks ? store::store_errc::record_damaged : chunks.error());
+    for (; found.last < found.newest && found.addresses.size() < count; ++found.last)
+      found.addresses.push_back((*chunks)[found.last - before]);
+  }
+  return found;
+}
+
+store_result<> group_table::release(const digest& address) {
+  const auto own = of_file(address, role::own);
+  if (!own.empty())
+    released_.emplace_front(address, own);
+  released_.resize(std::min(released_.size(), released_max));
+  for (const auto& at : own)
+    if (const auto done = change_use(at, role::held); !done)
+      return done;
+  return {};
 }
 
 store_result<store::check_report> group_table::check_some(store::check_report report) {
@@ -182,7 +260,7 @@ store_result<store::check_report> group_table::check_some(store::check_report re
     if (!chunk && chunk.error() != store::store_errc::record_damaged)
       return unexpected(chunk.error());
     ++report.checked;
-    if (chunk && checked_span(*chunk) && address_of_chunk(*chunk) == address)
+    if (chunk && checked_address(*chunk) == address)
       continue;
     const auto known = values_.forgotten(); // a chunk that is in several groups counts once
     if (const auto done = values_.forget(address); !done)

@@ -9,6 +9,7 @@
 #include "actors/store/segments/value_store.hpp"
 
 #include <array>
+#include <deque>
 #include <map>
 #include <set>
 
@@ -30,9 +31,46 @@ struct listed_chunks {
   std::uint64_t newest = 0;      ///< of the bin
 };
 
+/// What peers need to get the chunks of a group.
+struct group_traits {
+  bool is_bundle = false; ///< they were put as more than the tree of one file, such as a folder
+  bool needs_version_2 = false;
+
+  /// The stream of a file has them all.
+  bool is_plain() const { return !is_bundle && !needs_version_2; }
+  void add(const group_traits& other) {
+    is_bundle |= other.is_bundle;
+    needs_version_2 |= other.needs_version_2;
+  }
+  friend bool operator==(const group_traits&, const group_traits&) = default;
+};
+
+/// How far peers have confirmed each bin. Those with version 1 confirm without the chunks that they do not
+/// know.
+struct confirmed_numbers {
+  bin_numbers by_all{};
+  bin_numbers by_version_2 = by_all;
+
+  const bin_numbers& of(const group_traits& traits) const {
+    return traits.needs_version_2 ? by_version_2 : by_all;
+  }
+  friend bool operator==(const confirmed_numbers&, const confirmed_numbers&) = default;
+};
+
+/// The chunks that were put under one address.
+struct upload_summary {
+  bin_numbers last = {}; ///< their highest number in each bin
+  std::uint64_t chunks = 0;
+  group_traits traits = {};
+  friend bool operator==(const upload_summary&, const upload_summary&) = default;
+};
+
 class group_table {
 public:
-  static constexpr std::size_t chunks_max = 1'024; ///< in a group
+  static constexpr std::size_t chunks_max = 1'024;   ///< in a group
+  static constexpr std::size_t released_max = 1'024; ///< uploads, as many as can wait for copies
+  /// With an update, peers get so many of the latest ones. The owner may have crashed before it sent them.
+  static constexpr std::size_t updates_given = 16;
   enum class role : std::uint8_t {
     held = 0,   ///< for other nodes
     own = 2,    ///< of a file that was put here
@@ -45,6 +83,8 @@ public:
     role use = role::held;
     digest file = {};      ///< if it is own or pinned
     std::uint64_t age = 0; ///< the order in which the groups of all bins were added
+    group_traits traits = {};
+    std::uint64_t update = 0; ///< not 0: its chunk is this update of the own feed `file`, and stays pinned
   };
 
   static constexpr auto all_chunks = ~std::uint64_t{0};
@@ -72,12 +112,19 @@ public:
                                    std::size_t count);
   /// The groups of a file that have this role.
   std::vector<place> of_file(const digest& file, role use) const;
+  bool is_bundle(const digest& file) const;
   const std::map<place, group>& all() const { return groups_; }
   const std::map<digest, std::set<place>>& by_file() const { return files_; }
   /// About how many chunks of these groups have numbers above `copied`.
-  std::uint64_t count_above(const bin_numbers& copied, const std::optional<digest>& only_of = {}) const;
-  /// The highest number of the file in each bin. Fails with record_damaged if it has lost a chunk.
-  store_result<bin_numbers> last_numbers(const digest& file);
+  std::uint64_t count_above(const confirmed_numbers& copied, const std::optional<digest>& only_of = {}) const;
+  /// Fails with record_damaged if the upload has lost a chunk.
+  store_result<upload_summary> describe_upload(const digest& address);
+  /// Up to `count` of its chunks, which are numbered from 1 on. `newest` is the number of all.
+  store_result<listed_chunks> list_upload(const digest& address, std::uint64_t first, std::size_t count);
+  /// Its chunks count as those of others from now on. They can still be listed for a while.
+  store_result<> release(const digest& address);
+  /// Of an own feed, or 0.
+  std::uint64_t latest_update(const digest& feed) const;
   /// Reads the chunks of the next group, and forgets those that are damaged.
   store_result<store::check_report> check_some(store::check_report report);
 
@@ -94,11 +141,14 @@ public:
 private:
   void remember(const place& at, const group& which);
   void forget(const place& at);
+  std::vector<place> of_upload(const digest& address);
 
   store::value_store& values_;
   std::map<place, group> groups_;
   std::map<digest, std::set<place>> files_;
   std::map<digest, pin> pins_;
+  std::map<digest, std::map<std::uint64_t, place>> feeds_;
+  std::deque<std::pair<digest, std::vector<place>>> released_; // the latest first
   std::uint64_t added_ = 0;
   std::uint64_t pins_checked_ = 0; // value_store::forgotten() then
 };

@@ -22,7 +22,7 @@ void prove(const chunk_source& from, const batch_prover& so_far, const batch_tak
 
 std::optional<digest> file_of(const stream_name& stream) {
   digest made;
-  if (stream.name != "FILE" || stream.key.size() != made.size())
+  if ((stream.name != "FILE" && !is_upload(stream)) || stream.key.size() != made.size())
     return std::nullopt;
   std::ranges::copy(stream.key, made.begin());
   return made;

@@ -13,7 +13,15 @@ namespace troupe::chunks {
 inline stream_name stream_of_file(const digest& file) {
   return {"FILE", to_bytes(file)};
 }
-/// Nothing if it is another kind of stream.
+/// The chunks that were put under an address, for what is more than the tree of one file. They are numbered
+/// like those of a file, but have no proofs.
+inline stream_name stream_of_upload(const digest& address) {
+  return {"UPLOAD", to_bytes(address)};
+}
+inline bool is_upload(const stream_name& stream) {
+  return stream.name == "UPLOAD";
+}
+/// The key of either of these. Nothing if it is another kind of stream.
 std::optional<digest> file_of(const stream_name& stream);
 
 /// The last number of the stream. The data chunks have the numbers from 1 on. The one after them has no

@@ -37,6 +37,7 @@ public:
     digest address;
     std::size_t copies = 1; ///< 0: upstream::safe_copies, or one if only one full node is connected
     bin_numbers last = {};  ///< its highest number in each bin. All 0: the bins do not help
+    group_traits traits = {};
   };
   /// The peer has taken more bytes, or has confirmed more of a bin.
   struct progress {
@@ -84,6 +85,7 @@ private:
     time_point until;           ///< it counts as silent from then on
     bool gets_bins = true;      ///< false: it has refused one
     std::size_t invited_as = 0; ///< the number of its latest invitation
+    bool is_too_old = false;    ///< it does not know the stream that the file needs
   };
   struct transfer {
     file wanted;

@@ -30,6 +30,9 @@ struct server_state {
       post(service->streams, handover::progress{peer, file});
   }
   void operator()(const stream_server::collect& order) {
+    if (const auto address = file_of(order.stream);
+        address && is_upload(order.stream) && order.first != order.last)
+      return collect_upload(*address, order);
     if (file_of(order.stream))
       return collect_file(chunks_of_file(), order, [this](const auto& found) {
         found ? core->feed(*found) : core->feed(found.error());
@@ -50,14 +53,26 @@ struct server_state {
       if (!found) // the peer requests them again
         core->context().line(log_level::error,
                              std::string{"chunks cannot be read: "} + describe(found.error()));
-      const stream_server::was_read answer{id, std::move(found).value_or(std::vector<bytes>{})};
+      stream_server::was_read answer{id, std::move(found).value_or(std::vector<bytes>{})};
       service->counters.sent +=
         answer.chunks.size() - static_cast<std::size_t>(std::ranges::count(answer.chunks, bytes{}));
-      core->feed(answer);
+      core->feed(std::move(answer));
     };
     file_of(order.stream)
       ? get_chunks(chunks_of_file(), order.which, were_read)
       : store::ask<&chunk_store::read>(service->store, {std::move(order.which)}, self, were_read);
+  }
+  /// Fails if the upload has other chunks than the invitation said.
+  void collect_upload(const digest& address, const stream_server::collect& order) {
+    post(service->streams, handover::progress{peer});
+    const auto were_listed = [this, order](store_result<listed_chunks> found) {
+      if (!found || found->addresses.empty() || found->newest + 1 != order.last)
+        return core->feed(stream_server::not_collected{order.id, quit_reason::failed});
+      core->feed(stream_server::collected{order.id, found->first, found->last, order.last,
+                                          std::move(found->addresses)});
+    };
+    store::ask<&chunk_store::list_upload>(service->store, {address, order.first, batch_max}, self,
+                                          were_listed);
   }
   /// Gets a file's chunks from this node or others, and reports that the transfer is alive.
   chunk_source chunks_of_file() const {

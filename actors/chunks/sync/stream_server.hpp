@@ -97,7 +97,7 @@ public:
   void handle(const flat<wire::StreamUnsubscribe>& request, time_point now);
   void handle(const collected& what, time_point now);
   void handle(const not_collected& what, time_point now);
-  void handle(const was_read& what, time_point now);
+  void handle(was_read what, time_point now);
   void handle(const grown& what, time_point now);
   void expire(timer_id, time_point now) { look_again(now); }
   std::optional<effect> poll() { return effects_.poll(); }
@@ -110,6 +110,7 @@ private:
     std::uint64_t first; ///< of the range that is offered next
     std::uint64_t last;  ///< 0: open
     bool is_live;
+    std::uint8_t version;    ///< of the peer
     bool is_waiting = false; ///< for the stream to grow
     bool has_grown = false;  ///< since the store was asked
     time_point asked_at = {};

@@ -114,8 +114,10 @@ struct streams_state {
   }
 
   void operator()(const handover::invite& order) const {
-    (*this)(
-      outlet{order.to, invite_frame(stream_of_file(order.file), 0, last_in_stream(files.at(order.id).size))});
+    const auto& file = files.at(order.id);
+    (*this)(outlet{order.to, file.upload.traits.is_plain()
+                               ? invite_frame(stream_of_file(order.file), 0, last_in_stream(file.size))
+                               : invite_frame(stream_of_upload(order.file), 0, file.upload.chunks + 1)});
   }
   void operator()(const handover::over& order) {
     const auto file = files.extract(order.id).mapped();
@@ -193,7 +195,8 @@ struct streams_state {
       return file.done(
         unexpected(chunk_problem{409, "this node gives no chunks to others (set chunks.sync = true)"}));
     files.emplace(++last_file, file);
-    giving->feed(handover::file{last_file, file.address, file.copies.value_or(1), file.last});
+    giving->feed(
+      handover::file{last_file, file.address, file.copies.value_or(1), file.upload.last, file.upload.traits});
   }
   /// Uploads share a withdrawal that has begun already.
   void take(const want_withdrawal& order) {

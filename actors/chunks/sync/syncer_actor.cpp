@@ -16,6 +16,7 @@ digest progress_key(const peer_id& peer, const stream_name& stream) {
   auto all = to_bytes(peer.multihash());
   all.insert(all.end(), stream.name.begin(), stream.name.end());
   all.insert(all.end(), stream.key.begin(), stream.key.end());
+  all.push_back(chunks_version); // an earlier version has not got all kinds of chunks
   return sha256(all);
 }
 
@@ -25,7 +26,7 @@ struct syncer_state {
   downstream::plan plan;
   syncer_owner owner;
   service_pointer service;
-  std::optional<offered_file> file; ///< nothing for a bin
+  std::optional<offered_file> file; ///< only for the stream of a file
   stream_progress progress;
   std::optional<syncer::view> told;
   bool has_failed = false;
@@ -84,12 +85,13 @@ struct syncer_state {
   }
   void operator()(const syncer::save& order) {
     progress.done = order.done;
-    if (!file) // a file is always offered as a whole, as the hashes are needed
+    if (!plan.upload) // a file is always offered as a whole, as the hashes are needed
       store::tell<&chunk_store::save_progress>(service->store,
                                                {progress_key(plan.peer, plan.options.stream), progress});
   }
   void operator()(const syncer::keep& order) {
-    ask_store<&chunk_store::finish_upload>({plan.upload, *file_of(plan.options.stream)},
+    // Without proofs, the chunks must not pass for those of the address.
+    ask_store<&chunk_store::finish_upload>({plan.upload, file ? *file_of(plan.options.stream) : digest{}},
                                            [this, order](auto) { feed(syncer::stored{order.id, 1}); });
   }
 
@@ -98,8 +100,8 @@ struct syncer_state {
       service->counters.synced += count.count;
       feed(count);
     };
-    file ? ask_store<&chunk_store::add_to_upload>({plan.upload, std::move(batch)}, were_stored)
-         : ask_store<&chunk_store::put>({std::move(batch)}, were_stored);
+    plan.upload ? ask_store<&chunk_store::add_to_upload>({plan.upload, std::move(batch)}, were_stored)
+                : ask_store<&chunk_store::put>({std::move(batch)}, were_stored);
   }
   /// Checks what is offered of a file, and stores the intermediate chunks above it. So when the last offer is
   /// answered, the whole file is stored.
@@ -113,6 +115,8 @@ struct syncer_state {
       for (const auto& [address, chunk] : *chunks)
         batch.chunks.push_back({address, chunk});
       save({offer->id(), 0}, std::move(batch));
+    } else if (plan.upload && offer->hashes()->size() == 0 && offer->first() != plan.options.last) {
+      return (*this)(syncer::refuse{stream_errc::incomplete_file});
     }
     feed(offer);
   }
@@ -122,12 +126,13 @@ struct syncer_state {
     for (auto i = came.first; core && i < came.end; ++i) {
       const auto& delivery = came.all.root(i);
       const auto chunk = bytes_in(delivery.data());
-      if (!is_valid(delivery) || !checked_span(chunk))
+      const auto address = checked_address(chunk);
+      // Version 1 also passes on chunks of files that are too large to exist. They are left out.
+      if (!address && !checked_span(chunk))
         return (*this)(syncer::refuse{stream_errc::false_chunk});
-      const auto address = address_of_chunk(chunk);
-      if (!core->feed(syncer::delivered{delivery.id(), address}))
+      if (!core->feed(syncer::delivered{delivery.id(), address ? *address : address_of_chunk(chunk)}))
         return;
-      by_id[delivery.id()].push_back({address, chunk});
+      address ? by_id[delivery.id()].push_back({*address, chunk}) : feed(syncer::stored{delivery.id(), 1});
     }
     for (const auto& [id, chunks] : by_id)
       save({id, chunks.size()}, {chunks, std::make_shared<deliveries_came>(came)});
@@ -136,8 +141,8 @@ struct syncer_state {
 
 /// The peer looks for another node for a file, so only the stream of a bin is tried again.
 void syncer_state::end(quit_reason why, bool is_temporary) {
-  tell(downstream::over{why, is_temporary && !file});
-  if (is_temporary && !file)
+  tell(downstream::over{why, is_temporary && !plan.upload});
+  if (is_temporary && !plan.upload)
     self->quit();
 }
 
@@ -150,7 +155,8 @@ syncer_inside::behavior_type syncer_actor(syncer_pointer self, node_context cont
   state.owner = owner;
   state.service = service;
   if (const auto address = file_of(plan.options.stream)) {
-    state.file.emplace(*address, plan.options.last);
+    if (!is_upload(plan.options.stream))
+      state.file.emplace(*address, plan.options.last);
     state.ask_store<&chunk_store::begin_upload>({plan.upload, store::writer::peer, 0},
                                                 [&state, context](auto) { state.begin(context, {}); });
   } else {

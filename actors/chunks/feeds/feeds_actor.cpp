@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The actor that finds the latest updates of feeds, and numbers and signs those of this node, one at a time.
+#include "actors/chunks/exchange_interface.hpp"
+#include "actors/chunks/feeds/feed_search.hpp"
+
+namespace troupe::chunks {
+namespace {
+
+constexpr std::size_t known_feeds_max = 1'024; // whose latest update is in memory: 4 MiB
+constexpr std::size_t feed_searches_max = 1'024;
+constexpr std::size_t search_steps_max = 256; // an owner can leave gaps that make a search endless
+constexpr std::size_t unpublished_max = 1'024;
+constexpr std::chrono::seconds signed_within{10}; // a crypto worker that restarts loses its jobs
+
+using feeds_inside = feeds_handle::extend<takes<resume>, takes<crypto_result>>;
+using feeds_pointer = self_ptr<feeds_inside, struct feeds_state>;
+
+struct feeds_state {
+  struct search {
+    want_latest order;
+    feed_update latest;
+    feed_search numbers{latest.number};
+    std::size_t steps = 0;
+    std::size_t open = 0; ///< lookups
+    std::optional<fetch_errc> failure = {};
+  };
+
+  feeds_pointer self = nullptr;
+  service_pointer service;
+  std::map<digest, feed_update> known;
+  std::size_t searches = 0;
+  std::deque<publish_update> unpublished; ///< the first one is being published
+  std::uint64_t signing = 0;              ///< the ticket of its signature, or a higher number
+  static inline const char* name = "feeds";
+  feeds_state() = default;
+
+  void remember(const digest& feed, const feed_update& update) {
+    if (known.size() == known_feeds_max && !known.contains(feed)) { // any other one, as ids are random
+      const auto next = known.upper_bound(feed);
+      known.erase(next == known.end() ? known.begin() : next);
+    }
+    if (auto& latest = known[feed]; update.number > latest.number)
+      latest = update;
+  }
+
+  // ---- searching
+
+  void take(const want_latest& order) {
+    if (searches == feed_searches_max)
+      return order.done(
+        unexpected(chunk_problem{503, "too many feeds are being looked up: try again later"}));
+    ++searches;
+    look_up(std::make_shared<search>(
+      search{order, known.contains(order.feed) ? known.at(order.feed) : feed_update{}}));
+  }
+
+  void look_up(const std::shared_ptr<search>& open) {
+    std::vector<digest> addresses;
+    for (const auto number : open->numbers.next())
+      addresses.push_back(address_of_update(open->order.feed, number));
+    if (++open->steps > search_steps_max)
+      open->failure = fetch_errc::busy;
+    if (addresses.empty() || open->failure)
+      return end(*open);
+    service->counters.feed_lookups += open->open = addresses.size();
+    const auto came = [this, open, before = open->latest.number](std::size_t, const found_chunk& chunk) {
+      if (const auto update = decode_update(chunk.value_or(bytes{}));
+          update && update->number > open->latest.number)
+        remember(open->order.feed, open->latest = *update);
+      if (!chunk && chunk.error() != fetch_errc::not_found)
+        open->failure = chunk.error();
+      if (--open->open > 0)
+        return;
+      open->numbers.answer(open->latest.number > before ? open->latest.number : 0);
+      look_up(open);
+    };
+    service->source(asker{self}, file_find_limit)(addresses, came);
+  }
+
+  void end(const search& over) {
+    --searches;
+    if (over.failure)
+      over.order.done(unexpected(
+        chunk_problem{503, std::string{"the latest update is not known: "} + describe(*over.failure)}));
+    else if (over.latest.number == 0)
+      over.order.done(unexpected(chunk_problem{
+        404, "no update of this feed was found (check its id, and whether the node is connected)"}));
+    else
+      over.order.done(over.latest);
+  }
+
+  // ---- publishing
+
+  void take(const publish_update& order) {
+    if (unpublished.size() == unpublished_max)
+      return order.done(
+        unexpected(chunk_problem{503, "too many updates wait to be stored: try again later"}));
+    unpublished.push_back(order);
+    if (unpublished.size() == 1)
+      choose_number();
+  }
+
+  void choose_number() {
+    store::ask<&chunk_store::latest_update>(service->store, {unpublished.front().update.feed()}, asker{self},
+                                            [this](const auto& latest) {
+                                              if (!latest)
+                                                return answer(unexpected(chunk_problem::of(latest.error())));
+                                              *latest > 0 ? sign_as(*latest + 1) : ask_network();
+                                            });
+  }
+
+  /// The key may have been used with another store, or with a later state of this one.
+  void ask_network() {
+    const auto found = [this](const expected<feed_update, chunk_problem>& latest) {
+      if (!latest && latest.error().status != 404)
+        return answer(latest);
+      sign_as(std::max(latest ? latest->number : 0, unpublished.front().update.number) + 1);
+    };
+    take(want_latest{unpublished.front().update.feed(), {asker{self}, found}});
+  }
+
+  void sign_as(std::uint64_t number) {
+    auto& update = unpublished.front().update;
+    const auto seen = known.find(update.feed());
+    update.number = std::max(number, seen == known.end() ? 0 : seen->second.number + 1);
+    service->links.desk.crypto.run(self, {ticket{++signing}, {}, {update.signed_digest()}});
+    send_after(self, asker{self}, signed_within, resume{[this, job = signing] {
+                 if (job == signing)
+                   answer(lost<chunk_problem>());
+               }});
+  }
+
+  void take(const crypto_result& result) {
+    if (result.id != ticket{signing})
+      return;
+    ++signing;
+    auto update = unpublished.front().update;
+    update.seal = result.signatures.front();
+    store::ask<&chunk_store::add_update>(service->store, {update}, asker{self},
+                                         [this, update](const auto& is_added) {
+                                           if (!is_added)
+                                             return answer(unexpected(chunk_problem::of(is_added.error())));
+                                           if (!*is_added)
+                                             return ask_network();
+                                           remember(update.feed(), update);
+                                           answer(update);
+                                         });
+  }
+
+  void answer(const expected<feed_update, chunk_problem>& result) {
+    ++signing;
+    unpublished.front().done(result);
+    unpublished.pop_front();
+    if (!unpublished.empty())
+      choose_number();
+  }
+};
+
+feeds_inside::behavior_type feeds_actor(feeds_pointer self, node_context, const service_pointer& service) {
+  auto& state = self->state;
+  state.self = self;
+  state.service = service;
+  return {[&state](const want_latest& order) { state.take(order); },
+          [&state](const publish_update& order) { state.take(order); },
+          [&state](const crypto_result& result) { state.take(result); }, resumes};
+}
+
+} // namespace
+
+void add_feeds(const std::shared_ptr<running>& service, service_parts& parts) {
+  service->feeds =
+    spawn_proxy<feeds_handle>(*service->links.system, service->links.context.named("feeds-address"));
+  parts.children.push_back(
+    make_child({"feeds"}, service->feeds, [service](auto& system, const auto& context) {
+      return spawn(system, context, feeds_actor, service_pointer{service});
+    }));
+}
+
+} // namespace troupe::chunks

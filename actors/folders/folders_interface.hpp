@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Folders and paths, in both stores (docs/protocols/folders.md). They have no actors of their own.
+#pragma once
+
+#include "actors/blocks/blocks_interface.hpp"
+#include "actors/chunks/feeds/feeds_interface.hpp"
+#include "actors/store/packed_folder.hpp"
+
+namespace troupe::folders {
+
+/// A file or folder that a path has led to.
+struct place {
+  file_address root; ///< where the path begins; for a feed, the address in its latest update
+  entry found;
+  std::uint8_t parity = 0; ///< if it is in the overlay, and has more than one chunk
+};
+
+struct put_options {
+  store_kind store = store_kind::blocks;
+  std::uint8_t parity = 0; ///< only in the overlay
+};
+
+/// Methods may be called from any thread. Answers come on threads of the runtime, so callbacks must not
+/// block. To pin, check or remove a folder, give its address to blocks::files or chunks::files.
+class tree {
+public:
+  template <class T>
+  using answer = std::function<void(expected<T, folder_problem>)>;
+
+  explicit tree(const service_host& on) : blocks_(on), chunks_(on) {}
+  tree(blocks::files in_blocks, chunks::files in_overlay)
+    : blocks_(std::move(in_blocks)), chunks_(std::move(in_overlay)) {}
+
+  /// Stores a folder, and answers when it is durable. pack_of_files() and pack_of_directory() make a pack.
+  void put(std::shared_ptr<http_body> pack, put_options options, answer<file_address> done) const;
+  /// `path`: ADDRESS or feed:ID, and then names with a slash before each.
+  void resolve(std::string_view path, answer<place> done) const;
+  /// Goes on from a folder.
+  void resolve_in(const place& folder, std::string_view path, answer<place> done) const;
+  void list(const place& folder, answer<std::vector<entry>> done) const;
+  /// The content from byte `first` on. `size`: how many bytes are needed. More may come.
+  std::shared_ptr<http_body> read(const place& file, std::uint64_t first = 0,
+                                  std::uint64_t size = ~std::uint64_t{0}) const;
+  /// The whole folder, for a pack_reader.
+  std::shared_ptr<http_body> pack(const place& folder, std::uint64_t skipped = 0) const;
+
+  const chunks::files& overlay() const { return chunks_; }
+
+  // ---- the same with completion tokens of Asio (docs/embedding.md, "Futures and coroutines")
+
+  auto put(const std::shared_ptr<http_body>& pack, put_options options, completion_token auto token) const {
+    return with_token<answer<file_address>>(std::move(token),
+                                            [=, *this](auto done) { this->put(pack, options, done); });
+  }
+  auto resolve(std::string_view path, completion_token auto token) const {
+    return with_token<answer<place>>(
+      std::move(token), [*this, text = std::string{path}](auto done) { this->resolve(text, done); });
+  }
+  auto resolve_in(const place& folder, std::string_view path, completion_token auto token) const {
+    return with_token<answer<place>>(std::move(token), [*this, folder, text = std::string{path}](auto done) {
+      this->resolve_in(folder, text, done);
+    });
+  }
+  auto list(const place& folder, completion_token auto token) const {
+    return with_token<answer<std::vector<entry>>>(std::move(token),
+                                                  [=, *this](auto done) { this->list(folder, done); });
+  }
+
+private:
+  template <class T>
+  bool admit(store_kind store, answer<T>& done) const;
+  file_source source_of(const file_address& root) const;
+  void measure(const place& listed, const answer<place>& done) const;
+  void open(const file_address& root, const std::string& path, answer<place> done) const;
+
+  blocks::files blocks_;
+  chunks::files chunks_;
+};
+
+/// Below /api/v1/files.
+std::vector<api_route> folder_routes(const tree& of);
+/// Serves folders and feeds to browsers. Give it a port of its own.
+http_handler gateway_handler(const tree& of);
+
+} // namespace troupe::folders

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/folders/packs.hpp"
+
+#include "actors/store/posix_file.hpp"
+#include "messages/codec/folder_pack.hpp"
+#include "messages/codec/utf8.hpp"
+
+#include <fmt/format.h>
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <deque>
+
+namespace troupe::folders {
+namespace {
+
+/// A line of the pack. Without a name, it is the end of a folder.
+struct scanned {
+  std::string name = {};
+  entry_kind kind = entry_kind::folder;
+  std::uint64_t size = 0;
+  std::pair<std::int64_t, std::int64_t> changed = {};
+
+  static scanned of(const std::string& name, const struct stat& status) {
+    if (S_ISDIR(status.st_mode))
+      return {name};
+    return {name,
+            (status.st_mode & S_IXUSR) != 0 ? entry_kind::program : entry_kind::file,
+            static_cast<std::uint64_t>(status.st_size),
+            {status.st_mtim.tv_sec, status.st_mtim.tv_nsec}};
+  }
+  std::string line() const {
+    return name.empty() ? std::string{pack_end} : line_of({kind, size, {}, name}, {});
+  }
+  friend bool operator==(const scanned&, const scanned&) = default;
+};
+
+store::unique_fd open_in(const store::unique_fd& folder, const std::string& name) {
+  return store::unique_fd{
+    ::openat(folder.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+}
+
+std::string cannot_read() {
+  return "cannot be read: " + store::error_text(errno);
+}
+
+/// Sorted. The error completes "PATH ..".
+expected<std::vector<std::string>, std::string> names_in(const store::unique_fd& folder) {
+  dirent** found = nullptr;
+  const int count = folder ? ::scandirat(folder.get(), ".", &found, nullptr, nullptr) : -1;
+  if (count < 0)
+    return unexpected(cannot_read());
+  const auto release = [](void* memory) { std::free(memory); }; // NOLINT(*-no-malloc): scandirat uses malloc
+  std::vector<std::string> names;
+  for (auto* const next : std::span{found, static_cast<std::size_t>(count)}) {
+    if (const std::string_view name{static_cast<const char*>(next->d_name)}; name != "." && name != "..")
+      names.emplace_back(name);
+    release(next);
+  }
+  release(static_cast<void*>(found));
+  std::ranges::sort(names);
+  return names;
+}
+
+struct directory_scan {
+  static constexpr std::size_t told_max = 20; // problems
+
+  std::deque<scanned> lines;
+  std::uint64_t entries = 0;
+  std::size_t problems = 0;
+  std::string told;
+
+  void refuse(const std::filesystem::path& path, const std::string& why) {
+    if (++problems <= told_max)
+      told += fmt::format("\n  {} {}", printable(path.string()), why);
+  }
+
+  void add(const store::unique_fd& folder, const std::filesystem::path& path, std::size_t level) {
+    const auto names = names_in(folder);
+    if (!names)
+      return refuse(path, names.error());
+    if (const auto fits = check_limits(level, entries += names->size(), 0); !fits)
+      return refuse(path, "is too much: " + fits.error().text);
+    for (const auto& name : *names) {
+      struct stat status{};
+      if (const auto valid = check_name(name); !valid)
+        refuse(path / name, "has a name that " + valid.error().text);
+      else if (::fstatat(folder.get(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 ||
+               (S_ISREG(status.st_mode) && !open_in(folder, name)))
+        refuse(path / name, cannot_read());
+      else if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode))
+        refuse(path / name, S_ISLNK(status.st_mode) ? "is a link (`cp -rL` makes a copy without links)"
+                                                    : "is a device, pipe or socket");
+      else if (lines.emplace_back(scanned::of(name, status)).kind == entry_kind::folder)
+        add(open_in(folder, name), path / name, level + 1);
+    }
+    lines.emplace_back();
+  }
+};
+
+class directory_pack final : public http_body {
+public:
+  directory_pack(store::unique_fd root, const std::string& path, std::deque<scanned> lines,
+                 std::uint64_t size)
+    : lines_(std::move(lines)), size_(size) {
+    open_.emplace_back(path, std::move(root));
+  }
+  std::optional<std::uint64_t> known_size() const override { return size_; }
+  void next(taker take) override {
+    std::string piece;
+    piece.reserve(piece_size + 2 * entry_name_max);
+    while (!lines_.empty() && piece.size() < piece_size)
+      if (const auto why = left_ ? read_file(*left_, piece) : begin_line(piece); !why.empty()) {
+        std::filesystem::path path;
+        for (const auto& [name, file] : open_)
+          path /= name;
+        return take(unexpected(explained{fmt::format("{} {}", printable(path.string()), why)}));
+      }
+    take(std::move(piece));
+  }
+
+private:
+  static constexpr std::size_t piece_size = 1U << 18U;
+
+  // Both return an error that completes "PATH ..", or "".
+
+  std::string begin_line(std::string& piece) {
+    const auto& line = lines_.front();
+    piece += line.line();
+    if (line.name.empty())
+      open_.pop_back();
+    else if (!open_.emplace_back(line.name, open_in(open_.back().second, line.name)).second)
+      return cannot_read();
+    if (line.kind == entry_kind::folder)
+      lines_.pop_front();
+    else
+      left_ = line.size;
+    return {};
+  }
+
+  std::string read_file(std::uint64_t left, std::string& piece) {
+    const int file = open_.back().second.get();
+    const auto before = piece.size();
+    piece.resize(before + std::min<std::uint64_t>(left + 1, piece_size - before)); // one more shows growth
+    const auto got = ::read(file, &piece[before], piece.size() - before);
+    const auto count = static_cast<std::size_t>(std::max<ssize_t>(got, 0));
+    piece.resize(before + count);
+    if (got < 0)
+      return errno == EINTR ? "" : cannot_read();
+    left_ = left - count;
+    if (count > 0 && count < left)
+      return {};
+    struct stat status{};
+    if (count != left || ::fstat(file, &status) != 0 ||
+        scanned::of(lines_.front().name, status) != lines_.front())
+      return "was changed meanwhile (try again when it is complete)";
+    left_.reset();
+    open_.pop_back();
+    lines_.pop_front();
+    return {};
+  }
+
+  std::deque<scanned> lines_;
+  std::uint64_t size_;
+  std::vector<std::pair<std::string, store::unique_fd>> open_; // folders, and then perhaps a file
+  std::optional<std::uint64_t> left_;                          // bytes of that file
+};
+
+void pack_into(std::string& pack, const std::map<std::string_view, std::string_view>& files) {
+  std::map<std::pair<std::string_view, bool>, std::map<std::string_view, std::string_view>> entries;
+  for (const auto& [path, content] : files)
+    if (const auto slash = path.find('/'); !path.empty())
+      entries[{path.substr(0, slash), slash != std::string_view::npos}][path.substr(slash + 1)] = content;
+  for (const auto& [key, within] : entries) {
+    const auto& [name, is_folder] = key;
+    const auto content = is_folder ? "" : within.begin()->second;
+    if (const auto valid = check_name(name); !valid)
+      pack += fmt::format("{}the name \"{}\" {}\n", pack_error, printable(name), valid.error().text);
+    pack
+      .append(
+        scanned{std::string{name}, is_folder ? entry_kind::folder : entry_kind::file, content.size()}.line())
+      .append(content);
+    if (is_folder)
+      pack_into(pack, within);
+  }
+  pack += pack_end;
+}
+
+} // namespace
+
+std::shared_ptr<http_body> pack_of_files(const std::map<std::string, std::string>& files) {
+  std::string pack;
+  pack_into(pack, {files.begin(), files.end()});
+  return whole_body(std::move(pack));
+}
+
+expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::filesystem::path& directory,
+                                                                  store_kind store) {
+  store::unique_fd root{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  directory_scan scan;
+  scan.add(root, directory, 1);
+  if (scan.problems > directory_scan::told_max)
+    scan.told += fmt::format("\n  and {} more", scan.problems - directory_scan::told_max);
+  if (scan.problems > 0)
+    return unexpected(explained{"the folder cannot be stored:" + scan.told});
+  // All addresses of a store have one length, so any will do to find listings that are too long.
+  folder_cutter listings{store, {[](byte_view) {}, [] { return digest{1}; }}, ~std::uint64_t{0}};
+  std::uint64_t size = 0;
+  for (const auto& next : scan.lines) {
+    const auto line = next.line();
+    if (const auto fits = listings.add(line); !fits)
+      return unexpected(fits.error());
+    size += line.size() + next.size;
+  }
+  return std::shared_ptr<http_body>{
+    std::make_shared<directory_pack>(std::move(root), directory.string(), std::move(scan.lines), size)};
+}
+
+} // namespace troupe::folders

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The class for embedders. Its work, and the callbacks of users, run on the node's caller.
+#include "actors/blocks/exchange_interface.hpp"
+#include "actors/chunks/exchange_interface.hpp"
+#include "actors/folders/folders_interface.hpp"
+#include "actors/store/facade_interface.hpp"
+#include "messages/codec/typed_text.hpp"
+#include "messages/codec/utf8.hpp"
+
+namespace troupe::folders {
+namespace {
+
+/// Makes a callback that passes the error of any service to `done`, and a value to `then`.
+template <class T, class Then>
+auto or_fail(const tree::answer<T>& done, Then then) {
+  return [done, then = std::move(then)](const auto& result) {
+    result ? then(*result) : done(unexpected(folder_problem{result.error().status, result.error().text}));
+  };
+}
+
+/// The first name of a path, and the rest.
+std::pair<std::string, std::string> split_path(std::string_view path) {
+  while (path.starts_with('/') || path.starts_with("./") || path == ".")
+    path.remove_prefix(1);
+  const auto name = path.substr(0, path.find('/'));
+  return {std::string{name}, std::string{path.substr(name.size())}};
+}
+
+} // namespace
+
+template <class T>
+bool tree::admit(store_kind store, answer<T>& done) const {
+  if (store == store_kind::overlay && !chunks_.service()) { // with 503, a client would try again
+    done(unexpected(folder_problem{404, chunks::running::absent}));
+    return false;
+  }
+  return store == store_kind::overlay ? store::admit(chunks_.service(), done)
+                                      : store::admit(blocks_.service(), done);
+}
+
+file_source tree::source_of(const file_address& root) const {
+  return root.store == store_kind::overlay ? chunks::file_source_of(chunks_.service())
+                                           : blocks::file_source_of(blocks_.service(), root.hash);
+}
+
+void tree::put(std::shared_ptr<http_body> pack, put_options options, answer<file_address> done) const {
+  if (!admit(options.store, done))
+    return;
+  if (options.store == store_kind::overlay)
+    chunks_.put_with(std::move(pack), {options.parity, true}, or_fail(done, [done](const digest& root) {
+                       done(file_address{store_kind::overlay, root});
+                     }));
+  else if (options.parity > 0)
+    done(unexpected(folder_problem{400, "only the overlay has parity"}));
+  else
+    blocks::put_folder(blocks_.service(), std::move(pack),
+                       or_fail(done, [done](const blocks::content_id& id) {
+                         done(file_address{store_kind::blocks, id.hash});
+                       }));
+}
+
+/// Finds the true size.
+void tree::measure(const place& listed, const answer<place>& done) const {
+  const auto tell = [listed, done](std::uint64_t size, std::uint8_t parity) {
+    auto measured = listed;
+    measured.found.size = size;
+    measured.parity = parity;
+    done(measured);
+  };
+  if (listed.root.store == store_kind::overlay)
+    chunks::find_shape(
+      chunks_.service(), listed.found.hash, false,
+      or_fail(done, [tell](const chunks::tree_shape& shape) { tell(shape.size, shape.parity); }));
+  else
+    blocks::find_manifest(blocks_.service(), listed.found.hash, listed.root.hash,
+                          or_fail(done, [tell](const blocks::manifest& about) { tell(about.size, 0); }));
+}
+
+void tree::resolve(std::string_view path, answer<place> done) const {
+  const auto [start, rest] = split_path(path);
+  if (const auto root = file_address::parse(typed::trimmed(start)))
+    return open(*root, rest, std::move(done));
+  const auto feed = chunks::parse_feed_id(start);
+  if (!feed)
+    return done(unexpected(folder_problem{
+      400, "a path begins with an address (zDv.., or 64 hexadecimal digits), or with feed:ID"}));
+  if (!admit(store_kind::overlay, done))
+    return;
+  chunks::feeds{chunks_.service()}.get(
+    *feed, 0, or_fail(done, [*this, names = rest, done](const chunks::feed_update& update) {
+      if (const auto root = file_address::parse(typed::trimmed(update.content)))
+        return open(*root, names, done);
+      done(unexpected(
+        folder_problem{409, fmt::format("update {} of the feed is no address (`troupe feed get` shows it)",
+                                        update.number)}));
+    }));
+}
+
+void tree::open(const file_address& root, const std::string& path, answer<place> done) const {
+  if (!admit(root.store, done))
+    return;
+  measure({root, {.hash = root.hash}}, or_fail(done, [*this, path, done](const place& measured) {
+            sniff_folder(source_of(measured.root), measured.root.hash, measured.found.size,
+                         or_fail(done, [=, *this](bool is_folder) {
+                           auto start = measured;
+                           start.found.kind = is_folder ? entry_kind::folder : entry_kind::file;
+                           resolve_in(start, path, done);
+                         }));
+          }));
+}
+
+void tree::resolve_in(const place& folder, std::string_view path, answer<place> done) const {
+  const auto parts = split_path(path);
+  if (parts.first.empty())
+    return done(folder);
+  if (std::ranges::count(parts.second, '/') > std::ptrdiff_t{levels_max})
+    return done(unexpected(folder_problem{400, fmt::format("a path has at most {} levels", levels_max)}));
+  list(folder, or_fail(done, [*this, root = folder.root, parts, done](const std::vector<entry>& entries) {
+         const auto found = std::ranges::find(entries, parts.first, &entry::name);
+         if (found == entries.end())
+           return done(unexpected(folder_problem{
+             404, fmt::format("the folder has no entry \"{}\"", printable(parts.first, entry_name_max))}));
+         const place next{root, *found};
+         if (found->is_folder() || found->size == 0)
+           return resolve_in(next, parts.second, done);
+         measure(next, or_fail(done, [=, *this](const place& measured) {
+                   measured.found.size == next.found.size
+                     ? resolve_in(measured, parts.second, done)
+                     : done(
+                         unexpected(folder_problem{422, "the file has another size than its folder says"}));
+                 }));
+       }));
+}
+
+void tree::list(const place& folder, answer<std::vector<entry>> done) const {
+  if (!admit(folder.root.store, done))
+    return;
+  if (!folder.found.is_folder())
+    return done(unexpected(
+      folder_problem{404, fmt::format("{} is a file, and no folder",
+                                      folder.found.name.empty() ? folder.root.text() : folder.found.name)}));
+  read_listing(source_of(folder.root), folder.found, done);
+}
+
+std::shared_ptr<http_body> tree::read(const place& file, std::uint64_t first, std::uint64_t size) const {
+  if (first >= file.found.size)
+    return whole_body("");
+  return source_of(file.root).open(file.found.hash, first, std::min(size, file.found.size - first));
+}
+
+std::shared_ptr<http_body> tree::pack(const place& folder, std::uint64_t skipped) const {
+  if (!folder.found.is_folder())
+    return whole_body(fmt::format("{}this is a file, and no folder\n", pack_error));
+  return packed_folder(source_of(folder.root), folder.found, skipped);
+}
+
+} // namespace troupe::folders

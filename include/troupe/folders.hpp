@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Folders and paths in both stores, and the gateway for browsers.
+//
+// Preview (docs/embedding.md): folders::tree, gateway.
+// These names stay, but may get better successors (docs/compatibility.md).
+#pragma once
+
+#include "actors/folders/folders_interface.hpp"
+#include "actors/folders/packs.hpp"
+#include "node/api/gateway.hpp"

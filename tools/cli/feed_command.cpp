@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `troupe feed put`, `get` and `follow`, through a running node.
+#include "messages/codec/hex.hpp"
+#include "messages/codec/utf8.hpp"
+#include "tools/cli/commands.hpp"
+#include "tools/cli/file_flags.hpp"
+#include "tools/cli/node_job.hpp"
+#include "tools/cli/progress_line.hpp"
+#include "tools/cli/put_source.hpp"
+#include "tools/process/pause.hpp"
+
+#include <CLI/CLI.hpp>
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+#include <iostream>
+#include <sstream>
+
+namespace troupe::cli {
+namespace {
+
+struct feed_options : api_options {
+  std::string feed; ///< the topic for put, and otherwise the id
+  std::string text = "-";
+  std::optional<unsigned> copies;
+  std::uint64_t number = 0; ///< 0: the latest
+  std::uint64_t count = 0;  ///< 0: no end
+};
+
+bool has_chunk_peers(const api_options& options) {
+  const auto state = ask_node(options, "GET", "/chunks");
+  return !state || !boost::json::parse(*state).at("peers").as_array().empty();
+}
+
+/// Returns the exit code.
+int await_update_copies(const feed_options& options, const std::string& id, std::uint64_t number) {
+  if (!options.copies && !has_chunk_peers(options)) {
+    complain("feed put: no peer is connected, so the update is only on this node (keep it running)");
+    return exit_ok;
+  }
+  progress_line shown{options.json ? "" : "feed put", 0};
+  shown.show("waiting for other nodes to copy the update");
+  const auto done =
+    run_job(options, "/feeds/" + id + "/copies",
+            {{"number", std::to_string(number)}, {"copies", std::to_string(options.copies.value_or(0))}});
+  shown.end();
+  if (done)
+    return exit_ok;
+  complain(
+    fmt::format("feed put: the update is stored, but lacks copies: {} (keep the node running and connected)",
+                done.error().text));
+  return exit_partial;
+}
+
+int run_feed_put(const feed_options& options) {
+  constexpr std::chrono::minutes stored_within{10}; // a light node waits for a full one
+  if (options.text == "-" && ::isatty(STDIN_FILENO) != 0)
+    return usage_error("feed put", "give a text, or pipe one into it");
+  auto content = options.text == "-"
+                   ? put_source::open("").and_then([](put_source input) { return input.next(); })
+                   : options.text;
+  if (!content)
+    return fail("feed put", content.error().text);
+  if (content->empty()) // `troupe put .. | troupe feed put site` must not take a site away when put fails
+    return usage_error("feed put", "the text is empty (has the command failed that should make it?)");
+  const http_request request{
+    "POST", "/feeds", {{"topic", options.feed}}, {}, whole_body(content->substr(0, small_body_bytes))};
+  const auto answer = transfer(options, request, stored_within);
+  if (!answer || answer->status != 200)
+    return fail("feed put", answer ? refusal_at(options, request.path, *answer) : answer.error().text);
+  const auto told = boost::json::parse(answer->body).as_object();
+  const auto id = text_in(told, "id");
+  const auto number = number_in(told, "number").value_or(0);
+  std::cout << (options.json ? boost::json::serialize(told) : fmt::format("{} {}", id, number)) << '\n'
+            << std::flush;
+  return options.copies == 0U ? exit_ok : await_update_copies(options, id, number);
+}
+
+std::string content_in(const boost::json::object& update) {
+  if (update.contains("content_hex"))
+    return std::string{as_text(from_hex(text_in(update, "content_hex")).value_or(bytes{}))};
+  return boost::json::value_to<std::string>(update.at("content"));
+}
+
+int run_feed_get(const feed_options& options) {
+  const auto answer =
+    ask_node(options, "GET", "/feeds/" + options.feed, {{"number", std::to_string(options.number)}});
+  return print_answer("feed get", answer, options.json, [](const boost::json::object& update) {
+    std::istringstream content{content_in(update)};
+    if (::isatty(STDOUT_FILENO) == 0)
+      std::cout << content.str();
+    else
+      for (std::string line; std::getline(content, line);)
+        std::cout << printable(line) << '\n';
+  });
+}
+
+/// Prints the lines of the node's answers, and knows where to go on.
+struct followed_feed {
+  const feed_options* options;
+  std::uint64_t next;
+  std::uint64_t printed = 0;
+  std::string rest = {};
+
+  bool is_over() const { return !std::cout || (options->count > 0 && printed == options->count); }
+
+  void add(std::string_view piece) {
+    rest += piece;
+    for (auto end = rest.find('\n'); end != std::string::npos && !is_over(); end = rest.find('\n')) {
+      if (end > 0)
+        print(boost::json::parse(rest.substr(0, end)).as_object());
+      rest.erase(0, end + 1);
+    }
+  }
+  void print(const boost::json::object& update) {
+    const auto number = number_in(update, "number").value_or(0);
+    next = number + 1;
+    printed += update.contains("lost") ? 0U : 1U;
+    if (options->json) {
+      std::cout << update << '\n';
+    } else if (update.contains("lost")) {
+      complain(fmt::format("feed follow: update {} is lost", number));
+    } else {
+      const auto content = content_in(update);
+      std::cout << number << ' ' << printable(content.substr(0, content.find_last_not_of("\r\n") + 1))
+                << '\n';
+    }
+    std::cout.flush();
+  }
+};
+
+int run_feed_follow(const feed_options& options) {
+  constexpr int reconnects_max = 30; // one each second, as the node may start again
+  followed_feed followed{&options, options.number};
+  for (int reconnects = 0;; --reconnects) {
+    const http_request request{
+      "GET", "/feeds/" + options.feed + "/follow", {{"from", std::to_string(followed.next)}}};
+    followed.rest.clear();
+    const auto answer =
+      transfer_patiently(options, request, busy_limit, [&](const http_response&, std::string_view piece) {
+        reconnects = reconnects_max;
+        followed.add(piece);
+        return followed.is_over() ? unexpected(explained{}) : expected<void, explained>{};
+      });
+    if (followed.is_over())
+      return exit_ok;
+    if (reconnects == 0 || (answer && answer->status != 200))
+      return fail("feed follow", answer ? refusal_at(options, request.path, *answer) : answer.error().text);
+    pause(std::chrono::seconds{1});
+  }
+}
+
+} // namespace
+
+void add_feed(CLI::App& app, std::function<int()>& chosen) {
+  auto* const feed = app.add_subcommand("feed", "publish and read updates under an id that stays the same");
+  feed->require_subcommand(1);
+  const auto options = std::make_shared<feed_options>();
+  const auto add = [&](const char* name, const char* help, int (*run)(const feed_options&)) {
+    auto* const command = feed->add_subcommand(name, help);
+    add_api_options(*command, *options);
+    command->add_flag("--json", options->json, "print JSON only");
+    command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
+    return command;
+  };
+  const CLI::Range from_one{std::uint64_t{1}, std::uint64_t{INT64_MAX}, "from 1"};
+  auto* const put =
+    add("put", "add an update to a feed of the node, and print the id and the number", run_feed_put);
+  put->add_option("topic", options->feed, "any name; the id follows from it and the node's key")
+    ->required()
+    ->type_name("NAME");
+  put->add_option("text", options->text,
+                  "up to 3,960 bytes, such as an address; default or -: standard input");
+  put
+    ->add_option("--copies", options->copies,
+                 "wait until so many other nodes have it; 0: do not wait. Default: as for `troupe put`")
+    ->type_name("N")
+    ->check(CLI::Range(0U, 32U));
+  auto* const get = add("get", "print the latest update of a feed", run_feed_get);
+  get->add_option("--number", options->number, "print this one")->type_name("N")->check(from_one);
+  auto* const follow = add("follow", "print a line for each update of a feed, as they come", run_feed_follow);
+  follow->add_option("--from", options->number, "begin with this one. Default: the latest")
+    ->type_name("N")
+    ->check(from_one);
+  follow->add_option("--count", options->count, "end after so many")->type_name("N")->check(from_one);
+  for (auto* const command : {get, follow})
+    command->add_option("id", options->feed, "64 hexadecimal digits")
+      ->required()
+      ->type_name("ID")
+      ->check(refuse_path);
+}
+
+} // namespace troupe::cli

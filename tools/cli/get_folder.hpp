@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `troupe get` for a folder.
+#pragma once
+
+#include "messages/codec/folder_listing.hpp"
+#include "tools/cli/commands.hpp"
+
+namespace troupe::cli {
+
+/// `path`: of the folder in the API. Returns the exit code.
+int get_folder(const file_options& options, const std::string& path, const folders::file_address& address,
+               const std::string& target);
+
+} // namespace troupe::cli
