@@ -32,12 +32,12 @@ function ask_for_token() {
 }
 
 /** A request to /api/v1/PATH, with the options of fetch. Asks the user for the token when the node wants one. */
-export async function request(path, options = {}) {
+export async function request(path, options = {}, send = fetch) {
   for (;;) {
     const token = sessionStorage.getItem(token_name);
     let answer;
     try {
-      answer = await fetch(`api/v1/${path}`, {
+      answer = await send(`api/v1/${path}`, {
         signal: AbortSignal.timeout(patience_ms), ...options, headers: token ? {Authorization: `Bearer ${token}`} : {},
       });
     } catch (error) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The chunks of this node, how far it is behind each of its peers, and files in the overlay.
-import {load_if_there} from "./api.js";
+import {load, load_if_there} from "./api.js";
 import {make, redraw, search_form, tile} from "./elements.js";
+import {link_to_folder} from "./folder.js";
 import {refresh_now} from "./live.js";
 import {colour_of, count_text, size_text} from "./text.js";
 import {add_file, find_file, link_to_file, teller} from "./transfer.js";
@@ -85,10 +86,12 @@ function draw_list() {
 
 const link_to = (address, name = address) => link_to_file(`chunks/${address}`, name, make("code", {}, address), tell);
 
-function draw_pinned(pinned) {
-  redraw(at("pinned"), [pinned, now.incomplete], () => pinned.length > 0 && [make("h3", {}, "Pinned"),
+function draw_pinned(pinned, files) {
+  const folders = files.filter(each => each.folder).map(each => each.address);
+  redraw(at("pinned"), [pinned, now.incomplete, folders], () => pinned.length > 0 && [make("h3", {}, "Pinned"),
     make("ul", {class: "plain"}, pinned.slice(0, pinned_max).map(each => make("li", {},
-      link_to(each), now.incomplete.includes(each) && " (not complete yet)"))),
+      folders.includes(each) ? link_to_folder([each], make("code", {}, `${each}/`)) : link_to(each),
+      now.incomplete.includes(each) && " (not complete yet)"))),
     pinned.length > pinned_max && make("p", {class: "soft"}, `The first ${pinned_max} of ${count_text(pinned.length)}`)]);
 }
 
@@ -102,7 +105,7 @@ export async function refresh() {
   at("lag").hidden = !now.streams.length;
   draw_bins(now.streams);
   draw_list();
-  draw_pinned(now.pinned);
+  draw_pinned(now.pinned, now.pinned.length ? (await load("chunks/files")).files : []);
 }
 
 list.addEventListener("toggle", draw_list);

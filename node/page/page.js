@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Opens the view that the address names: #/network/NODE, #/actors/ACTOR, #/traces?search=TEXT, #/traces/ID/SPAN,
-// #/snapshots/ID, #/files, #/overlay, #/chunks or #/durable/KIND/KEY. Each view is a module with these exports:
+// #/snapshots/ID, #/files/ADDRESS/PATH, #/overlay, #/chunks or #/durable/KIND/KEY.
+// Each view is a module with these exports:
 //   topics            what it shows: network, actors, trace, snapshot, blocks, overlay or chunks
 //   show(rest, query) is called when the address has changed, and returns the title
 //   refresh(changed)  loads and draws what belongs to these topics

@@ -76,6 +76,12 @@ def file(number, name, size, stored=None):
             "stored": parts if stored is None else stored, "expires_ms": None}
 
 
+def entry(name, content):
+    """Of a folder."""
+    return {"kind": "folder" if isinstance(content, dict) else "file", "name": name, "size": len(content),
+            "address": None if content == b"" else "zDvEntry"}
+
+
 def download(of, sent):
     """`sent` and requested parts of each peer."""
     return {**{key: of[key] for key in ("cid", "name", "size", "parts", "stored")}, "peers": [
@@ -107,6 +113,11 @@ class FakeNode:
         self.elsewhere = []  # files that only peers have
         self.streams, self.contents, self.pinned = [], {}, []  # of chunks; the contents of files by address
         self.chunks = {}  # fields of the answer about chunks that differ from those below
+        self.overlay_files = []
+        self.tree = {}  # by address: the bytes of a file, or a folder as a dictionary of the same kind
+        self.feeds = {}  # the address in each "feed:ID"
+        self.packs = []  # the query and the body of each uploaded folder
+        self.answer_pack = lambda: (200, {"address": "zDvNew"})
         self.testbed = []  # nodes that the page can stop; none: there is no testbed
         self.durable = None  # a FakeDurable; none: the program has no kinds
         self.token, self.version, self.news = token, 0, threading.Condition()
@@ -156,6 +167,8 @@ class FakeNode:
                                                for i, node in enumerate(self.testbed)]}
         if path == "blocks":
             return {"files": self.files, "used": sum(each["size"] for each in self.files), "quota": 20 << 30, "downloads": self.downloads}
+        if path == "chunks/files":
+            return {"files": self.overlay_files}
         if path == "chunks":
             return {"chunks": 733, "used": 3_000_000, "quota": 20 << 30, "only_here": 0, "deleted": 0, "pinned": self.pinned, "incomplete": [],
                     "synced": all(each["synced"] for each in self.streams), "streams": self.streams,
@@ -195,7 +208,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if self.is_about_durable():
             return self.durable()
-        path, _, query = urllib.parse.unquote(self.path).partition("?")
+        path, _, query = map(urllib.parse.unquote, self.path.partition("?"))
         if path.startswith("/api/v1/"):
             return self.api(path[8:], query)
         file = D3 if path == "/page/d3.min.js" else PAGE / (path.removeprefix("/page/") if path != "/" else "index.html")
@@ -210,6 +223,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path == "/api/v1/snapshot":
             self.fake.snapshots.insert(0, snapshot(self.fake.nodes, len(self.fake.snapshots) + 1))
             self.reply(200, "application/json", json.dumps(self.fake.snapshots[0]).encode())
+        elif self.path.startswith("/api/v1/files"):
+            self.take_pack()
+        elif self.path.endswith("/pin"):
+            self.fake.pinned.append(self.path.split("/")[-2])
+            self.reply(202, "application/json", b"{}")
         elif self.path.startswith("/api/v1/blocks/"):
             self.fake.files += [each for each in self.fake.elsewhere if self.path.endswith(each["cid"])]
             self.reply(202, "application/json", b"{}")
@@ -222,6 +240,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         path = urllib.parse.unquote(self.path)
         if path.startswith("/api/v1/blocks/"):
             self.fake.files = [each for each in self.fake.files if not path.endswith(each["cid"])]
+        elif path.startswith("/api/v1/chunks/"):
+            self.fake.overlay_files = [each for each in self.fake.overlay_files if not path.endswith(each["address"])]
         else:
             self.fake.testbed.remove(path.removeprefix("/api/v1/testbed/nodes/"))
         self.reply(200, "application/json", b"{}")
@@ -237,9 +257,37 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.fake.files.append(file(len(self.fake.files), urllib.parse.unquote(self.path.removeprefix("/api/v1/blocks/")), len(content)))
         self.reply(200, "application/json", json.dumps({"cid": self.fake.files[-1]["cid"]}).encode())
 
+    def refuses_token(self):
+        is_wrong = self.fake.token and self.headers["Authorization"] != f"Bearer {self.fake.token}"
+        if is_wrong:
+            self.reply(401, "application/json", b'{"error": "this needs the API token"}')
+        return is_wrong
+
+    def take_pack(self):
+        pack = self.rfile.read(int(self.headers["Content-Length"]))
+        if not self.refuses_token():
+            self.fake.packs.append((self.path.partition("?")[2], pack))
+            if answer := self.fake.answer_pack():
+                self.reply(answer[0], "application/json", json.dumps(answer[1]).encode())
+
+    def serve_entry(self, query, address, *names):
+        root, found = self.fake.feeds.get(address, address), self.fake.tree
+        for name in (root, *names):
+            if name not in found:
+                return self.reply(404, "application/json", json.dumps({"error": f"there is no {name}"}).encode())
+            found = found[name]
+        answer = entry(names[-1] if names else "", found) | {"root": root}
+        if isinstance(found, dict):
+            answer["entries"] = [entry(*each) for each in sorted(found.items())]
+        elif query != "format=json":
+            return self.reply(200, "text/html", found)
+        self.reply(200, "application/json", json.dumps(answer).encode())
+
     def api(self, path, query):
-        if self.fake.token and self.headers["Authorization"] != f"Bearer {self.fake.token}":
-            return self.reply(401, "application/json", b'{"error": "this needs the API token"}')
+        if self.refuses_token():
+            return
+        if path.startswith("files/"):
+            return self.serve_entry(query, *path.split("/")[1:])
         if path == "events":
             return self.events()
         if path.removeprefix("chunks/") in self.fake.contents:
