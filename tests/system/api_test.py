@@ -218,6 +218,24 @@ class OpenApi(WithNodes):
         expect(list(taken["properties"]), ["to", "amount"])
         expect(answered["required"], list(self.bank.json("/api/v1/durable/account/ada/Balance", b"{}")))
 
+    def fields_of(self, schema: Any) -> set[str]:
+        schema = self.resolved(schema)
+        return set(schema.get("properties", [])).union(*map(self.fields_of, schema.get("allOf", [])))
+
+    def test_folders_and_feeds_have_the_described_fields(self) -> None:
+        pack = b"file 2 - a b\nhiend\n"
+        cid = self.bank.json("/api/v1/files", pack)["cid"]
+        address = self.bank.json("/api/v1/files?overlay=true&parity=4", pack)["address"]
+        feed = self.bank.json("/api/v1/feeds?topic=news", b"\xff")["id"]
+        for name, paths in {
+            "BlockFile": [f"blocks/{cid}/status"],
+            "ChunkFile": [f"chunks/{address}/status"],
+            "Place": [f"files/{cid}", f"files/{address}%2Fa%20b?format=json"],  # generated clients encode the slash
+            "FeedUpdate": [f"feeds/{feed}"],
+        }.items():
+            answered = {field for path in paths for field in self.bank.json(f"/api/v1/{path}")}
+            self.assertEqual(answered, self.fields_of(self.document["components"]["schemas"][name]))
+
     def test_a_validator_accepts_it(self) -> None:
         try:
             from openapi_spec_validator import validate
