@@ -73,7 +73,7 @@ void read_tree(std::uint64_t first, byte_view input) {
     input = input.subspan(1 + raw.size());
     auto chunk = to_bytes(raw);
     if (const auto span = flatbuffers::ReadScalar<std::uint64_t>(chunk.data()); span == chunk_size) {
-      chunk.resize(chunk_data_max);
+      chunk.resize(span_size + chunk_size);
     } else if (span > chunk_size) {
       chunk.resize(span_size);
       for (const auto earlier : raw.subspan(span_size))

@@ -46,6 +46,7 @@ inline addresses several(std::size_t bin, std::uint64_t first, std::size_t count
 inline bytes content_of(const digest& address, std::size_t size = chunk_size) {
   bytes made(size);
   std::ranges::copy(address, made.begin());
+  made[7] = 0; // the top byte of the span: an ordinary chunk
   return made;
 }
 
@@ -112,7 +113,7 @@ struct machine {
   /// Empty if it is not stored.
   bytes read(const digest& address) const { return now->read({address}).value().front(); }
   /// Enough peers have all chunks that are stored now.
-  void spread() const { REQUIRE(now->set_copies(newest(), newest())); }
+  void spread() const { REQUIRE(now->set_copies({newest()}, {newest()})); }
   /// The node serves nobody, so it may delete the chunks of others.
   void only_cache() const { REQUIRE(now->set_depth(0, false)); }
 };

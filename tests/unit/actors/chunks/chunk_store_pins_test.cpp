@@ -331,7 +331,7 @@ TEST_CASE("chunk store: knows how many chunks are on no other node", "[unit][chu
   REQUIRE(put(*on.now, several(1, 0, 5)));
   REQUIRE(put(*on.now, several(4, 0, 3)));
   CHECK(on.state().only_here == 8);
-  REQUIRE(on->set_copies({0, 4, 0, 0, 3}, {}));
+  REQUIRE(on->set_copies({{0, 4, 0, 0, 3}}, {}));
   CHECK(on.state().only_here == 1);
   REQUIRE(put(*on.now, several(4, 100, 1)));
   CHECK(on.state().only_here == 2);
@@ -378,7 +378,7 @@ TEST_CASE("chunk store: deleted chunks do not wait for another node", "[unit][ch
   REQUIRE(put(*on.now, several(1, 0, 60)));
   REQUIRE(put(*on.now, several(4, 100, 60))); // takes the place of the others
   CHECK(on.state().only_here == 60);
-  REQUIRE(on->set_copies({0, 0, 0, 0, 60}, {}));
+  REQUIRE(on->set_copies({{0, 0, 0, 0, 60}}, {}));
   CHECK(on.state().only_here == 0);
 }
 
@@ -395,7 +395,7 @@ TEST_CASE("chunk store: uploaded chunks stay until enough other nodes have them"
     on.open();
   const auto next = several(2, 200, 50);
   CHECK(put(*on.now, next).error() == store_errc::quota_exceeded);
-  REQUIRE(on->set_copies(on.newest(), {}));
+  REQUIRE(on->set_copies({on.newest()}, {}));
   CHECK(put(*on.now, next).error() == store_errc::quota_exceeded);
   CHECK(upload(*on.now, at(9, 2), next).error() == store_errc::quota_exceeded);
   CHECK(has_all(on, mine));
@@ -525,7 +525,7 @@ TEST_CASE("chunk store: lists the files that were put or pinned here", "[unit][c
   CHECK(all[0].only_here == 4);
   CHECK((all[1].address == digest{2} && all[1].is_pinned && !all[1].is_complete));
   CHECK_FALSE(all[1].size.has_value());
-  CHECK(on->last_numbers(digest{1}).value() == bin_numbers{0, on.newest()[1]});
+  CHECK(on->describe_upload(digest{1}).value().last == bin_numbers{0, on.newest()[1]});
   on.spread();
   const auto one = on->kept_files(digest{1}).value();
   REQUIRE(one.size() == 1);

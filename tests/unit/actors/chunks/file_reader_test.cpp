@@ -103,7 +103,7 @@ TEST_CASE("file reader: a chunk that is not found ends the file", "[unit][chunks
   const auto lost = byte_view{now.content}.subspan(10 * chunk_size, chunk_size);
   now.chunks.erase(address_of(chunk_size, lost));
   now.read_all(true);
-  CHECK(now.error == describe(fetch_errc::not_found));
+  CHECK(now.error == describe(fetch_errc::not_found) + std::string{" (at offset 40960)"});
   CHECK(now.got == now.expected_from(0).substr(0, 10 * chunk_size));
 }
 
