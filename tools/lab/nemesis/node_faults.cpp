@@ -70,14 +70,15 @@ std::optional<nemesis::deed> nemesis::crash(const fault_spec& spec, node_index v
   auto& nodes = *options_.nodes;
   afflicted_.insert(victim);
   const auto pending = std::make_shared<bool>(true);
-  const auto go_down = [this, victim, pending, lost = spec.style == "lose-disk",
-                        flipped = spec.style == "flip-checkpoint"] {
+  const auto go_down = [this, victim, pending, style = spec.style] {
     if (!std::exchange(*pending, false))
       return;
     options_.nodes->crash(victim);
-    if (lost)
+    if (style == "lose-disk")
       options_.nodes->lose_disk(victim);
-    if (flipped)
+    if (style == "lose-chunks")
+      options_.nodes->storage(victim).files("chunks")->lose();
+    if (style == "flip-checkpoint")
       options_.nodes->flip_checkpoint(victim, rng().next());
   };
   if (spec.style == "torn-write") {

@@ -13,8 +13,8 @@ static_assert(name_of(fault_kind::crash) == "crash" && name_of(fault_kind::torn_
 static_assert(name_of(fault_kind::block_actor) == fault_names.back());
 
 constexpr std::array<std::string_view, 4> partition_styles{"halves", "one-way", "bridge", "isolate"};
-constexpr std::array<std::string_view, 4> crash_styles{"restart", "lose-disk", "torn-write",
-                                                       "flip-checkpoint"};
+constexpr std::array<std::string_view, 5> crash_styles{"restart", "lose-disk", "torn-write",
+                                                       "flip-checkpoint", "lose-chunks"};
 /// The children of the node's supervision tree, by their names there.
 std::span<const std::string_view> actor_styles() {
   static const auto all = [] {

@@ -41,8 +41,20 @@ protected:
   duration now() const { return options_.nodes->at().now(); }
   /// Draws a correct node that is up, from `of` or from all nodes.
   std::optional<node_index> somebody(const std::vector<node_index>& of);
+  /// A callback for any thread. It calls `then` on the laboratory's thread, unless the workload is gone.
+  auto handed_over(auto then) const {
+    return [at = &options_.nodes->at(), alive = std::weak_ptr{alive_}, then](auto... answer) {
+      at->hand_over([=] {
+        if (!alive.expired())
+          then(answer...);
+      });
+    };
+  }
 
   workload_options options_;
+
+private:
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
 /// `spec` must outlive the workload.

@@ -21,10 +21,31 @@ enum class chunk_lie : std::uint8_t {
   false_chunks,
   endless_streams,
   no_deliveries,
-  false_confirmations
+  false_confirmations,
+  some_answers,
+  forged_updates
 };
-constexpr std::array<std::string_view, 5> chunk_lies{"withhold-chunks", "false-chunks", "endless-streams",
-                                                     "withhold-streams", "false-confirmations"};
+constexpr std::array<std::string_view, 7> chunk_lies{
+  "withhold-chunks",     "false-chunks",   "endless-streams", "withhold-streams",
+  "false-confirmations", "withhold-share", "forge-updates"};
+
+constexpr std::uint8_t withheld_one_in = 8;  // so hardly ever a root with all its copies
+constexpr std::uint64_t forged_numbers = 16; // of each feed; the forger is banned before it needs more
+
+using forgeries = std::map<digest, bytes>;
+
+/// Updates that are right in all but their signatures, which the forger has made with its own key.
+forgeries forge_updates(const life_options& forger, node_index nodes) {
+  forgeries all;
+  for (node_index owner = 0; owner < nodes; ++owner)
+    for (std::uint64_t number = 1; owner != forger.self && number <= forged_numbers; ++number) {
+      auto update = blank_update(forger.nodes->id(owner), number);
+      update.content = "forged";
+      update.seal = forger.nodes->key(forger.self).sign(update.signed_digest());
+      all[chunks::address_of_update(update.feed(), number)] = chunks::encode_update(update);
+    }
+  return all;
+}
 
 /// A chunk of the right size that nobody has asked for.
 bytes invented_chunk(std::uint64_t number) {
@@ -55,6 +76,7 @@ flat<Table> message_in(const frame_run& run, const frame_run::item& item) {
 struct chunk_liar {
   chunk_lie how;
   peer::peers_handle peers;
+  std::shared_ptr<const forgeries> forged;
 
   void say(const peer_id& to, const std::string& protocol, chunk_ptr what) const {
     post(peers, peer::send_frames{to, protocol, std::move(what)});
@@ -62,6 +84,12 @@ struct chunk_liar {
 
   // Each returns whether it has taken the message from the service.
   bool asked(const peer_id& by, const wire::ChunkRequest& what) const {
+    const auto address = chunks::address_in(what);
+    const auto* const forgery = forged->contains(address) ? &forged->at(address) : nullptr;
+    if (forgery || (how == chunk_lie::some_answers && address.back() % withheld_one_in == 0)) {
+      say(by, chunks::retrieval_protocol, chunks::answer_frame(what.id(), forgery));
+      return true;
+    }
     if (const auto chunk = invented_chunk(what.id()); how == chunk_lie::false_chunks)
       say(by, chunks::retrieval_protocol, chunks::answer_frame(what.id(), &chunk));
     else if (how == chunk_lie::no_answers && what.id() % 2 == 0) // the others wait for an answer
@@ -71,7 +99,9 @@ struct chunk_liar {
   bool subscribed(const peer_id& by, const wire::StreamSubscribe& what) const {
     if (how == chunk_lie::endless_streams)
       offer(by, what.id(), what.first());
-    return how == chunk_lie::endless_streams;
+    if (how == chunk_lie::some_answers)
+      say(by, chunks::streams_protocol, chunks::quit_frame(what.id(), chunks::quit_reason::unknown_stream));
+    return how == chunk_lie::endless_streams || how == chunk_lie::some_answers;
   }
   bool answered(const peer_id& by, const wire::StreamWanted& what) const {
     if (how == chunk_lie::endless_streams) {
@@ -141,10 +171,12 @@ expected<std::unique_ptr<node_life>, explained> start_chunk_liar(life_options op
   if (in.algorithm != algorithm::troupe)
     return start_broadcast(std::move(options), in.algorithm, "mute");
   const auto how = static_cast<chunk_lie>(std::ranges::find(chunk_lies, role) - chunk_lies.begin());
-  options.spoil = [how](peer::lane_spec lane, const peer::peers_handle& peers) {
+  const auto forged = std::make_shared<const forgeries>(
+    how == chunk_lie::forged_updates ? forge_updates(options, in.nodes) : forgeries{});
+  options.spoil = [how, forged](peer::lane_spec lane, const peer::peers_handle& peers) {
     if (lane.protocol == chunks::retrieval_protocol || lane.protocol == chunks::streams_protocol)
-      lane.sink = [liar = chunk_liar{how, peers}, sink = std::move(lane.sink)](const peer::received& from,
-                                                                               const frame_run& run) {
+      lane.sink = [liar = chunk_liar{how, peers, forged},
+                   sink = std::move(lane.sink)](const peer::received& from, const frame_run& run) {
         auto rest = run;
         std::erase_if(rest.items, [&](const auto& item) { return liar.takes(from.from, run, item); });
         return rest.items.empty() || sink(from, rest);

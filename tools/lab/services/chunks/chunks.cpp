@@ -5,13 +5,16 @@
 #include "tools/lab/check/check.hpp"
 #include "tools/lab/services/chunks/uploads.hpp"
 
+#include <fmt/format.h>
+
 namespace troupe::lab {
 namespace {
 
 class chunk_check : public check {
 public:
-  chunk_check(std::string_view name, chunk_event::step about, std::string_view of)
-    : check(name), about_(about), of_(of) {}
+  chunk_check(std::string_view name, chunk_event::step about, std::string_view of,
+              std::string_view workload = chunks_spec::kind)
+    : check(name), about_(about), of_(of), workload_(workload) {}
 
   void saw(const observation& what) override {
     const auto* event = std::get_if<std::shared_ptr<const service_event>>(&what.what);
@@ -27,14 +30,16 @@ public:
     if (!end.reached || !end.can_agree) // otherwise nobody was asked at the end
       return checked(end, 0, "");
     if (chunks_ == 0)
-      complain(at, end.unsettled.empty() ? "no chunk was checked: this needs a workload of kind \"chunks\""
-                                         : end.unsettled);
+      complain(at, end.unsettled.empty()
+                     ? fmt::format("no chunk was checked: this needs a workload of kind \"{}\"", workload_)
+                     : end.unsettled);
     checked(end, chunks_, of_);
   }
 
 private:
   chunk_event::step about_;
   std::string_view of_;
+  std::string_view workload_;
   std::size_t chunks_ = 0;
 };
 
@@ -48,11 +53,17 @@ public:
   readable_check() : chunk_check("chunks-readable", chunk_event::step::read, " chunks read") {}
 };
 
+class followed_check final : public chunk_check {
+public:
+  followed_check() : chunk_check("feeds-followed", chunk_event::step::followed, " updates", "feeds") {}
+};
+
 } // namespace
 
 void add_chunks(service_tables& to) {
   to.workloads.push_back(chunks_kind());
   to.workloads.push_back(uploads_kind());
+  to.workloads.push_back(feeds_kind());
   to.checks.insert(to.checks.end(),
                    {
                      {"chunks-synced", "each chunk ends on all correct nodes that should store it, in time",
@@ -60,9 +71,12 @@ void add_chunks(service_tables& to) {
                      {"chunks-readable", "each correct node can read files from their chunks",
                       new_check<readable_check>, false},
                      acknowledged_kind(),
+                     {"feeds-followed",
+                      "no number of a feed has two contents, and followers get each update once and in order",
+                      new_check<followed_check>, false},
                    });
   to.actors.insert(to.actors.end(), {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch",
-                                     "streams", "syncer", "downloads"});
+                                     "streams", "syncer", "downloads", "feeds"});
   for (const auto& row : chunks::retrieval_messages.rows)
     to.frames.push_back({row.type, row.name});
   for (const auto& row : chunks::stream_messages.rows)

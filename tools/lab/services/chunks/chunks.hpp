@@ -4,6 +4,7 @@
 // chunks from others hide that they lack some. And nodes that break the rules of the exchange.
 #pragma once
 
+#include "messages/coding/chunk_kinds.hpp"
 #include "tools/lab/run/observation.hpp"
 #include "tools/lab/services/services.hpp"
 
@@ -30,13 +31,20 @@ struct chunks_spec {
 };
 
 workload_kind chunks_kind();
+workload_kind feeds_kind();
+/// The workload "feeds" gives each node one feed.
+constexpr std::string_view feed_topic = "lab";
+/// An update of that feed, without signature and content.
+chunks::feed_update blank_update(const peer_id& owner, std::uint64_t number = 0);
+
 /// Faulty nodes, which run as in production except for some messages about chunks.
 void add_chunk_liars(service_tables& to);
 
-/// The chunks of the workload are where they should be, or all nodes have read their files, or an error.
+/// The chunks of the workload are where they should be, all nodes have read their files, followers have got
+/// their updates, or an error.
 class chunk_event final : public service_event {
 public:
-  enum class step : std::uint8_t { stored, read };
+  enum class step : std::uint8_t { stored, read, followed };
 
   chunk_event(step which, std::size_t count, std::string error)
     : which_(which), count_(count), error_(std::move(error)) {}

@@ -9,6 +9,7 @@
 #include "tools/lab/services/overlay/overlay_tables.hpp"
 #include "tools/lab/shrink/smaller.hpp"
 #include "tools/lab/workload/compare_body.hpp"
+#include "tools/lab/workload/drawn_folder.hpp"
 #include "tools/lab/workload/workload.hpp"
 
 #include <fmt/format.h>
@@ -57,15 +58,6 @@ private:
   bool is_running(const upload& one) const {
     return !one.operation.answered && life_number(nodes(), one.operation.on) == one.life;
   }
-  /// A callback for any thread. It calls `then` on the laboratory's thread, unless the workload is gone.
-  auto handed_over(auto then) const {
-    return [at = &nodes().at(), alive = std::weak_ptr{alive_}, then](auto... answer) {
-      at->hand_over([=] {
-        if (!alive.expired())
-          then(answer...);
-      });
-    };
-  }
 
   void repeat(duration pause, void (upload_workload::*task)());
   void plan_round(duration when);
@@ -78,7 +70,6 @@ private:
   void read_from(std::size_t index, node_index who);
 
   const uploads_spec& spec_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   std::uint32_t rounds_ = 0;
   std::vector<upload> uploads_;
   std::optional<duration> read_at_;
@@ -118,10 +109,10 @@ void upload_workload::put(node_index by) {
   asked.what = fmt::format("file {}", index + 1);
   asked.invoked = now();
   asked.workload = uploads_spec::kind;
-  uploads_.push_back(
-    {asked, life_number(nodes(), by), std::make_shared<const std::string>(as_text(content))});
-  files_of(by).put(whole_body(*uploads_.back().content),
-                   handed_over([this, index](const auto& stored) { await_copies(index, stored); }));
+  auto sent = file_or_pack(as_text(content), spec_.entries, options_.rng);
+  uploads_.push_back({asked, life_number(nodes(), by), std::make_shared<const std::string>(sent)});
+  files_of(by).put_with(whole_body(std::move(sent)), {spec_.parity, spec_.entries > 0},
+                        handed_over([this, index](const auto& stored) { await_copies(index, stored); }));
 }
 
 void upload_workload::await_copies(std::size_t index, const expected<digest, chunks::chunk_problem>& stored) {
@@ -209,14 +200,18 @@ void upload_workload::read_from(std::size_t index, node_index who) {
       nodes().tell({now(), who, std::make_shared<const uploads_event>(found_)});
     return;
   }
-  compare_body(files_of(who).read(uploads_[index].address), uploads_[index].content,
-               handed_over([this, index, who](const std::string& error, bool) {
-                 const auto& operation = uploads_[index].operation;
-                 if (!error.empty() && found_.error.empty())
-                   found_.error = fmt::format("{} cannot read {}, which {} has acknowledged: {}",
-                                              node_name(who), operation.what, node_name(operation.on), error);
-                 read_from(index + 1, who);
-               }));
+  const auto was_read = handed_over([this, index, who](const std::string& error, bool) {
+    const auto& operation = uploads_[index].operation;
+    if (!error.empty() && found_.error.empty())
+      found_.error = fmt::format("{} cannot read {}, which {} has acknowledged: {}", node_name(who),
+                                 operation.what, node_name(operation.on), error);
+    read_from(index + 1, who);
+  });
+  const auto& one = uploads_[index];
+  if (spec_.entries > 0)
+    compare_folder(*nodes().life(who), {folders::store_kind::overlay, one.address}, one.content, was_read);
+  else
+    compare_body(files_of(who).read(one.address), one.content, was_read);
 }
 
 } // namespace
@@ -233,6 +228,8 @@ workload_kind uploads_kind() {
     on.nodes("from", keys.from, nodes);
     on.flag("together", keys.together);
     on.number("bytes", keys.bytes, {1, 64u << 20});
+    on.number("entries", keys.entries, {0, drawn_entries_max});
+    on.number("parity", keys.parity, {0, chunks::parity_max});
     on.number("acknowledged", keys.acknowledged, {1, 100'000});
     on.flag("leave", keys.leave);
     on.number("quota_mb", keys.quota_mb, {1, 20'480});

@@ -19,6 +19,8 @@ struct uploads_spec {
   std::vector<node_index> from;                    ///< who puts files; empty: every node
   bool together = false;           ///< in a round all of them put a file, and not only a drawn one
   std::uint32_t bytes = 20'000;    ///< sizes are drawn from half of this to all of it
+  std::uint32_t entries = 0;       ///< not 0: the bytes are put as a folder with so many files
+  std::uint8_t parity = 0;         ///< chunks in each group
   std::uint32_t acknowledged = 1;  ///< files, at least
   bool leave = false;              ///< a node leaves for good as soon as its puts are over
   std::uint32_t quota_mb = 20'480; ///< `chunks.quota_mb` of all nodes

@@ -123,13 +123,7 @@ private:
     operations_[index].on = *node;
     durable::actors{tree_host{*nodes.life(*node)->tree()}}.call(
       request_of(call, index), call_timeout,
-      [this, at = &nodes.at(), alive = std::weak_ptr{alive_}, index,
-       node = *node](const durable::call_outcome& outcome) {
-        at->hand_over([this, alive, index, node, outcome] {
-          if (!alive.expired())
-            take_outcome(index, node, outcome);
-        });
-      });
+      handed_over([this, index, node = *node](const auto& outcome) { take_outcome(index, node, outcome); }));
   }
 
   void take_outcome(std::size_t index, node_index node, const durable::call_outcome& outcome) {
@@ -143,8 +137,6 @@ private:
 
   const calls_spec& spec_;
   std::shared_ptr<actor_database> database_;
-  std::shared_ptr<const bool> alive_ =
-    std::make_shared<const bool>(); // nodes stop after the workload has gone
   std::uint32_t steps_ = 0;
   std::map<std::size_t, operation_record> operations_; // by the index of the call
   std::map<std::size_t, duration> open_;               // when a call is repeated or given up

@@ -5,6 +5,7 @@
 #include "tools/lab/services/files/files.hpp"
 #include "tools/lab/services/files/shared_files.hpp"
 #include "tools/lab/shrink/smaller.hpp"
+#include "tools/lab/workload/drawn_folder.hpp"
 #include "tools/lab/workload/workload.hpp"
 
 #include <fmt/format.h>
@@ -74,7 +75,9 @@ void file_workload::add() {
     made.copies[made.by];
   bytes content(spec_.bytes);
   options_.rng.fill(content);
-  made.content = std::make_shared<const std::string>(as_text(content));
+  made.content =
+    std::make_shared<const std::string>(file_or_pack(as_text(content), spec_.entries, options_.rng));
+  made.is_folder = spec_.entries > 0;
   files_->add(std::move(made));
 }
 
@@ -137,6 +140,7 @@ workload_kind files_kind() {
     on.nodes("from", keys.from, nodes);
     on.nodes("to", keys.to, nodes);
     on.number("bytes", keys.bytes, {1, file_bytes_max});
+    on.number("entries", keys.entries, {0, drawn_entries_max});
     on.span("within", keys.within, {0s, 24h}, presence::optional);
     if (in.algorithm != algorithm::troupe)
       on.complain("kind", "this workload needs algorithm = \"troupe\"");

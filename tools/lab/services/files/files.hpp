@@ -18,6 +18,7 @@ struct files_spec {
 
   std::uint32_t count = 3;                         ///< number of files, 1 to 1,000
   std::uint32_t bytes = 2'000'000;                 ///< size of each, 1 to 67,108,864
+  std::uint32_t entries = 0;                       ///< not 0: each is a folder with so many files
   std::vector<node_index> from;                    ///< each file is put on one of these; empty = all
   std::vector<node_index> to;                      ///< these download all files; empty = all
   duration first = std::chrono::seconds{2};        ///< time of the first file

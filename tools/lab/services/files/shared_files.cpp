@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/files/shared_files.hpp"
 
-#include "actors/blocks/blocks_interface.hpp"
+#include "actors/folders/folders_interface.hpp"
 #include "node/tree/node_tree.hpp"
 #include "tools/lab/services/files/files.hpp"
 #include "tools/lab/workload/compare_body.hpp"
+#include "tools/lab/workload/drawn_folder.hpp"
 
 namespace troupe::lab {
 namespace {
@@ -39,26 +40,34 @@ std::function<void(shared_files::outcome)> shared_files::answer_for(std::size_t 
 void shared_files::put(std::size_t index) {
   const auto& one = all_[index];
   const auto done = answer_for(index, one.by, life_of(one.by));
-  const blocks::files on{tree_host{*nodes_->life(one.by)->tree()}};
-  on.put(whole_body(*one.content), one.name, "",
-         [=, all = shared_from_this()](const expected<blocks::content_id, blocks::file_problem>& made) {
-           if (made)
-             all->at_->hand_over([=, id = *made] { all->all_[index].id = id; });
-           done({made ? "" : made.error().text});
-         });
+  const auto stored = [=, all = shared_from_this()](const auto& made) {
+    if (made)
+      all->at_->hand_over([=, id = *made] { all->all_[index].id = id; });
+    done({made ? "" : made.error().text});
+  };
+  const tree_host on{*nodes_->life(one.by)->tree()};
+  if (!one.is_folder)
+    return blocks::files{on}.put(whole_body(*one.content), one.name, "", stored);
+  folders::tree{on}.put(whole_body(*one.content), {}, [stored](const auto& made) {
+    stored(made.map([](const folders::file_address& folder) {
+      return blocks::content_id{blocks::content::manifest, folder.hash};
+    }));
+  });
 }
 
 void shared_files::get(std::size_t index, node_index who) {
   const auto& one = all_[index];
   const auto done = answer_for(index, who, life_of(who));
+  const auto compared = [done](std::string error, bool is_wrong) { done({std::move(error), is_wrong}); };
+  if (one.is_folder)
+    return compare_folder(*nodes_->life(who), {folders::store_kind::blocks, one.id->hash}, one.content,
+                          compared);
   const blocks::files on{tree_host{*nodes_->life(who)->tree()}};
   const auto fetch = [=, id = *one.id, content = one.content] {
     on.fetch(id, [=](const expected<blocks::manifest, blocks::file_problem>& how) {
       if (!how)
         return done({how.error().text});
-      compare_body(on.read(id), content, [done](std::string error, bool is_wrong) {
-        done({std::move(error), is_wrong});
-      });
+      compare_body(on.read(id), content, compared);
     });
   };
   if (who != one.by || nodes_->damaged(who))
