@@ -26,8 +26,30 @@ inline chunk_map chunks_of(const std::string& text) {
   cut.finish();
   return all;
 }
+/// All chunks of a file with parity.
+struct coded_file {
+  coded_file(std::size_t size, std::uint8_t parity) : text(random_text(size)) {
+    file_splitter cut{[&](const digest& address, bytes chunk) { chunks[address] = std::move(chunk); },
+                      parity};
+    cut.add(as_bytes(text));
+    root = cut.finish();
+  }
+  /// The children of an intermediate chunk, and then their parity.
+  std::vector<digest> group_of(const digest& parent) const {
+    return parity_group{checked_shape(chunks.at(parent)).value(), chunks.at(parent)}.addresses();
+  }
+
+  std::string text;
+  chunk_map chunks;
+  digest root{};
+};
+
 inline digest root_of(const std::string& text) {
   return tree_of(as_bytes(text)).root;
+}
+
+unsigned status_of(const auto& result) {
+  return result ? 200 : result.error().status;
 }
 
 /// What an honest peer that has these chunks offers for a range of a file.
@@ -103,8 +125,24 @@ public:
       overlay::hive::view{std::move(table), std::move(around), {}, with_.as, 1})};
     post(table_->watcher, table_->now);
   }
+  /// Lets the node publish feeds.
+  void give_key(const key_pair& key) {
+    auto& links = service->links;
+    signer = spawn(*links.system, links.context.named("crypto"), signer_actor, key);
+    links.self = key.id();
+    links.desk.crypto = crypto_desk{{{signer, nullptr}}, nullptr};
+  }
+  /// The chunks that are left if the power fails now.
+  std::shared_ptr<chunk_store> after_power_cut() const {
+    const auto copy = std::make_shared<store::memory_storage>(*memory);
+    copy->lose_unsynced();
+    return open_chunks(copy, {});
+  }
+  const chunk_counters& counted() const { return service->counters; }
   void stop() const {
     actors_.stop();
+    if (signer)
+      ask_to_stop(signer);
     ask_to_stop(service->overlay);
   }
 
@@ -113,8 +151,16 @@ public:
   const std::shared_ptr<store::home<chunk_store>> home = std::make_shared<store::home<chunk_store>>();
   const std::shared_ptr<int> opened = std::make_shared<int>(); ///< how often the store was opened
   std::shared_ptr<running> service;
+  crypto_handle signer;
 
 private:
+  static crypto_handle::behavior_type signer_actor(self_ptr<crypto_handle, no_state>, node_context,
+                                                   const key_pair& key) {
+    return {[key](const crypto_order& order) {
+              post(order.who, crypto_result{order.what.id, {}, {key.sign(order.what.to_sign.at(0))}});
+            },
+            [](const verify_order&) {}, [](const sign_order&) {}};
+  }
   struct watched_table {
     overlay::view_answer now;
     overlay::table_watcher watcher;
@@ -149,14 +195,22 @@ struct scene : one_node, chunk_node {
   void say_about_chunk(const chunk_ptr& frames) const {
     CHECK(actors.parts.lanes.front().sink({peer, nullptr}, frames_in(frames)));
   }
-  /// From now on, the peer answers requests with the chunks in `elsewhere`.
+  /// From now on, the peer answers requests with the chunks in `elsewhere`, except those in `unanswered`.
   void answer_requests() {
     hear = [this](const peer::send_frames& what) {
       for (const auto& request : messages_in<wire::ChunkRequest>(frames_in(what.frames))) {
         const auto known = elsewhere.find(address_in(*request));
-        say_about_chunk(answer_frame(request->id(), known == elsewhere.end() ? nullptr : &known->second));
+        if (!unanswered.contains(address_in(*request)))
+          say_about_chunk(answer_frame(request->id(), known == elsewhere.end() ? nullptr : &known->second));
       }
     };
+  }
+
+  /// The peer has these chunks, and answers requests. Hardly any of them belongs on this node.
+  void meet_holder(chunk_map held) {
+    meet(15);
+    answer_requests();
+    elsewhere.merge(held);
   }
 
   /// Stores a chunk as one of a peer.
@@ -168,7 +222,7 @@ struct scene : one_node, chunk_node {
   /// As if enough peers had all that is stored.
   void count_as_safe() const {
     const auto newest = stored().summary().newest;
-    CHECK(stored().set_copies(newest, newest));
+    CHECK(stored().set_copies({newest}, {newest}));
   }
   template <class T>
   expected<T, chunk_problem> ask(const std::function<void(files::answer<T>)>& call) {
@@ -182,6 +236,7 @@ struct scene : one_node, chunk_node {
   }
 
   chunk_map elsewhere;
+  std::set<digest> unanswered;
 };
 
 } // namespace chunk_scene

@@ -25,18 +25,12 @@ digest put_safely(scene& now, const std::string& text) {
 
 /// The peer has the file. None of its chunks belongs on this node.
 digest put_elsewhere(scene& now, const std::string& text) {
-  now.meet(15);
-  now.answer_requests();
-  now.elsewhere.merge(chunks_of(text));
+  now.meet_holder(chunks_of(text));
   return root_of(text);
 }
 
 pin_result pin(scene& now, const digest& file) {
   return now.ask<std::uint64_t>([&](auto done) { now.users().pin(file, done); });
-}
-
-unsigned status_of(const auto& result) {
-  return result ? 200 : result.error().status;
 }
 
 constexpr std::size_t long_size = 4'000'000; // bytes; several orders for the store
@@ -96,7 +90,7 @@ TEST_CASE("chunk files: a pin goes on when a missing chunk is there", "[actor][c
   auto missing = now.elsewhere.extract(late_chunk(text));
   const auto how = pin(now, file);
   REQUIRE(status_of(how) == 404);
-  CHECK(how.error().text == describe(fetch_errc::not_found));
+  CHECK(how.error().text == std::string{describe(fetch_errc::not_found)} + " (at offset 3891200)");
   CHECK(now.state().pinned == pins{{file, false, false}});
   CHECK(boost::json::parse(now.serve("GET", "", "").body).at("incomplete").as_array().size() == 1);
 
@@ -119,11 +113,11 @@ TEST_CASE("chunk files: a pin that goes on does not read again what is pinned", 
   CHECK_FALSE(pin(now, file));
   now.on.pass(2 * fetch::remembered);
   now.elsewhere.insert(std::move(missing));
-  // A read would notice this.
-  const auto first = as_bytes(text).first(chunk_size);
+  // A read would notice this. The first chunk is always read, as it tells a folder from a file.
+  const auto second = as_bytes(text).subspan(chunk_size, chunk_size);
   const auto name = now.memory->list().value().front();
   auto segment = now.memory->read(name).value();
-  const auto place = std::ranges::search(segment, first);
+  const auto place = std::ranges::search(segment, second);
   REQUIRE_FALSE(place.empty());
   place.front() ^= 1;
   REQUIRE(now.memory->truncate(name, 0));

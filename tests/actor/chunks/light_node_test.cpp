@@ -1,74 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How files get from a light node to a full one and back, with the actors of both on a simulated network.
-#include "tests/actor/chunks/chunk_scene.hpp"
-#include "tests/support/peer_stage.hpp"
+#include "tests/actor/chunks/network_node.hpp"
 
 namespace light_node_actor_test {
 
 using namespace chunk_scene;
-using test::peer_stage;
 
 namespace {
-
-service_links links_of(peer_stage& on, std::size_t number) {
-  service_links links;
-  links.system = &on.system();
-  links.context = on.context(number);
-  links.caller = spawn_caller(on.system(), on.context(number).named("caller"));
-  links.peers = on.at(number).peers;
-  return links;
-}
-
-/// The chunk service of a node on the network.
-class network_node : service_actors, public chunk_node {
-public:
-  network_node(peer_stage& on, std::size_t number, overlay::role as, const members& around,
-               std::uint64_t quota = 100'000'000)
-    : chunk_node(links_of(on, number), *this,
-                 {.quota = quota, .self = sha256(as_bytes(std::to_string(number))), .as = as}),
-      on_(on) {
-    for (const auto& lane : parts.lanes)
-      on.mount(number, lane);
-    set_table(around, 0);
-    on.settle();
-  }
-  ~network_node() {
-    chunk_node::stop();
-    on_.settle();
-  }
-
-  /// Waits for the answer.
-  expected<digest, chunk_problem> put(const std::string& text) {
-    std::optional<expected<digest, chunk_problem>> got;
-    users().put(whole_body(text), [&](const auto& how) { got = how; });
-    on_.until([&] { return got.has_value(); }, std::chrono::minutes{5});
-    return got.value();
-  }
-  /// Waits for all pieces.
-  std::string read(const digest& file, std::uint64_t first, std::uint64_t size) {
-    const auto content = users().read(file, first, size);
-    std::string all;
-    std::string piece;
-    do {
-      std::optional<expected<std::string, explained>> got;
-      content->next([&](const auto& one) { got = one; });
-      on_.until([&] { return got.has_value(); }, std::chrono::minutes{1});
-      piece = got.value().value();
-      all += piece;
-    } while (!piece.empty());
-    return all.substr(0, size);
-  }
-  const chunk_counters& counted() const { return service->counters; }
-  /// The chunks that are left if the power fails now.
-  std::shared_ptr<chunk_store> after_power_cut() const {
-    const auto copy = std::make_shared<store::memory_storage>(*memory);
-    copy->lose_unsynced();
-    return open_chunks(copy, {});
-  }
-
-private:
-  peer_stage& on_;
-};
 
 /// A peer that only has the lane of the streams.
 void mount_fake(peer_stage& on, std::size_t number,
