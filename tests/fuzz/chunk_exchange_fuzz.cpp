@@ -82,8 +82,12 @@ struct conversation {
   }
   void act(const downstream::start_syncer& order) { down.machine.handle(order.stream, now); }
   void act(const upstream::copies& told) const {
-    for (std::size_t bin = 0; bin < bin_count; ++bin)
-      require(told.safe[bin] <= told.copied[bin] && told.copied[bin] <= store.newest[bin]);
+    for (std::size_t bin = 0; bin < bin_count; ++bin) {
+      const auto& [copied, safe] = told;
+      require(safe.by_all[bin] <= copied.by_all[bin] && copied.by_all[bin] <= store.newest[bin]);
+      require(safe.by_version_2[bin] <= std::min(safe.by_all[bin], copied.by_version_2[bin]));
+      require(copied.by_version_2[bin] <= copied.by_all[bin]);
+    }
   }
   void act(const retrieval::look_up& order) {
     single.machine.handle(retrieval::looked_up{order.request, {}}, now);

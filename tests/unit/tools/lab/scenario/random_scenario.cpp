@@ -115,6 +115,7 @@ private:
     if (in.algorithm == algorithm::troupe && rng_.chance(200'000))
       return files_spec{number(1, 1'000),
                         number(1, 64u << 20),
+                        number(0, 100),
                         some_nodes(number(0, 2), in.nodes),
                         some_nodes(number(0, 2), in.nodes),
                         span(0s, 24h),

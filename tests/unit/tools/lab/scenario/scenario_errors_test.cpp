@@ -66,7 +66,8 @@ drop = 1.5
       "agreement, no-double-echo, locked-first, validity, source-order, membership-agreement, votes-cast, "
       "equal-states, durability, bounded-memory, delivered-once, whole-files, no-orphans, no-restart-storm, "
       "liveness, equivocators-expelled, bounded-history, coverage, no-part-twice, many-sources, fair-blame, "
-      "overlay-health, chunks-synced, chunks-readable, acknowledged-readable, bounded-answers, "
+      "overlay-health, chunks-synced, chunks-readable, acknowledged-readable, feeds-followed, "
+      "bounded-answers, "
       "few-connections, calls-answered, no-dead-letters, exactly-once, linearizable, safety, all",
       "2: name \"a/b\" cannot name a folder of results: use letters, digits, '-', '_' and '.', which is not "
       "the first",
