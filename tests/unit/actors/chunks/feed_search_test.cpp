@@ -43,8 +43,12 @@ TEST_CASE("feed search: passes three lost updates in a row, from any start", "[u
   CHECK(searched(5, 20, {6, 7, 8, 9}).found == 5);
 }
 
+TEST_CASE("feed search: finds a feed that has lost its beginning", "[unit][feeds]") {
+  CHECK(searched(0, 20, {1, 2, 3, 4, 5, 6, 7, 8, 9}).found == 20);
+}
+
 TEST_CASE("feed search: ends soon if nothing is new, and also if every number exists", "[unit][feeds]") {
-  CHECK(searched(0, 0).lookups == 4);
+  CHECK(searched(0, 0).lookups == 4 + 18); // and the powers of two from 8 on
   CHECK(searched(1'000, 1'000).lookups == 4);
   CHECK(searched(0, ~std::uint64_t{0}).found == feed_search::number_max);
   CHECK(searched(~std::uint64_t{0}, ~std::uint64_t{0}).lookups == 0);
