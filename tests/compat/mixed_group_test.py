@@ -10,12 +10,14 @@ from __future__ import annotations
 
 import os
 import random
+import re
 import subprocess
 import sys
 import tempfile
+from contextlib import ExitStack
 from pathlib import Path
 
-from programs import REPOSITORY, Node, eventually, expect, join, run, set_text
+from programs import PATIENCE_S, REPOSITORY, Node, eventually, expect, fetch, join, run, set_text
 
 
 def old_program(commit: str, folder: Path) -> Path:
@@ -62,6 +64,81 @@ def check_files(sender: Node, receiver: Node) -> None:
     eventually(lambda: expect([receiver.http(path) for path in paths], [content, content]))
 
 
+def check_no_penalties(node: Node) -> None:
+    expect(re.findall(r".*misbehaved.*", node.log.read_text()), [])
+    metrics = node.http("/metrics").decode()
+    expect(re.findall(r"\ntroupe_(?:bans|blocks_bans|chunks_refused)_total (\d+)", metrics), ["0"] * 3)
+
+
+def check_lacks_copies(troupe: Path, node: Node, file: Path, copies: int) -> None:
+    """One of the peers is old. It confirms whole bins, although it never gets the chunks that it would refuse."""
+    flags = ["--copies", str(copies), "--api", node.api]
+    run(troupe, "put", file, "--overlay", *flags)
+    for words in (["put", file, "--overlay", "--parity"], ["feed", "put", "lonely", "text"]):
+        done = subprocess.run([troupe, *words, *flags], capture_output=True, timeout=PATIENCE_S, check=False)
+        expect((words, done.returncode), (words, 3))
+
+
+def wait_for_update(reader: Node, feed: str, content: str) -> None:
+    """A node remembers for a second that it has not found an update."""
+    eventually(lambda: expect(reader.json(f"/api/v1/feeds/{feed}")["content"], content))
+
+
+def check_publishing(troupe: Path, sender: Node, readers: list[Node], old: Node, site: Path) -> None:
+    """Folders in both stores, and with parity, each behind a feed."""
+    (site / "inner").mkdir(parents=True)
+    for flags in ([], ["--overlay", "--copies", "1"], ["--overlay", "--copies", "1", "--parity"]):
+        content = random.Random(f"{site.name} {flags}").randbytes(500_000)
+        (site / "inner/file").write_bytes(content)
+        address = run(troupe, "put", site, *flags, "--api", sender.api).strip()
+        feed = run(troupe, "feed", "put", "site", address, "--copies", "1", "--api", sender.api).split()[0]
+        for reader in readers:
+            wait_for_update(reader, feed, address)
+            expect(reader.http(f"/api/v1/files/feed:{feed}/inner/file"), content)
+        entry = sender.json(f"/api/v1/files/{address}/inner/file?format=json")["address"]
+        path = f"/api/v1/{'chunks' if flags else 'blocks'}/{entry}"
+        if "--parity" in flags:
+            expect(fetch(old.api, "GET", path)[0].status, 404)
+        else:
+            expect(old.http(path), content)
+
+
+def check_newer_storage(earlier: Path, troupe: Path, work: Path) -> None:
+    """Nodes that know nothing of folders, parity and feeds are in a network that uses them."""
+    work.mkdir()
+    file = work / "file"
+    file.write_bytes(random.Random(0).randbytes(500_000))
+    with ExitStack() as stack:
+
+        def start(program: Path, name: str, peers: list[Node], *flags: str) -> Node:
+            dialled = [word for peer in peers for word in ("--peer", peer.address)]
+            # Small penalties are printed at level debug.
+            node = stack.enter_context(Node(program, work / name, "--type", "none", *dialled, *flags, level="debug"))
+            eventually(lambda: expect(node.json("/api/v1/overlay")["connected"], len(peers)))
+            return node
+
+        old = start(earlier, "old", [])
+        first = start(troupe, "first", [old])
+        check_lacks_copies(troupe, first, file, 1)
+        eventually(lambda: expect(old.json("/api/v1/chunks")["synced"], True))
+        lonely = [one["parity"] for one in first.json("/api/v1/chunks/files")["files"] if one["only_here"] > 0]
+        expect(32 in lonely, True)
+        second = start(troupe, "second", [old, first])
+        check_lacks_copies(troupe, second, file, 2)
+        full = [old, first, second]
+        light, old_light = start(troupe, "light", full, "--light"), start(earlier, "old-light", full, "--light")
+        check_publishing(troupe, first, [second, light], old, work / "site of first")
+        check_publishing(troupe, light, [first, second], old_light, work / "site of light")
+        for sender, receiver in ((old, light), (light, old), (old_light, first), (first, old_light)):
+            check_files(sender, receiver)
+        for size in (1, 4_096, 4_097, 128 * 4_096 + 1):
+            content = random.Random(size).randbytes(size)
+            expect(first.put_files(content), old.put_files(content))
+        eventually(lambda: expect([node.json("/api/v1/chunks")["synced"] for node in full], [True] * 3))
+        for node in (*full, light, old_light):
+            check_no_penalties(node)
+
+
 def check_upgrade(earlier: Path, troupe: Path, folder: Path) -> None:
     """The largest file has several groups of chunks in a bin. No peer is there to supply what was misread."""
     files: dict[str, bytes] = {}
@@ -102,6 +179,7 @@ def main() -> None:
                 join(old, new, founder, 3)
                 founder.wait_until("voting 3")
                 check_agreement([founder, old, new])
+        check_newer_storage(earlier, troupe, Path(work, "storage"))
         check_upgrade(earlier, troupe, Path(work, "upgraded"))
 
 
