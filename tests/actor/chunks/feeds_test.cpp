@@ -325,9 +325,9 @@ TEST_CASE("feeds: searches are limited", "[actor][chunks]") {
 TEST_CASE("feeds: a search through many gaps gives up, and the next one continues it", "[actor][chunks]") {
   feed_scene now;
   now.meet_holder({});
-  now.publish_elsewhere(4, 600, 4);
+  now.publish_elsewhere(1, 601, 4);
   CHECK(status_of(now.get()) == 503);
-  CHECK(now.get().value().number == 600);
+  CHECK(now.get().value().number == 601);
 }
 
 TEST_CASE("feeds: waiting updates are limited, and keep their order", "[actor][chunks]") {
