@@ -23,8 +23,8 @@ using store_actor =
                      &library::add_manifest, &library::add_part, &library::holding, &library::status,
                      &library::list, &library::read, &library::remove, &library::sync, &library::pin,
                      &library::make_room_for_pin, &library::unpin, &library::collect_garbage,
-                     &library::free_space, &library::check_some, &library::add_entries, &library::pin_entries,
-                     &library::full_status>;
+                     &library::free_space, &library::check_some, &library::add_entries,
+                     &library::add_whole_entry, &library::pin_entries, &library::full_status>;
 
 /// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
 /// when none of its readers exists any more.
@@ -38,6 +38,7 @@ struct wait_order {
   bool is_probe = false;                  ///< the parts must come from other nodes, and are not stored
   /// The outermost folder, if the file is an entry. Only that one is announced, and searched for.
   std::optional<digest> folder = {};
+  bool is_small = false;                      ///< its listing says that it fits into one piece
   std::shared_ptr<bool> is_listing = nullptr; ///< a probe sets it before it answers
 };
 struct get_downloads {

@@ -100,7 +100,8 @@ private:
                     {service_->links.caller, came},
                     static_cast<std::uint32_t>(std::min<std::uint64_t>((end_ - 1) / part_size, UINT32_MAX)),
                     false,
-                    folder_});
+                    folder_,
+                    why == unknown_file && folder_ && folder_ != id_.hash && end_ <= piece_size});
   }
 
   const service_pointer service_;
@@ -150,7 +151,7 @@ void find_manifest(const service_pointer& service, const digest& file, std::opti
 file_problem file_problem::of(blocks_errc why) {
   using enum blocks_errc;
   const unsigned status = why == unknown_file                                             ? 404
-                          : why == in_pinned_folder                                       ? 409
+                          : why == in_pinned_folder || why == damaged_folder              ? 409
                           : why == too_long || why == wrong_size || why == invalid_folder ? 422
                           : why == quota_exceeded || why == no_space                      ? 507
                           : why == restarted                                              ? 503
@@ -287,6 +288,7 @@ void files::check_peers(const content_id& id, std::weak_ptr<const void> asker,
                                      UINT32_MAX,
                                      true,
                                      {},
+                                     false,
                                      is_listing});
 }
 

@@ -35,31 +35,37 @@ private:
 
 /// Downloads whole files, some at a time, until one fails.
 struct entry_downloads : std::enable_shared_from_this<entry_downloads> {
-  static constexpr std::size_t open_max = 12; // of a node's 16 downloads
+  static constexpr std::size_t open_max = 128;       // small files
+  static constexpr std::size_t download_weight = 11; // so others take 12 of a node's 16 downloads
 
   service_pointer service;
   digest folder{};
-  std::vector<digest> left;
+  std::vector<folders::entry> left;
   std::optional<std::weak_ptr<const void>> prober; ///< nothing: the files are stored
   outcome_taker done;
   std::size_t open = 0;
   expected<void, file_problem> result = {};
 
   void go_on() {
-    const auto came = [self = shared_from_this()](const expected<void, file_problem>& how) {
-      --self->open;
-      self->result = self->result ? how : self->result;
-      self->go_on();
-    };
-    for (; result && open < open_max && !left.empty(); ++open, left.pop_back())
-      post(service->network, wait_order{left.back(),
+    for (; result && open < open_max && !left.empty(); left.pop_back()) {
+      const bool is_small = !prober && left.back().size <= piece_size;
+      const auto weight = is_small ? 1 : download_weight;
+      const auto came = [self = shared_from_this(), weight](const expected<void, file_problem>& how) {
+        self->open -= weight;
+        self->result = self->result ? how : self->result;
+        self->go_on();
+      };
+      open += weight;
+      post(service->network, wait_order{left.back().hash,
                                         std::nullopt,
                                         true,
                                         prober.value_or(weak_from_this()),
                                         {service->links.caller, came},
                                         UINT32_MAX,
                                         prober.has_value(),
-                                        folder});
+                                        folder,
+                                        is_small});
+    }
     if (open == 0)
       done(result);
   }
@@ -73,8 +79,8 @@ void probe_rest(const entry_downloads& plan, const std::shared_ptr<folders::fold
     if (files->empty())
       return plan.done({});
     const auto some = std::make_shared<entry_downloads>(plan);
-    const std::set<digest> distinct{files->begin(), files->end()};
-    some->left.assign(distinct.begin(), distinct.end());
+    for (const auto& file : std::set<digest>{files->begin(), files->end()})
+      some->left.push_back({.hash = file});
     some->done = [plan, index](const auto& result) { result ? probe_rest(plan, index) : plan.done(result); };
     some->go_on();
   });
@@ -94,8 +100,9 @@ void put_folder(const service_pointer& service, std::shared_ptr<http_body> pack,
   std::make_shared<folder_upload>(*service, std::move(pack), stored)->start();
 }
 
-/// Each round brings the listings of one more level.
+/// The listings of one round tell the entries for the next.
 void complete_folder(const service_pointer& service, const digest& file, const outcome_taker& done) {
+  constexpr std::size_t round_min = 1'024;
   const content_id id{content::manifest, file};
   store::ask<&library::pin_entries>(service->store, {id}, service->links.caller, [=](auto missing) {
     if (!missing || missing->empty())
@@ -109,6 +116,11 @@ void complete_folder(const service_pointer& service, const digest& file, const o
     const auto all = std::make_shared<entry_downloads>();
     all->service = service;
     all->folder = file;
+    // A round takes only some, so that they are kept soon, and an unpin ends the work. It begins anywhere, so
+    // that entries which nobody has do not hold up the same others at each try.
+    const auto start = service->links.context.clock->wall_ms() % missing->size();
+    std::ranges::rotate(*missing, missing->begin() + static_cast<std::ptrdiff_t>(start));
+    missing->resize(std::min(missing->size(), std::max<std::size_t>(round_min, missing->size() / 4)));
     all->left = *std::move(missing);
     all->done = came;
     all->go_on();

@@ -83,8 +83,10 @@ const char* describe(blocks_errc code) {
                              "the disk refused a read or a write",
                              "a part of the node has restarted: try again",
                              "a pinned folder needs this file (remove or unpin that folder)",
-                             "a listing of the folder is invalid, or the folder is over a limit"};
-  static_assert(texts.size() == static_cast<std::size_t>(blocks_errc::invalid_folder));
+                             "a listing of the folder is invalid, or the folder is over a limit",
+                             "another pinned folder may need the same files, but lacks a listing (`troupe "
+                             "ls` shows what is incomplete: pin or remove that first)"};
+  static_assert(texts.size() == static_cast<std::size_t>(blocks_errc::damaged_folder));
   return texts.at(static_cast<std::size_t>(code) - 1);
 }
 
@@ -101,6 +103,15 @@ expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t
   if (root_of_range(hashes, level, number * part_blocks, leaves, what.path) != of.tree)
     return unexpected(blocks_errc::wrong_tree);
   return checked_part{id_of(of).hash, static_cast<std::uint32_t>(number), std::move(what), std::move(hashes)};
+}
+
+std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content) {
+  if (content.empty() || content.size() > block_size)
+    return std::nullopt;
+  const auto block = hash_block(content);
+  if (id_of({block_tree{std::vector{block}}.root(), content.size()}).hash != file)
+    return std::nullopt;
+  return whole_entry{to_bytes(content), block};
 }
 
 // ---- new files
@@ -262,16 +273,22 @@ expected<void, blocks_errc> library::make_room(std::uint64_t bytes, std::uint64_
 
 expected<void, blocks_errc> library::make_room_for_missing(std::uint64_t bytes, const digest& but) {
   const auto lacks_on_disk = bytes - std::min(bytes, in_->room(store::writer::peer));
-  return make_room(bytes > 0 ? std::max(excess(*in_, bytes), lacks_on_disk) : 0, 0, but);
+  return make_room(bytes > 0 ? std::max(excess(*in_, bytes), lacks_on_disk) : 0, 0, but)
+    .map_error([&](blocks_errc why) {
+      return why == blocks_errc::quota_exceeded && excess(*in_, bytes) == 0 ? blocks_errc::no_space : why;
+    });
 }
 
-expected<std::vector<digest>, blocks_errc> library::pin_entries(const content_id& id) {
+expected<std::vector<folders::entry>, blocks_errc> library::pin_entries(const content_id& id) {
   const auto folder = status(id).and_then([&](const file_status& known) {
     return known.is_pinned ? contents_of(known) : std::optional<stored_folders::contents>{};
   });
-  std::vector<digest> missing;
+  std::vector<folders::entry> missing;
   if (!folder || !*folder)
     return folder.map([&](const auto&) { return missing; });
+  if (std::ranges::count((*folder)->unread, id.hash) > 0)
+    return unexpected(blocks_errc::missing_part);
+  folders_.note_pin(id.hash);
   if (!(*folder)->is_valid)
     return unexpected(blocks_errc::invalid_folder);
   std::uint64_t bytes = 0;
@@ -281,7 +298,7 @@ expected<std::vector<digest>, blocks_errc> library::pin_entries(const content_id
       return unexpected(known ? blocks_errc::invalid_folder : known.error());
     if (known && known->parts == known->parts_all())
       continue;
-    missing.push_back(entry.hash);
+    missing.push_back(entry);
     bytes = std::min(bytes + entry.size - (known ? known->parts * part_size : 0), file_size_max);
   }
   return checked(folders_.keep(**folder))
@@ -311,7 +328,10 @@ expected<void, blocks_errc> library::unpin(const content_id& id, std::uint64_t e
 
 expected<void, blocks_errc> library::release(const content_id& id, std::uint64_t expires_ms, bool deletes) {
   const auto is_released = find(id).and_then([&](const file& known) {
-    return checked(folders_.release({id.hash, known.expires_ms, encode(known.about)}, expires_ms, deletes));
+    return folders_.release({id.hash, known.expires_ms, encode(known.about)}, expires_ms, deletes)
+      .map_error([](auto why) {
+        return why == store::store_errc::record_damaged ? blocks_errc::damaged_folder : failure(why);
+      });
   });
   if (is_released && !*is_released)
     return unexpected(blocks_errc::in_pinned_folder);
@@ -399,6 +419,14 @@ expected<void, blocks_errc> library::add_part(const checked_part& what) {
   return checked(in_->put(what.file_, what.number_, joined(what.what_.path), blocks));
 }
 
+expected<void, blocks_errc> library::add_whole_entry(const whole_entry& entry, std::uint64_t expires_ms) {
+  const manifest about{block_tree{std::vector{entry.block}}.root(), entry.content.size()};
+  const value_store::value block{entry.block, entry.content};
+  return add_manifest(about, expires_ms).and_then([&] {
+    return checked(in_->put(id_of(about).hash, 0, {}, {&block, 1}));
+  });
+}
+
 // ---- reading
 
 expected<library::file, blocks_errc> library::find(const content_id& id) {
@@ -438,7 +466,12 @@ library::contents_of(const file_status& known) {
   const auto is_folder = checked(folders_.is_folder({known.id.hash, 0, encode(known.about)}));
   if (!is_folder || !*is_folder)
     return is_folder.map([](bool) { return std::optional<stored_folders::contents>{}; });
-  return checked(folders_.contents_of(known.id.hash)).map([](auto folder) {
+  return checked(folders_.contents_of(known.id.hash)).map([&](auto folder) {
+    for (const auto& listing : folder.unread) // drops a damaged part, so it counts as missing and is repaired
+      for (std::size_t number = 0;
+           number * part_size < folders::listing_size_max && read({content::manifest, listing}, number);)
+        ++number;
+
     return std::optional{std::move(folder)};
   });
 }

@@ -40,6 +40,7 @@ enum class blocks_errc : std::uint8_t {
   restarted, ///< the actor that owns the store has restarted, and the order is lost
   in_pinned_folder,
   invalid_folder,
+  damaged_folder,
 };
 /// A one-line explanation.
 const char* describe(blocks_errc code);
@@ -65,6 +66,14 @@ private:
 
 /// Hashes the part and checks its proof. This takes about 1 ms, and can be done on any thread.
 expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t number, file_part what);
+
+/// A file of one block, without name and type.
+struct whole_entry {
+  bytes content;
+  digest block; ///< its hash
+};
+/// Nothing unless the content is that of this file.
+std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content);
 
 /// A part of a new file, with the hashes of its blocks. Making it takes about 1 ms, and can be done on any
 /// thread.
@@ -158,6 +167,8 @@ public:
   expected<void, blocks_errc> add_manifest(const manifest& what, std::uint64_t expires_ms);
   /// Does nothing if the part is stored. Fails if its file is unknown.
   expected<void, blocks_errc> add_part(const checked_part& what);
+  /// Both at once.
+  expected<void, blocks_errc> add_whole_entry(const whole_entry& entry, std::uint64_t expires_ms);
 
   // ---- reading
   expected<file, blocks_errc> find(const content_id& id);
@@ -174,7 +185,7 @@ public:
   expected<void, blocks_errc> remove(const content_id& id, std::uint64_t expires_ms = never);
   /// If the file is a pinned folder: keeps the entries that are here, and makes room for those that its
   /// stored listings lack. Returns these.
-  expected<std::vector<digest>, blocks_errc> pin_entries(const content_id& id);
+  expected<std::vector<folders::entry>, blocks_errc> pin_entries(const content_id& id);
   /// Keeps a known file for ever, and makes room for its missing parts.
   expected<void, blocks_errc> pin(const content_id& id);
   /// Makes that room again if the file is still pinned, as cached files may have taken it.

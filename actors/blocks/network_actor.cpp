@@ -2,6 +2,8 @@
 // The actor that speaks the protocol of the block exchange, and supervises the contexts and downloads.
 #include "actors/blocks/exchange_interface.hpp"
 #include "actors/blocks/provider_directory.hpp"
+#include "actors/blocks/small_entries.hpp"
+#include "actors/runtime/shell/shell.hpp"
 #include "messages/codec/hex.hpp"
 
 #include <fmt/format.h>
@@ -16,6 +18,7 @@ constexpr std::size_t downloads_max = 16;      // at the same time
 constexpr std::size_t queued_max = 4'096;      // orders that wait for their turn
 constexpr std::chrono::hours offered_every{1}; // also notices files that were deleted, or have expired
 constexpr std::chrono::minutes offered_again_after{1}; // if the store has failed
+constexpr std::chrono::seconds folder_offered_after{10};
 constexpr const char* protection = "files";    // the mark of peers that had a file which is being downloaded
 // Each try to complete pinned files asks other nodes, so the pauses grow.
 constexpr std::chrono::seconds pins_pause_min{10};
@@ -41,8 +44,12 @@ struct network_state {
   std::set<digest> probes;            ///< downloads that store nothing
   std::deque<wait_order> queued;      ///< the oldest first
   std::set<digest> incomplete_pins;
+  std::set<digest> growing;           ///< folders that have got entries lately
   std::optional<duration> pins_pause; ///< empty: no round of complete_pins runs or is planned
   known_providers known;
+  std::map<digest, digest> folder_of; ///< downloads that belong to a folder
+  std::optional<shell<small_entries, network_inside, std::reference_wrapper<network_state>>> small;
+  std::multimap<digest, wait_order> small_orders;
   std::uint64_t started = 0;
   static inline const char* name = "blocks";
   network_state() = default;
@@ -73,8 +80,44 @@ struct network_state {
       return probes.contains(order.file) == order.is_probe;
     return keys.size() < downloads_max && !downloaded(prefix_of(order.file));
   }
+  // ---- small files of folders
+
+  /// Returns false if the order needs a download.
+  bool take_small(const wait_order& order) {
+    if (!order.is_small || keys.contains(order.file) || small_orders.size() >= queued_max ||
+        !(small_orders.contains(order.file) || small->feed(small_entries::want{*order.folder, order.file})))
+      return false;
+    small_orders.emplace(order.file, order);
+    return true;
+  }
+  void operator()(small_entries::send order) const {
+    take(order.to, peer_context::say{std::move(order.frame)});
+  }
+  void operator()(const small_entries::missed& entry) {
+    while (auto order = small_orders.extract(entry.file)) {
+      order.mapped().is_small = false;
+      take(order.mapped());
+    }
+  }
+  void operator()(small_entries::got came) {
+    service->received += came.entry.content.size();
+    offer_later(*small_orders.find(came.file)->second.folder);
+    store::ask<&library::add_whole_entry>(service->store, {std::move(came.entry), service->expiry()},
+                                          asker{self}, [this, file = came.file](const auto& stored) {
+                                            while (const auto order = small_orders.extract(file))
+                                              order.mapped().done(stored.map_error(file_problem::of));
+                                            service->links.news("blocks");
+                                          });
+  }
+
+  // ---- downloads
+
   void take(const wait_order& order) {
+    if (take_small(order))
+      return;
     if (has_turn(order)) {
+      if (order.folder)
+        folder_of[order.file] = *order.folder;
       if (!keys.contains(order.file))
         start(order.file, order.is_probe);
       return post(download_of(order.file), order);
@@ -112,6 +155,8 @@ struct network_state {
       note_if_incomplete_pin(over.file);
     }
     probes.erase(over.file);
+    if (const auto folder = folder_of.extract(over.file))
+      offer_later(folder.mapped());
     std::erase_if(queued, [&](const wait_order& order) {
       const bool is_due = order.reader.expired() || has_turn(order);
       if (is_due && !order.reader.expired())
@@ -136,9 +181,11 @@ struct network_state {
 
   // ---- pinned files that lack parts
 
+  static bool is_whole(const file_status& file) {
+    return file.parts == file.parts_all() && (!file.folder || file.folder->missing == 0);
+  }
   static bool is_incomplete_pin(const expected<file_status, blocks_errc>& file) {
-    return file && file->is_pinned &&
-           (file->parts < file->parts_all() || (file->folder && file->folder->missing > 0));
+    return file && file->is_pinned && !is_whole(*file);
   }
   void note_if_incomplete_pin(const digest& file) {
     store::ask<&library::full_status>(service->store, {{content::manifest, file}}, asker{self},
@@ -178,11 +225,24 @@ struct network_state {
     store::ask<&library::holding>(service->store, {file}, asker{self}, [this, file](const auto& found) {
       if (!found || !found->about || found->parts.size() < parts_in(*found->about))
         return; // after an error, the next offer of all files has it
-      post(service->providers, overlay::providers::offer{{file}, false});
+      store::ask<&library::full_status>(
+        service->store, {{content::manifest, file}}, asker{self}, [this, file](const auto& known) {
+          if (known && is_whole(*known))
+            post(service->providers, overlay::providers::offer{{file}, false});
+        });
       if (!probes.contains(file))
         post(download_of(file), download_input{*found}); // somebody may have put it here meanwhile
     });
   }
+  /// Not after each entry, as it takes a look at all of them.
+  void offer_later(const digest& folder) {
+    if (growing.insert(folder).second)
+      send_after(self, asker{self}, folder_offered_after, resume{[this, folder] {
+                   growing.erase(folder);
+                   offer(folder);
+                 }});
+  }
+
   /// Tells them which files it has, and completes pinned ones. If it cannot find that out, the earlier
   /// announcements stay.
   void take(offer_all) {
@@ -194,7 +254,7 @@ struct network_state {
                                                                describe(all.error()));
       overlay::providers::offer complete{{}, true};
       for (const auto& file : all->files) {
-        if (file.parts == file.parts_all())
+        if (is_whole(file))
           complete.files.push_back(file.id.hash);
         if (is_incomplete_pin(file))
           repair(service, file.id.hash, std::nullopt);
@@ -225,12 +285,16 @@ struct network_state {
   void take(const peer_id& peer, const auto& request) const {
     post(children->of(peer), context_input{request});
   }
-  void take(const peer_id& peer, const flat<wire::BlocksRefusal>& refusal) const {
+  void take(const peer_id& peer, const flat<wire::BlocksRefusal>& refusal) {
+    small->feed(from_peer<wire::BlocksRefusal>{peer, refusal});
     post(download_of(file_in(*refusal)), download_input{from_peer<wire::BlocksRefusal>{peer, refusal}});
   }
   void take(const peer_id& peer, const flat<wire::BlocksHave>& have) {
     if (keys.contains(file_in(*have)) && (have->manifest() || !ranges_in(have->parts()).empty()))
       known.learn(file_in(*have), peer);
+    if (const auto folder = folder_of.find(file_in(*have));
+        folder != folder_of.end() && !ranges_in(have->parts()).empty())
+      small->feed(small_entries::seen{peer, folder->second});
     post(download_of(file_in(*have)), download_input{from_peer<wire::BlocksHave>{peer, have}});
   }
   template <class Table>
@@ -240,10 +304,11 @@ struct network_state {
       : post(service->links.peers,
              peer::misbehaved{how.from, "malformed message about files", peer::malformed_message_cost});
   }
-  void receive(const peer::received& how, const batch<wire::BlocksPiece>& all) const {
+  void receive(const peer::received& how, const batch<wire::BlocksPiece>& all) {
     peer::each_run(
       all, [](const auto& piece) { return piece.name()->file(); },
       [&](auto prefix, auto first, auto end) {
+        small->feed(small_entries::piece_came{how.from, &all.root(first)});
         if (const auto file = downloaded(prefix))
           post(download_of(*file), pieces_came{how, all, first, end});
       });
@@ -259,6 +324,7 @@ network_inside::behavior_type network_actor(network_pointer self, node_context c
                          [service](auto& system, const auto& as, const peer_id& peer) {
                            return spawn_context(system, as, peer, service);
                          });
+  state.small.emplace(self, context, ticket_desk{}, small_entries{}, std::ref(state));
   state.take(offer_all{});
   return peer::behavior_for<network_inside>(
     exchange_messages,
@@ -271,7 +337,10 @@ network_inside::behavior_type network_actor(network_pointer self, node_context c
     [&state](const download_over& over) { state.take(over); },
     [&state](const link_in_use& news) { state.take(news); },
     [&state](const complete_pins& round) { state.take(round); },
-    [&state](const timer_fired& fired) { state.children->wake(fired); },
+    [&state](const timer_fired& fired) {
+      state.children->wake(fired);
+      state.small->wake(fired);
+    },
     [&state](offer_all) { state.take(offer_all{}); }, resumes);
 }
 

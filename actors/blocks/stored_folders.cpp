@@ -42,6 +42,7 @@ stored_folders::result<std::string> stored_folders::read_listing(const digest& f
 
 stored_folders::result<stored_folders::contents> stored_folders::contents_of(const digest& folder) {
   contents found;
+  std::uint64_t lines = 0;
   std::set<std::pair<digest, bool>> seen; // a listing can be an entry of both kinds
   for (std::vector<std::pair<digest, std::size_t>> open{{folder, 1}}; !open.empty();) {
     const auto [listing, level] = open.back();
@@ -49,12 +50,14 @@ stored_folders::result<stored_folders::contents> stored_folders::contents_of(con
     const auto text = read_listing(listing);
     if (!text)
       return unexpected(text.error());
-    if (text->empty())
+    if (text->empty()) {
+      found.unread.push_back(listing);
       continue;
+    }
     const auto entries = folders::parse_listing(*text, folders::store_kind::blocks);
-    if (!entries || !folders::check_limits(level, found.entries.size() + entries->size(), 0)) {
+    if (!entries || !folders::check_limits(level, lines += entries->size(), 0)) {
       found.is_valid = false;
-      continue;
+      break;
     }
     for (const auto& next : *entries)
       if (next.size > 0 && seen.emplace(next.hash, next.is_folder()).second) {
@@ -89,13 +92,24 @@ stored_folders::result<folder_status> stored_folders::status_of(const contents& 
 
 // ---- who needs an entry
 
-stored_folders::result<> stored_folders::add_contents(const stored_file& file, std::set<digest>& listed) {
-  return is_folder(file)
-    .and_then([&](bool lists) { return lists ? contents_of(file.id) : contents{}; })
-    .map([&](const contents& folder) {
-      for (const auto& next : folder.entries)
-        listed.insert(next.hash);
-    });
+/// A small file without a name that cannot be read may be a folder, too.
+stored_folders::result<stored_folders::contents> stored_folders::contents_if_folder(const stored_file& file) {
+  const auto lists = is_folder(file);
+  if (!lists || *lists)
+    return lists.and_then([&](bool) { return contents_of(file.id); });
+  const auto about = decode_manifest(file.content);
+  if (file.expires_ms != 0 || !about || !about->name.empty() || about->size > folders::listing_size_max)
+    return contents{};
+  return read_listing(file.id).map(
+    [&](const std::string& text) { return text.empty() ? contents{{}, true, {file.id}} : contents{}; });
+}
+
+/// A listing that a pin has not reached yet keeps no entries.
+bool stored_folders::has_lost_listing(const contents& folder) {
+  return std::ranges::any_of(folder.unread, [&](const digest& listing) {
+    const auto known = values_->find(listing).value_or(std::nullopt);
+    return known && (known->expires_ms == 0 || known->expires_ms == kept_for_folder);
+  });
 }
 
 void stored_folders::note_pin(const digest& file) {
@@ -103,7 +117,8 @@ void stored_folders::note_pin(const digest& file) {
     pins_->insert(file);
 }
 
-stored_folders::result<std::set<digest>> stored_folders::listed_by_pinned(const digest& except) {
+stored_folders::result<std::set<digest>> stored_folders::listed_by_pinned(const digest& except,
+                                                                          bool minds_damage) {
   if (!pins_) {
     const auto all = values_->collections();
     if (!all)
@@ -115,14 +130,14 @@ stored_folders::result<std::set<digest>> stored_folders::listed_by_pinned(const 
   }
   std::set<digest> listed;
   for (auto at = pins_->begin(); at != pins_->end();) {
-    const auto file = values_->find(*at);
-    if (!file)
-      return unexpected(file.error());
-    const bool is_pinned = *file && (*file)->expires_ms == 0;
-    if (const auto added = is_pinned && *at != except ? add_contents(**file, listed) : result<>{}; !added)
-      return unexpected(added.error());
-    const bool may_list =
-      is_pinned && (is_folder(**file).value_or(true) || !is_complete({.hash = *at}).value_or(false));
+    const auto folder = values_->find(*at).and_then([&](const auto& file) {
+      return file && file->expires_ms == 0 && *at != except ? contents_if_folder(*file) : contents{};
+    });
+    if (!folder || (minds_damage && has_lost_listing(*folder)))
+      return unexpected(folder ? store::store_errc::record_damaged : folder.error());
+    for (const auto& next : folder->entries)
+      listed.insert(next.hash);
+    const bool may_list = *at == except || !folder->entries.empty() || !folder->unread.empty();
     at = may_list ? std::next(at) : pins_->erase(at);
   }
   return listed;
@@ -134,11 +149,16 @@ stored_folders::result<std::set<digest>> stored_folders::listed_by_cached(const 
     return unexpected(all.error());
   std::ranges::stable_sort(*all, {}, &stored_file::expires_ms); // a folder comes before its entries
   std::set<digest> listed;
-  for (const auto& file : *all)
-    if (file.expires_ms != 0 && file.expires_ms != kept_for_folder && !except.contains(file.id) &&
-        !listed.contains(file.id))
-      if (const auto added = add_contents(file, listed); !added)
-        return unexpected(added.error());
+  for (const auto& file : *all) {
+    if (file.expires_ms == 0 || file.expires_ms == kept_for_folder || except.contains(file.id) ||
+        listed.contains(file.id))
+      continue;
+    const auto folder = contents_if_folder(file);
+    if (!folder)
+      return unexpected(folder.error());
+    for (const auto& next : folder->entries)
+      listed.insert(next.hash);
+  }
   return listed;
 }
 
@@ -159,8 +179,7 @@ stored_folders::result<> stored_folders::keep(const contents& folder) {
 /// Entries go before their listings, so after a crash the same call finds the rest.
 stored_folders::result<bool> stored_folders::release(const stored_file& file, std::uint64_t expires_ms,
                                                      bool deletes) {
-  const auto folder =
-    is_folder(file).and_then([&](bool lists) { return lists ? contents_of(file.id) : contents{}; });
+  const auto folder = contents_if_folder(file);
   if (!folder)
     return unexpected(folder.error());
   std::vector<digest> released{file.id};
@@ -168,7 +187,9 @@ stored_folders::result<bool> stored_folders::release(const stored_file& file, st
     released.push_back(next.hash);
   const bool can_be_listed = released.size() > 1 || file.expires_ms == kept_for_folder ||
                              decode_manifest(file.content).value_or(manifest{}).name.empty();
-  const auto pinned = can_be_listed ? listed_by_pinned(file.id) : std::set<digest>{};
+  // Two damaged folders must not keep each other from being removed.
+  const bool minds_damage = released.size() > 1 && !has_lost_listing(*folder);
+  const auto pinned = can_be_listed ? listed_by_pinned(file.id, minds_damage) : std::set<digest>{};
   const auto cached = deletes && released.size() > 1 ? listed_by_cached({released.begin(), released.end()})
                                                      : std::set<digest>{};
   if (!pinned || !cached)

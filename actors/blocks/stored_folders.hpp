@@ -31,6 +31,7 @@ public:
   struct contents {
     std::vector<folders::entry> entries; ///< without names; each after a folder that lists it
     bool is_valid = true;                ///< false: a listing is malformed, or there are too many entries
+    std::vector<digest> unread = {};     ///< listings that are incomplete or damaged
   };
 
   explicit stored_folders(store::value_store& values) : values_(&values) {}
@@ -45,14 +46,16 @@ public:
   /// Keeps those entries of a pinned folder that are here.
   result<> keep(const contents& folder);
   /// Takes the pin off a file or folder. What no other folder keeps expires at this time, or is deleted.
-  /// Returns false, and does nothing, if only a pinned folder keeps the file.
+  /// Returns false, and does nothing, if only a pinned folder keeps the file. Fails with record_damaged if
+  /// another pinned folder has lost a listing, and so may need the same entries.
   result<bool> release(const stored_file& file, std::uint64_t expires_ms, bool deletes);
 
 private:
   result<std::string> read_listing(const digest& file);
-  result<std::set<digest>> listed_by_pinned(const digest& except);
+  result<contents> contents_if_folder(const stored_file& file);
+  bool has_lost_listing(const contents& folder);
+  result<std::set<digest>> listed_by_pinned(const digest& except, bool minds_damage);
   result<std::set<digest>> listed_by_cached(const std::set<digest>& except);
-  result<> add_contents(const stored_file& file, std::set<digest>& listed);
 
   store::value_store* values_;
   std::optional<std::set<digest>> pins_; // files that may be pinned folders; nothing: not looked for yet

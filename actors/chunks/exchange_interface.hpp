@@ -94,12 +94,18 @@ using update_promise = reply_promise<expected<feed_update, chunk_problem>>;
 struct want_latest {
   digest feed;
   update_promise done;
+  bool is_hasty = false; ///< a number that does not come quickly counts as missing
 };
-/// The update lacks its number and signature. The answer comes when it is durable.
+/// The update lacks its number and signature. The answer comes when it is durable, and a light node has
+/// given it away.
 struct publish_update {
   feed_update update;
   update_promise done;
 };
+inline want_copies copies_of_update(const digest& feed, std::uint64_t number,
+                                    std::optional<std::size_t> copies) {
+  return {address_of_update(feed, number), 0, copies, {.traits = {.needs_version_2 = true}}};
+}
 using feeds_handle = handle<takes<want_latest>, takes<publish_update>>;
 
 // ---- the service

@@ -8,11 +8,13 @@
 
 namespace troupe::folders {
 
-/// A file or folder that a path has led to.
+/// A file or folder that a path has led to. Only use it with the node that has resolved it.
 struct place {
   file_address root; ///< where the path begins; for a feed, the address in its latest update
   entry found;
   std::uint8_t parity = 0; ///< if it is in the overlay, and has more than one chunk
+  std::string path = {};   ///< from the root, with a slash before each name
+  std::string type = {};   ///< if it was put into the block store with a type or a name
 };
 
 struct put_options {

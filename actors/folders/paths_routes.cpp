@@ -30,7 +30,10 @@ http_response content_at(const tree& of, const place& file) {
   auto answer =
     served_file(file_address{file.root.store, file.found.hash}.text(),
                 {file.found.size, [of, file](auto first, auto size) { return of.read(file, first, size); }});
-  answer.content_type = media_type_of(file.found.name);
+  answer.content_type =
+    file.found.name.empty() && !file.type.empty() ? file.type : media_type_of(file.found.name);
+  if (file.found.size == 0) // the server leaves it out then, and browsers would refuse an empty script
+    answer.headers.emplace_back("Content-Type", answer.content_type);
   return answer;
 }
 
@@ -47,6 +50,7 @@ boost::json::object entry_json(const entry& listed, store_kind store) {
 std::string place_json(const place& at, const std::vector<entry>& entries) {
   auto told = entry_json(at.found, at.root.store);
   told["root"] = at.root.text();
+  told["path"] = at.path;
   if (!at.found.is_folder()) {
     told["parity"] = at.parity;
     return boost::json::serialize(told);
@@ -115,6 +119,7 @@ std::string html_text(std::string_view text) {
 }
 
 http_response folder_page(const place& at, const std::vector<entry>& entries) {
+  constexpr std::size_t rows_max = 2'000; // 4 MiB with the worst names
   auto answer = served_file("list-" + file_address{at.root.store, at.found.hash}.text(), {0, nullptr});
   answer.content_type = "text/html; charset=utf-8";
   answer.body =
@@ -125,12 +130,15 @@ http_response folder_page(const place& at, const std::vector<entry>& entries) {
                 "right}}</style>\n"
                 "<h1>{0}/</h1>\n<table>\n{1}",
                 html_text(at.found.name), at.found.name.empty() ? "" : "<tr><td><a href=\"../\">../</a>\n");
-  for (const auto& listed : entries)
+  for (const auto& listed : std::span{entries}.first(std::min(entries.size(), rows_max)))
     answer.body +=
       fmt::format("<tr><td><a href=\"./{0}{2}\">{1}{2}</a><td>{3}\n", percent_encoded(listed.name),
                   html_text(listed.name), listed.is_folder() ? "/" : "",
                   listed.is_folder() ? "" : fmt::format("{} bytes", listed.size));
   answer.body += "</table>\n";
+  if (entries.size() > rows_max)
+    answer.body += fmt::format("<p>{} more entries are not shown. <code>troupe ls</code> lists all.\n",
+                               entries.size() - rows_max);
   return answer;
 }
 
@@ -148,17 +156,40 @@ void serve_folder(const tree& of, const place& folder, const http_reply& reply) 
 http_response with_slash(const http_request& asked) {
   auto target = "./" + asked.raw_path.substr(asked.raw_path.rfind('/') + 1) + "/";
   for (char before = '?'; const auto& [name, value] : asked.query)
-    target += std::exchange(before, '&') + percent_encoded(name) + "=" + percent_encoded(value);
+    target += std::exchange(before, '&') + percent_encoded(name) + (value.empty() ? "" : "=") +
+              percent_encoded(value);
   return {302, "text/plain", "", {{"Location", target}}};
 }
 
-/// For a feed whose content is no address.
-void serve_update(const tree& of, std::string_view id, const http_reply& reply) {
-  chunks::feeds{of.overlay().service()}.get(
-    chunks::parse_feed_id(id).value(), 0, or_refuse(reply, [reply](const chunks::feed_update& update) {
-      reply(
-        {200, "text/plain; charset=utf-8", update.content, {{"ETag", fmt::format("\"{}\"", update.number)}}});
-    }));
+/// `path` begins with an address.
+void serve_path(const tree& of, const std::string& path, const http_response& redirect,
+                const http_reply& reply) {
+  of.resolve(path, or_refuse(reply, [=](const place& at) {
+               if (!at.found.is_folder())
+                 return reply(content_at(of, at));
+               path.ends_with('/') ? serve_folder(of, at, reply) : reply(redirect);
+             }));
+}
+
+/// It does not wait for a silent peer, which would take all sites down.
+void serve_feed(const tree& of, const std::string& path, const http_response& redirect,
+                const http_reply& reply) {
+  const auto id = path.substr(0, path.find('/'));
+  const auto feed = chunks::parse_feed_id(id);
+  const auto& service = of.overlay().service();
+  if (!feed || !service)
+    return reply(
+      http_error(404, feed ? chunks::running::absent
+                           : "open /ADDRESS/PATH or /feed:ID/PATH (links in a site must be relative)"));
+  const auto found = [=, names = path.substr(id.size())](const chunks::feed_update& update) {
+    if (const auto target = path_in_update(update.content))
+      return serve_path(of, *target + names, redirect, reply);
+    if (names.size() > 1)
+      return reply(http_error(409, "the latest update of the feed is no address"));
+    reply(
+      {200, "text/plain; charset=utf-8", update.content, {{"ETag", fmt::format("\"{}\"", update.number)}}});
+  };
+  post(service->feeds, chunks::want_latest{*feed, {service->links.caller, or_refuse(reply, found)}, true});
 }
 
 /// The sandbox gives each page an origin of its own. Otherwise sites could read each other's storage, and the
@@ -189,18 +220,7 @@ void serve_site(const tree& of, const http_request& asked, const http_reply& cli
   }
   if (path.empty())
     return reply({200, "text/plain", "This is a gateway of troupe. Open /ADDRESS/PATH or /feed:ID/PATH.\n"});
-  of.resolve(path, [=, redirect = with_slash(asked)](const expected<place, folder_problem>& result) {
-    const auto start = path.substr(0, path.find('/'));
-    if (!result && result.error().status == 400) // such as /favicon.ico
-      return reply(http_error(404, result.error().text));
-    if (!result && result.error().status == 409 && path.size() <= start.size() + 1)
-      return serve_update(of, start, reply);
-    or_refuse(reply, [&](const place& at) {
-      if (!at.found.is_folder())
-        return reply(content_at(of, at));
-      path.ends_with('/') ? serve_folder(of, at, reply) : reply(redirect);
-    })(result);
-  });
+  (is_in_feed(path) ? serve_feed : serve_path)(of, path, with_slash(asked), reply);
 }
 
 } // namespace

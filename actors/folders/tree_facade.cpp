@@ -3,6 +3,7 @@
 #include "actors/blocks/exchange_interface.hpp"
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/folders/folders_interface.hpp"
+#include "actors/folders/media_type.hpp"
 #include "actors/store/facade_interface.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
@@ -61,10 +62,11 @@ void tree::put(std::shared_ptr<http_body> pack, put_options options, answer<file
 
 /// Finds the true size.
 void tree::measure(const place& listed, const answer<place>& done) const {
-  const auto tell = [listed, done](std::uint64_t size, std::uint8_t parity) {
+  const auto tell = [listed, done](std::uint64_t size, std::uint8_t parity, const std::string& type = "") {
     auto measured = listed;
     measured.found.size = size;
     measured.parity = parity;
+    measured.type = type;
     done(measured);
   };
   if (listed.root.store == store_kind::overlay)
@@ -73,7 +75,11 @@ void tree::measure(const place& listed, const answer<place>& done) const {
       or_fail(done, [tell](const chunks::tree_shape& shape) { tell(shape.size, shape.parity); }));
   else
     blocks::find_manifest(blocks_.service(), listed.found.hash, listed.root.hash,
-                          or_fail(done, [tell](const blocks::manifest& about) { tell(about.size, 0); }));
+                          or_fail(done, [tell](const blocks::manifest& about) {
+                            tell(about.size, 0,
+                                 about.type.empty() && !about.name.empty() ? media_type_of(about.name)
+                                                                           : printable(about.type));
+                          }));
 }
 
 void tree::resolve(std::string_view path, answer<place> done) const {
@@ -88,8 +94,8 @@ void tree::resolve(std::string_view path, answer<place> done) const {
     return;
   chunks::feeds{chunks_.service()}.get(
     *feed, 0, or_fail(done, [*this, names = rest, done](const chunks::feed_update& update) {
-      if (const auto root = file_address::parse(typed::trimmed(update.content)))
-        return open(*root, names, done);
+      if (const auto target = path_in_update(update.content))
+        return resolve(*target + names, done);
       done(unexpected(
         folder_problem{409, fmt::format("update {} of the feed is no address (`troupe feed get` shows it)",
                                         update.number)}));
@@ -115,12 +121,12 @@ void tree::resolve_in(const place& folder, std::string_view path, answer<place> 
     return done(folder);
   if (std::ranges::count(parts.second, '/') > std::ptrdiff_t{levels_max})
     return done(unexpected(folder_problem{400, fmt::format("a path has at most {} levels", levels_max)}));
-  list(folder, or_fail(done, [*this, root = folder.root, parts, done](const std::vector<entry>& entries) {
+  list(folder, or_fail(done, [*this, folder, parts, done](const std::vector<entry>& entries) {
          const auto found = std::ranges::find(entries, parts.first, &entry::name);
          if (found == entries.end())
            return done(unexpected(folder_problem{
              404, fmt::format("the folder has no entry \"{}\"", printable(parts.first, entry_name_max))}));
-         const place next{root, *found};
+         const place next{folder.root, *found, 0, folder.path + "/" + found->name};
          if (found->is_folder() || found->size == 0)
            return resolve_in(next, parts.second, done);
          measure(next, or_fail(done, [=, *this](const place& measured) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // One node publishes a folder under a feed. Another one reads a file of it by its path.
+// ----
 #include <troupe/folders.hpp>
 #include <troupe/node.hpp>
 #include <troupe/text.hpp>

@@ -3,6 +3,7 @@
 
 #include "messages/codec/content_id.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>
@@ -62,6 +63,13 @@ std::optional<file_address> file_address::parse(std::string_view text) {
   if (!id || id->kind != blocks::content::manifest)
     return std::nullopt;
   return file_address{store_kind::blocks, id->hash};
+}
+
+std::optional<std::string> path_in_update(std::string_view content) {
+  const auto path = typed::trimmed(content);
+  if (!file_address::parse(path.substr(0, path.find('/'))))
+    return std::nullopt;
+  return std::string{path.substr(0, path.find_last_not_of('/') + 1)};
 }
 
 std::string_view name_of(entry_kind kind) {

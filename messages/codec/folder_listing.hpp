@@ -31,6 +31,9 @@ struct file_address {
   friend bool operator==(const file_address&, const file_address&) = default;
 };
 
+/// The ADDRESS or ADDRESS/PATH that an update of a feed points to, without a slash at its end.
+std::optional<std::string> path_in_update(std::string_view content);
+
 enum class entry_kind : std::uint8_t { file, program, folder };
 std::string_view name_of(entry_kind kind);
 

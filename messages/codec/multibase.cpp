@@ -15,7 +15,7 @@ constexpr std::string_view base64url_alphabet =
   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 // Multiplies the little-endian number in `digits` (base `base`) by `factor` and adds `carry`.
-void multiply_add(bytes& digits, unsigned base, unsigned factor, unsigned carry) {
+void multiply_add(bytes& digits, auto base, std::uint64_t factor, std::uint64_t carry) {
   for (auto& digit : digits) {
     carry += digit * factor;
     digit = static_cast<std::uint8_t>(carry % base);
@@ -25,13 +25,25 @@ void multiply_add(bytes& digits, unsigned base, unsigned factor, unsigned carry)
     digits.push_back(static_cast<std::uint8_t>(carry % base));
 }
 
+/// Takes 6 digits in each step, as a folder has thousands of addresses. The result has its lowest digit
+/// first.
+bytes change_base(byte_view number, std::uint64_t from, auto to) {
+  bytes digits;
+  digits.reserve(2 * number.size());
+  for (std::size_t at = 0; at < number.size();) {
+    std::uint64_t factor = 1, value = 0;
+    for (const auto end = std::min(at + 6, number.size()); at < end; factor *= from)
+      value = value * from + number[at++];
+    multiply_add(digits, to, factor, value);
+  }
+  return digits;
+}
+
 // Leading zero bytes become leading first letters of the alphabet; the rest is encoded as one big number.
 std::string number_encode(byte_view data, std::string_view alphabet) {
   const auto first = std::ranges::find_if(data, [](std::uint8_t byte) { return byte != 0; });
   std::string text(static_cast<std::size_t>(first - data.begin()), alphabet[0]);
-  bytes digits;
-  for (auto at = first; at != data.end(); ++at)
-    multiply_add(digits, static_cast<unsigned>(alphabet.size()), 256, *at);
+  const auto digits = change_base({first, data.end()}, 256, alphabet.size());
   for (auto digit = digits.rbegin(); digit != digits.rend(); ++digit)
     text.push_back(alphabet[*digit]);
   return text;
@@ -46,8 +58,9 @@ std::optional<bytes> number_decode(std::string_view text, std::string_view alpha
     const auto value = alphabet.find(c);
     if (value == std::string_view::npos)
       return std::nullopt;
-    multiply_add(number, 256, static_cast<unsigned>(alphabet.size()), static_cast<unsigned>(value));
+    number.push_back(static_cast<std::uint8_t>(value));
   }
+  number = change_base(number, alphabet.size(), std::integral_constant<std::uint64_t, 256>{});
   number.insert(number.end(), zeros, 0);
   std::ranges::reverse(number);
   return number;

@@ -61,11 +61,11 @@ function block_row(file) {
 }
 
 function draw_overlay(files) {
-  const folders = files.filter(each => each.folder).map(({address, parity, pinned}) => ({address, parity, pinned}));
+  const folders = files.filter(each => each.folder).map(({address, pinned}) => ({address, pinned}));
   redraw(document.getElementById("files-overlay"), folders, () => folders.length > 0 && [make("h3", {}, "Folders in the overlay"),
-    table(["Name", "Parity", "Pinned"], folders.map(({address, parity, pinned}) =>
+    table(["Name", "Pinned"], folders.map(({address, pinned}) =>
       row("chunks", address, "", link_to_stored(address),
-        make("td", {class: "number"}, parity || "none"), make("td", {}, pinned ? "yes" : "no"))))]);
+        make("td", {}, pinned ? "yes" : "no"))))]);
 }
 
 function draw(all) {

@@ -7,6 +7,7 @@
 #include <troupe/broadcast.hpp>
 #include <troupe/chunks.hpp>
 #include <troupe/files.hpp>
+#include <troupe/folders.hpp>
 #include <troupe/node.hpp>
 #include <troupe/overlay.hpp>
 #include <troupe/pubsub.hpp>
@@ -52,6 +53,20 @@ struct without_services final : service_host {
 
   service_links none;
 };
+
+void check_feeds_and_folders_fail(const service_host& on) {
+  const auto fails = [](auto waiting) { return !result_of(std::move(waiting)); };
+  const chunks::feeds feeds{on};
+  CHECK(fails(feeds.put("news", "a", use_future)));
+  CHECK(fails(feeds.await_copies({}, 1, 1, use_future)));
+  CHECK(fails(feeds.get({}, 0, use_future)));
+
+  const folders::tree paths{on};
+  CHECK(fails(paths.put(folders::pack_of_files({}), {}, use_future)));
+  CHECK(fails(paths.resolve(std::string(64, 'a'), use_future)));
+  CHECK(fails(paths.resolve_in({}, "a", use_future)));
+  CHECK(fails(paths.list({}, use_future)));
+}
 
 /// Makes every call of the services, none of which can work.
 void check_all_fail(const service_host& on) {
@@ -116,6 +131,9 @@ void check_all_fail(const service_host& on) {
   CHECK(fails(kept.list(std::nullopt, use_future)));
   CHECK(fails(kept.collect_garbage(true, use_future)));
   CHECK(fails(kept.check(nullptr, use_future)));
+  CHECK(fails(kept.put_with(whole_body("a"), {}, use_future)));
+  CHECK(fails(kept.check_health({}, true, nullptr, use_future)));
+  check_feeds_and_folders_fail(on);
 }
 
 asio::awaitable<std::string> add_and_read(agreement::group group) {

@@ -30,6 +30,7 @@ const example examples[] = {
   {"docs/tutorial-custom-protocol.md", "custom_protocol/main.cpp", "hello\n"},
   {"docs/protocols/blocks.md", "files/main.cpp", "hello.txt: 18 bytes\n"},
   {"docs/protocols/chunks.md", "chunks/main.cpp", "some file contents\n"},
+  {"docs/protocols/folders.md", "site/main.cpp", "sunny\n"},
   {"docs/protocols/pubsub.md", "chat/main.cpp"},
   {"docs/testing.md", "protocol_under_faults/high_score_test.cpp"},
 };

@@ -46,7 +46,8 @@ def timed(*words: str | Path) -> tuple[str, float]:
 @contextlib.contextmanager
 def node(troupe: Path, data: Path, *peers: Node) -> Iterator[Node]:
     """It does not synchronise, so all that it reads has to come over the network."""
-    flags = ["--type=none", "--no-repl", "--log=off", "--api=127.0.0.1:0"] + [f"--peer={peer.address}" for peer in peers]
+    flags = ["--type=none", "--no-repl", "--log=off", "--api=127.0.0.1:0"]
+    flags += [f"--peer={peer.address}" for peer in peers]
     settings = os.environ | {"TROUPE_CHUNKS_SYNC": "false"}
     with subprocess.Popen([troupe, "node", "--data", data, *flags], stdout=subprocess.PIPE, env=settings) as process:
         try:

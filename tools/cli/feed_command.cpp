@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe feed put`, `get` and `follow`, through a running node.
+#include "messages/codec/folder_listing.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
 #include "tools/cli/commands.hpp"
@@ -28,14 +29,14 @@ struct feed_options : api_options {
 };
 
 bool has_chunk_peers(const api_options& options) {
-  const auto state = ask_node(options, "GET", "/chunks");
-  return !state || !boost::json::parse(*state).at("peers").as_array().empty();
+  const auto state = ask_node(options, "GET", "/overlay");
+  return !state || number_in(boost::json::parse(*state).as_object(), "connected") != 0U;
 }
 
 /// Returns the exit code.
 int await_update_copies(const feed_options& options, const std::string& id, std::uint64_t number) {
   if (!options.copies && !has_chunk_peers(options)) {
-    complain("feed put: no peer is connected, so the update is only on this node (keep it running)");
+    complain("feed put: no full node is connected, so the update is only on this node (keep it running)");
     return exit_ok;
   }
   progress_line shown{options.json ? "" : "feed put", 0};
@@ -52,8 +53,17 @@ int await_update_copies(const feed_options& options, const std::string& id, std:
   return exit_partial;
 }
 
+bool was_address(const api_options& options, const std::string& id, std::uint64_t number) {
+  const auto update =
+    transfer(options, {"GET", "/feeds/" + id, {{"number", std::to_string(number)}}}, answer_limit);
+  return update && update->status == 200 &&
+         folders::path_in_update(boost::json::parse(update->body).at("content").as_string().c_str());
+}
+
 int run_feed_put(const feed_options& options) {
   constexpr std::chrono::minutes stored_within{10}; // a light node waits for a full one
+  if (options.feed.empty())
+    return usage_error("feed put", "the topic is empty (is a shell variable unset?)");
   if (options.text == "-" && ::isatty(STDIN_FILENO) != 0)
     return usage_error("feed put", "give a text, or pipe one into it");
   auto content = options.text == "-"
@@ -73,6 +83,9 @@ int run_feed_put(const feed_options& options) {
   const auto number = number_in(told, "number").value_or(0);
   std::cout << (options.json ? boost::json::serialize(told) : fmt::format("{} {}", id, number)) << '\n'
             << std::flush;
+  if (number > 1 && !folders::path_in_update(*content) && was_address(options, id, number - 1))
+    complain(
+      "feed put: the update before was an address, and this one is none, so feed:ID leads nowhere now");
   return options.copies == 0U ? exit_ok : await_update_copies(options, id, number);
 }
 

@@ -192,7 +192,8 @@ int run_rm(const file_options& options) {
 }
 
 int run_pin(const file_options& options) {
-  const auto done = resolve_place(options, options.cid).and_then([&](const file_place& at) {
+  const auto place = resolve_place(options, options.cid);
+  const auto done = place.and_then([&](const file_place& at) {
     const interruption told{
       [] { return "pin: interrupted before the node had the whole file (run the same command again)"; }};
     progress_line shown{options.json ? "" : "pin", 0};
@@ -201,13 +202,19 @@ int run_pin(const file_options& options) {
   });
   if (!done)
     return fail("pin", done.error().text);
-  std::cout << (options.json ? json::serialize(*done) : "pinned " + options.cid) << '\n';
+  std::cout << (options.json ? json::serialize(*done)
+                             : "pinned " + (is_path(options.cid) ? place->address : options.cid))
+            << '\n';
   return exit_ok;
 }
 
 int run_unpin(const file_options& options) {
-  return print_answer("unpin", ask_about(options, "DELETE", "/pin"), options.json,
-                      [&](const json::object&) { std::cout << "unpinned " << options.cid << '\n'; });
+  const auto place = resolve_place(options, options.cid);
+  const auto done =
+    place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path + "/pin"); });
+  return print_answer("unpin", done, options.json, [&](const json::object&) {
+    std::cout << "unpinned " << (is_path(options.cid) ? place->address : options.cid) << '\n';
+  });
 }
 
 } // namespace troupe::cli

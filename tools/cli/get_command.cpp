@@ -62,13 +62,13 @@ std::uint64_t header_number(const http_response& answer, std::string_view header
 }
 
 /// Further requests name the root, as a feed may change meanwhile.
-remote_file entry_at(const std::string& path, const json::object& told) {
+remote_file entry_at(const json::object& told) {
   const auto root = text_in(told, "root");
   const auto address =
     folders::file_address::parse(told.at("address").is_null() ? root : text_in(told, "address")).value();
   return {address.text(),
           address.store == folders::store_kind::overlay,
-          "/files/" + root + path.substr(std::min(path.find('/'), path.size())),
+          "/files/" + root + json::value_to<std::string>(told.at("path")),
           to_hex(address.hash),
           text_in(told, "name"),
           number_in(told, "size").value(),
@@ -79,7 +79,7 @@ remote_file entry_at(const std::string& path, const json::object& told) {
 expected<remote_file, explained> find_file(const file_options& options) {
   if (is_path(options.cid))
     return ask_path(options, options.cid).map([&](const std::string& told) {
-      return entry_at(options.cid, json::parse(told).as_object());
+      return entry_at(json::parse(told).as_object());
     });
   const auto at = place_of(options.cid);
   if (!at)

@@ -107,9 +107,9 @@ private:
     // Some file systems tell no limits.
     if ((disk_.f_blocks > 0 && blocks_ > disk_.f_bavail) || (disk_.f_files > 0 && inodes_ > disk_.f_favail) ||
         size > INT64_MAX)
-      return unexpected(explained{
-        fmt::format("the folder does not fit on the disk: it has at least {} files with {}, and {} are free",
-                    files, size_text(size), size_text(disk_.f_bavail * block))});
+      return unexpected(explained{fmt::format(
+        "the folder does not fit on the disk: {} are free, and it needs {} for the first {} files alone",
+        size_text(disk_.f_bavail * block), size_text(size), files)});
     return {};
   }
   pack_result content(std::string_view) override { return {}; }
@@ -216,8 +216,9 @@ pack_result claim_target(folder_job& job, bool creates) {
   job.marker = open_entry(job.root, job.marker_name(), O_RDWR);
   job.is_resumed = static_cast<bool>(job.marker);
   if (std::error_code failed; !job.is_resumed && !std::filesystem::is_empty(job.target, failed))
-    return unexpected(
-      explained{job.target.string() + " is not empty (choose a new or empty folder with -o)"});
+    return unexpected(explained{job.target.string() +
+                                " is not empty (choose a new or empty folder with -o; if it has a file "
+                                ".troupe-ADDRESS.part, get that address to go on)"});
   if (!job.is_resumed && !creates)
     return {};
   if (!job.is_resumed)

@@ -144,7 +144,8 @@ int check_file(const file_options& options) {
   if (options.json)
     std::cout << json::serialize(*done) << '\n';
   else if (available->get_bool())
-    std::cout << "other nodes can deliver the whole file\n";
+    std::cout << "other nodes can deliver the whole file"
+              << (options.cid.starts_with("feed:") ? " (the updates of the feed are not checked)\n" : "\n");
   else
     complain("check: other nodes cannot deliver the file" +
              (why && why->is_string() ? ": " + text_in(*done, "why") : ""));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <numeric>
 #include <vector>
 
 namespace troupe::chunks {
@@ -13,6 +14,8 @@ class feed_search {
 public:
   static constexpr std::uint64_t looked_behind = 3; ///< numbers after a missing one, as chunks get lost
   static constexpr std::uint64_t number_max = std::uint64_t{1} << 62U; ///< so no sum overflows
+
+  static constexpr std::uint64_t first_max = 1U << 20U; ///< where a feed without its beginning is looked for
 
   /// `known`: a number that exists, or 0.
   explicit feed_search(std::uint64_t known) : start_(known), found_(known) {}
@@ -25,8 +28,12 @@ public:
       return {found_ + std::max<std::uint64_t>(found_ - start_, 1)};
     if (missing_ > found_ + 1)
       return {found_ + (missing_ - found_) / 2};
-    static_assert(looked_behind == 3);
-    return {missing_ + 1, missing_ + 2, missing_ + 3};
+    std::vector<std::uint64_t> numbers(looked_behind);
+    std::iota(numbers.begin(), numbers.end(), missing_ + 1);
+    // Full nodes delete the oldest chunks first, so a feed can lose all of its beginning.
+    while (found_ == 0 && numbers.back() < first_max)
+      numbers.push_back(2 * numbers.back());
+    return numbers;
   }
 
   /// `highest`: of those that exist, or 0.

@@ -29,6 +29,7 @@ struct feeds_state {
   service_pointer service;
   std::map<digest, feed_update> known;
   std::size_t searches = 0;
+  digest given{};                         ///< the latest update that is not only here
   std::deque<publish_update> unpublished; ///< the first one is being published
   std::uint64_t signing = 0;              ///< the ticket of its signature, or a higher number
   static inline const char* name = "feeds";
@@ -60,7 +61,7 @@ struct feeds_state {
       addresses.push_back(address_of_update(open->order.feed, number));
     if (++open->steps > search_steps_max)
       open->failure = fetch_errc::busy;
-    if (addresses.empty() || open->failure)
+    if (addresses.empty() || open->steps > search_steps_max || (open->failure && !open->order.is_hasty))
       return end(*open);
     service->counters.feed_lookups += open->open = addresses.size();
     const auto came = [this, open, before = open->latest.number](std::size_t, const found_chunk& chunk) {
@@ -74,12 +75,13 @@ struct feeds_state {
       open->numbers.answer(open->latest.number > before ? open->latest.number : 0);
       look_up(open);
     };
-    service->source(asker{self}, file_find_limit)(addresses, came);
+    const auto hasty_limit = std::max<duration>(std::chrono::seconds{1}, 2 * service->patience.load());
+    service->source(asker{self}, open->order.is_hasty ? hasty_limit : file_find_limit)(addresses, came);
   }
 
   void end(const search& over) {
     --searches;
-    if (over.failure)
+    if (over.failure && !(over.order.is_hasty && over.latest.number > 0))
       over.order.done(unexpected(
         chunk_problem{503, std::string{"the latest update is not known: "} + describe(*over.failure)}));
     else if (over.latest.number == 0)
@@ -101,12 +103,40 @@ struct feeds_state {
   }
 
   void choose_number() {
-    store::ask<&chunk_store::latest_update>(service->store, {unpublished.front().update.feed()}, asker{self},
-                                            [this](const auto& latest) {
-                                              if (!latest)
-                                                return answer(unexpected(chunk_problem::of(latest.error())));
-                                              *latest > 0 ? sign_as(*latest + 1) : ask_network();
-                                            });
+    store::ask<&chunk_store::latest_update>(
+      service->store, {unpublished.front().update.feed()}, asker{self}, [this](const auto& latest) {
+        if (!latest)
+          return answer(unexpected(chunk_problem::of(latest.error())));
+        if (*latest == 0)
+          return ask_network();
+        give(*latest, "nothing was added, as ", [this, next = *latest + 1] { confirm_number(next); });
+      });
+  }
+
+  /// Waits until a full node has an update. A light node makes no further one before that, as readers cannot
+  /// cross a long gap. One that is damaged here is left out.
+  void give(std::uint64_t number, const char* consequence, const std::function<void()>& then) {
+    const auto wanted = copies_of_update(unpublished.front().update.feed(), number, std::nullopt);
+    if (given == wanted.address)
+      return then();
+    const auto came = [=, this](const expected<std::size_t, chunk_problem>& copies) {
+      if (!copies && copies.error().status != 409)
+        return answer(unexpected(chunk_problem{
+          copies.error().status,
+          fmt::format("{}update {} is only on this node: {}", consequence, number, copies.error().text),
+          true}));
+      given = wanted.address;
+      then();
+    };
+    await_upload(service, wanted, reply_promise<expected<std::size_t, chunk_problem>>{asker{self}, came});
+  }
+
+  /// The store may be an old backup. A peer that does not answer must not stop the owner, though.
+  void confirm_number(std::uint64_t next) {
+    const auto feed = unpublished.front().update.feed();
+    known.contains(feed)
+      ? sign_as(next)
+      : take(want_latest{feed, {asker{self}, [this, next](const auto&) { sign_as(next); }}, true});
   }
 
   /// The key may have been used with another store, or with a later state of this one.
@@ -143,7 +173,7 @@ struct feeds_state {
                                            if (!*is_added)
                                              return ask_network();
                                            remember(update.feed(), update);
-                                           answer(update);
+                                           give(update.number, "", [this, update] { answer(update); });
                                          });
   }
 

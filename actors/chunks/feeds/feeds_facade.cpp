@@ -120,10 +120,6 @@ private:
   bool is_searching_ = false;
 };
 
-want_copies copies_of_update(const digest& feed, std::uint64_t number, std::optional<std::size_t> copies) {
-  return {address_of_update(feed, number), 0, copies, {.traits = {.needs_version_2 = true}}};
-}
-
 } // namespace
 
 expected<digest, explained> parse_feed_id(std::string_view text) {
@@ -141,22 +137,9 @@ void feeds::put(std::string_view topic, std::string content, answer<feed_update>
     return done(unexpected(chunk_problem{
       413, fmt::format("an update has at most {} bytes (put a file, and its address into the feed)",
                        update_content_max)}));
-  const auto stored = [service = service_, done](const expected<feed_update, chunk_problem>& update) {
-    if (!update)
-      return done(update);
-    await_upload(
-      service, copies_of_update(update->feed(), update->number, std::nullopt),
-      [update, done](const auto& copies) {
-        if (copies)
-          return done(update);
-        done(unexpected(chunk_problem{
-          copies.error().status,
-          fmt::format("update {} is only on this node: {}", update->number, copies.error().text), true}));
-      });
-  };
   feed_update update{std::bit_cast<digest>(key_of(service_->links.self)), sha256(as_bytes(topic))};
   update.content = std::move(content);
-  post(service_->feeds, publish_update{std::move(update), {service_->links.caller, stored}});
+  post(service_->feeds, publish_update{std::move(update), {service_->links.caller, done}});
 }
 
 void feeds::await_copies(const digest& feed, std::uint64_t number, std::size_t copies,

@@ -2,6 +2,7 @@
 // The actor from which the users of a light node get files. On a full node it only says that they have to be
 // read chunk by chunk.
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/runtime/job_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
 
 namespace troupe::chunks {
@@ -16,6 +17,7 @@ struct downloads_state {
   asker self;
   service_pointer service;
   std::map<std::uint64_t, reply_promise<expected<std::string, explained>>> waiting; ///< by reader
+  std::map<std::uint64_t, std::shared_ptr<file_reader>> roots; ///< likewise, while they are looked for
   std::optional<shell<downloads, downloads_inside, std::reference_wrapper<downloads_state>>> core;
   static inline const char* name = "downloads";
   downloads_state() = default;
@@ -34,19 +36,29 @@ struct downloads_state {
   }
   /// Finds the size of a file, unless it is stored here.
   void operator()(const downloads::look& order) {
-    const auto came = [this, order](const found_chunk& root) {
-      const auto shape = checked_shape(root.value_or(bytes{}));
-      const bool has_stream = shape && shape->parity == 0;
-      core->feed(downloads::found{order.reader, has_stream ? std::optional{shape->size} : std::nullopt});
+    roots[order.reader] = nullptr;
+    const auto was_read = [this, order](const auto& here) {
+      if (roots.contains(order.reader))
+        here && !here->front().empty() ? end_look(order.reader, {}) : read_root(order);
     };
-    store::ask<&chunk_store::read>(
-      service->store, {{order.file}}, self,
-      [this, order, came](const auto& here) {
-        here && !here->front().empty()
-          ? came(bytes{})
-          : post(service->retrieval, want_chunk{order.file, file_looked_for, 0, {self, came}});
-      },
-      true);
+    store::ask<&chunk_store::read>(service->store, {{order.file}}, self, was_read, true);
+  }
+  void read_root(const downloads::look& order) {
+    const auto when_late = [this](std::function<void()> then) {
+      run_after(service->links.caller, service->patience, [to = self, then] { post(to, resume{then}); });
+    };
+    const auto root = roots[order.reader] = std::make_shared<file_reader>(
+      service->source(self, file_looked_for, order.reader), order.file, 0, 0, request_control{when_late});
+    root->next([this, reader = order.reader](const auto&) { end_look(reader, roots.at(reader)->shape()); });
+  }
+  void end_look(std::uint64_t reader, std::optional<tree_shape> shape) {
+    stop_looking(reader);
+    const bool has_stream = shape && shape->parity == 0;
+    core->feed(downloads::found{reader, has_stream ? std::optional{shape->size} : std::nullopt});
+  }
+  void stop_looking(std::uint64_t reader) {
+    if (roots.erase(reader) > 0)
+      post(service->retrieval, retrieval::leave{reader});
   }
 };
 
@@ -70,7 +82,10 @@ downloads_inside::behavior_type downloads_actor(self_ptr<downloads_inside, downl
             state.waiting.insert_or_assign(order.range.reader, order.done);
             state.core->feed(order.range);
           },
-          [&core](const downloads::leave& reader) { core.feed(reader); },
+          [&state](const downloads::leave& gone) {
+            state.stop_looking(gone.reader);
+            state.core->feed(gone);
+          },
           [&core](const moved& to) { core.feed(to); },
           [&core](timer_fired fired) { core.wake(fired); },
           resumes};

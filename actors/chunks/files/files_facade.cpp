@@ -209,7 +209,8 @@ void files::await_copies(const digest& file, std::size_t copies, answer<std::siz
     if (!shape)
       return done(unexpected(shape.error()));
     folders::sniff_folder(file_source_of(service), file, shape->size, [=](const auto& is_folder) {
-      const group_traits traits{is_folder.value_or(false), shape->parity > 0};
+      // If that is not known, only the store can tell which chunks there are.
+      const group_traits traits{is_folder.value_or(true), shape->parity > 0};
       await_upload(service, {file, shape->size, copies, {.traits = traits}}, done);
     });
   });

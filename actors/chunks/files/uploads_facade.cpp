@@ -3,6 +3,7 @@
 // `uploads`, and walks run on the node's caller.
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/chunks/files/chunk_walk.hpp"
+#include "actors/runtime/job_interface.hpp"
 #include "actors/store/facade_interface.hpp"
 #include "messages/codec/hex.hpp"
 
@@ -259,6 +260,19 @@ private:
   plan work_;
 };
 
+/// Reads it from its last pinned batch on, which a light node can do as a stream.
+void pin_plain_file(const service_pointer& service, const digest& file, std::uint64_t pinned,
+                    std::function<void(chunk_upload::outcome)> done) {
+  auto batch = pinned / (chunk_branches + 1);
+  while (batch > 0 && chunks_before(batch) > pinned)
+    --batch;
+  batch -= std::min<std::uint64_t>(batch, 1); // so that something is left to read
+  const auto upload = std::make_shared<file_upload>(service, files{service}.read(file, batch * batch_bytes),
+                                                    put_options{}, std::move(done));
+  upload->pin_from(file, batch);
+  upload->start();
+}
+
 struct inspected {
   tree_shape shape;
   std::shared_ptr<folders::folder_index> entries; ///< null for a file
@@ -304,15 +318,10 @@ void pin_chunks(const service_pointer& service, const digest& file, std::uint64_
                                      root->entries};
       return std::make_shared<walking_pin>(service, file, with, stored)->start();
     }
-    // A plain file is read from its last pinned batch on, which a light node can do as a stream.
-    auto batch = pinned / (chunk_branches + 1);
-    while (batch > 0 && chunks_before(batch) > pinned)
-      --batch;
-    batch -= std::min<std::uint64_t>(batch, 1); // so that something is left to read
-    const auto upload = std::make_shared<file_upload>(service, files{service}.read(file, batch * batch_bytes),
-                                                      put_options{}, stored);
-    upload->pin_from(file, batch);
-    upload->start();
+    // Damage that the look at the file has found lets the pin begin again.
+    store::ask<&chunk_store::begin_pin>(
+      service->store, {file, true}, service->links.caller,
+      [=](const auto& now) { pin_plain_file(service, file, std::min(pinned, now.value_or(0)), stored); });
   });
 }
 
@@ -325,7 +334,11 @@ void check_chunks(const service_pointer& service, const digest& file, bool repai
     found->repaired = restored->chunks;
     store::tell<&chunk_store::release>(service->store, {restored->address}); // it is no file of this node
     await_upload(service, {restored->address, 0, 0, {.traits = {.is_bundle = true}}},
-                 [found, done](const auto& copies) { done(copies.map([&](auto) { return *found; })); });
+                 [service, found, done](const auto& copies) {
+                   run_after(service->links.caller,
+                             fetch::remembered, // until then, nodes still say "not found"
+                             [=] { done(copies.map([&](auto) { return *found; })); });
+                 });
   };
   inspect_root(service, file, !repairs, [=](const expected<inspected, chunk_problem>& root) {
     if (!root)

@@ -369,6 +369,11 @@ store_result<bool> chunk_store::pin(const ticket& upload, const digest& root, st
   const auto end = first + batch.chunks.size();
   if (end <= known->second.chunks) // by an earlier upload, or by another one at the same time
     return true;
+  // A stranger's tree can repeat itself without end. Its chunks then take no room, but their lists do.
+  if (end > values_->quota() / sizeof(digest) &&
+      (batch.is_bundle ||
+       std::ranges::any_of(batch.chunks, needs_version_2, &store::value_store::value::data)))
+    return give_up_pin(root, store_errc::quota_exceeded);
   const auto done =
     add(batch, role::pinned, root, nullptr).and_then([&] { return groups_.save_pin(root, end); });
   return done ? true : give_up_pin(root, done.error());
@@ -398,24 +403,6 @@ store_result<bool> chunk_store::give_up_pin(const digest& root, store_errc why) 
     done = groups_.drop_pin(root).and_then(
       [&] { return space_.delete_groups(groups_.of_file(root, role::pinned)); });
   return unexpected(done ? why : done.error());
-}
-
-/// Deletes no chunk: peers may have deleted their copies because this node had confirmed its own. The chunks
-/// can go later, like all that are held for others, once enough peers have them.
-store_result<> chunk_store::unpin(const digest& root) {
-  const auto pin = groups_.pins().find(root);
-  auto own = groups_.of_file(root, role::own);
-  if (std::ranges::any_of(own, [&](const place& at) { return !groups_.all().at(at).traits.is_plain(); }))
-    own.clear(); // they stay, as they can have more than the pin, such as copies of roots
-  const auto use = own.empty() ? role::held : role::own;
-  if (pin == groups_.pins().end() || pin->second.chunks != all_chunks)
-    own.clear(); // otherwise the pinned groups replace them
-
-  const auto change = [&](const place& at) { return groups_.change_use(at, use); };
-  return groups_.drop_pin(root)
-    .and_then([&] { return for_all(groups_.of_file(root, role::pinned), change); })
-    .and_then([&] { return for_all(own, [&](const place& at) { return groups_.remove(at); }); })
-    .and_then([&] { return sync(); });
 }
 
 // ---- own feeds

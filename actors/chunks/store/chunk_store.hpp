@@ -134,7 +134,9 @@ public:
   /// The file has `count` chunks. Returns false if not all of them are pinned, as above.
   store_result<bool> end_pin(const digest& root, std::uint64_t count);
   /// Its chunks count as those of others from now on, unless the file was also put here.
-  store_result<> unpin(const digest& root);
+  store_result<> unpin(const digest& root) {
+    return groups_.unpin(root).and_then([this] { return sync(); });
+  }
 
   // ---- own feeds
 

@@ -185,12 +185,8 @@ std::vector<group_table::place> group_table::of_upload(const digest& address) {
   const auto pinned = pins_.find(address);
   const auto released = std::ranges::find(released_, address, [](const auto& entry) { return entry.first; });
   const auto update = decode_update(values_.read_all({&address, 1}, chunk_data_max).value_or(bytes{}));
-  if (update && feeds_.contains(update->feed())) {
-    const auto& all = feeds_.at(update->feed());
-    for (auto at = all.upper_bound(update->number); at != all.begin() && places.size() < updates_given;)
-      if (--at;
-          values_.has(address_of_update(update->feed(), at->first)).value_or(false)) // or it was damaged
-        places.push_back(at->second);
+  if (update && feeds_.contains(update->feed()) && feeds_.at(update->feed()).contains(update->number)) {
+    places = {feeds_.at(update->feed()).at(update->number)};
   } else if (released != released_.end() &&
              std::ranges::all_of(released->second, [&](const place& at) { return groups_.contains(at); })) {
     places = released->second;
@@ -220,16 +216,21 @@ store_result<upload_summary> group_table::describe_upload(const digest& address)
 
 store_result<listed_chunks> group_table::list_upload(const digest& address, std::uint64_t first,
                                                      std::size_t count) {
-  listed_chunks found{{}, first, first - 1};
-  for (const auto& at : of_upload(address)) {
-    const auto before = found.newest;
-    found.newest += groups_.at(at).last - at.second + 1;
-    if (found.newest <= found.last || found.addresses.size() == count)
-      continue;
-    const auto chunks = chunks_of(groups_.at(at));
-    if (!chunks || chunks->size() != found.newest - before)
+  auto& ends = listed_.second;
+  if (std::exchange(listed_.first, address) != address || ends.empty() || first == 1) {
+    ends.clear();
+    for (std::uint64_t end = 0; const auto& at : of_upload(address))
+      ends.emplace(end += groups_.at(at).last - at.second + 1, at);
+  }
+  listed_chunks found{{}, first, first - 1, ends.empty() ? 0 : ends.rbegin()->first};
+  for (auto next = ends.upper_bound(found.last); next != ends.end() && found.addresses.size() < count;
+       ++next) {
+    const auto before = next == ends.begin() ? 0 : std::prev(next)->first;
+    const auto chunks =
+      groups_.contains(next->second) ? chunks_of(groups_.at(next->second)) : std::vector<digest>{};
+    if (!chunks || chunks->size() != next->first - before)
       return unexpected(chunks ? store::store_errc::record_damaged : chunks.error());
-    for (; found.last < found.newest && found.addresses.size() < count; ++found.last)
+    for (; found.last < next->first && found.addresses.size() < count; ++found.last)
       found.addresses.push_back((*chunks)[found.last - before]);
   }
   return found;
@@ -283,6 +284,30 @@ store_result<> group_table::save_pin(const digest& root, std::uint64_t chunks) {
 
 store_result<> group_table::drop_pin(const digest& root) {
   return values_.remove(pin_id(root)).map([&] { pins_.erase(root); });
+}
+
+/// Deletes no chunk: peers may have deleted their copies because this node had confirmed its own. The chunks
+/// can go later, like all that are held for others, once enough peers have them.
+store_result<> group_table::unpin(const digest& root) {
+  const auto own = of_file(root, role::own);
+  auto pinned = of_file(root, role::pinned);
+  std::vector<place> surplus;
+  if (std::ranges::all_of(own, [&](const place& at) { return groups_.at(at).traits.is_plain(); })) {
+    if (pins_.contains(root) && pins_.at(root).chunks == all_chunks)
+      surplus = own;
+  } else { // the own groups can have more than the pin: entries, or copies of roots
+    std::vector<digest> ids;
+    for (const auto& at : pinned)
+      ids.push_back(groups_.at(at).id);
+    if (values_.audit().bytes_only_in(ids).value_or(1) == 0)
+      surplus.swap(pinned);
+  }
+  auto done = drop_pin(root);
+  for (const auto& at : pinned)
+    done = done.and_then([&] { return change_use(at, own.empty() ? role::held : role::own); });
+  for (const auto& at : surplus)
+    done = done.and_then([&] { return remove(at); });
+  return done;
 }
 
 store_result<> group_table::check_pins(bool in_any_case) {

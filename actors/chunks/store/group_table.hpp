@@ -69,8 +69,7 @@ class group_table {
 public:
   static constexpr std::size_t chunks_max = 1'024;   ///< in a group
   static constexpr std::size_t released_max = 1'024; ///< uploads, as many as can wait for copies
-  /// With an update, peers get so many of the latest ones. The owner may have crashed before it sent them.
-  static constexpr std::size_t updates_given = 16;
+
   enum class role : std::uint8_t {
     held = 0,   ///< for other nodes
     own = 2,    ///< of a file that was put here
@@ -135,6 +134,8 @@ public:
   }
   /// Call it before the groups change, so that the file never counts as complete without some of them.
   store_result<> drop_pin(const digest& root);
+  /// Drops the pin, and gives its groups another role.
+  store_result<> unpin(const digest& root);
   /// If there is new damage, or `in_any_case`: files that have lost chunks are pinned from the start again.
   store_result<> check_pins(bool in_any_case = false);
 
@@ -149,6 +150,8 @@ private:
   std::map<digest, pin> pins_;
   std::map<digest, std::map<std::uint64_t, place>> feeds_;
   std::deque<std::pair<digest, std::vector<place>>> released_; // the latest first
+  // The upload that was listed last: its groups, by the number of their last chunk.
+  std::pair<digest, std::map<std::uint64_t, place>> listed_;
   std::uint64_t added_ = 0;
   std::uint64_t pins_checked_ = 0; // value_store::forgotten() then
 };

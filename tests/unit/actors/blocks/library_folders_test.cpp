@@ -151,6 +151,24 @@ TEST_CASE("library: removing a folder keeps what another one lists", "[unit][fol
   CHECK(on.is_empty());
 }
 
+TEST_CASE("library: a folder with a damaged listing keeps its entries", "[unit][folders]") {
+  place on;
+  const auto first = on.put(site("old")).value();
+  const auto second = on.put(site("new")).value();
+  const auto root = on.text_of(second.hash);
+  const auto listing =
+    GENERATE(false, true) ? root : on.text_of(folders::parse_listing(root, blocks_store).value().back().hash);
+  REQUIRE(on.values->forget(hash_block(as_bytes(listing))));
+  const auto stored = on.stored();
+  CHECK(on->remove(first) == unexpected(blocks_errc::damaged_folder));
+  CHECK(on.stored() == stored);
+  if (listing != root)
+    CHECK(on->pin_entries(second).value().size() == 1);
+  REQUIRE(on->remove(second));
+  CHECK(on.get(first) == site("old"));
+  CHECK(on->remove(first));
+}
+
 TEST_CASE("library: an entry stays as long as it or its folder is pinned", "[unit][folders]") {
   place on;
   const auto inner = on.put(images).value();
@@ -183,8 +201,8 @@ TEST_CASE("library: a pin learns what is missing level by level, and keeps it", 
   for (const std::size_t count : {3U, 2U, 0U}) {
     const auto missing = to->pin_entries(id).value();
     CHECK((missing.size() == count && to->full_status(id).value().folder.value().missing == count));
-    for (const auto& hash : missing)
-      to.fetch(from, hash);
+    for (const auto& entry : missing)
+      to.fetch(from, entry.hash);
   }
   REQUIRE(to->tidy(6'000));
   CHECK(to.get(id) == site("old"));

@@ -185,12 +185,11 @@ TEST_CASE("chunk store: own updates stay, and each number is taken once", "[unit
   CHECK(text_of(on, 3) == "from a peer");
 }
 
-TEST_CASE("chunk store: an update is handed over with the intact ones before it", "[unit][feeds]") {
+TEST_CASE("chunk store: an update is handed over by itself", "[unit][feeds]") {
   machine on;
   for (std::uint64_t number = 1; number <= 20; ++number)
     REQUIRE(on->add_update(signed_update(number, std::string{as_text(content_of(at(0, number)))})).value());
-  CHECK(listed_upload(on, update_at(2)) == addresses{update_at(2), update_at(1)});
-  CHECK(listed_upload(on, update_at(20)).size() == group_table::updates_given);
+  CHECK(listed_upload(on, update_at(2)) == addresses{update_at(2)});
   damage(on, at(0, 2));
   REQUIRE(text_of(on, 2).empty());
   REQUIRE(on->describe_upload(update_at(3)));

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/blocks/small_entries.hpp"
+
+#include "tests/unit/actors/chunks/machine_probe.hpp"
+
+namespace small_entries_test {
+
+using namespace troupe;
+using namespace troupe::blocks;
+
+struct scene : test::machine_probe<small_entries> {
+  peer_id holder = test::chunk_peer(1);
+  peer_id other = test::chunk_peer(2);
+  digest folder{1};
+
+  scene() { give(small_entries::seen{holder, folder}); }
+  static digest file(std::size_t number) {
+    const auto content = std::to_string(number);
+    return id_of({block_tree{std::vector{hash_block(as_bytes(content))}}.root(), content.size()}).hash;
+  }
+  bool want(std::size_t number) { return give(small_entries::want{folder, file(number)}); }
+  void deliver(const peer_id& from, std::size_t number, const std::string& content) {
+    const auto piece =
+      test::only_frame<wire::BlocksPiece>(encode(file(number), 0, {to_bytes(as_bytes(content)), {}}).front());
+    give(small_entries::piece_came{from, &*piece});
+  }
+};
+
+TEST_CASE_METHOD(scene, "small entries: the window grows with quick answers, up to its limit", "[blocks]") {
+  for (std::size_t number = 0; number < small_entries::wanted_max; ++number)
+    REQUIRE(want(number));
+  CHECK(!want(small_entries::wanted_max));
+  CHECK(take<small_entries::send>().size() == small_entries::window_min);
+  for (std::size_t number = 0; number < 200; ++number)
+    deliver(holder, number, std::to_string(number));
+  CHECK(take<small_entries::send>().size() == 200 + small_entries::window_max - small_entries::window_min);
+  CHECK(as_text(take<small_entries::got>().at(199).entry.content) == "199");
+  pass(small_entries::quick);
+  deliver(holder, 200, "200");
+  CHECK(take<small_entries::send>().empty());
+}
+
+TEST_CASE_METHOD(scene, "small entries: what a peer does not deliver is left to downloads", "[blocks]") {
+  for (std::size_t number = 0; number < 10; ++number)
+    REQUIRE(want(number));
+  deliver(other, 0, "0");
+  bool rests = true;
+  SECTION("false content") {
+    deliver(holder, 0, "1");
+    CHECK(take<small_entries::missed>().size() == 7);
+  }
+  SECTION("a refusal") {
+    give(from_peer<wire::BlocksRefusal>{
+      holder, test::only_frame<wire::BlocksRefusal>(refusal_frame(file(0), {{0, 1}}, refusal::missing))});
+    CHECK(take<small_entries::missed>().size() == 7);
+    rests = false;
+  }
+  SECTION("silence") {
+    pass(small_entries::patience);
+    CHECK(take<small_entries::missed>().size() == 10);
+  }
+  CHECK(take<small_entries::got>().empty());
+  CHECK(!want(10));
+  give(small_entries::seen{other, folder});
+  CHECK(want(10) == !rests);
+  pass(small_entries::patience);
+  CHECK(machine.snapshot() == 0);
+}
+
+TEST_CASE_METHOD(scene, "small entries: only idle folders give way to further ones", "[blocks]") {
+  for (std::uint8_t number = 0; number <= small_entries::sources_max; ++number) {
+    give(small_entries::seen{holder, folder = {number}});
+    CHECK(want(number) == (number < small_entries::sources_max));
+  }
+  deliver(holder, 0, "0");
+  give(small_entries::seen{holder, folder});
+  CHECK(want(100));
+}
+
+} // namespace small_entries_test
