@@ -169,8 +169,11 @@ std::string feed_workload::missing(const std::map<node_index, node_status>&) {
         return fmt::format("{} has not got update {} of {}", node_name(who), reader.last + 1,
                            node_name(owner));
   }
-  if (updates == 0)
+  if (updates == 0) { // faults may have hit every put
+    if (const auto owner = somebody(spec_.from); owner && (puts_.empty() || puts_.back().answered))
+      put(*owner);
     return "no update was published";
+  }
   if (!std::exchange(has_told_, true))
     tell(feeds_.begin()->first, updates, {});
   return {};
