@@ -62,7 +62,12 @@ bool is_path(std::string_view argument) {
 }
 
 expected<std::string, explained> ask_path(const api_options& options, const std::string& path) {
-  return ask_node(options, "GET", "/files/" + path, {{"format", "json"}});
+  auto told = ask_node(options, "GET", "/files/" + path, {{"format", "json"}});
+  boost::system::error_code failed;
+  if (const auto read = json::parse(told.value_or(""), failed);
+      told && !(read.is_object() && read.get_object().contains("root")))
+    return unexpected(unreadable_answer());
+  return told;
 }
 
 expected<file_place, explained> resolve_place(const api_options& options, const std::string& path) {

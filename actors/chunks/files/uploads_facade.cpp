@@ -341,6 +341,8 @@ void check_chunks(const service_pointer& service, const digest& file, bool repai
                  });
   };
   inspect_root(service, file, !repairs, [=](const expected<inspected, chunk_problem>& root) {
+    if (!root && root.error().text == job_was_lost) // that says nothing about other nodes
+      return done(unexpected(root.error()));
     if (!root)
       found->why_lost = root.error().text;
     if (!root && root.error().status == 503)

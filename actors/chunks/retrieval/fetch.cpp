@@ -26,6 +26,14 @@ void fetch::handle(const wait& what, time_point now) {
   if (waiters_.size() >= waiters_max)
     return effects_.push(missed{what.who, fetch_errc::busy});
   waiters_.emplace(what.who, what);
+  // Requests get lost, and updates appear later. Waiters that overlap must not keep a fetch from asking anew.
+  if (!open_.empty() && now >= ask_again_at_ + progress_within / 2) {
+    cancel_requests();
+    asked_.clear();
+    offers_.assign(offerers_.begin(), offerers_.end());
+    refusals_ = 0;
+    next_id_ = end_id_ - asked_max; // a late answer is about the same chunk
+  }
   go_on(now);
 }
 
@@ -92,6 +100,10 @@ void fetch::handle(const failed& what, time_point now) {
 }
 
 void fetch::handle(const moved& what, time_point now) {
+  // A peer that has left does not answer. If none is left, that says nothing about the chunk.
+  std::erase_if(open_, [&](const auto& one) {
+    return around_->place_of(one.second.to) && !what.now->place_of(one.second.to) && !what.now->full.empty();
+  });
   around_ = what.now;
   go_on(now);
 }

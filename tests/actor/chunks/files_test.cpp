@@ -105,6 +105,21 @@ TEST_CASE("chunk files: a pin goes on when a missing chunk is there", "[actor][c
   CHECK(now.state().pinned == pins{{file, true, false}});
 }
 
+TEST_CASE("chunk files: a pin that goes on replaces a damaged first chunk", "[actor][chunks]") {
+  scene now;
+  const auto text = random_text(long_size);
+  const auto file = put_elsewhere(now, text);
+  auto missing = now.elsewhere.extract(late_chunk(text));
+  CHECK_FALSE(pin(now, file));
+  now.on.pass(2 * fetch::remembered);
+  now.elsewhere.insert(std::move(missing));
+  const auto name = now.memory->list().value().front();
+  const auto segment = now.memory->read(name).value();
+  now.memory->flip(name, as_text(segment).find(text.substr(0, chunk_size)), 0);
+  CHECK(pin(now, file));
+  CHECK(now.has_all(chunks_of(text)));
+}
+
 TEST_CASE("chunk files: a pin that goes on does not read again what is pinned", "[actor][chunks]") {
   scene now;
   const auto text = random_text(long_size);

@@ -216,6 +216,33 @@ TEST_CASE("fetch: a node that is closer than those who are asked gets a request 
 
 // ---- the next node
 
+TEST_CASE("fetch: after a long silence, a new waiter lets it ask everybody again", "[chunks]") {
+  fetching on{{5, 7}};
+  on.user(1);
+  on.answer(7);
+  CHECK(on.asked() == numbers{7, 5});
+  on.wait(patience);
+  on.user(2);
+  CHECK(on.asked().empty());
+  on.wait(fetch::progress_within / 2);
+  on.sent = 0; // the ids begin again
+  on.user(3);
+  CHECK(on.cancelled == numbers{5});
+  CHECK(on.asked() == numbers{7});
+  on.answer(7, content);
+  CHECK((on.result == content && on.missed.empty()));
+}
+
+TEST_CASE("fetch: nobody waits for a peer that has left", "[chunks]") {
+  fetching on{{5, 7}};
+  on.user(1);
+  CHECK(on.asked() == numbers{7});
+  on.give(moved{around(3, {5})});
+  CHECK(on.asked() == numbers{5});
+  on.answer(5);
+  CHECK(on.missed.at(1) == fetch_errc::not_found);
+}
+
 TEST_CASE("fetch: another node is asked if the first one is slow, whose answer still counts", "[chunks]") {
   fetching on{{5, 7, 9}};
   on.user(1);
