@@ -64,6 +64,8 @@ def node(troupe: Path, data: Path, *peers: Node) -> Iterator[Node]:
 def lose_chunks(troupe: Path, data: Path) -> float:
     """Damages chunks on the disk, and lets the node drop them. Returns their share."""
     spans = re.compile(rb"\x00\x10\x00{6}|\x00\x00\x06\x00{4}\x20")  # of data or parity, and of a full group
+    with node(troupe, data):  # it completes the index; damage behind that would pass for an interrupted write
+        pass
     stored = 0
     for segment in (data / "chunks/log").glob("*[0-9]*"):
         with segment.open("r+b") as file, mmap.mmap(file.fileno(), 0) as content:

@@ -32,8 +32,12 @@ public:
   const file_reader& read_by_chunks(bool is_probe = false, duration within = file_chunk_limit) {
     const auto& caller = service_->links.caller;
     request_control control;
-    control.when_late = [service = service_](std::function<void()> then) {
-      run_after(service->links.caller, service->patience, std::move(then));
+    // The root gets more time. Otherwise a short stall makes each small file of a folder ask for 8 copies,
+    // which stalls the next ones.
+    control.when_late = [service = service_, least = duration{std::chrono::milliseconds{500}}](
+                          std::function<void()> then) mutable {
+      run_after(service->links.caller, std::max(service->patience.load(), std::exchange(least, {})),
+                std::move(then));
     };
     control.cancel = [others = service_->retrieval, reader = rest_.reader](std::vector<digest> chunks) {
       post(others, retrieval::leave{reader, std::move(chunks)});
