@@ -8,6 +8,7 @@
 #include "messages/codec/percent_encoding.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/format.h>
 
 namespace troupe::folders {
 namespace {

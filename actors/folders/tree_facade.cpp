@@ -8,6 +8,8 @@
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 
+#include <fmt/format.h>
+
 namespace troupe::folders {
 namespace {
 

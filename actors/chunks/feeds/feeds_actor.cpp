@@ -3,6 +3,8 @@
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/chunks/feeds/feed_search.hpp"
 
+#include <fmt/format.h>
+
 namespace troupe::chunks {
 namespace {
 

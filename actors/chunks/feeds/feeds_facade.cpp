@@ -7,6 +7,8 @@
 #include "messages/codec/signing.hpp"
 #include "messages/codec/typed_text.hpp"
 
+#include <fmt/format.h>
+
 #include <bit>
 
 namespace troupe::chunks {

@@ -9,6 +9,7 @@
 #include "messages/codec/utf8.hpp"
 
 #include <boost/json.hpp>
+#include <fmt/format.h>
 
 namespace troupe::chunks {
 namespace {

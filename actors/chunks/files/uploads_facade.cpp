@@ -7,6 +7,8 @@
 #include "actors/store/facade_interface.hpp"
 #include "messages/codec/hex.hpp"
 
+#include <fmt/format.h>
+
 namespace troupe::chunks {
 namespace {
 
