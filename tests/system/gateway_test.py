@@ -113,6 +113,11 @@ class Gateway(WithNodes):
         silent.process.send_signal(signal.SIGSTOP)
         expect(ask(self.gateway, feed + "/")[:2], (200, b"<p>docs"))
 
+    def test_a_long_list_is_cut_off(self) -> None:
+        source = self.folder("long", {str(number): b"" for number in range(2_003)})
+        page = ask(self.gateway, f"/{output(self.publisher, 'put', source, *self.store)}/").body
+        expect((page.count(b"<a "), b"3 more entries" in page), (2_000, True))
+
     def test_it_only_reads_and_has_no_api(self) -> None:
         for method in ("POST", "PUT", "DELETE", "PATCH"):
             expect(self.get("/index.html", method=method).status, 405)
