@@ -43,7 +43,7 @@ public:
   result<folder_status> status_of(const contents& folder);
 
   void note_pin(const digest& file);
-  /// Keeps those entries of a pinned folder that are here.
+  /// Marks the cached entries of a pinned folder as kept_for_folder, so that they no longer expire.
   result<> keep(const contents& folder);
   /// Takes the pin off a file or folder. What no other folder keeps expires at this time, or is deleted.
   /// Returns false, and does nothing, if only a pinned folder keeps the file. Fails with record_damaged if

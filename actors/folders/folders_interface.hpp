@@ -35,7 +35,7 @@ public:
 
   /// Stores a folder, and answers when it is durable. pack_of_files() and pack_of_directory() make a pack.
   void put(std::shared_ptr<http_body> pack, put_options options, answer<file_address> done) const;
-  /// `path`: ADDRESS or feed:ID, and then names with a slash before each.
+  /// `path`: such as "ADDRESS/img/logo.png" or "feed:ID/index.html".
   void resolve(std::string_view path, answer<place> done) const;
   /// Goes on from a folder.
   void resolve_in(const place& folder, std::string_view path, answer<place> done) const;

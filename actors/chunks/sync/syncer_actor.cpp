@@ -127,7 +127,7 @@ struct syncer_state {
       const auto& delivery = came.all.root(i);
       const auto chunk = bytes_in(delivery.data());
       const auto address = checked_address(chunk);
-      // Version 1 also passes on chunks of files that are too large to exist. They are left out.
+      // Old peers accept spans of 2^56 bytes and more. Drop such a chunk without a penalty.
       if (!address && !checked_span(chunk))
         return (*this)(syncer::refuse{stream_errc::false_chunk});
       if (!core->feed(syncer::delivered{delivery.id(), address ? *address : address_of_chunk(chunk)}))
