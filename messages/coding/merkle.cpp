@@ -1,22 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "messages/coding/merkle.hpp"
 
+#include "messages/coding/log_tree.hpp"
 #include "messages/types/assert.hpp"
 
 namespace troupe::coding {
-namespace {
-
-digest leaf_digest(byte_view data) {
-  constexpr std::uint8_t mark[] = {0};
-  return sha256({mark, data});
-}
-
-digest node_digest(const digest& left, const digest& right) {
-  constexpr std::uint8_t mark[] = {1};
-  return sha256({mark, left, right});
-}
-
-} // namespace
 
 merkle_tree::merkle_tree(std::span<const bytes> leaves) {
   TROUPE_ASSERT(!leaves.empty() && leaves.size() <= std::size_t{1} << proof_depth_max);
@@ -45,18 +33,7 @@ std::vector<digest> merkle_tree::proof(std::size_t index) const {
 
 bool proves(const digest& root, byte_view leaf, std::size_t index, std::size_t count,
             std::span<const digest> proof) {
-  if (index >= count || proof.size() > proof_depth_max)
-    return false;
-  auto reached = leaf_digest(leaf);
-  for (auto last = count - 1; last > 0; last /= 2, index /= 2) {
-    if (index % 2 == 0 && index == last)
-      continue; // the odd last node moves up unchanged
-    if (proof.empty())
-      return false;
-    reached = index % 2 == 0 ? node_digest(reached, proof.front()) : node_digest(proof.front(), reached);
-    proof = proof.subspan(1);
-  }
-  return proof.empty() && reached == root;
+  return proof.size() <= proof_depth_max && is_in_tree(root, leaf_digest(leaf), index, count, proof);
 }
 
 } // namespace troupe::coding
