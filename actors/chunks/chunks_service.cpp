@@ -8,19 +8,31 @@ namespace troupe::chunks {
 namespace {
 
 std::vector<metric> metrics_of(const chunk_counters& from) {
-  return {counter("synced_total", "chunks of peers that were missing here", from.synced),
-          counter("sent_total", "chunks that were sent to peers on streams", from.sent),
-          counter("offered_total", "chunks that peers have offered", from.offered),
-          counter("retrieved_total", "single chunks that were requested from other nodes", from.retrieved),
-          counter("not_found_total", "chunks that a user wanted, and no node has sent", from.not_found),
-          counter("forwarded_total", "requests of peers for chunks that are not here", from.forwarded),
-          counter("refused_total", "messages of peers that broke a rule", from.refused),
-          counter("damaged_total", "chunks that were found damaged on the disk", from.damaged),
-          counter("feed_lookups_total", "updates that were requested to find the latest one of a feed",
-                  from.feed_lookups),
-          gauge("feed_followers", "users that follow a feed", from.followers),
-          gauge("fetching", "chunks that this node looks for", from.fetching),
-          gauge("lag", "chunks that peers have, and this node has not looked at yet", from.lag)};
+  return {
+    counter("synced_total", "chunks of peers that were missing here", from.synced),
+    counter("sent_total", "chunks that were sent to peers on streams", from.sent),
+    counter("offered_total", "chunks that peers have offered", from.offered),
+    counter("retrieved_total", "single chunks that were requested from other nodes", from.retrieved),
+    counter("not_found_total", "chunks that a user wanted, and no node has sent", from.not_found),
+    counter("forwarded_total", "requests of peers for chunks that are not here", from.forwarded),
+    counter("refused_total", "messages of peers that broke a rule", from.refused),
+    counter("damaged_total", "chunks that were found damaged on the disk", from.damaged),
+    counter("feed_lookups_total", "updates that were requested to find the latest one of a feed",
+            from.feed_lookups),
+    counter("challenges_total", "challenges that this node has answered", from.challenges),
+    gauge("insured", "insured chunks that this node must keep, as it has no receipt for them", from.insured),
+    gauge("receipts", "receipts of insurers that have taken chunks over", from.receipts),
+    gauge("cheats", "insurers that are proven to have broken their duty", from.cheats),
+    gauge("feed_followers", "users that follow a feed", from.followers),
+    gauge("fetching", "chunks that this node looks for", from.fetching),
+    gauge("lag", "chunks that peers have, and this node has not looked at yet", from.lag)};
+}
+
+expected<custody::insurer_list, explained> insurers_in(const section_values& with,
+                                                       const std::string& network) {
+  return custody::parse_insurers(network, with.list("insurers")).map_error([](const explained& why) {
+    return explained{"chunks.insurers " + why.text};
+  });
 }
 
 expected<std::optional<service_parts>, explained> make(const service_links& links, const section_values& with,
@@ -29,6 +41,13 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const auto self = overlay::address_of(links.self);
   if (!with.flag("enabled") || overlay == links.services.end() || !self)
     return std::nullopt; // chunks move along the overlay
+  const auto insurers = insurers_in(with, links.network);
+  if (!insurers)
+    return unexpected(insurers.error());
+  if (insurers->has(links.self) && !state.directory && !state.values)
+    links.context.line(
+      log_level::warn,
+      "this insurer has no data directory: after a restart, it is guilty of losing its chunks (use --data)");
   if (state.directory)
     if (const auto raised = store::raise_format(*state.directory, store::format_with_chunk_roles); !raised)
       return unexpected(raised.error());
@@ -48,8 +67,12 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   };
   if (const auto opened = chunks->open_first(); !opened)
     return unexpected(opened.error());
-  const std::shared_ptr<running> service{new running{
-    links, std::any_cast<const overlay::running&>(overlay->second).at, with.flag("sync"), filter}};
+  const std::shared_ptr<running> service{
+    new running{links,
+                std::any_cast<const overlay::running&>(overlay->second).at,
+                with.flag("sync"),
+                filter,
+                {*insurers, with.number("insure_days_max")}}};
   service_parts parts;
   add_actors(service, chunks, state.directory != nullptr, parts);
   parts.save = save_json([] { return "{}"; }); // chunks never change
@@ -73,6 +96,8 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
       service->counters.damaged += now.damaged - told.damaged;
       service->links.context.line(log_level::warn, "a chunk is damaged on the disk: peers send it again");
     }
+    if (now.duties != told.duties)
+      post(service->insurer, now.duties);
     if (std::exchange(told, now) != now)
       post(service->streams, now);
   };
@@ -86,16 +111,25 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
   parts.children.push_back(make_child({"uploads"}, service->uploads, spawn_caller));
   parts.children.push_back(make_pins(files{service}));
   add_feeds(service, parts);
+  custody::add_custody(service, parts);
 }
 
 service chunks_service() {
-  return {"chunks",
-          {setting{"enabled", "store chunks for the overlay, and read them", true},
-           setting{"sync", "exchange chunks with peers, so that they get where they belong", true},
-           setting{"quota_mb", "space for chunks in MiB; without a data directory at most 1,024",
-                   std::uint64_t{20'480}}
-             .range(1, std::uint64_t{1} << 40)},
-          make};
+  return {
+    "chunks",
+    {setting{"enabled", "store chunks for the overlay, and read them", true},
+     setting{"sync", "exchange chunks with peers, so that they get where they belong", true},
+     setting{"quota_mb", "space for chunks in MiB; without a data directory at most 1,024",
+             std::uint64_t{20'480}}
+       .range(1, std::uint64_t{1} << 40),
+     setting{"insurers", "peer ids of the nodes that answer for insured files; the same list on all of them",
+             std::vector<std::string>{}},
+     setting{"insure_days_max", "as an insurer, take no duty for longer",
+             custody::insurer_settings{}.days_max}
+       .range(1, custody::insured_days_max)},
+    make,
+    nullptr,
+    [](const section_values& with) { return insurers_in(with, "").map([](const auto&) {}); }};
 }
 
 } // namespace troupe::chunks

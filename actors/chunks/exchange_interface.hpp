@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/chunks/chunks_interface.hpp"
+#include "actors/chunks/custody/custody_interface.hpp"
 #include "actors/chunks/files/downloads.hpp"
 #include "actors/chunks/retrieval/retrieval.hpp"
 #include "actors/chunks/sync/handover.hpp"
@@ -14,6 +15,7 @@
 #include "actors/peer/protocol_interface.hpp"
 #include "actors/store/entry_reader.hpp"
 #include "actors/store/orders_interface.hpp"
+#include "actors/store/packed_folder.hpp"
 
 #include <atomic>
 
@@ -22,17 +24,18 @@ namespace troupe::chunks {
 inline const std::string retrieval_protocol = "/troupe/retrieval/1";
 inline const std::string streams_protocol = "/troupe/streams/1";
 
-using store_actor =
-  store::store_actor<chunk_store, &chunk_store::read, &chunk_store::list, &chunk_store::status,
-                     &chunk_store::find_missing, &chunk_store::put, &chunk_store::find_progress,
-                     &chunk_store::save_progress, &chunk_store::set_depth, &chunk_store::set_copies,
-                     &chunk_store::set_withdrawal, &chunk_store::set_counted_on, &chunk_store::begin_upload,
-                     &chunk_store::add_to_upload, &chunk_store::finish_upload, &chunk_store::release,
-                     &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin, &chunk_store::end_pin,
-                     &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe,
-                     &chunk_store::kept_files, &chunk_store::describe_upload, &chunk_store::list_upload,
-                     &chunk_store::latest_update, &chunk_store::add_update, &chunk_store::check_some,
-                     &chunk_store::collect_garbage, &chunk_store::free_space>;
+using store_actor = store::store_actor<
+  chunk_store, &chunk_store::read, &chunk_store::list, &chunk_store::status, &chunk_store::find_missing,
+  &chunk_store::put, &chunk_store::find_progress, &chunk_store::save_progress, &chunk_store::set_depth,
+  &chunk_store::set_copies, &chunk_store::set_withdrawal, &chunk_store::set_counted_on,
+  &chunk_store::begin_upload, &chunk_store::add_to_upload, &chunk_store::finish_upload, &chunk_store::release,
+  &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin, &chunk_store::end_pin,
+  &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe, &chunk_store::kept_files,
+  &chunk_store::describe_upload, &chunk_store::list_upload, &chunk_store::latest_update,
+  &chunk_store::add_update, &chunk_store::check_some, &chunk_store::collect_garbage, &chunk_store::free_space,
+  &custody::custody_store::lacking, &custody::custody_store::insure, &custody::custody_store::next_offer,
+  &custody::custody_store::accept, &custody::custody_store::testify, &custody::custody_store::note_cheat,
+  &custody::custody_store::accusations>;
 
 // ---- retrieval
 
@@ -114,7 +117,7 @@ using feeds_handle = handle<takes<want_latest>, takes<publish_update>>;
 struct chunk_counters {
   using counter = std::atomic<std::uint64_t>;
   counter synced{0}, sent{0}, offered{0}, retrieved{0}, not_found{0}, forwarded{0}, refused{0}, damaged{0},
-    fetching{0}, lag{0}, feed_lookups{0}, followers{0};
+    fetching{0}, lag{0}, feed_lookups{0}, followers{0}, insured{0}, receipts{0}, challenges{0}, cheats{0};
 };
 
 /// What all parts of the service share. It outlives restarts of the actors, and is for any thread.
@@ -124,12 +127,16 @@ struct running {
   overlay::overlay_handle overlay;
   bool syncs = true; ///< exchange chunks with peers, not only on request
   std::shared_ptr<const address_filter> filter = {};
+  custody::insurer_settings insuring = {};
   store_actor::address store = {};
   retrieval_handle retrieval = {};
   streams_handle streams = {};
   downloads_handle downloads = {};
   caller_handle uploads = {}; ///< cuts files into chunks
   feeds_handle feeds = {};
+  custody::lane_handle custody_lane = {};
+  custody::insurer_handle insurer = {};
+  custody::policyholder_handle policyholder = {};
   mutable chunk_counters counters = {};
   mutable std::atomic<duration> patience{answer_times{}.patience()}; ///< see retrieval::patience
 
@@ -171,6 +178,12 @@ constexpr std::size_t copies_max = 32; ///< that a request may wait for
 folders::file_source file_source_of(const service_pointer& service, bool is_probe = false);
 void find_shape(const service_pointer& service, const digest& file, bool is_probe,
                 const files::answer<tree_shape>& done);
+struct inspected {
+  tree_shape shape;
+  std::shared_ptr<folders::folder_index> entries; ///< null for a file
+};
+void inspect_root(const service_pointer& service, const digest& root, bool is_probe,
+                  const files::answer<inspected>& done);
 /// Waits until peers have what was put under the address. It reads want_copies::upload from the store.
 void await_upload(const service_pointer& service, const want_copies& wanted,
                   const files::answer<std::size_t>& done);

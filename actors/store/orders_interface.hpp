@@ -28,6 +28,7 @@ struct order_signature<Result (Store::*)(Parameters...)> {
                 "an order must own its data");
   using arguments = std::tuple<std::decay_t<Parameters>...>;
   using result = Result;
+  using owner = Store; ///< the store, or a part that it converts to
 };
 template <auto Method>
 using arguments_of = typename order_signature<decltype(Method)>::arguments;
@@ -109,7 +110,8 @@ public:
     with_store([&](Store& store) {
       is_in_order_ = true;
       store.settle();
-      auto result = std::apply([&](auto&... arguments) { return (store.*Method)(std::move(arguments)...); },
+      auto& owner = static_cast<typename order_signature<decltype(Method)>::owner&>(store);
+      auto result = std::apply([&](auto&... arguments) { return (owner.*Method)(std::move(arguments)...); },
                                next.arguments);
       store.settle();
       is_in_order_ = false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/api/api_server.hpp"
 
+#include "actors/chunks/custody/insurance_interface.hpp"
 #include "actors/durable/kinds_interface.hpp"
 #include "actors/folders/folders_interface.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
@@ -250,6 +251,8 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
     add_unless_taken(routes, "/api/v1/files", folders::folder_routes(folders::tree{*nodes.front()}));
   if (const chunks::feeds feeds{*nodes.front()}; feeds.service())
     add_unless_taken(routes, "/api/v1/feeds", chunks::feed_routes(feeds));
+  if (const chunks::insurance insurance{*nodes.front()}; insurance.service())
+    add_unless_taken(routes, "/api/v1/insurance", chunks::insurance_routes(insurance));
   for (auto& each : page_routes(with.front_page))
     routes.push_back(std::move(each));
   *document = openapi_document(routes, durable::kinds_running_on(*nodes.front()), !with.token.empty());

@@ -76,6 +76,7 @@ struct file_options : api_options {
   bool in_overlay = false;
   bool pin = false;               ///< only in the overlay
   std::optional<unsigned> copies; ///< peers to wait for, in the overlay; empty: the node chooses
+  std::string insure;             ///< for so long, such as 30d; empty: not at all
   bool only_hash = false;
   std::uint8_t parity = 0; ///< only in the overlay
   // for get

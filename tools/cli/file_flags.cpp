@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/cli/file_flags.hpp"
 
+#include "actors/chunks/custody/custody_text.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/coding/chunk_kinds.hpp"
 #include "tools/cli/commands.hpp"
@@ -58,7 +59,20 @@ void add_put_options(CLI::App& put, file_options& to) {
     ->description("keep it readable if 32 of each 128 chunks are lost; --parity=N: 1 to 64 of them")
     ->each(set_parity)
     ->needs(overlay);
-  put.add_flag("--only-hash", to.only_hash, "only print the address: store nothing, and ask no node");
+  auto* const only_hash =
+    put.add_flag("--only-hash", to.only_hash, "only print the address: store nothing, and ask no node");
+  const auto refuse_term = [](const std::string& text) {
+    const auto term = chunks::custody::parse_term(text);
+    return term ? std::string{} : term.error().text;
+  };
+  put
+    .add_option("--insure", to.insure,
+                "let the nodes in chunks.insurers answer for it for so long, such as 30d. Prints the policy "
+                "for `troupe challenge`, which has the address: keep it")
+    ->type_name("TERM")
+    ->check(refuse_term)
+    ->needs(overlay)
+    ->excludes(only_hash);
 }
 
 } // namespace

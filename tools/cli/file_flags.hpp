@@ -15,6 +15,8 @@ namespace troupe::cli {
 void add_files(CLI::App& app, std::function<int()>& chosen);
 /// Likewise for `troupe feed`.
 void add_feed(CLI::App& app, std::function<int()>& chosen);
+/// Likewise for `troupe challenge` and `verify`.
+void add_challenge(CLI::App& app, std::function<int()>& chosen);
 
 /// --api and --token.
 struct api_options;

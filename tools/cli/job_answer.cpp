@@ -14,7 +14,7 @@ void job_answer::add(std::string_view piece) {
     if (letter == '\n') {
       read_line();
       line_.clear();
-    } else if (line_.size() == line_max) {
+    } else if (line_.size() == line_size_max_) {
       result_ = unexpected(unreadable_answer());
     } else {
       line_ += letter;

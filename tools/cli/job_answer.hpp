@@ -23,7 +23,8 @@ public:
   static constexpr std::size_t line_max = 65'536; ///< bytes; a node's lines have a few numbers or a sentence
 
   /// `watch` may be empty.
-  explicit job_answer(job_watcher watch) : watch_(std::move(watch)) {}
+  explicit job_answer(job_watcher watch, std::size_t line_size_max = line_max)
+    : watch_(std::move(watch)), line_size_max_(line_size_max) {}
 
   /// The next bytes, in pieces of any size.
   void add(std::string_view piece);
@@ -34,6 +35,7 @@ private:
   void read_line();
 
   job_watcher watch_;
+  std::size_t line_size_max_;
   std::string line_;
   std::optional<job_result> result_;
 };

@@ -330,6 +330,7 @@ int run(int argc, char** argv) {
   add_peer(app, chosen);
   add_files(app, chosen);
   add_feed(app, chosen);
+  add_challenge(app, chosen);
   add_localnet(app, chosen);
   add_cluster(app, chosen);
   add_conform(app, chosen);

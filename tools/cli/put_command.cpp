@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe put`: stores a file or folder through a running node, or only computes its address.
+#include "actors/chunks/custody/custody_text.hpp"
 #include "messages/codec/folder_pack.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/manifest.hpp"
@@ -161,6 +162,27 @@ expected<std::string, explained> send_file(const file_options& options, const st
   return answer->body;
 }
 
+/// Returns the policy, which has the address, too.
+expected<std::string, explained> send_insured(const file_options& options, put_source& from) {
+  const auto known = ask_node(options, "GET", "/insurance");
+  if (!known || known->find(R"("insurers":[])") != std::string::npos)
+    return unexpected(known ? explained{chunks::custody::no_insurers} : known.error());
+  const auto stored = send_file(options, "", from);
+  if (!stored)
+    return unexpected(stored.error());
+  const auto address = text_in(json::parse(*stored).as_object(), "address");
+  const interruption told{
+    [] { return "put: interrupted before the file was insured (run the same command again)"; }};
+  progress_line shown{options.json ? "" : "put", 0};
+  shown.show("waiting for an insurer to sign");
+  const auto insured =
+    run_job(options, "/insurance/policies", {{"address", address}, {"term", options.insure}});
+  if (!insured)
+    return unexpected(explained{
+      fmt::format("the file is stored as {}, but is not insured: {}", address, insured.error().text)});
+  return json::serialize(*insured);
+}
+
 /// Waits until other nodes have the file, so that the user may stop this one. Returns the exit code.
 int await_copies(const file_options& options, const std::string& address, std::uint64_t size) {
   const interruption told{
@@ -196,11 +218,14 @@ int run_put(const file_options& options) {
   if (from->is_folder() && !(options.name.empty() && options.type.empty()))
     return usage_error("put", "a folder has no --name or --type");
   const auto name = options.name.empty() ? file.filename().string() : options.name;
-  const auto answer = options.only_hash ? hash_only(options, name, *from) : send_file(options, name, *from);
+  const bool insures = !options.insure.empty();
+  const auto answer = options.only_hash ? hash_only(options, name, *from)
+                      : insures         ? send_insured(options, *from)
+                                        : send_file(options, name, *from);
   std::string address;
   const auto code = print_answer("put", answer, false, [&](const json::object& told) {
     address = text_in(told, options.in_overlay ? "address" : "cid");
-    std::cout << (options.json ? json::serialize(told) : address) << '\n';
+    std::cout << (options.json || insures ? json::serialize(told) : address) << '\n';
   });
   std::cout.flush(); // the user needs the address, whatever happens now
   const bool waits = code == exit_ok && options.in_overlay && !options.only_hash && options.copies != 0u;

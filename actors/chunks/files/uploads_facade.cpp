@@ -275,10 +275,7 @@ void pin_plain_file(const service_pointer& service, const digest& file, std::uin
   upload->start();
 }
 
-struct inspected {
-  tree_shape shape;
-  std::shared_ptr<folders::folder_index> entries; ///< null for a file
-};
+} // namespace
 
 void inspect_root(const service_pointer& service, const digest& root, bool is_probe,
                   const files::answer<inspected>& done) {
@@ -294,8 +291,6 @@ void inspect_root(const service_pointer& service, const digest& root, bool is_pr
     });
   });
 }
-
-} // namespace
 
 void store_upload(const service_pointer& service, std::shared_ptr<http_body> content, put_options options,
                   files::answer<want_copies> done) {

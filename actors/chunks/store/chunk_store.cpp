@@ -35,7 +35,8 @@ store_result<std::shared_ptr<chunk_store>> chunk_store::open(std::shared_ptr<sto
     filter = std::make_shared<address_filter>(values->quota() / chunk_size);
   const std::shared_ptr<chunk_store> opened{new chunk_store{values, self, std::move(filter)}};
   const auto before = values->size();
-  auto done = values->remove_undeclared().and_then([&] { return opened->load(); }); // interrupted uploads
+  auto done =
+    values->remove_undeclared().and_then([&] { return opened->load(random); }); // interrupted uploads
   if (done && (opened->ledger_.epoch() == 0 || !complete)) {
     done = opened->ledger_.renew_epoch(random).and_then([&] { return opened->groups_.check_pins(true); });
   } else if (done && values->size() < before) {
@@ -46,7 +47,7 @@ store_result<std::shared_ptr<chunk_store>> chunk_store::open(std::shared_ptr<sto
   return std::shared_ptr{opened};
 }
 
-store_result<> chunk_store::load() {
+store_result<> chunk_store::load(std::uint64_t random) {
   const auto collections = values_->collections();
   if (!collections)
     return unexpected(collections.error());
@@ -58,7 +59,9 @@ store_result<> chunk_store::load() {
       progress_.load(id);
   for (const auto& [at, group] : groups_.all())
     ledger_.note_number(at.first, group.last);
-  return values_->each_key([this](const digest& address) { filter_->add(address); });
+  return values_->each_key([this](const digest& address) { filter_->add(address); }).and_then([&] {
+    return custody_.load(*collections, random);
+  });
 }
 
 // ---- reading
@@ -127,7 +130,7 @@ store_result<std::vector<kept_file>> chunk_store::kept_files(const std::optional
 
 store_summary chunk_store::summary() const {
   return {ledger_.epoch(),      ledger_.newest(), ledger_.depth(), ledger_.latest_loss(ledger_.depth()),
-          values_->forgotten(), values_->quota()};
+          values_->forgotten(), values_->quota(), custody_.state()};
 }
 
 // ---- adding
@@ -452,10 +455,11 @@ void chunk_store::settle() {
 }
 
 store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
+  custody_.expire(wall_ms);
   const auto before = values_->size();
   const auto done =
     values_
-      ->expire(wall_ms) // deletes what failed uploads have left behind
+      ->expire(wall_ms) // also deletes what failed uploads have left behind
       .and_then([&](auto) { return values_->size() < before ? ledger_.note_loss() : store_result<>{}; })
       .and_then([&] { return groups_.check_pins(); })
       .and_then([&] { return sync(); })

@@ -4,6 +4,7 @@
 // are orders of its actor (actors/store/orders_interface.hpp). Blocking. Single-threaded.
 #pragma once
 
+#include "actors/chunks/custody/custody_store.hpp"
 #include "actors/chunks/store/address_filter.hpp"
 #include "actors/chunks/store/chunk_space.hpp"
 #include "actors/chunks/store/progress_table.hpp"
@@ -29,6 +30,7 @@ struct store_summary {
   std::uint64_t losses = 0;  ///< grows when chunks are gone that peers may expect to be here
   std::uint64_t damaged = 0; ///< chunks that were found damaged since the store was opened
   std::uint64_t quota = 0;   ///< bytes
+  custody::custody_state duties = {};
   friend bool operator==(const store_summary&, const store_summary&) = default;
 };
 struct store_state;
@@ -144,6 +146,9 @@ public:
   /// Pins an update. It is durable before anybody can read it. Returns false if its number is taken.
   store_result<bool> add_update(const feed_update& update);
 
+  /// This part takes its own orders.
+  explicit operator custody::custody_store&() { return custody_; }
+
   // ---- upkeep
   /// See chunk_space::collect_garbage. Returns the bytes that it has freed.
   store_result<std::uint64_t> collect_garbage(bool all);
@@ -171,7 +176,7 @@ private:
               std::shared_ptr<address_filter> filter)
     : values_(std::move(values)), filter_(std::move(filter)), self_(self) {}
 
-  store_result<> load();
+  store_result<> load(std::uint64_t random);
   store_result<> add(const chunk_batch& batch, role use, const digest& file, open_upload* upload,
                      std::uint64_t update = 0);
   void rely_on(const digest& address);
@@ -186,6 +191,7 @@ private:
   group_table groups_{*values_};
   chunk_space space_{*values_, groups_, ledger_};
   progress_table progress_{*values_};
+  custody::custody_store custody_{*values_, ledger_};
   store::upload_table<open_upload> uploads_;
   std::optional<address_filter> unfinished_; // the chunks of open uploads
   std::set<digest> unsynced_updates_; // that the disk has failed to take, and to forget. Nobody may read them

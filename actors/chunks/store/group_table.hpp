@@ -23,7 +23,16 @@ constexpr std::size_t bin_count = 17; ///< the last bin also has all closer chun
 using bin_numbers = std::array<std::uint64_t, bin_count>;
 
 /// The first byte of the id of a collection.
-enum collection_kind : std::uint8_t { state_kind = 1, group_kind, progress_kind, pin_kind };
+enum collection_kind : std::uint8_t {
+  state_kind = 1,
+  group_kind,
+  progress_kind,
+  pin_kind,
+  log_kind,
+  hold_kind,
+  receipt_kind,
+  cheat_kind
+};
 
 struct listed_chunks {
   std::vector<digest> addresses; ///< by number, ascending

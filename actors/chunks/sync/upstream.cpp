@@ -22,6 +22,8 @@ void upstream::handle(const store_summary& summary, time_point now) {
     depth_ = steady_depth{summary.depth};
     return move(now);
   }
+  if (summary.duties.cheats != before->duties.cheats)
+    move(now);
   const bool was_armed = grown_.any();
   bool has_new_bin = false;
   for (std::size_t bin = 0; bin < bin_count; ++bin)
@@ -51,7 +53,8 @@ void upstream::move(time_point now) {
   effects_.push(moved{around_});
   bin_numbers peers_in{};
   for (const auto& neighbour : around_->full)
-    ++peers_in[std::min(overlay::proximity(around_->self, neighbour.at), bin_count - 1)];
+    if (!is_cheat(neighbour.who))
+      ++peers_in[std::min(overlay::proximity(around_->self, neighbour.at), bin_count - 1)];
   for (std::size_t bin = 0; bin < bin_count; ++bin)
     lone_[bin] = peers_in[bin] == 1;
   for (auto& [peer, to] : peers_)
@@ -81,8 +84,8 @@ void upstream::invite(const peer_id& peer, subscriber& to) {
   const auto before = to.served;
   const auto proximity = place ? overlay::proximity(around_->self, *place) : 0;
   for (std::size_t bin = 0; bin < bin_count; ++bin)
-    to.served[bin] =
-      place && (syncs(bin, proximity, around_->depth) || (lone_[bin] && proximity >= around_->depth));
+    to.served[bin] = place && !is_cheat(peer) &&
+                     (syncs(bin, proximity, around_->depth) || (lone_[bin] && proximity >= around_->depth));
   if (to.served != before)
     effects_.push(serve{peer, to.served});
   for (std::size_t bin = 0; bin < bin_count; ++bin) {
@@ -96,7 +99,9 @@ void upstream::invite(const peer_id& peer, subscriber& to) {
 
 void upstream::tell_reachable() {
   auto open = *around_;
-  std::erase_if(open.full, [&](const auto& neighbour) { return !peers_.contains(neighbour.who); });
+  std::erase_if(open.full, [&](const auto& neighbour) {
+    return !peers_.contains(neighbour.who) || is_cheat(neighbour.who);
+  });
   effects_.push(reachable{{std::make_shared<const surroundings>(std::move(open))}});
   count_copies();
 }

@@ -26,7 +26,7 @@ public:
   };
 
   // ---- effects: outlet; moved, with the depth that counts; and:
-  /// Like `moved`, but lists only the full nodes whose lane is open.
+  /// Like `moved`, but lists only the full nodes whose lane is open, without proven cheats.
   struct reachable : moved {};
   /// The peer may get these bins from now on.
   struct serve {
@@ -64,6 +64,7 @@ public:
   const std::map<peer_id, subscriber>& snapshot() const { return peers_; }
 
 private:
+  bool is_cheat(const peer_id& peer) const { return store_ && store_->duties.cheats.contains(peer); }
   void move(time_point now);
   void invite(const peer_id& peer, subscriber& to);
   void tell_reachable();

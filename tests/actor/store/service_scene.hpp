@@ -95,14 +95,18 @@ public:
   one_node& operator=(const one_node&) = delete;
   ~one_node() { on.stop(links.peers, links.caller); }
 
-  /// On the last lane of the service. 0 bytes close it.
+  /// The first one that gives credit.
+  const auto& credited_lane() const {
+    return *std::ranges::find_if(actors.parts.lanes, [](const auto& lane) { return lane.credit != nullptr; });
+  }
+  /// 0 bytes close the lane.
   void give_credit(const peer_id& to, std::size_t size) {
-    actors.parts.lanes.back().credit(to, size);
+    credited_lane().credit(to, size);
     on.run();
   }
   void open_lane() { give_credit(peer, 4u << 20); }
   void say_as(const peer_id& from, const chunk_ptr& frames) const {
-    CHECK(actors.parts.lanes.back().sink({from, nullptr}, frames_in(frames)));
+    CHECK(credited_lane().sink({from, nullptr}, frames_in(frames)));
   }
   void say(const chunk_ptr& frames) const { say_as(peer, frames); }
   /// The messages of this kind that peers have got since the last call.

@@ -2,6 +2,7 @@
 #include "tools/lab/services/chunks/chunks.hpp"
 
 #include "messages/codec/chunks_codec.hpp"
+#include "messages/codec/custody_codec.hpp"
 #include "tools/lab/check/check.hpp"
 #include "tools/lab/services/chunks/uploads.hpp"
 
@@ -75,11 +76,14 @@ void add_chunks(service_tables& to) {
                       "no number of a feed has two contents, and followers get each update once and in order",
                       new_check<followed_check>, false},
                    });
-  to.actors.insert(to.actors.end(), {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch",
-                                     "streams", "syncer", "downloads", "feeds"});
+  to.actors.insert(to.actors.end(),
+                   {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch", "streams", "syncer",
+                    "downloads", "feeds", "custody", "insurer", "policyholder"});
   for (const auto& row : chunks::retrieval_messages.rows)
     to.frames.push_back({row.type, row.name});
   for (const auto& row : chunks::stream_messages.rows)
+    to.frames.push_back({row.type, row.name});
+  for (const auto& row : chunks::custody::custody_messages.rows)
     to.frames.push_back({row.type, row.name});
   add_chunk_liars(to);
 }
