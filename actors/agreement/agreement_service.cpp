@@ -35,6 +35,12 @@ std::vector<setting> table(const own_type& own) {
       .one_of(type_names(own))
       .with_flag("TYPE")
       .formerly("node.type"),
+    setting{"opening_balance",
+            "for type at2: what each account opens with, the same on all members; 0: any balance, and debts "
+            "cannot be settled",
+            number{0}}
+      .range(0, INT64_MAX)
+      .with_flag("AMOUNT"),
     setting{"anti_entropy", "fetch missing votes and operations: auto (regularly) or manual (on command)",
             std::string{"auto"}}
       .one_of({"auto", "manual"})
@@ -74,13 +80,38 @@ std::string signed_name(const std::string& network, std::string_view type) {
   return type == default_data_type ? network : fmt::format("{}/{}", network, type);
 }
 
+known_data_type type_of(const section_values& with, const own_type& own) {
+  const auto& name = with.text("type");
+  auto type = own && own->name == name ? *own : **find_data_type(name);
+  type.opening_balance = with.number("opening_balance");
+  return type;
+}
+
+expected<void, explained> check_opening_balance(const section_values& with) {
+  if (with.number("opening_balance") > 0 && with.text("type") != "at2")
+    return unexpected(explained{"agreement.opening_balance is only for accounts (add --type at2)"});
+  return {};
+}
+
+expected<void, explained> check_recorded_type(const store::data_directory& data,
+                                              const known_data_type& type) {
+  constexpr std::string_view with_balance = "at2-";
+  const auto recorded = data.recorded(store::purpose::type).value_or(std::nullopt).value_or("");
+  const bool has_balance = recorded.starts_with(with_balance);
+  if (recorded != type.name_with_rules() && (has_balance || recorded == type.name))
+    return unexpected(
+      explained{fmt::format("the data directory {} cannot be used: its group has other rules (start with "
+                            "--type at2 --opening-balance {}, or choose another directory)",
+                            data.path().string(), has_balance ? recorded.substr(with_balance.size()) : "0")});
+  return data.expect(store::purpose::type, type.name_with_rules());
+}
+
 brb::agreement_options options_of(const service_links& links, const section_values& with,
                                   const own_type& own) {
   brb::agreement_options options;
   options.self = links.self;
-  const auto& type = with.text("type");
-  options.type = own && own->name == type ? *own : **find_data_type(type);
-  options.network = signed_name(links.network, options.type.name);
+  options.type = type_of(with, own);
+  options.network = signed_name(links.network, options.type.name_with_rules());
   options.manual_anti_entropy = with.text("anti_entropy") == "manual";
   options.members_soft_max = with.number("members_max");
   options.consents = with.flag("join_consent");
@@ -108,12 +139,12 @@ expected<void, explained> check_old_directory(const store::data_directory& data,
       names.push_back(signed_name(network, known.name));
     const auto found = brb::signed_network(promises, names);
     for (std::size_t i = 0; i < names.size(); ++i)
-      if (found == names[i] && data_types()[i].name != type.name)
-        return refused(
-          fmt::format("those of --type {}, not {} (start with that type", data_types()[i].name, type.name));
+      if (found == names[i] && data_types()[i].name != type.name_with_rules())
+        return refused(fmt::format("those of --type {}, not {} (start with that type", data_types()[i].name,
+                                   type.name_with_rules()));
   }
   if (!data.recorded(store::purpose::network).value()) {
-    const auto agreed = signed_name(network, type.name);
+    const auto agreed = signed_name(network, type.name_with_rules());
     // Skips earlier promises: they may be unsigned, and signed_network() tries only a few.
     const auto first =
       std::ranges::find_if(promises, [](const auto& record) { return slot_of(record).has_value(); });
@@ -135,7 +166,8 @@ load_memory(const brb::agreement_options& options, const std::string& network, s
   if (!memory)
     return memory;
   if (stored.directory && !stored.directory->recorded(store::purpose::type).value())
-    if (const auto recorded = stored.directory->record(store::purpose::type, options.type.name); !recorded)
+    if (const auto recorded = stored.directory->record(store::purpose::type, options.type.name_with_rules());
+        !recorded)
       return unexpected(recorded.error());
   return memory;
 }
@@ -183,7 +215,8 @@ service_parts parts_of(const service_links& links, const brb::options_ptr& optio
     return std::vector<std::pair<std::string, std::string>>{
       {"type", made.type}, {"operations_delivered", std::to_string(made.memory->counters.delivered)}};
   };
-  parts.commands = console_commands(links, of, brb::lane_name(brb::protocol_id, made.type));
+  parts.commands =
+    console_commands(links, of, brb::lane_name(brb::protocol_id, options->type.name_with_rules()));
   parts.conditions = console_conditions(of);
   parts.routes = group_routes(of);
   parts.save = save_with(of, options->memory);
@@ -202,9 +235,11 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust, c
   service made;
   made.name = "agreement";
   made.settings = table(own);
-  made.fits = [](const store::data_directory& data, const section_values& with) -> expected<void, explained> {
+  made.check = check_opening_balance;
+  made.fits = [own](const store::data_directory& data,
+                    const section_values& with) -> expected<void, explained> {
     return with.text("type") == none ? expected<void, explained>{}
-                                     : data.expect(store::purpose::type, with.text("type"));
+                                     : check_recorded_type(data, type_of(with, own));
   };
   made.make = [adjust = std::move(adjust),
                own](const service_links& links, const section_values& with,

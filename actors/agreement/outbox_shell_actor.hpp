@@ -89,8 +89,9 @@ private:
   void send_frames(const typename batches::node_type& batch) {
     const auto& [to, voting] = batch.key();
     send(self_, links_.peers,
-         peer::send_frames{to, lane_name(voting ? voting_protocol_id : protocol_id, options_->type.name),
-                           write_frames(batch.mapped().frames)});
+         peer::send_frames{
+           to, lane_name(voting ? voting_protocol_id : protocol_id, options_->type.name_with_rules()),
+           write_frames(batch.mapped().frames)});
   }
 
   batches unsent_;

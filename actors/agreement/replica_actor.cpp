@@ -266,7 +266,7 @@ replica_handle spawn_replica(caf::actor_system& system, node_context context, op
 std::vector<peer::lane_spec> replica_lanes(const options_ptr& options,
                                            const handle<takes<frames_received>>& to) {
   peer::lane_spec voting;
-  voting.protocol = lane_name(voting_protocol_id, options->type.name);
+  voting.protocol = lane_name(voting_protocol_id, options->type.name_with_rules());
   voting.describe = [options](const frame_run& run, const frame_run::item& at) {
     return frame_texts(run, at, *options);
   };
@@ -287,7 +287,7 @@ std::vector<peer::lane_spec> replica_lanes(const options_ptr& options,
     return true;
   };
   auto broadcast = voting;
-  broadcast.protocol = lane_name(protocol_id, options->type.name);
+  broadcast.protocol = lane_name(protocol_id, options->type.name_with_rules());
   broadcast.frame_max = 2 * page_bytes_max; // the longest frame is a page of anti-entropy
   return {std::move(broadcast), std::move(voting)};
 }

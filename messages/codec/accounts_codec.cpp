@@ -16,7 +16,8 @@ bytes encode(const operation& op) {
     builder.Finish(wire::CreateAccountsOperation(builder, 1, &owner, 0, nullptr, op.amount));
   } else {
     const auto to = key_of(op.to);
-    builder.Finish(wire::CreateAccountsOperation(builder, 2, &owner, op.counter, &to, op.amount));
+    builder.Finish(wire::CreateAccountsOperation(builder, static_cast<std::uint8_t>(op.what), &owner,
+                                                 op.counter, &to, op.amount));
   }
   return {builder.GetBufferPointer(), builder.GetBufferPointer() + builder.GetSize()};
 }
@@ -27,9 +28,9 @@ expected<operation, errc> decode(byte_view encoded) {
   if (aligned.empty() || !verifier.VerifyBuffer<wire::AccountsOperation>(nullptr))
     return unexpected(errc::malformed);
   const auto& from = *flatbuffers::GetRoot<wire::AccountsOperation>(aligned.data());
-  if (from.action() < 1 || from.action() > 2 || !from.owner())
+  if (from.action() < 1 || from.action() > 3 || !from.owner())
     return unexpected(errc::malformed);
-  const bool transfer = from.action() == 2;
+  const bool transfer = from.action() != 1;
   if (transfer != (from.to() != nullptr) || transfer != (from.counter() != 0))
     return unexpected(errc::malformed);
   operation op{
@@ -45,8 +46,8 @@ std::string describe(byte_view encoded) {
     return "Malformed";
   if (op->what == action::open)
     return fmt::format("Open({}, {})", short_name(op->owner), op->amount);
-  return fmt::format("Transfer({}.{}, {}, {})", short_name(op->owner), op->counter, short_name(op->to),
-                     op->amount);
+  return fmt::format("{}({}.{}, {}, {})", op->what == action::pay ? "Pay" : "Transfer", short_name(op->owner),
+                     op->counter, short_name(op->to), op->amount);
 }
 
 } // namespace troupe::accounts

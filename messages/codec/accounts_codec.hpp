@@ -8,7 +8,8 @@
 
 namespace troupe::accounts {
 
-enum class action : std::uint8_t { open = 1, transfer = 2 };
+/// `pay` is a transfer that names all that the owner has ever paid to the account, and moves the difference.
+enum class action : std::uint8_t { open = 1, transfer = 2, pay = 3 };
 
 struct operation {
   action what = action::open;

@@ -31,7 +31,7 @@ std::unique_ptr<data_type> made(std::uint8_t which) {
   case 0:
     return std::make_unique<last_value::replica>();
   case 1:
-    return std::make_unique<accounts::replica>();
+    return std::make_unique<accounts::replica>(which < 128 ? 0 : 100);
   case 2:
     return std::make_unique<tree::replica>();
   default:

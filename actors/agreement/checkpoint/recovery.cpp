@@ -94,7 +94,7 @@ recover(const store::opened_promises& log, store::record_store& records, const k
   if (!decoded)
     return unexpected(decoded.error());
   auto stored = read_checkpoint(records);
-  if (stored && stored->state && !type.make()->load(*stored->state))
+  if (stored && stored->state && !type.first_value()->load(*stored->state))
     return unusable_checkpoint(
       fmt::format("its state is not one of {} (start with the --type it was made with)", type.name));
   // An older checkpoint does not help either: the records between the two are gone.

@@ -106,7 +106,7 @@ void state_transfer::finish() {
     out_.refuse(download_->from, brb_errc::malformed);
     return give_up("its bytes are not those that were signed");
   }
-  if (!options_.type.make()->load(download_->state))
+  if (!options_.type.first_value()->load(download_->state))
     return give_up("this node's data type cannot read it");
   auto done = *std::exchange(download_, std::nullopt);
   timeout_.stop();

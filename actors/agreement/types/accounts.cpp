@@ -10,6 +10,18 @@ namespace troupe::accounts {
 namespace {
 
 constexpr std::uint8_t save_version = 1;
+constexpr std::uint8_t save_version_with_totals = 2; // only in groups with an opening balance
+
+std::optional<replica::totals> read_totals(unpacker& from) {
+  replica::totals totals;
+  for (auto left = from.u32(); left > 0; --left) {
+    const auto payee = from.id();
+    if (payee.empty() || (!totals.empty() && totals.rbegin()->first >= payee))
+      return std::nullopt;
+    totals[payee] = from.u64();
+  }
+  return totals;
+}
 
 } // namespace
 
@@ -39,6 +51,10 @@ std::string_view name(accounts_errc code) {
     return "BadArgument";
   case accounts_errc::account_does_not_exist:
     return "AccountDoesNotExist";
+  case accounts_errc::wrong_opening_balance:
+    return "WrongOpeningBalance";
+  case accounts_errc::no_opening_balance:
+    return "NoOpeningBalance";
   }
   return "Unknown";
 }
@@ -53,15 +69,30 @@ std::optional<wide> replica::balance(const peer_id& owner) const {
   return of.open ? std::optional{of.balance} : std::nullopt;
 }
 
+const replica::totals& replica::paid_by(const peer_id& payer) const {
+  static const totals nothing;
+  const auto found = paid_.find(payer);
+  return found == paid_.end() ? nothing : found->second;
+}
+
+std::string replica::payments_of(const peer_id& owner) const {
+  std::string text;
+  for (const auto& [payer, payees] : paid_)
+    for (const auto& [payee, total] : payees)
+      if (payer == owner || payee == owner)
+        text += fmt::format("{}{} {} {}", text.empty() ? "" : " ", to_base58(payer), to_base58(payee), total);
+  return text;
+}
+
 // The result may depend only on the source's own operations, as those of others arrive in any order. So the
 // balance is not checked here; a quorum has found it sufficient.
 void replica::apply(const peer_id& source, byte_view operation) {
   const auto op = decode(operation);
-  if (!op || op->owner != source)
+  if (!op || op->owner != source || (op->what == action::pay && opening_balance_ == 0))
     return;
   if (op->what == action::open) {
     auto& own = accounts_[source];
-    if (own.open)
+    if (own.open || (opening_balance_ > 0 && op->amount != opening_balance_))
       return;
     own.open = true;
     own.balance += op->amount;
@@ -70,9 +101,15 @@ void replica::apply(const peer_id& source, byte_view operation) {
   const auto from = accounts_.find(source);
   if (from == accounts_.end() || !from->second.open || op->counter != from->second.transfers + 1)
     return;
-  from->second.balance -= op->amount;
+  auto moved = op->amount;
+  if (op->what == action::pay) {
+    auto& total = paid_[source][op->to];
+    moved -= std::min(moved, total);
+    total += moved;
+  }
+  from->second.balance -= moved;
   from->second.transfers = op->counter;
-  accounts_[op->to].balance += op->amount;
+  accounts_[op->to].balance += moved;
 }
 
 std::string replica::read() const {
@@ -89,6 +126,11 @@ expected<std::string, std::string> replica::answer(const command& question) cons
   const auto who = parse_peer_id(question.arguments[0]);
   if (!who || question.arguments.size() != 1)
     return unexpected(std::string{name(accounts_errc::bad_argument)});
+  if (question.action == "payments") {
+    if (opening_balance_ == 0)
+      return unexpected(std::string{name(accounts_errc::no_opening_balance)});
+    return payments_of(*who);
+  }
   const auto of = balance(*who);
   if (!of)
     return unexpected(std::string{name(accounts_errc::account_does_not_exist)});
@@ -97,20 +139,27 @@ expected<std::string, std::string> replica::answer(const command& question) cons
 
 bytes replica::save() const {
   packer to;
-  to.u8(save_version).u32(static_cast<std::uint32_t>(accounts_.size()));
+  to.u8(opening_balance_ > 0 ? save_version_with_totals : save_version)
+    .u32(static_cast<std::uint32_t>(accounts_.size()));
   for (const auto& [owner, of] : accounts_) {
     __extension__ const auto balance = static_cast<unsigned __int128>(of.balance);
     to.id(owner).u8(of.open ? 1 : 0).u64(of.transfers);
     to.u64(static_cast<std::uint64_t>(balance)).u64(static_cast<std::uint64_t>(balance >> 64));
+    if (opening_balance_ == 0)
+      continue;
+    to.u32(static_cast<std::uint32_t>(paid_by(owner).size()));
+    for (const auto& [payee, total] : paid_by(owner))
+      to.id(payee).u64(total);
   }
   return to.take();
 }
 
 bool replica::load(byte_view saved) {
   unpacker from{saved};
-  if (from.u8() != save_version)
+  if (from.u8() != (opening_balance_ > 0 ? save_version_with_totals : save_version))
     return false;
   std::map<peer_id, account> read;
+  std::map<peer_id, totals> paid;
   for (auto left = from.u32(); left > 0 && from.good(); --left) {
     const auto owner = from.id();
     const auto open = from.u8();
@@ -123,10 +172,16 @@ bool replica::load(byte_view saved) {
     if (owner.empty() || open > 1 || !ascending || (!of.open && of.transfers != 0))
       return false;
     read.emplace_hint(read.end(), owner, of);
+    auto payees = opening_balance_ > 0 ? read_totals(from) : totals{};
+    if (!payees)
+      return false;
+    if (!payees->empty())
+      paid[owner] = *std::move(payees);
   }
   if (!from.done())
     return false;
   accounts_ = std::move(read);
+  paid_ = std::move(paid);
   return true;
 }
 

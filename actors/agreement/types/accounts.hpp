@@ -20,6 +20,7 @@ constexpr std::size_t accounts_max = 65'536; ///< open accounts; above this, `op
 /// at the same time could block each other.
 constexpr std::size_t accounts_slack = 1024;
 constexpr std::size_t underway_max = 65'536; ///< undelivered transfers of one source
+constexpr std::size_t payees_max = 1024;     ///< accounts that one owner uses `pay` for
 
 enum class accounts_errc : std::uint8_t {
   not_initiated_by_account_owner = 1, ///< the owner is not the source
@@ -34,6 +35,8 @@ enum class accounts_errc : std::uint8_t {
   unknown_action = 10,           ///< a command other than open, transfer and balance
   bad_argument = 11,             ///< invalid arguments of the command
   account_does_not_exist = 12,   ///< the account whose balance was requested
+  wrong_opening_balance = 13,    ///< not that of the group
+  no_opening_balance = 14,       ///< the group has set none, so it has no `pay`
 };
 /// The names of the original, as the console prints them.
 std::string_view name(accounts_errc code);
@@ -46,14 +49,20 @@ struct account {
   std::uint64_t transfers = 0; ///< number of the owner's last transfer
 };
 
-/// Commands: `open BALANCE`, `transfer PEER_ID AMOUNT`.
+/// Commands: `open BALANCE`, `transfer PEER_ID AMOUNT`, `pay PEER_ID TOTAL`.
 class replica final : public data_type {
 public:
+  using totals = std::map<peer_id, std::uint64_t>; ///< by payee
+
+  replica() = default;
+  explicit replica(std::uint64_t opening_balance) : opening_balance_(opening_balance) {}
+
   std::unique_ptr<outlook> look_ahead(const peer_id& source) const override;
   void apply(const peer_id& source, byte_view operation) override;
   /// The open accounts, ascending by id, e.g. "{i:3497d6: 95, i:8a4e12: 5}".
   std::string read() const override;
   /// Answers `balance PEER_ID` with that balance, e.g. "95".
+  /// Answers `payments PEER_ID` with three words for each total from or to it: payer, payee and total.
   expected<std::string, std::string> answer(const command& question) const override;
   bytes save() const override;
   bool load(byte_view saved) override;
@@ -62,8 +71,15 @@ public:
   std::optional<wide> balance(const peer_id& owner) const;
   account at(const peer_id& owner) const;
   std::size_t size() const { return accounts_.size(); }
+  /// 0: any balance is accepted, and `pay` is not.
+  std::uint64_t opening_balance() const { return opening_balance_; }
+  const totals& paid_by(const peer_id& payer) const;
 
 private:
+  std::string payments_of(const peer_id& owner) const;
+
+  std::uint64_t opening_balance_ = 0;
+  std::map<peer_id, totals> paid_; // by payer
   std::map<peer_id, account> accounts_;
 };
 

@@ -39,6 +39,21 @@ wide owner_outlook::funds() const {
   return left;
 }
 
+std::uint64_t owner_outlook::moved_by(const operation& op) const {
+  std::uint64_t earlier = 0;
+  if (op.what == action::pay)
+    for (const auto* totals : {&of_.paid_by(owner_), &promised_})
+      if (const auto found = totals->find(op.to); found != totals->end())
+        earlier = std::max(earlier, found->second);
+  return op.amount - std::min(op.amount, earlier);
+}
+
+bool owner_outlook::has_room_for(const peer_id& payee) const {
+  auto payees = of_.paid_by(owner_);
+  payees.insert(promised_.begin(), promised_.end());
+  return payees.contains(payee) || payees.size() < payees_max;
+}
+
 void owner_outlook::forget_applied() {
   const auto applied = of_.at(owner_).transfers;
   while (!underway_.empty() && underway_.front().counter <= applied) {
@@ -53,18 +68,24 @@ std::optional<accounts_errc> owner_outlook::judge(const operation& op, std::size
   if (op.what == action::open) {
     if (open())
       return accounts_errc::owner_already_has_an_account;
+    if (of_.opening_balance() > 0 && op.amount != of_.opening_balance())
+      return accounts_errc::wrong_opening_balance;
     if (of_.size() >= most_accounts)
       return accounts_errc::too_many_accounts;
     return std::nullopt;
   }
+  if (op.what == action::pay && of_.opening_balance() == 0)
+    return accounts_errc::no_opening_balance;
   if (!open())
     return accounts_errc::from_account_does_not_exist;
   if (op.to != owner_ && !of_.at(op.to).open)
     return accounts_errc::to_account_does_not_exist;
-  if (funds() < static_cast<wide>(op.amount))
+  if (funds() < static_cast<wide>(moved_by(op)))
     return accounts_errc::insufficient_funds;
   if (op.counter != last_transfer() + 1)
     return accounts_errc::transfer_not_next;
+  if (op.what == action::pay && !has_room_for(op.to))
+    return accounts_errc::too_many_accounts;
   if (underway_.size() >= underway_max)
     return accounts_errc::too_many_underway;
   return std::nullopt;
@@ -72,7 +93,7 @@ std::optional<accounts_errc> owner_outlook::judge(const operation& op, std::size
 
 expected<operation, accounts_errc> owner_outlook::read(const command& what) const {
   operation op{action::open, owner_, 0, {}, 0};
-  const bool transfer = what.action == "transfer";
+  const bool transfer = what.action == "transfer" || what.action == "pay";
   if (!transfer && what.action != "open")
     return unexpected(accounts_errc::unknown_action);
   if (what.arguments.size() != (transfer ? 2 : 1))
@@ -86,7 +107,7 @@ expected<operation, accounts_errc> owner_outlook::read(const command& what) cons
   const auto to = actor_named(what.arguments[0]);
   if (!to)
     return unexpected(accounts_errc::bad_argument);
-  op.what = action::transfer;
+  op.what = what.action == "pay" ? action::pay : action::transfer;
   op.counter = last_transfer() + 1;
   op.to = *to;
   return op;
@@ -110,7 +131,9 @@ std::optional<std::string> owner_outlook::admit(byte_view operation) {
     opening_ = op->amount;
     return std::nullopt;
   }
-  underway_.push_back({op->counter, op->to == owner_ ? 0 : op->amount});
+  underway_.push_back({op->counter, op->to == owner_ ? 0 : moved_by(*op)});
+  if (op->what == action::pay)
+    promised_[op->to] = std::max(promised_[op->to], op->amount);
   underway_sum_ += underway_.back().amount;
   return std::nullopt;
 }

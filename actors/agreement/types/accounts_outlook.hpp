@@ -27,6 +27,8 @@ private:
   void forget_applied();
   std::uint64_t last_transfer() const;
   wide funds() const;
+  std::uint64_t moved_by(const operation& op) const;
+  bool has_room_for(const peer_id& payee) const;
   bool open() const { return opening_.has_value() || of_.at(owner_).open; }
 
   const replica& of_;
@@ -35,6 +37,7 @@ private:
   std::optional<std::uint64_t> opening_;
   std::deque<spent> underway_; ///< counters ascending; those applied since are at the front
   wide underway_sum_ = 0;
+  replica::totals promised_; ///< the highest ones that were admitted
 };
 
 } // namespace troupe::accounts

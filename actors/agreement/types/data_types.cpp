@@ -27,6 +27,14 @@ constexpr known_data_type all[] = {
 
 } // namespace
 
+std::unique_ptr<data_type> known_data_type::first_value() const {
+  return opening_balance == 0 ? make() : std::make_unique<accounts::replica>(opening_balance);
+}
+
+std::string known_data_type::name_with_rules() const {
+  return opening_balance == 0 ? std::string{name} : fmt::format("{}-{}", name, opening_balance);
+}
+
 std::span<const known_data_type> data_types() {
   return all;
 }

@@ -16,6 +16,14 @@ struct known_data_type {
   std::unique_ptr<data_type> (*make)();
   /// Describes an operation for the log; `Malformed` for bytes that are not one.
   std::string (*describe)(byte_view operation);
+  /// Only for at2: what each account opens with. 0: any balance, and there is no `pay`.
+  std::uint64_t opening_balance = 0;
+
+  /// Like `make`, with the rules of the group.
+  std::unique_ptr<data_type> first_value() const;
+  /// Such as "at2-100". Lanes, signatures and data directories have this name, so nodes with different rules
+  /// are never in one group.
+  std::string name_with_rules() const;
 };
 
 std::span<const known_data_type> data_types();

@@ -26,7 +26,7 @@ void apply_batch(data_type& to, const certificate& agreed) {
 } // namespace
 
 std::unique_ptr<data_type> checkpoint_value(const known_data_type& type, const replica_memory& memory) {
-  auto value = type.make();
+  auto value = type.first_value();
   // These bytes were loaded before: when they were fetched, or when the node started.
   TROUPE_ASSERT(!memory.checkpoint.state || value->load(*memory.checkpoint.state));
   return value;

@@ -275,6 +275,9 @@ std::string agreed_name(const std::vector<stored_node>& nodes, const std::string
   for (const auto& type : data_types())
     names.push_back(fmt::format("{}/{}", network, type.name));
   for (const auto& node : nodes)
+    if (node.type) // it may have an opening balance
+      names.push_back(fmt::format("{}/{}", network, *node.type));
+  for (const auto& node : nodes)
     if (auto found = brb::signed_network(node.promises, names))
       return *std::move(found);
   return network;

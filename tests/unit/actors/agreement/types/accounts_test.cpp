@@ -341,4 +341,47 @@ TEST_CASE("at2: prop_interpreter", "[unit][datatype]") {
   });
 }
 
+command pay(const peer_id& to, std::uint64_t total) {
+  return {"pay", {to_base58(to), std::to_string(total)}};
+}
+
+TEST_CASE("pay moves the difference to the highest earlier total", "[accounts][payments]") {
+  typed_group group{2, [] { return std::make_unique<accounts::replica>(100); }};
+  CHECK(group.execute(0, open(101)) == "WrongOpeningBalance");
+  open_all(group, 100);
+  const bool is_delivered_at_once = GENERATE(false, true);
+  for (const auto total : {60U, 60U, 10U, 90U}) {
+    CHECK(group.execute(0, pay(b, total)).empty());
+    if (is_delivered_at_once)
+      group.deliver_all();
+  }
+  CHECK(group.execute(0, pay(b, 101)) == "InsufficientFunds");
+  CHECK(group.execute(0, transfer(1, 11)) == "InsufficientFunds");
+  group.deliver_all();
+  CHECK((money(group, 1, 0) == 10 && money(group, 1, 1) == 190));
+  accounts::replica loaded{100};
+  REQUIRE(loaded.load(group.at(0).save()));
+  CHECK(loaded.answer({"payments", {to_base58(b)}}).value() == to_base58(a) + " " + to_base58(b) + " 90");
+  CHECK_FALSE(accounts::replica{}.load(loaded.save()));
+}
+
+TEST_CASE("a group without an opening balance has no pay, as in older releases", "[accounts][payments]") {
+  auto group = bank(2);
+  open_all(group, 100);
+  const auto before = group.at(0).save();
+  CHECK(before.front() == 1);
+  CHECK(group.execute(0, pay(b, 1)) == "NoOpeningBalance");
+  group.at(0).apply(a, accounts::encode({accounts::action::pay, a, 1, b, 1}));
+  CHECK(group.at(0).save() == before);
+}
+
+TEST_CASE("an owner has a limited number of payees", "[accounts][payments]") {
+  accounts::replica value{100};
+  value.apply(a, opened(a, 100));
+  value.apply(b, opened(b, 100));
+  for (std::uint32_t i = 1; i <= accounts::payees_max; ++i)
+    value.apply(a, accounts::encode({accounts::action::pay, a, i, stranger(i << 16), 0}));
+  CHECK(value.look_ahead(a)->prepare(pay(b, 1)).error() == "TooManyAccounts");
+}
+
 } // namespace accounts_test
