@@ -22,6 +22,17 @@ struct file_problem {
   static file_problem of(blocks_errc why);
 };
 
+/// What was signed for, and is not settled (docs/protocols/payments.md).
+struct debt {
+  peer_id peer;
+  std::uint64_t owed_to_us = 0;
+  std::uint64_t we_owe = 0;
+};
+struct settlement {
+  std::uint64_t paid = 0;  ///< what was still owed
+  std::uint64_t total = 0; ///< all that this node has ever owed the peer
+};
+
 /// The files of a node. Methods may be called from any thread. Answers come on threads of the runtime, so
 /// callbacks must not block; their exceptions are logged.
 class files {
@@ -31,6 +42,14 @@ public:
 
   explicit files(const service_host& on);
   explicit files(service_pointer service) : service_(std::move(service)) {}
+
+  /// A copy whose read, fetch, pin and check_peers pay up to this price for each byte. Others pay nothing.
+  /// If that is not enough, or the credit is used up, the status is 402.
+  files paying(std::uint64_t max_price) const;
+  std::uint64_t max_price() const { return max_price_; }
+  void debts(answer<std::vector<debt>> done) const;
+  /// Pays what this node owes the peer, through the accounts of their group. It is safe to repeat.
+  void settle(const peer_id& peer, answer<settlement> done) const;
 
   /// Stores a file, and answers with its address when it is durable. `whole_body` makes a body of a text.
   void put(std::shared_ptr<http_body> content, std::string name, std::string type,
@@ -113,9 +132,17 @@ public:
     return with_token<answer<std::monostate>>(std::move(token),
                                               [=, *this](auto done) { this->check_peers(id, asker, done); });
   }
+  auto debts(completion_token auto token) const {
+    return with_token<answer<std::vector<debt>>>(std::move(token), [*this](auto done) { this->debts(done); });
+  }
+  auto settle(const peer_id& peer, completion_token auto token) const {
+    return with_token<answer<settlement>>(std::move(token),
+                                          [=, *this](auto done) { this->settle(peer, done); });
+  }
 
 private:
   service_pointer service_; // null: the node runs without files
+  std::uint64_t max_price_ = 0;
 };
 
 } // namespace troupe::blocks

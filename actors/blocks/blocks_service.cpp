@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The service itself: settings, storage, metrics and routes.
 #include "actors/blocks/exchange_interface.hpp"
+#include "actors/blocks/payments/payments_interface.hpp"
 #include "actors/store/segments/open_values.hpp"
 
 #include <fmt/format.h>
@@ -47,9 +48,17 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                            : std::any_cast<const overlay::running&>(nodes->second).files;
   const std::shared_ptr<running> service{new running{links, with.number("keep_days") * day_ms, providers}};
   service_parts parts;
+  service->price = with.number("price");
+  // First, so that the lanes begin again after it has restarted.
+  if (const auto added = add_cashier(service, with.number("credit"), state, parts); !added)
+    return unexpected(added.error());
   add_actors(service, shelf, state.directory != nullptr, parts);
   parts.save = save_json([] { return "{}"; }); // files never change
-  parts.metrics = [service] { return metrics_of(*service); };
+  parts.metrics = [service] {
+    auto all = metrics_of(*service);
+    std::ranges::move(payment_metrics(*service->payments), std::back_inserter(all));
+    return all;
+  };
   parts.routes = file_routes(files{service});
   parts.handles = service_pointer{service};
   return parts;
@@ -86,7 +95,13 @@ service blocks_service() {
              std::uint64_t{20'480}}
        .range(1, std::uint64_t{1} << 40),
      setting{"keep_days", "how long files of other nodes are kept; 0: for ever", std::uint64_t{30}}.range(
-       0, 100'000)},
+       0, 100'000),
+     setting{"price", "what peers owe for each byte of a file that they get from this node", std::uint64_t{0}}
+       .range(0, price_max)
+       .with_flag("PRICE"),
+     setting{"credit", "the debt at which a peer gets no more; all strangers share one",
+             std::uint64_t{1'000'000'000}}
+       .range(1, total_max)},
     make};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actor that serves one peer.
 #include "actors/blocks/exchange_interface.hpp"
+#include "actors/blocks/payments/payments_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
 
 namespace troupe::blocks {
@@ -29,6 +30,17 @@ struct context_state {
   void operator()(const peer_context::punish& order) const {
     post(service->links.peers, peer::misbehaved{peer, order.why, order.cost});
   }
+  void operator()(peer_context::reserve) {
+    const auto came = [this](const expected<bool, file_problem>& answer) {
+      const bool is_granted = answer.value_or(false);
+      service->payments->refusals += is_granted ? 0 : 1;
+      core->feed(peer_context::reserved{is_granted});
+    };
+    post(service->payments->address, reserve_part{peer, {asker{self}, came}});
+  }
+  void operator()(const peer_context::release& unsent) const {
+    tell_cashier(*service, {sales::release{peer, unsent.bytes}});
+  }
   void operator()(const peer_context::look_up& order) {
     store::ask<&library::holding>(
       service->store, {order.file}, asker{self}, [this, order](const auto& found) {
@@ -53,7 +65,8 @@ context_inside::behavior_type context_actor(context_pointer self, node_context c
   state.self = self;
   state.peer = peer;
   state.service = service;
-  auto& core = state.core.emplace(self, context, ticket_desk{}, peer_context{}, std::ref(state));
+  auto& core =
+    state.core.emplace(self, context, ticket_desk{}, peer_context{service->price}, std::ref(state));
   return {[&core, peer](const context_input& came) {
             std::visit([&](const auto& input) { core.feed_from(peer, input); }, came.input);
           },

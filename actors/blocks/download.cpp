@@ -61,6 +61,7 @@ void download::handle(const needed& what, time_point now) {
   if (!std::exchange(with_.at_once, true) || (pending_ && in_flight_ == 0 && !pending_->lacks_wanted()))
     progress_at_ = now; // the time in which nothing was needed does not count
   wanted_ = what.ranges;
+  limits_ = what.limits;
   if (pending_)
     pending_->want(wanted_);
   if (what.number)
@@ -82,7 +83,7 @@ void download::handle(const stored& what, time_point now) {
       return end({});
     return request_parts(now);
   }
-  pending_->set(what.number, is_awaited(what.number) ? state::requested : state::missing);
+  pending_->set(what.number, is_awaited(sources_, what.number) ? state::requested : state::missing);
   switch (what.how.error()) {
   case blocks_errc::wrong_size:
   case blocks_errc::wrong_path:
@@ -94,12 +95,13 @@ void download::handle(const stored& what, time_point now) {
   }
 }
 
-void download::end(expected<void, explained> how, std::optional<blocks_errc> cause, bool has_stalled) {
+void download::end(expected<void, explained> how, std::optional<blocks_errc> cause, bool has_stalled,
+                   bool needs_payment) {
   if (std::exchange(ended_, true))
     return;
   for (const auto& [who, at] : sources_)
     effects_.push(send{who, cancel_frame(with_.file)});
-  effects_.push(ended{std::move(how), cause, has_stalled});
+  effects_.push(ended{std::move(how), cause, has_stalled, needs_payment});
 }
 
 // ---- peers
@@ -150,6 +152,7 @@ void download::handle(const from_peer<wire::BlocksHave>& have, time_point now) {
   if (ended_ || !loaded_ || from == sources_.end())
     return;
   from->second.has_answered = true;
+  from->second.price = have.message->price();
   if (const auto about = about_ ? std::nullopt : manifest_in(*have.message)) {
     set_manifest(*about);
     progress_at_ = now;
@@ -180,6 +183,9 @@ void download::handle(const from_peer<wire::BlocksRefusal>& refused, time_point 
   give_up(at, numbers);
   if (at.waiting.empty() && !at.coming)
     at.due_since.reset();
+  const auto earlier_price = std::exchange(at.price, refused.message->price());
+  at.denies_credit =
+    refusal{refused.message->why()} == refusal::unpaid && at.price > 0 && at.price == earlier_price;
   if (refusal{refused.message->why()} == refusal::missing) {
     for (const auto number : numbers)
       set_has(at, number, false);
@@ -192,30 +198,18 @@ void download::handle(const from_peer<wire::BlocksRefusal>& refused, time_point 
 
 // ---- requests
 
-/// Those that may get more requests, the least busy ones first.
-std::vector<std::pair<const peer_id, download::source>*> download::free_sources(time_point now) {
-  std::vector<std::pair<const peer_id, source>*> made;
-  for (auto& one : sources_)
-    if (!one.second.has.empty() && one.second.waiting.size() < one.second.window &&
-        one.second.rests_until <= now && !one.second.is_late())
-      made.push_back(&one);
-  std::ranges::stable_sort(made, {}, [](const auto* one) {
-    return static_cast<double>(one->second.waiting.size()) / static_cast<double>(one->second.window);
-  });
-  return made;
-}
-
 void download::request_parts(time_point now) {
   if (!pending_ || ended_ || !with_.at_once)
     return;
   std::map<peer_id, std::vector<std::uint32_t>> chosen;
-  const auto late = late_parts();
+  const auto late = late_parts(sources_);
   for (bool any = true; any;) {
     any = false;
-    for (auto* const one : free_sources(now)) {
+    for (auto* const one : free_sources(sources_, now)) {
       auto& [who, at] = *one;
-      const auto number = in_flight_ + late < in_flight_max ? pending_->choose(at.has, needed_)
-                                                            : std::optional<std::uint32_t>{};
+      const auto number = in_flight_ + late < in_flight_max
+                            ? limits_.choose(*pending_, needed_, at, sources_, now)
+                            : std::optional<std::uint32_t>{};
       if (!number)
         continue;
       any = true;
@@ -229,7 +223,7 @@ void download::request_parts(time_point now) {
     auto& waiting = sources_.at(who).waiting;
     std::ranges::sort(waiting.end() - static_cast<std::ptrdiff_t>(numbers.size()), waiting.end(), {},
                       &request::number);
-    effects_.push(send{who, get_frame(with_.file, ranges_of(numbers))});
+    effects_.push(send{who, get_frame(with_.file, ranges_of(numbers), sources_.at(who).price)});
   }
 }
 
@@ -239,7 +233,7 @@ void download::add_request(source& at, std::uint32_t number, time_point now) {
   if (at.waiting.empty())
     at.heard_at = at.got_at = now;
   at.due_since = at.due_since.value_or(now);
-  at.waiting.push_back({number, now});
+  at.waiting.push_back({number, now, limits_.price_to_pay(at, number)});
 }
 
 /// These parts can be requested again. They may still come from this peer.
@@ -250,7 +244,7 @@ void download::give_up(source& at, const std::vector<std::uint32_t>& numbers) {
     ++at.surplus;
     if (at.coming && at.coming->number == number)
       at.coming.reset();
-    if (pending_->of(number) == state::requested && !is_awaited(number))
+    if (pending_->of(number) == state::requested && !is_awaited(sources_, number))
       pending_->set(number, state::missing);
   }
 }
@@ -317,7 +311,7 @@ bool download::begin_part(const piece_came& what, source& at, time_point now) {
     // Others need not send it now. But a peer that was silent several times may never complete it.
     if (is_useful && at.silences <= 1)
       take_back(number);
-    const auto late = late_parts();
+    const auto late = late_parts(sources_);
     const bool may_be_late =
       is_missing && late < late_max && bytes_in(what.piece.data()).size() == piece_size;
     if ((!is_useful && !may_be_late) || in_flight_ + late >= in_flight_max) {
@@ -338,12 +332,14 @@ void download::finish_part(const peer_id& from, source& at, time_point now) {
   auto part = *std::exchange(at.coming, std::nullopt);
   if (!at.awaits(part.number)) { // a late one
     ++in_flight_;
-    at.waiting.push_front({part.number, part.begun_at});
+    at.waiting.push_front({part.number, part.begun_at, limits_.price_to_pay(at, part.number)});
   }
   // What was requested earlier would have come before, so it is lost.
   while (at.waiting.front().number != part.number)
     give_up(at, {at.waiting.front().number});
   at.learn_speed(at.waiting.front().at, now);
+  const auto price = at.waiting.front().price;
+  at.denies_credit = false;
   at.waiting.pop_front();
   at.last_offset.reset();
   if (at.waiting.empty())
@@ -354,19 +350,12 @@ void download::finish_part(const peer_id& from, source& at, time_point now) {
   } else {
     ++at.got;
     pending_->set(part.number, state::storing);
-    effects_.push(add_part{from, part.number, std::move(part.what)});
+    effects_.push(add_part{from, part.number, std::move(part.what), price});
   }
   request_parts(now);
 }
 
 // ---- time
-
-bool download::others_have(const peer_id& but, std::uint32_t number, time_point now) const {
-  return std::ranges::any_of(sources_, [&](const auto& one) {
-    return one.first != but && one.second.offers(number) && one.second.rests_until <= now &&
-           !one.second.is_late();
-  });
-}
 
 void download::check_silence(const peer_id& who, source& at, time_point now) {
   const bool is_lost = now - std::max(at.heard_at, at.due_since.value_or(at.heard_at)) >=
@@ -377,7 +366,9 @@ void download::check_silence(const peer_id& who, source& at, time_point now) {
       (now - at.heard_at < patience_with(at.latencies) && now - at.got_at < part_within))
     return;
   auto moved = numbers_in(at.waiting);
-  std::erase_if(moved, [&](std::uint32_t number) { return !is_lost && !others_have(who, number, now); });
+  std::erase_if(moved, [&](std::uint32_t number) {
+    return !is_lost && !limits_.others_have(sources_, who, number, now);
+  });
   if (moved.empty())
     return;
   // The peer may only be slow. Then it gets more time from now on.
@@ -385,7 +376,7 @@ void download::check_silence(const peer_id& who, source& at, time_point now) {
   // It may also go on with a part that it has begun. Otherwise slow peers would interrupt each other for
   // ever.
   const bool goes_on = !is_lost && at.coming && at.coming->what.data.size() >= piece_size &&
-                       (at.is_late() || late_parts() < late_max);
+                       (at.is_late() || late_parts(sources_) < late_max);
   auto begun = goes_on ? std::exchange(at.coming, std::nullopt) : std::nullopt;
   take_back(who, at, std::move(moved));
   if (goes_on)
@@ -413,6 +404,15 @@ void download::give_up_waiting() {
   end(unexpected(explained{std::move(text)}), {}, has_stalled);
 }
 
+/// Cheaper peers get some time to turn up, and debts to be settled.
+std::optional<std::string> download::lack_of_money(time_point now) const {
+  const bool has_hope = searching_ || in_flight_ > 0;
+  if (!pending_ || !with_.at_once ||
+      now - progress_at_ < (has_hope ? with_.progress_within : with_.found_within))
+    return std::nullopt;
+  return limits_.obstacle(pending_->first_lacking(), sources_);
+}
+
 void download::expire(timer_id, time_point now) {
   if (ended_)
     return;
@@ -424,6 +424,8 @@ void download::expire(timer_id, time_point now) {
         (at.has.empty() || std::ranges::count(at.has, false) > 0))
       ask(who, at, now);
   }
+  if (auto why = lack_of_money(now))
+    return end(unexpected(explained{*std::move(why)}), {}, false, true);
   if (about_ ? now - progress_at_ >= with_.progress_within
              : !searching_ && now - progress_at_ >= with_.found_within)
     return give_up_waiting();

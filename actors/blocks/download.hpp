@@ -7,6 +7,7 @@
 #include "actors/blocks/library.hpp"
 #include "actors/blocks/part_source.hpp"
 #include "actors/blocks/pending_parts.hpp"
+#include "actors/blocks/price_limits.hpp"
 #include "actors/runtime/machine.hpp"
 
 #include <algorithm>
@@ -80,6 +81,7 @@ public:
   struct needed {
     std::optional<std::uint32_t> number;
     part_ranges ranges = {{0, ~std::uint32_t{0}}}; ///< all parts that somebody needs; they may overlap
+    price_limits limits = {};
   };
 
   /// Nobody needs the file any more.
@@ -103,6 +105,7 @@ public:
     peer_id from;
     std::uint32_t number;
     file_part what;
+    std::uint64_t price = 0; ///< owed for each byte, if it passes its check
   };
   struct punish {
     peer_id who;
@@ -123,6 +126,7 @@ public:
     expected<void, explained> how;
     std::optional<blocks_errc> cause = {}; ///< if the store has failed
     bool has_stalled = false;              ///< a peer has what is needed, or has not told whether it has
+    bool needs_payment = false;            ///< a price is too high, or the credit is used up
   };
   using effect = std::variant<arm, send, add_manifest, add_part, punish, progress, duplicate, search, ended>;
 
@@ -185,7 +189,6 @@ private:
   void set_manifest(const manifest& about);
   void ask(const peer_id& who, source& at, time_point now);
   void request_parts(time_point now);
-  std::vector<std::pair<const peer_id, source>*> free_sources(time_point now);
   void set_has(source& at, std::uint32_t number, bool has) {
     if (at.has[number] != has)
       pending_->count_holder(number, has);
@@ -202,10 +205,6 @@ private:
     effects_.push(search{});
   }
   void add_request(source& at, std::uint32_t number, time_point now);
-  std::size_t late_parts() const {
-    return static_cast<std::size_t>(
-      std::ranges::count_if(sources_, [](const auto& one) { return one.second.is_late(); }));
-  }
   void note_piece(source& at, std::uint32_t offset, time_point now);
   bool begin_part(const piece_came& what, source& at, time_point now);
   void finish_part(const peer_id& from, source& at, time_point now);
@@ -217,14 +216,12 @@ private:
       if (at.awaits(number) && !(at.coming && at.coming->number == number))
         take_back(who, at, {number});
   }
-  bool is_awaited(std::uint32_t number) const {
-    return std::ranges::any_of(sources_, [&](const auto& one) { return one.second.awaits(number); });
-  }
   void check_silence(const peer_id& who, source& at, time_point now);
-  bool others_have(const peer_id& but, std::uint32_t number, time_point now) const;
   void ban(const peer_id& who, std::string why, time_point now);
   void give_up_waiting();
-  void end(expected<void, explained> how, std::optional<blocks_errc> cause = {}, bool has_stalled = false);
+  std::optional<std::string> lack_of_money(time_point now) const;
+  void end(expected<void, explained> how, std::optional<blocks_errc> cause = {}, bool has_stalled = false,
+           bool needs_payment = false);
 
   options with_;
   bool loaded_ = false;
@@ -233,7 +230,8 @@ private:
   std::optional<pending_parts> pending_;
   std::optional<std::uint32_t> needed_;
   part_ranges wanted_ = needed{}.ranges;
-  std::map<peer_id, source> sources_;
+  price_limits limits_;
+  part_sources sources_;
   std::size_t in_flight_ = 0; // requested or being stored
   time_point progress_at_{};
   std::uint64_t pieces_ = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actor that downloads one file.
 #include "actors/blocks/exchange_interface.hpp"
+#include "actors/blocks/payments/payments_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
 
 #include <map>
@@ -25,8 +26,8 @@ struct download_state {
   download_owner owner;
   service_pointer service;
   std::vector<wait_order> waiting;
-  /// With the parts that each needs.
-  std::map<std::weak_ptr<const void>, part_range, std::owner_less<>> readers;
+  /// With the parts that each needs, and what it pays.
+  std::map<std::weak_ptr<const void>, price_limits::limit, std::owner_less<>> readers;
   bool is_probe = false;
   std::optional<digest> folder; ///< see wait_order
   bool is_listing = false;
@@ -70,7 +71,10 @@ struct download_state {
       service->received += how && !is_probe ? size : 0;
       core->feed(download::stored{from, number, how});
     };
+    const auto length = static_cast<std::uint32_t>(order.what.data.size());
     auto part = check_part(*core->machine().about(), order.number, std::move(order.what));
+    if (order.price > 0) // before the store has the part, so that whoever reads it can await the payment
+      tell_cashier(*service, {purchases::part_checked{order.from, order.price, length, part.has_value()}});
     if (part && order.number == 0 && core->machine().about()->size <= folders::listing_size_max)
       is_listing = as_text(part->what().data).starts_with(folders::listing_head);
     part && !is_probe
@@ -85,6 +89,8 @@ struct download_state {
   void operator()(const download::ended& end) {
     result = end.cause ? file_problem::of(*end.cause)
                        : file_problem{end.has_stalled ? 503u : 404u, "", end.has_stalled};
+    if (end.needs_payment)
+      result->status = 402;
     result->text = end.how ? "the file has no such part" : end.how.error().text;
     service->failed += end.how ? 0 : 1;
     // Not after each part or entry, as nothing is lost that cannot be downloaded again.
@@ -113,24 +119,27 @@ struct download_state {
     if (order.folder && order.folder != file)
       folder = order.folder;
     const auto first = order.number.value_or(0);
-    readers[order.reader] = {first,
-                             order.number || order.whole ? std::min(order.last - first, ~first - 1) + 1 : 0};
+    readers[order.reader] = {
+      {first, order.number || order.whole ? std::min(order.last - first, ~first - 1) + 1 : 0},
+      order.max_price};
     answer();
     if (order.number || order.whole)
-      core->feed(download::needed{order.number, needed_parts()});
+      core->feed(needs(order.number));
   }
-  part_ranges needed_parts() const {
-    part_ranges ranges;
-    for (const auto& [reader, range] : readers)
-      ranges.push_back(range);
-    return ranges;
+  download::needed needs(std::optional<std::uint32_t> first) const {
+    download::needed all{first, {}};
+    for (const auto& [reader, limit] : readers) {
+      all.ranges.push_back(limit.parts);
+      all.limits.readers.push_back(limit);
+    }
+    return all;
   }
   void count_readers() {
     const auto have_left = std::erase_if(readers, [](const auto& entry) { return entry.first.expired(); });
     if (readers.empty())
       core->feed(download::abandoned{});
     else if (have_left > 0)
-      core->feed(download::needed{std::nullopt, needed_parts()});
+      core->feed(needs(std::nullopt));
   }
   /// Answers those who wait for something that is here, or never comes.
   void answer() {
@@ -141,7 +150,9 @@ struct download_state {
                                           : machine.about() && !lacks_manifest;
       if (is_here && order.is_listing)
         *order.is_listing = is_listing;
-      if (is_here || result)
+      if (is_here && order.whole && order.max_price > 0)
+        await_payments(service, order.done);
+      else if (is_here || result)
         is_here ? order.done({}) : order.done(unexpected(*result));
       return is_here || result.has_value();
     });

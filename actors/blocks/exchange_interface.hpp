@@ -40,11 +40,15 @@ struct wait_order {
   std::optional<digest> folder = {};
   bool is_small = false;                      ///< its listing says that it fits into one piece
   std::shared_ptr<bool> is_listing = nullptr; ///< a probe sets it before it answers
+  std::uint64_t max_price = 0;                ///< for each byte
 };
 struct get_downloads {
   reply_promise<expected<downloads, file_problem>> done;
 };
-using network_handle = handle<takes<wait_order>, takes<peer_context::news>, takes<get_downloads>>;
+using network_handle =
+  handle<takes<download::send>, takes<wait_order>, takes<peer_context::news>, takes<get_downloads>>;
+
+struct payment_desk;
 
 /// What all parts of the service share. It outlives restarts of the actors, and is for any thread.
 struct running {
@@ -54,7 +58,9 @@ struct running {
   overlay::providers_handle providers; ///< finds nodes that have a file; null without the overlay
   store_actor::address store = {};
   network_handle network = {};
-  caller_handle uploads = {}; ///< cuts files into parts
+  caller_handle uploads = {};                       ///< cuts files into parts
+  std::uint64_t price = 0;                          ///< for each byte that this node serves
+  std::shared_ptr<payment_desk> payments = nullptr; ///< null only in tests
   /// For the metrics.
   mutable std::atomic<std::uint64_t> sent{0}, received{0}, duplicate{0}, control{0}, bans{0}, downloads{0},
     failed{0}, damaged{0};
@@ -75,23 +81,28 @@ void repair(const service_pointer& service, const digest& file, std::optional<st
 using outcome_taker = std::function<void(expected<void, file_problem>)>;
 
 /// Reads a folder and its entries.
-folders::file_source file_source_of(const service_pointer& service, const digest& folder);
+folders::file_source file_source_of(const service_pointer& service, const digest& folder,
+                                    std::uint64_t max_price = 0);
 /// Like files::find. `folder`: as in wait_order.
 void find_manifest(const service_pointer& service, const digest& file, std::optional<digest> folder,
                    const files::answer<manifest>& done);
 void put_folder(const service_pointer& service, std::shared_ptr<http_body> pack,
                 files::answer<content_id> done);
 /// Gets and keeps all entries, if the file is a pinned folder.
-void complete_folder(const service_pointer& service, const digest& file, const outcome_taker& done);
+void complete_folder(const service_pointer& service, const digest& file, const outcome_taker& done,
+                     std::uint64_t max_price = 0);
 /// Like files::check_peers, for the entries. The listings are stored.
 void probe_entries(const service_pointer& service, const digest& folder,
-                   const std::weak_ptr<const void>& asker, const outcome_taker& done);
+                   const std::weak_ptr<const void>& asker, const outcome_taker& done,
+                   std::uint64_t max_price = 0);
 
 /// Adds the actors to `parts`, with their lane, and completes `service` with their addresses.
 void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::home<library>> files,
                 bool own_thread, service_parts& parts);
 void add_network(const std::shared_ptr<running>& service, service_parts& parts);
 std::vector<api_route> file_routes(const files& of);
+/// 0 if the request names none. Nothing, after an answer, if it is refused.
+std::optional<std::uint64_t> max_price_in(const http_request& asked, const http_reply& reply);
 
 // ---- the children of `blocks`
 

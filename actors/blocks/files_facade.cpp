@@ -2,6 +2,7 @@
 // The class for embedders. Readers and the callbacks of users run on the node's caller, and files are cut on
 // the actor `uploads`. So neither of them can stop the store.
 #include "actors/blocks/exchange_interface.hpp"
+#include "actors/blocks/payments/payments_interface.hpp"
 #include "actors/store/facade_interface.hpp"
 #include "messages/types/fetched_body.hpp"
 
@@ -49,14 +50,15 @@ private:
 class file_reader final : public fetched_body, public std::enable_shared_from_this<file_reader> {
 public:
   file_reader(service_pointer service, const content_id& id, std::uint64_t first, std::uint64_t end,
-              std::optional<digest> folder = {})
-    : service_(std::move(service)), id_(id), folder_(folder), at_(first), end_(end) {}
+              std::uint64_t max_price, std::optional<digest> folder = {})
+    : service_(std::move(service)), id_(id), folder_(folder), max_price_(max_price), at_(first), end_(end) {}
 
   void next(taker take) override {
     service_ ? read(guarded(service_->links.context, std::move(take)), true)
              : take(unexpected(explained{running::absent}));
   }
-  bool is_worth_retrying() const override { return is_worth_retrying_; }
+  bool is_worth_retrying() const override { return status_ == 503; }
+  bool needs_payment() const override { return status_ == 402; }
 
 private:
   // The download ends with this object, so nothing that waits may keep it alive.
@@ -75,16 +77,26 @@ private:
     at_ += data.size();
     if (part.size() < part_size) // the last one
       end_ = at_;
-    take(std::string{as_text(data)});
+    std::string piece{as_text(data)};
+    at_ >= end_ ? pass_on_last(std::move(piece), take) : take(std::move(piece));
+  }
+  /// So both accounts are right when the user has the whole content.
+  void pass_on_last(std::string piece, const taker& take) {
+    if (max_price_ == 0)
+      return take(std::move(piece));
+    await_payments(service_, [weak = weak_from_this(), piece = std::move(piece), take](const auto& paid) {
+      if (const auto self = weak.lock())
+        paid ? take(piece) : self->fail(paid.error(), take);
+    });
   }
   void fail(const file_problem& why, const taker& take) {
-    is_worth_retrying_ = why.status == 503;
+    status_ = why.status;
     take(unexpected(explained{why.text}));
   }
   void wait(blocks_errc why, const taker& take, bool may_wait) {
     using enum blocks_errc;
     if (why == beyond_end)
-      return take(std::string{});
+      return pass_on_last({}, take);
     if (!may_wait ||
         (why != missing_part && why != unknown_file && why != damaged_block)) // which is dropped now
       return fail({file_problem::of(why).status, describe(why)}, take);
@@ -101,20 +113,24 @@ private:
                     static_cast<std::uint32_t>(std::min<std::uint64_t>((end_ - 1) / part_size, UINT32_MAX)),
                     false,
                     folder_,
-                    why == unknown_file && folder_ && folder_ != id_.hash && end_ <= piece_size});
+                    why == unknown_file && folder_ && folder_ != id_.hash && end_ <= piece_size,
+                    nullptr,
+                    max_price_});
   }
 
   const service_pointer service_;
   const content_id id_;
   const std::optional<digest> folder_;
+  const std::uint64_t max_price_;
   std::uint64_t at_;
   std::uint64_t end_;
-  bool is_worth_retrying_ = false;
+  unsigned status_ = 0; // of the error
 };
 
 /// Answers with the manifest when the download has got so far.
 void download_for(const service_pointer& service, const content_id& id, bool whole,
-                  std::optional<digest> folder, const files::answer<manifest>& done) {
+                  std::optional<digest> folder, const files::answer<manifest>& done,
+                  std::uint64_t max_price = 0) {
   const auto reader = std::make_shared<const int>(0);
   const auto came = [service, id, done, reader](const expected<void, file_problem>& how) {
     if (!how)
@@ -122,17 +138,27 @@ void download_for(const service_pointer& service, const content_id& id, bool who
     ask_for_user<&library::status>(service, {id}, done,
                                    [](const auto& user, const auto& known) { user(known->about); });
   };
-  post(service->network,
-       wait_order{
-         id.hash, std::nullopt, whole, reader, {service->links.caller, came}, UINT32_MAX, false, folder});
+  post(service->network, wait_order{id.hash,
+                                    std::nullopt,
+                                    whole,
+                                    reader,
+                                    {service->links.caller, came},
+                                    UINT32_MAX,
+                                    false,
+                                    folder,
+                                    false,
+                                    nullptr,
+                                    max_price});
 }
 
 } // namespace
 
-folders::file_source file_source_of(const service_pointer& service, const digest& folder) {
-  const auto open = [service, folder](const digest& file, std::uint64_t first, std::uint64_t size) {
+folders::file_source file_source_of(const service_pointer& service, const digest& folder,
+                                    std::uint64_t max_price) {
+  const auto open = [service, folder, max_price](const digest& file, std::uint64_t first,
+                                                 std::uint64_t size) {
     return std::make_shared<file_reader>(service, content_id{content::manifest, file}, first,
-                                         first + std::min(size, ~first), folder);
+                                         first + std::min(size, ~first), max_price, folder);
   };
   return {folders::store_kind::blocks, open, store::runner(service->links.caller)};
 }
@@ -188,12 +214,12 @@ void files::find(const content_id& id, answer<manifest> done) const {
 
 void files::fetch(const content_id& id, answer<manifest> done) const {
   if (admit(service_, done))
-    download_for(service_, id, true, std::nullopt, done);
+    download_for(service_, id, true, std::nullopt, done, max_price_);
 }
 
 std::shared_ptr<http_body> files::read(const content_id& id, std::uint64_t first, std::uint64_t size) const {
-  return std::make_shared<file_reader>(service_, id, first,
-                                       first + std::min(size, ~first)); // without an overflow
+  return std::make_shared<file_reader>(service_, id, first, first + std::min(size, ~first),
+                                       max_price_); // without an overflow
 }
 
 void files::status(const content_id& id, answer<file_status> done) const {
@@ -237,7 +263,7 @@ void files::pin(const content_id& id, answer<manifest> done) const {
       user(unexpected(entries.error()));
     };
     of.fetch(id, [=](const expected<manifest, file_problem>& about) {
-      about ? complete_folder(of.service_, id.hash, completed) : user(about);
+      about ? complete_folder(of.service_, id.hash, completed, of.max_price_) : user(about);
     });
   };
   const auto list_pin = [service = service_, id, get_all](const answer<manifest>& user, const auto& before) {
@@ -276,9 +302,9 @@ void files::check_peers(const content_id& id, std::weak_ptr<const void> asker,
     done(how.map([] { return std::monostate{}; }));
   };
   const auto is_listing = std::make_shared<bool>(false);
-  const auto came = [service = service_, id, asker, is_listing,
+  const auto came = [service = service_, id, asker, is_listing, max_price = max_price_,
                      tell](const expected<void, file_problem>& how) {
-    how && *is_listing ? probe_entries(service, id.hash, asker, tell) : tell(how);
+    how && *is_listing ? probe_entries(service, id.hash, asker, tell, max_price) : tell(how);
   };
   post(service_->network, wait_order{id.hash,
                                      std::nullopt,
@@ -289,7 +315,24 @@ void files::check_peers(const content_id& id, std::weak_ptr<const void> asker,
                                      true,
                                      {},
                                      false,
-                                     is_listing});
+                                     is_listing,
+                                     max_price_});
+}
+
+files files::paying(std::uint64_t max_price) const {
+  auto copy = *this;
+  copy.max_price_ = std::min(max_price, price_max);
+  return copy;
+}
+
+void files::debts(answer<std::vector<debt>> done) const {
+  if (admit(service_, done))
+    find_debts(service_, done);
+}
+
+void files::settle(const peer_id& peer, answer<settlement> done) const {
+  if (admit(service_, done))
+    settle_with(service_, peer, done);
 }
 
 void files::transfers(std::function<void(downloads)> done) const {

@@ -141,7 +141,49 @@ http_handler with_address(Serve serve) {
   };
 }
 
+/// Like with_address. `serve` first gets the files with the request's max_price.
+template <class Serve>
+api_route paid_route(const files& of, std::string method, std::string path, Serve serve,
+                     std::vector<std::string> parameters = {}) {
+  parameters.emplace_back("max_price");
+  const auto handler = [of, serve](const http_request& asked, const http_reply& reply) {
+    if (const auto max_price = max_price_in(asked, reply))
+      with_address(std::bind_front(serve, of.paying(*max_price)))(asked, reply);
+  };
+  return {std::move(path), handler, std::move(method), false, std::move(parameters)};
+}
+
+void list_debts(const files& of, const http_request&, const http_reply& reply) {
+  of.debts(answer_with(reply, [](const std::vector<debt>& debts) {
+    json::array peers;
+    for (const auto& [peer, owed_to_us, we_owe] : debts)
+      peers.push_back({{"peer", to_base58(peer)}, {"owed_to_us", owed_to_us}, {"we_owe", we_owe}});
+    return json::serialize(json::object{{"peers", std::move(peers)}});
+  }));
+}
+
+void settle_debt(const files& of, const http_request& asked, const http_reply& reply) {
+  const auto peer = parse_peer_id(asked.last_segment());
+  if (!peer)
+    return reply(http_error(400, "this is not the id of a peer"));
+  of.settle(*peer, answer_with(reply, [peer](const settlement& done) {
+    return json::serialize(
+      json::object{{"peer", to_base58(*peer)}, {"paid", done.paid}, {"total", done.total}});
+  }));
+}
+
 } // namespace
+
+std::optional<std::uint64_t> max_price_in(const http_request& asked, const http_reply& reply) {
+  const auto max_price = count_in(asked, "max_price", price_max, reply);
+  // Any site can make a browser send a GET, for example for an image.
+  if (const auto site = asked.header("sec-fetch-site");
+      max_price > 0U && (site == "cross-site" || site == "same-site")) {
+    reply(http_error(403, "pages of other sites cannot spend this node's money"));
+    return std::nullopt;
+  }
+  return max_price;
+}
 
 std::vector<api_route> file_routes(const files& of) {
   const auto list = [of](const http_request&, const http_reply& reply) {
@@ -150,9 +192,10 @@ std::vector<api_route> file_routes(const files& of) {
         [reply, all](const downloads& running) { reply(json_response(files_json(all, running))); });
     }));
   };
-  const auto get = [of](const content_id& id, const http_reply& reply) {
-    of.find(id,
-            or_refuse(reply, [of, id, reply](const manifest& about) { reply(content_of(of, id, about)); }));
+  const auto get = [](const files& buyer, const content_id& id, const http_reply& reply) {
+    buyer.find(id, or_refuse(reply, [buyer, id, reply](const manifest& about) {
+                 reply(content_of(buyer, id, about));
+               }));
   };
   const auto status = [of](const content_id& id, const http_reply& reply) {
     of.status(id, answer_with(reply, file_json));
@@ -160,7 +203,6 @@ std::vector<api_route> file_routes(const files& of) {
   const auto remove = [of](const content_id& id, const http_reply& reply) {
     of.remove(id, answer_done(reply));
   };
-  const auto fetch = [of](const content_id& id, const http_reply& reply) { fetch_file(of, id, reply); };
   const auto post = [of](const http_request& asked, const http_reply& reply) {
     put(of, asked, std::string{asked.parameter("name")}, reply);
   };
@@ -168,22 +210,23 @@ std::vector<api_route> file_routes(const files& of) {
     put(of, asked, asked.has_parameter("name") ? std::string{asked.parameter("name")} : asked.name, reply);
   };
   const auto timers = of.service()->links.caller;
-  const auto pin = [of, timers](const content_id& id, const http_request& asked, const http_reply& reply) {
+  const auto pin = [timers](const files& buyer, const content_id& id, const http_request& asked,
+                            const http_reply& reply) {
     const auto waits = switch_in(asked, "wait", reply);
     if (waits && *waits)
-      of.pin(id, job::start(timers, reply).outcome([](const auto&) { return "{}"; }));
+      buyer.pin(id, job::start(timers, reply).outcome([](const auto&) { return "{}"; }));
     else if (waits)
-      of.find(id, or_refuse(reply, [of, id, reply](const manifest&) {
-                of.pin(id, [](const auto&) {}); // the list of files shows how far it is
-                reply({202, "application/json", "{}"});
-              }));
+      buyer.find(id, or_refuse(reply, [buyer, id, reply](const manifest&) {
+                   buyer.pin(id, [](const auto&) {}); // the list of files shows how far it is
+                   reply({202, "application/json", "{}"});
+                 }));
   };
   const auto unpin = [of](const content_id& id, const http_reply& reply) {
     of.unpin(id, answer_done(reply));
   };
-  const auto check = [of, timers](const content_id& id, const http_reply& reply) {
+  const auto check = [timers](const files& buyer, const content_id& id, const http_reply& reply) {
     const auto report = job::start(timers, reply);
-    of.check_peers(id, report.client(), [report](const expected<std::monostate, file_problem>& got) {
+    buyer.check_peers(id, report.client(), [report](const expected<std::monostate, file_problem>& got) {
       if (!got && got.error().status != 404 &&
           !got.error().has_stalled) // that says nothing about the other nodes
         return report.outcome([](auto) { return ""; })(got);
@@ -191,18 +234,19 @@ std::vector<api_route> file_routes(const files& of) {
                                       : unexpected(explained{got.error().text}));
     });
   };
-  std::vector<api_route> routes{
-    {"", list},
-    {.path = "", .serve = post, .method = "POST", .parameters = {"name"}},
-    {.path = "/*", .serve = put_named, .method = "PUT", .parameters = {"name"}},
-    {"/*", with_address(get)},
-    {"/*", with_address(fetch), "POST"},
-    {"/*", with_address(remove), "DELETE"},
-    {"/*/status", with_address(status)},
-    {.path = "/*/pin", .serve = with_address(pin), .method = "POST", .parameters = {"wait"}},
-    {"/*/pin", with_address(unpin), "DELETE"},
-    {"/*/check", with_address(check), "POST"}};
-  for (const auto* name : {"/gc", "/check"}) // a file may have the name of a route
+  std::vector<api_route> routes{{"", list},
+                                {.path = "", .serve = post, .method = "POST", .parameters = {"name"}},
+                                {.path = "/*", .serve = put_named, .method = "PUT", .parameters = {"name"}},
+                                {"/debts", std::bind_front(list_debts, of)},
+                                {"/settle/*", std::bind_front(settle_debt, of), "POST", true},
+                                paid_route(of, "GET", "/*", get),
+                                paid_route(of, "POST", "/*", fetch_file),
+                                {"/*", with_address(remove), "DELETE"},
+                                {"/*/status", with_address(status)},
+                                paid_route(of, "POST", "/*/pin", pin, {"wait"}),
+                                {"/*/pin", with_address(unpin), "DELETE"},
+                                paid_route(of, "POST", "/*/check", check)};
+  for (const auto* name : {"/gc", "/check", "/debts"}) // a file may have the name of a route
     routes.push_back({.path = name, .serve = put_named, .method = "PUT", .parameters = {"name"}});
   store::add_upkeep_routes(routes, of, timers);
   return routes;

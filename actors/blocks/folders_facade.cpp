@@ -43,6 +43,7 @@ struct entry_downloads : std::enable_shared_from_this<entry_downloads> {
   std::vector<folders::entry> left;
   std::optional<std::weak_ptr<const void>> prober; ///< nothing: the files are stored
   outcome_taker done;
+  std::uint64_t max_price = 0;
   std::size_t open = 0;
   expected<void, file_problem> result = {};
 
@@ -64,7 +65,9 @@ struct entry_downloads : std::enable_shared_from_this<entry_downloads> {
                                         UINT32_MAX,
                                         prober.has_value(),
                                         folder,
-                                        is_small});
+                                        is_small,
+                                        nullptr,
+                                        max_price});
     }
     if (open == 0)
       done(result);
@@ -101,7 +104,8 @@ void put_folder(const service_pointer& service, std::shared_ptr<http_body> pack,
 }
 
 /// The listings of one round tell the entries for the next.
-void complete_folder(const service_pointer& service, const digest& file, const outcome_taker& done) {
+void complete_folder(const service_pointer& service, const digest& file, const outcome_taker& done,
+                     std::uint64_t max_price) {
   constexpr std::size_t round_min = 1'024;
   const content_id id{content::manifest, file};
   store::ask<&library::pin_entries>(service->store, {id}, service->links.caller, [=](auto missing) {
@@ -109,13 +113,14 @@ void complete_folder(const service_pointer& service, const digest& file, const o
       return done(missing.map([](const auto&) {}).map_error(file_problem::of));
     const auto came = [=](const expected<void, file_problem>& result) {
       if (result)
-        return complete_folder(service, file, done);
+        return complete_folder(service, file, done, max_price);
       store::ask<&library::pin_entries>(service->store, {id}, service->links.caller,
                                         [=](const auto&) { done(result); }); // keeps those that have come
     };
     const auto all = std::make_shared<entry_downloads>();
     all->service = service;
     all->folder = file;
+    all->max_price = max_price;
     // A round takes only some, so that they are kept soon, and an unpin ends the work. It begins anywhere, so
     // that entries which nobody has do not hold up the same others at each try.
     const auto start = service->links.context.clock->wall_ms() % missing->size();
@@ -128,7 +133,8 @@ void complete_folder(const service_pointer& service, const digest& file, const o
 }
 
 void probe_entries(const service_pointer& service, const digest& folder,
-                   const std::weak_ptr<const void>& asker, const outcome_taker& done) {
+                   const std::weak_ptr<const void>& asker, const outcome_taker& done,
+                   std::uint64_t max_price) {
   find_manifest(service, folder, std::nullopt, [=](const expected<manifest, file_problem>& about) {
     if (!about)
       return done(unexpected(about.error()));
@@ -136,9 +142,11 @@ void probe_entries(const service_pointer& service, const digest& folder,
     plan.service = service;
     plan.folder = folder;
     plan.prober = asker;
+    plan.max_price = max_price;
     plan.done = done;
     const folders::entry listing{folders::entry_kind::folder, about->size, folder};
-    probe_rest(plan, std::make_shared<folders::folder_index>(file_source_of(service, folder), listing));
+    probe_rest(plan,
+               std::make_shared<folders::folder_index>(file_source_of(service, folder, max_price), listing));
   });
 }
 

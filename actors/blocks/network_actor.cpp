@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actor that speaks the protocol of the block exchange, and supervises the contexts and downloads.
 #include "actors/blocks/exchange_interface.hpp"
+#include "actors/blocks/payments/payments_interface.hpp"
 #include "actors/blocks/provider_directory.hpp"
 #include "actors/blocks/small_entries.hpp"
 #include "actors/runtime/shell/shell.hpp"
@@ -32,8 +33,8 @@ struct complete_pins {
 using exchange_address =
   peer::with_messages<network_handle::extend<takes<peer::lane_credit>>, exchange_messages>;
 using network_inside =
-  with_timers<exchange_address>::extend_with<download_owner>::extend<takes<offer_all>, takes<complete_pins>,
-                                                                     takes<resume>>;
+  with_timers<exchange_address>::extend<takes<download_over>, takes<link_in_use>, takes<offer_all>,
+                                        takes<complete_pins>, takes<resume>>;
 using network_pointer = self_ptr<network_inside, struct network_state>;
 
 struct network_state {
@@ -67,10 +68,12 @@ struct network_state {
   }
 
   void take(const peer::lane_credit& credit) {
-    if (children->take(credit))
+    if (children->take(credit)) {
+      tell_cashier(*service, {cashier::lane_changed{credit.peer, credit.bytes > 0}});
       for (const auto& [file, key] : keys)
         post(download_of(file), credit.bytes > 0 ? download_input{download::peer_came{credit.peer}}
                                                  : download_input{download::peer_went{credit.peer}});
+    }
     post(children->of(credit.peer), context_input{peer_context::credit{credit.bytes}});
   }
 
@@ -290,10 +293,12 @@ struct network_state {
     post(download_of(file_in(*refusal)), download_input{from_peer<wire::BlocksRefusal>{peer, refusal}});
   }
   void take(const peer_id& peer, const flat<wire::BlocksHave>& have) {
+    if (have->price() > 0 && children->of(peer))
+      tell_cashier(*service, {purchases::price_seen{peer}});
     if (keys.contains(file_in(*have)) && (have->manifest() || !ranges_in(have->parts()).empty()))
       known.learn(file_in(*have), peer);
     if (const auto folder = folder_of.find(file_in(*have));
-        folder != folder_of.end() && !ranges_in(have->parts()).empty())
+        folder != folder_of.end() && have->price() == 0 && !ranges_in(have->parts()).empty())
       small->feed(small_entries::seen{peer, folder->second});
     post(download_of(file_in(*have)), download_input{from_peer<wire::BlocksHave>{peer, have}});
   }
@@ -303,6 +308,12 @@ struct network_state {
       ? take(how.from, message)
       : post(service->links.peers,
              peer::misbehaved{how.from, "malformed message about files", peer::malformed_message_cost});
+  }
+  void receive(const peer::received& how, const flat<wire::BlocksAccount>& account) {
+    tell_cashier(*service, {from_peer<wire::BlocksAccount>{how.from, account}, how});
+  }
+  void receive(const peer::received& how, const flat<wire::BlocksPayment>& payment) {
+    tell_cashier(*service, {from_peer<wire::BlocksPayment>{how.from, payment}, how});
   }
   void receive(const peer::received& how, const batch<wire::BlocksPiece>& all) {
     peer::each_run(

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 
 namespace troupe::blocks {
 
@@ -21,6 +22,7 @@ struct part_source {
   struct request {
     std::uint32_t number;
     time_point at;
+    std::uint64_t price = 0; ///< that this node pays for each byte of it
   };
   struct arrival {
     std::uint32_t number;
@@ -46,6 +48,8 @@ struct part_source {
   duration pace{};                               ///< how long its latest piece took
   std::optional<std::uint32_t> last_offset = {}; ///< of that piece
   bool has_answered = false;                     ///< it has told which parts it has
+  std::uint64_t price = 0;                       ///< for each byte
+  bool denies_credit = false;                    ///< since its last part
 
   /// It sends a part whose request was taken back.
   bool is_late() const { return coming && !awaits(coming->number); }
@@ -69,5 +73,29 @@ struct part_source {
       window = std::max<std::size_t>(window - 1, 1);
   }
 };
+
+using part_sources = std::map<peer_id, part_source>;
+
+/// Those that may get more requests, the least busy ones first.
+inline std::vector<part_sources::value_type*> free_sources(part_sources& all, time_point now) {
+  std::vector<part_sources::value_type*> free;
+  for (auto& one : all)
+    if (!one.second.has.empty() && one.second.waiting.size() < one.second.window &&
+        one.second.rests_until <= now && !one.second.is_late())
+      free.push_back(&one);
+  std::ranges::stable_sort(free, {}, [](const auto* one) {
+    return static_cast<double>(one->second.waiting.size()) / static_cast<double>(one->second.window);
+  });
+  return free;
+}
+
+inline std::size_t late_parts(const part_sources& all) {
+  return static_cast<std::size_t>(
+    std::ranges::count_if(all, [](const auto& one) { return one.second.is_late(); }));
+}
+
+inline bool is_awaited(const part_sources& all, std::uint32_t number) {
+  return std::ranges::any_of(all, [&](const auto& one) { return one.second.awaits(number); });
+}
 
 } // namespace troupe::blocks

@@ -51,7 +51,7 @@ void peer_context::tell(const digest& file, std::optional<manifest> about,
   const auto ranges = ranges_of(parts);
   for (std::size_t i = 0; i == 0 || i < ranges.size(); i += ranges_max) {
     const auto some = std::span{ranges}.subspan(i, std::min(ranges.size() - i, ranges_max));
-    write(have_frame(file, std::exchange(about, std::nullopt), {some.begin(), some.end()}));
+    write(have_frame(file, std::exchange(about, std::nullopt), {some.begin(), some.end()}, price_));
   }
 }
 
@@ -90,6 +90,8 @@ void peer_context::handle(const flat<wire::BlocksGet>& get, time_point) {
   const auto parts = ranges_in(get->parts());
   if (count_of(parts) > request_max)
     return effects_.push(punish{"requested too many parts at once", greedy_cost});
+  if (get->price() != price_) // a peer that names no price may know nothing of payments
+    return write(refusal_frame(file, parts, get->price() == 0 ? refusal::missing : refusal::unpaid, price_));
   std::vector<std::uint32_t> refused;
   for (const auto& range : parts)
     for (auto i = range.first; i < range.first + range.count; ++i)
@@ -98,7 +100,7 @@ void peer_context::handle(const flat<wire::BlocksGet>& get, time_point) {
       else if (std::ranges::count(queue_, queued{file, i}) == 0)
         queue_.push_back({file, i});
   if (!refused.empty())
-    write(refusal_frame(file, ranges_of(refused), refusal::busy));
+    write(refusal_frame(file, ranges_of(refused), refusal::busy, price_));
   read_next();
 }
 
@@ -118,16 +120,36 @@ void peer_context::handle(const flat<wire::BlocksCancel>& cancel, time_point) {
 
 void peer_context::read_next() {
   // What is being read needs credit, too.
-  while (!queue_.empty() && reads_.size() < reads_max && credit_ >= (reads_.size() + 1) * part_cost) {
-    reads_.emplace_back(queue_.front());
-    effects_.push(read_part{queue_.front().file, queue_.front().number});
-    queue_.pop_front();
+  while (queue_.size() > reserving_ && reads_.size() + reserving_ < reads_max &&
+         credit_ >= (reads_.size() + reserving_ + 1) * part_cost) {
+    if (price_ == 0) {
+      read_first();
+    } else {
+      ++reserving_;
+      effects_.push(reserve{});
+    }
   }
+}
+
+void peer_context::read_first() {
+  reads_.emplace_back(queue_.front());
+  effects_.push(read_part{queue_.front().file, queue_.front().number});
+  queue_.pop_front();
+}
+
+void peer_context::handle(const reserved& answer, time_point) {
+  --reserving_;
+  if (answer.is_granted)
+    return queue_.empty() ? effects_.push(release{part_size}) : read_first();
+  for (const auto& part : std::exchange(queue_, {}))
+    write(refusal_frame(part.file, {{part.number, 1}}, refusal::unpaid, price_));
 }
 
 void peer_context::handle(const part_read& what, time_point) {
   const bool is_wanted = reads_.front().has_value();
   reads_.pop_front();
+  if (const auto sent = is_wanted && what.what ? what.what->data.size() : 0; price_ > 0 && sent < part_size)
+    effects_.push(release{part_size - sent});
   if (!is_wanted)
     return read_next();
   if (what.what) {
@@ -135,7 +157,7 @@ void peer_context::handle(const part_read& what, time_point) {
       write(std::move(piece));
     effects_.push(served{what.what->data.size()});
   } else {
-    write(refusal_frame(what.file, {{what.number, 1}}, refusal::missing));
+    write(refusal_frame(what.file, {{what.number, 1}}, refusal::missing, price_));
   }
   read_next();
 }

@@ -52,6 +52,10 @@ public:
     digest file;
     std::optional<std::uint32_t> number;
   };
+  /// Answers `reserve`.
+  struct reserved {
+    bool is_granted;
+  };
 
   // ---- effects
 
@@ -72,7 +76,16 @@ public:
     std::string why;
     std::uint32_t cost;
   };
-  using effect = std::variant<arm, send, look_up, read_part, served, punish>;
+  /// With a price: asks whether the peer may get part_size more bytes before it has signed for them.
+  struct reserve {};
+  /// So many of the reserved bytes were not sent.
+  struct release {
+    std::size_t bytes;
+  };
+  using effect = std::variant<arm, send, look_up, read_part, served, punish, reserve, release>;
+
+  peer_context() = default;
+  explicit peer_context(std::uint64_t price) : price_(price) {}
 
   void start(time_point) {}
   void handle(const credit& more, time_point now);
@@ -83,6 +96,7 @@ public:
   void handle(const found& what, time_point now);
   void handle(const part_read& what, time_point now);
   void handle(const news& what, time_point now);
+  void handle(const reserved& answer, time_point now);
   void expire(timer_id, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
   std::size_t snapshot() const { return queue_.size(); } ///< parts that the peer waits for
@@ -98,8 +112,11 @@ private:
   void look_up_file(const digest& file);
   void tell(const digest& file, std::optional<manifest> about, const std::vector<std::uint32_t>& parts);
   void read_next();
+  void read_first();
   void announce();
 
+  std::uint64_t price_ = 0;
+  std::size_t reserving_ = 0;
   std::size_t credit_ = 0;
   std::map<digest, std::set<std::uint32_t>> wanted_; ///< files, with the parts that are not announced yet
   bool is_announcing_ = false;                       ///< the timer is armed

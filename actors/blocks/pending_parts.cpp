@@ -27,15 +27,21 @@ void pending_parts::skip_unneeded() {
 }
 
 std::optional<std::uint32_t> pending_parts::choose(const std::vector<bool>& has,
-                                                   std::optional<std::uint32_t> first) {
+                                                   std::optional<std::uint32_t> first,
+                                                   const std::function<bool(std::uint32_t)>& accepts,
+                                                   std::uint32_t from) {
   const auto fits = [&](std::uint32_t number) {
-    return parts_[number].now == state::missing && has[number] && contains(wanted_, number);
+    return parts_[number].now == state::missing && has[number] && contains(wanted_, number) &&
+           (!accepts || accepts(number));
   };
   if (first && *first < size() && fits(*first))
     return first;
   std::vector<std::uint32_t> rarest;
-  const auto end = std::min<std::uint64_t>(std::uint64_t{begin_} + ahead_max, size());
-  for (auto i = begin_; i < end; ++i) {
+  from = std::max(from, begin_);
+  while (from < size() && parts_[from].now == state::stored)
+    ++from;
+  const auto end = std::min<std::uint64_t>(std::uint64_t{from} + ahead_max, size());
+  for (auto i = from; i < end; ++i) {
     if (!fits(i))
       continue;
     if (!rarest.empty() && parts_[i].holders > parts_[rarest.front()].holders)

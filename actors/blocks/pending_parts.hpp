@@ -7,6 +7,7 @@
 #include "messages/types/random_stream.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -38,8 +39,12 @@ public:
     holders = static_cast<std::int16_t>(holders + (more ? 1 : -1));
   }
   /// The missing part that the fewest peers have, of those that `has` marks. With `first`, that one if
-  /// possible. Nothing if there is none.
-  std::optional<std::uint32_t> choose(const std::vector<bool>& has, std::optional<std::uint32_t> first);
+  /// possible. Nothing if there is none. `accepts` may exclude parts, and does so for all before `from`.
+  std::optional<std::uint32_t> choose(const std::vector<bool>& has, std::optional<std::uint32_t> first,
+                                      const std::function<bool(std::uint32_t)>& accepts = nullptr,
+                                      std::uint32_t from = 0);
+  /// The first wanted part that is not stored.
+  std::uint32_t first_lacking() const { return begin_; }
 
 private:
   void skip_unneeded();

@@ -33,6 +33,9 @@ public:
   tree(blocks::files in_blocks, chunks::files in_overlay)
     : blocks_(std::move(in_blocks)), chunks_(std::move(in_overlay)) {}
 
+  /// See blocks::files::paying.
+  tree paying(std::uint64_t max_price) const { return {blocks_.paying(max_price), chunks_}; }
+
   /// Stores a folder, and answers when it is durable. pack_of_files() and pack_of_directory() make a pack.
   void put(std::shared_ptr<http_body> pack, put_options options, answer<file_address> done) const;
   /// `path`: such as "ADDRESS/img/logo.png" or "feed:ID/index.html".

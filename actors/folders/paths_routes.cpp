@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Paths over HTTP: for programs below /api/v1/files (docs/protocols/api.md), and for browsers on the gateway
 // (docs/protocols/folders.md).
+#include "actors/blocks/exchange_interface.hpp"
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/folders/folders_interface.hpp"
 #include "actors/folders/media_type.hpp"
@@ -227,15 +228,19 @@ void serve_site(const tree& of, const http_request& asked, const http_reply& cli
 } // namespace
 
 std::vector<api_route> folder_routes(const tree& of) {
+  const auto get = [of](const http_request& asked, const http_reply& reply) {
+    if (const auto max_price = blocks::max_price_in(asked, reply))
+      get_path(of.paying(*max_price), asked, reply);
+  };
   return {{.path = "",
            .serve = std::bind_front(put_pack, of),
            .method = "POST",
            .parameters = {"overlay", "parity", "pin", "copies"}},
-          {.path = "/**", .serve = std::bind_front(get_path, of), .parameters = {"format", "skip"}}};
+          {.path = "/**", .serve = get, .parameters = {"format", "skip", "max_price"}}};
 }
 
 http_handler gateway_handler(const tree& of) {
-  return std::bind_front(serve_site, of);
+  return std::bind_front(serve_site, of.paying(0));
 }
 
 } // namespace troupe::folders

@@ -42,8 +42,9 @@ bool tree::admit(store_kind store, answer<T>& done) const {
 }
 
 file_source tree::source_of(const file_address& root) const {
-  return root.store == store_kind::overlay ? chunks::file_source_of(chunks_.service())
-                                           : blocks::file_source_of(blocks_.service(), root.hash);
+  return root.store == store_kind::overlay
+           ? chunks::file_source_of(chunks_.service())
+           : blocks::file_source_of(blocks_.service(), root.hash, blocks_.max_price());
 }
 
 void tree::put(std::shared_ptr<http_body> pack, put_options options, answer<file_address> done) const {

@@ -20,6 +20,10 @@ bool configured_peers::contains(const multiaddr& to) const {
   return std::ranges::count(all_, to, &entry::to) > 0;
 }
 
+bool configured_peers::has_peer(const peer_id& who) const {
+  return std::ranges::count(all_, who, &entry::who) > 0;
+}
+
 std::vector<configured_peers::removed> configured_peers::keep_only(const std::vector<multiaddr>& these) {
   const auto others = std::stable_partition(
     all_.begin(), all_.end(), [&](const entry& one) { return std::ranges::count(these, one.to) > 0; });

@@ -22,6 +22,7 @@ public:
 
   void add(const multiaddr& to, time_point now);
   bool contains(const multiaddr& to) const;
+  bool has_peer(const peer_id& who) const;
   struct removed {
     multiaddr to;
     peer_id who; ///< empty if it is not known, or if another address of it stays

@@ -208,6 +208,7 @@ struct peer_entry {
   bool in_session = false;
   transport::identity_ptr identity; ///< null until identify is done
   std::vector<std::string> marks;   ///< marks under which it is protected, sorted
+  bool is_configured = false;       ///< it is in `node.peers`
 };
 
 } // namespace troupe::peer

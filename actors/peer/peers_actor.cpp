@@ -256,7 +256,7 @@ void peers_shell::dial_for_streams(const peer_id& who, transport_errc why) {
 }
 
 peer_entry peers_shell::entry_of(const peer_id& who) const {
-  peer_entry line{who, {}, false, false, {}, memory_.marked.marks_of(who)};
+  peer_entry line{who, {}, false, false, {}, memory_.marked.marks_of(who), memory_.configured.has_peer(who)};
   auto where = memory_.book.addresses(who);
   if (const auto known = peers_.find(who); known != peers_.end()) {
     line.connected = !known->second.links.empty();

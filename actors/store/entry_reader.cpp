@@ -8,6 +8,8 @@ namespace {
 
 unexpected<folder_problem> unreadable(const http_body& body, const explained& why) {
   const auto* const fetched = dynamic_cast<const fetched_body*>(&body);
+  if (fetched != nullptr && fetched->needs_payment())
+    return unexpected(folder_problem{402, why.text});
   return unexpected(
     folder_problem{fetched != nullptr && fetched->is_worth_retrying() ? 503U : 404U, why.text});
 }

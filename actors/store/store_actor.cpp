@@ -28,6 +28,7 @@ struct store_state {
   std::vector<bytes> records;         ///< to be synced together
   std::vector<record_change> changes; ///< record changes, written after the promises
   bool sync_changes = false;
+  std::vector<std::function<void(bool)>> writers; ///< those who wait for the changes
   status now;
   static inline const char* name = "store";
 };
@@ -44,18 +45,23 @@ void log_failure(const node_context& context, const char* what, store_errc why) 
   context.line(log_level::error, std::string{what} + " could not be written: " + describe(why));
 }
 
-void write_records(self_pointer self, const node_context& context, const store_options& options) {
+bool write_changes(self_pointer self, const node_context& context, const store_options& options) {
   const auto changes = std::exchange(self->state.changes, {});
   const bool synced = std::exchange(self->state.sync_changes, false);
   if (changes.empty())
-    return;
-  if (!options.records)
-    return log_failure(context, "records", store_errc::io_failed);
-  auto done = options.records->write(changes);
+    return true;
+  auto done = options.records ? options.records->write(changes) : unexpected(store_errc::io_failed);
   if (done && synced)
     done = options.records->sync();
   if (!done)
     log_failure(context, "records", done.error());
+  return done.has_value();
+}
+
+void write_records(self_pointer self, const node_context& context, const store_options& options) {
+  const bool is_written = write_changes(self, context, options);
+  for (const auto& tell : std::exchange(self->state.writers, {}))
+    tell(is_written);
 }
 
 void commit_promises(self_pointer self, const node_context& context, promise_journal& log) {
@@ -104,6 +110,8 @@ void take(self_pointer self, const node_context& context, const store_options& o
   auto& changes = self->state.changes;
   std::ranges::move(order.records, std::back_inserter(changes));
   self->state.sync_changes |= order.synced;
+  if (order.done)
+    self->state.writers.push_back(std::move(order.done));
   if (self->state.group.empty())
     write_records(self, context, options);
 }

@@ -9,16 +9,19 @@
 #include "actors/store/promise_log.hpp"
 #include "actors/store/record_store.hpp"
 
+#include <functional>
 #include <string>
 #include <variant>
 #include <vector>
 
 namespace troupe::store {
 
-/// Changes records that may be lost. Written after the promises that were ordered before. Not answered.
+/// Changes records that may be lost. Written after the promises that were ordered before.
 struct record_order {
   std::vector<record_change> records;
   bool synced = false; ///< make the change durable at once, for rare writes; otherwise with the next sync
+  /// Is told on the store's thread whether that has worked, so it must only send a message. May be null.
+  std::function<void(bool is_written)> done = nullptr;
 };
 
 /// Replaces promises by records. The store syncs the records, appends `says` to the log, and then

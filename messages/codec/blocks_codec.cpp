@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "messages/codec/blocks_codec.hpp"
 
+#include "messages/codec/packed.hpp"
+
 #include <algorithm>
 
 namespace troupe::blocks {
@@ -73,19 +75,39 @@ chunk_ptr cancel_frame(const digest& file, const part_ranges& parts) {
   return with_parts(file, parts, wire::CreateBlocksCancelDirect);
 }
 
-chunk_ptr get_frame(const digest& file, const part_ranges& parts) {
-  return with_parts(file, parts, wire::CreateBlocksGetDirect);
+chunk_ptr get_frame(const digest& file, const part_ranges& parts, std::uint64_t price) {
+  return with_parts(file, parts, wire::CreateBlocksGetDirect, price);
 }
 
-chunk_ptr refusal_frame(const digest& file, const part_ranges& parts, refusal why) {
-  return with_parts(file, parts, wire::CreateBlocksRefusalDirect, static_cast<std::uint8_t>(why));
+chunk_ptr refusal_frame(const digest& file, const part_ranges& parts, refusal why, std::uint64_t price) {
+  return with_parts(file, parts, wire::CreateBlocksRefusalDirect, static_cast<std::uint8_t>(why), price);
 }
 
-chunk_ptr have_frame(const digest& file, const std::optional<manifest>& about, const part_ranges& parts) {
+chunk_ptr have_frame(const digest& file, const std::optional<manifest>& about, const part_ranges& parts,
+                     std::uint64_t price) {
   const auto name = to_wire(file);
   const auto encoded = about ? encode(*about) : bytes{};
   const auto ranges = write(parts);
-  return make_frame(wire::CreateBlocksHaveDirect, &name, about ? &encoded : nullptr, &ranges);
+  return make_frame(wire::CreateBlocksHaveDirect, &name, about ? &encoded : nullptr, &ranges, price);
+}
+
+bytes payment_statement(std::string_view network, const peer_id& payer, const peer_id& payee,
+                        std::uint64_t total) {
+  return to_bytes(
+    signing_digest("troupe/blocks/payment/v1", network, packer{}.id(payer).id(payee).u64(total).take()));
+}
+
+chunk_ptr payment_frame(const peer_id& payer, const peer_id& payee, const signed_total& payment,
+                        bool is_awaited) {
+  const auto from = key_of(payer);
+  const auto to = key_of(payee);
+  const auto seal = to_wire(payment.seal);
+  return make_frame(wire::CreateBlocksPayment, &from, &to, payment.total, &seal, is_awaited);
+}
+
+chunk_ptr account_frame(std::uint64_t price, std::uint64_t credit, const signed_total& latest) {
+  const auto seal = to_wire(latest.seal);
+  return make_frame(wire::CreateBlocksAccount, price, credit, latest.total, &seal);
 }
 
 std::vector<digest> path_in(byte_view joined) {

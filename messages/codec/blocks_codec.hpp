@@ -20,7 +20,9 @@ inline constexpr message_table exchange_messages{
   message_row<flat<wire::BlocksHave>>{{0x0903, "blocks.have"}},
   message_row<flat<wire::BlocksGet>>{{0x0904, "blocks.get"}},
   message_row<batch<wire::BlocksPiece>>{{0x0905, "blocks.piece"}},
-  message_row<flat<wire::BlocksRefusal>>{{0x0906, "blocks.refusal"}}};
+  message_row<flat<wire::BlocksRefusal>>{{0x0906, "blocks.refusal"}},
+  message_row<flat<wire::BlocksAccount>>{{0x0907, "blocks.account"}},
+  message_row<flat<wire::BlocksPayment>>{{0x0908, "blocks.payment"}}};
 static_assert(has_unique_types(exchange_messages));
 } // namespace troupe::blocks
 
@@ -53,6 +55,7 @@ inline bool contains(const part_ranges& ranges, std::uint32_t number) {
 enum class refusal : std::uint8_t {
   missing = 1, ///< the peer does not have the parts
   busy = 2,    ///< too much was requested
+  unpaid = 3,  ///< the price is wrong, or the credit is used up
 };
 
 digest file_in(const auto& message) {
@@ -80,9 +83,30 @@ bool is_valid(const Table& message) {
 chunk_ptr want_frame(const digest& file);
 /// Without parts, it cancels everything.
 chunk_ptr cancel_frame(const digest& file, const part_ranges& parts = {});
-chunk_ptr have_frame(const digest& file, const std::optional<manifest>& about, const part_ranges& parts);
-chunk_ptr get_frame(const digest& file, const part_ranges& parts);
-chunk_ptr refusal_frame(const digest& file, const part_ranges& parts, refusal why);
+chunk_ptr have_frame(const digest& file, const std::optional<manifest>& about, const part_ranges& parts,
+                     std::uint64_t price = 0);
+chunk_ptr get_frame(const digest& file, const part_ranges& parts, std::uint64_t price = 0);
+chunk_ptr refusal_frame(const digest& file, const part_ranges& parts, refusal why, std::uint64_t price = 0);
+
+constexpr std::uint64_t price_max = 1'000'000'000; ///< for each byte; so the cost of a part has 50 bits
+constexpr std::uint64_t total_max = INT64_MAX;     ///< of payments
+
+/// All that one peer has ever owed another one.
+struct signed_total {
+  std::uint64_t total = 0;
+  signature seal = {};
+  friend bool operator==(const signed_total&, const signed_total&) = default;
+};
+signed_total payment_in(const auto& message) {
+  return {message.total(), from_wire(*message.seal())};
+}
+/// What the payer signs.
+bytes payment_statement(std::string_view network, const peer_id& payer, const peer_id& payee,
+                        std::uint64_t total);
+/// Both ids must be those of Ed25519 keys.
+chunk_ptr payment_frame(const peer_id& payer, const peer_id& payee, const signed_total& payment,
+                        bool is_awaited);
+chunk_ptr account_frame(std::uint64_t price, std::uint64_t credit, const signed_total& latest);
 
 /// 16 blocks with the proof that they belong to a file.
 struct file_part {

@@ -12,6 +12,8 @@ class fetched_body : public http_body {
 public:
   /// After an error: whether the cause can pass, such as overload, or a peer that has stopped sending.
   virtual bool is_worth_retrying() const = 0;
+  /// After an error: whether the cause is a price or a lack of credit.
+  virtual bool needs_payment() const { return false; }
 };
 
 } // namespace troupe

@@ -2,6 +2,7 @@
 #include "tools/cli/file_flags.hpp"
 
 #include "actors/chunks/custody/custody_text.hpp"
+#include "messages/codec/blocks_codec.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/coding/chunk_kinds.hpp"
 #include "tools/cli/commands.hpp"
@@ -96,6 +97,11 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
     auto* command = app.add_subcommand(name, help);
     add_api_options(*command, *options);
     command->add_flag("--json", options->json, "print JSON only");
+    if (run == run_get || run == run_pin || run == run_ls || run == run_stat || run == run_check)
+      command
+        ->add_option("--max-price", options->max_price, "pay peers up to so much for each byte. Default: 0")
+        ->type_name("PRICE")
+        ->check(CLI::Range(std::uint64_t{0}, blocks::price_max));
     command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
     return std::pair{command, options};
   };

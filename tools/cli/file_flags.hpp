@@ -13,6 +13,8 @@ namespace troupe::cli {
 
 /// Sets `chosen` to the function of the given subcommand.
 void add_files(CLI::App& app, std::function<int()>& chosen);
+/// Likewise for `troupe debts` and `settle`.
+void add_payments(CLI::App& app, std::function<int()>& chosen);
 /// Likewise for `troupe feed`.
 void add_feed(CLI::App& app, std::function<int()>& chosen);
 /// Likewise for `troupe challenge` and `verify`.

@@ -329,6 +329,7 @@ int run(int argc, char** argv) {
   add_trace(app, chosen);
   add_peer(app, chosen);
   add_files(app, chosen);
+  add_payments(app, chosen);
   add_feed(app, chosen);
   add_challenge(app, chosen);
   add_localnet(app, chosen);

@@ -87,6 +87,9 @@ expected<http_response, explained> transfer(const api_options& options, http_req
   const auto at = transport::parse_http_address(options.api);
   if (!at)
     return unexpected(explained{fmt::format("--api {}: {}", options.api, at.error().text)});
+  if (options.max_price > 0 &&
+      (request.path.starts_with("/blocks/zDv") || request.path.starts_with("/files/")))
+    request.query.emplace_back("max_price", std::to_string(options.max_price));
   request.path = "/api/v1" + request.path;
   if (request.path.starts_with("/api/v1/files/")) // a name may have "%2F" in it
     for (const char letter : request.path)

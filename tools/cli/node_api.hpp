@@ -20,6 +20,7 @@ struct api_options {
   std::string api = "127.0.0.1:4080";
   std::string token;
   bool json = false;
+  std::uint64_t max_price = 0; ///< goes with each request for a file of the block store
 };
 
 constexpr std::chrono::seconds answer_limit{30}; // a large export takes some seconds

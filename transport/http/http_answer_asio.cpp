@@ -178,9 +178,9 @@ void http_answer::take(expected<std::string, explained> piece) {
   if (!piece && !head_.empty()) { // nothing was sent yet, so the client can be told why
     head_.clear();
     left_.reset();
-    auto refusal = http_error(503, piece.error().text);
-    if (const auto* file = dynamic_cast<const fetched_body*>(stream_.get());
-        file && file->is_worth_retrying())
+    const auto* file = dynamic_cast<const fetched_body*>(stream_.get());
+    auto refusal = http_error(file && file->needs_payment() ? 402 : 503, piece.error().text);
+    if (file && file->is_worth_retrying())
       refusal.headers.emplace_back("Retry-After", "1");
     return start(std::move(refusal), how_, std::exchange(done_, nullptr));
   }

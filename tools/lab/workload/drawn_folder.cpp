@@ -79,8 +79,9 @@ std::string file_or_pack(std::string_view content, std::uint32_t entries, random
 
 void compare_folder(const node_life& on, const folders::file_address& folder,
                     const std::shared_ptr<const std::string>& pack,
-                    const std::function<void(std::string error, bool is_wrong)>& done) {
-  const folders::tree stored{tree_host{*on.tree()}};
+                    const std::function<void(std::string error, bool is_wrong)>& done,
+                    std::uint64_t max_price) {
+  const auto stored = folders::tree{tree_host{*on.tree()}}.paying(max_price);
   stored.resolve(folder.text(), [=](const expected<folders::place, folders::folder_problem>& root) {
     if (!root)
       return done(root.error().text, false);

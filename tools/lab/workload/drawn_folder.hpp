@@ -16,6 +16,7 @@ std::string file_or_pack(std::string_view content, std::uint32_t entries, random
 /// Like compare_body, for the names, kinds and contents of all entries.
 void compare_folder(const node_life& on, const folders::file_address& folder,
                     const std::shared_ptr<const std::string>& pack,
-                    const std::function<void(std::string error, bool is_wrong)>& done);
+                    const std::function<void(std::string error, bool is_wrong)>& done,
+                    std::uint64_t max_price = 0);
 
 } // namespace troupe::lab

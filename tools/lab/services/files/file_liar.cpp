@@ -19,9 +19,18 @@ using namespace blocks;
 constexpr duration lie_every = std::chrono::seconds{1};
 
 /// What it sends when it is asked for parts, or asks for.
-enum class file_lie : std::uint8_t { other_content, other_tree, nothing, drip, greed };
-constexpr std::array<std::string_view, 5> file_lies{"false-parts", "false-proofs", "withhold-parts",
-                                                    "drip-parts", "greedy-reader"};
+enum class file_lie : std::uint8_t {
+  other_content,
+  other_tree,
+  nothing,
+  drip,
+  greed,
+  no_payment,
+  forged_payment
+};
+constexpr std::array<std::string_view, 7> file_lies{"false-parts",   "false-proofs",  "withhold-parts",
+                                                    "drip-parts",    "greedy-reader", "never-pay",
+                                                    "forge-payments"};
 
 using liar_front = peer::with_messages<peer::subscriber, exchange_messages>;
 using liar_inside = with_timers<liar_front>;
@@ -80,12 +89,14 @@ struct file_liar {
   liar_self self;
   peer::peers_handle peers;
   file_lie how;
+  peer_id own;
+  std::uint64_t price; ///< of all nodes
 
   void say(const peer_id& to, chunk_ptr what) const {
     send(self, peers, peer::send_frames{to, exchange_protocol, std::move(what)});
   }
   void claim(const peer_id& to, const manifest& about) const {
-    say(to, have_frame(id_of(about).hash, about, {{0, parts_of(about)}}));
+    say(to, have_frame(id_of(about).hash, about, {{0, parts_of(about)}}, price));
   }
 
   void asked(const peer_id& by, const wire::BlocksWant& want) const {
@@ -133,13 +144,25 @@ struct file_liar {
       for (const auto& [file, about] : state.known)
         for (const auto& who : state.peers)
           say(who, get_frame(file, {{0, 1'000'000 / part_blocks}}));
+    if (how == file_lie::no_payment)
+      for (const auto& [file, about] : state.known)
+        for (const auto& who : state.peers)
+          say(who, get_frame(file, {{0, parts_of(about)}}, price));
+    if (how == file_lie::forged_payment && !state.known.empty())
+      for (const auto& who : state.peers)
+        say(who, payment_frame(own, who, {total_max}, true));
+  }
+  void paid(const peer_id& by, const wire::BlocksPayment& message) const {
+    auto payment = payment_in(message);
+    payment.total += how == file_lie::forged_payment ? 1 : 0;
+    say(by, account_frame(price, total_max, payment));
   }
 };
 
 liar_inside::behavior_type liar_actor(liar_self self, node_context context, const peer::peers_handle& peers,
-                                      file_lie how) {
+                                      file_lie how, const peer_id& own, std::uint64_t price) {
   self->state.rng = context.rng.split("lies");
-  const file_liar liar{self, peers, how};
+  const file_liar liar{self, peers, how, own, price};
   const auto wait = [=] {
     send_after(self, handle<takes<timer_fired>>{self}, lie_every,
                timer_fired{context.clock->now() + lie_every});
@@ -160,6 +183,10 @@ liar_inside::behavior_type liar_actor(liar_self self, node_context context, cons
           },
           [](const peer::received&, const flat<wire::BlocksRefusal>&) {},
           [](const peer::received&, const batch<wire::BlocksPiece>&) {},
+          [](const peer::received&, const flat<wire::BlocksAccount>&) {},
+          [liar](const peer::received& from, const flat<wire::BlocksPayment>& frame) {
+            liar.paid(from.from, *frame);
+          },
           [self](const peer::joined& who) { self->state.peers.insert(who.peer); },
           [self](const peer::left& who) {
             self->state.peers.erase(who.peer);
@@ -183,9 +210,12 @@ public:
     lane.sink = peer::sink_for(exchange_messages, front_);
     mount(lanes, std::move(lane));
     lanes.memory->subscribers = {peer::subscriber{front_}};
+    const auto own = options().nodes->id(options().self);
+    const auto setting = options().settings.find("blocks.price");
+    const auto price = setting == options().settings.end() ? 0 : std::get<std::uint64_t>(setting->second);
     start(std::move(lanes), [&](const peer::peers_handle& peers) {
-      return make_child({"file-liar"}, front_, [peers, how](auto& on, const auto& as) {
-        return spawn(on, as, liar_actor, peers, how);
+      return make_child({"file-liar"}, front_, [peers, how, own, price](auto& on, const auto& as) {
+        return spawn(on, as, liar_actor, peers, how, own, price);
       });
     });
   }

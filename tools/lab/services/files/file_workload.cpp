@@ -78,6 +78,7 @@ void file_workload::add() {
   made.content =
     std::make_shared<const std::string>(file_or_pack(as_text(content), spec_.entries, options_.rng));
   made.is_folder = spec_.entries > 0;
+  made.max_price = spec_.price;
   files_->add(std::move(made));
 }
 
@@ -141,12 +142,17 @@ workload_kind files_kind() {
     on.nodes("to", keys.to, nodes);
     on.number("bytes", keys.bytes, {1, file_bytes_max});
     on.number("entries", keys.entries, {0, drawn_entries_max});
+    on.number("price", keys.price, {0, 10});
     on.span("within", keys.within, {0s, 24h}, presence::optional);
     if (in.algorithm != algorithm::troupe)
       on.complain("kind", "this workload needs algorithm = \"troupe\"");
   };
   made.make = [](const workload_spec& spec, workload_options options) -> std::unique_ptr<workload> {
     return std::make_unique<file_workload>(*spec.as<files_spec>(), std::move(options));
+  };
+  made.prepare = [](const workload_spec& spec, life_options& of) {
+    if (const std::uint64_t price = spec.as<files_spec>()->price; price > 0)
+      of.settings["blocks.price"] = price;
   };
   made.operations = [](const workload_spec& spec) -> std::size_t { return spec.as<files_spec>()->count; };
   made.smaller = [](const workload_spec& of) {

@@ -144,9 +144,12 @@ void add_files(service_tables& to) {
        new_check<whole_files_check>},
       {"no-part-twice", "no node gets a part of a file that it has already", new_check<once_check>, false},
       {"many-sources", "no node sends more than half of all parts of files", new_check<spread_check>, false},
+      {"fair-payments",
+       "no node owes for false parts, claims more than its peer has stored, or gives much without payment",
+       new_payment_check, false},
       {"fair-blame", "no correct node is blamed for what it sends", new_check<blame_check>, false},
     });
-  to.actors.insert(to.actors.end(), {"blocks", "blocks-peer", "download", "files"});
+  to.actors.insert(to.actors.end(), {"blocks", "blocks-peer", "cashier", "download", "files"});
   for (const auto& row : blocks::exchange_messages.rows)
     to.frames.push_back({row.type, row.name});
   add_file_liars(to);

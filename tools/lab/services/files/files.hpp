@@ -25,6 +25,7 @@ struct files_spec {
   duration every = std::chrono::milliseconds{500}; ///< mean time between two, exponentially distributed
   /// A download that takes longer has failed. 0 = no limit.
   duration within{};
+  std::uint32_t price = 0; ///< that all nodes charge and pay for each byte
 
   friend bool operator==(const files_spec&, const files_spec&) = default;
 };
@@ -32,6 +33,7 @@ struct files_spec {
 workload_kind files_kind();
 /// Faulty nodes, which break the rules of the exchange.
 void add_file_liars(service_tables& to);
+std::unique_ptr<check> new_payment_check();
 
 /// A node has a whole file, or something is wrong with it.
 class file_event final : public service_event {

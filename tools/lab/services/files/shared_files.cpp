@@ -61,8 +61,8 @@ void shared_files::get(std::size_t index, node_index who) {
   const auto compared = [done](std::string error, bool is_wrong) { done({std::move(error), is_wrong}); };
   if (one.is_folder)
     return compare_folder(*nodes_->life(who), {folders::store_kind::blocks, one.id->hash}, one.content,
-                          compared);
-  const blocks::files on{tree_host{*nodes_->life(who)->tree()}};
+                          compared, one.max_price);
+  const auto on = blocks::files{tree_host{*nodes_->life(who)->tree()}}.paying(one.max_price);
   const auto fetch = [=, id = *one.id, content = one.content] {
     on.fetch(id, [=](const expected<blocks::manifest, blocks::file_problem>& how) {
       if (!how)

@@ -27,6 +27,7 @@ public:
     std::optional<duration> ready_at{}; ///< since then others can download it
     std::shared_ptr<const std::string> content;
     bool is_folder = false; ///< then the content is a pack
+    std::uint64_t max_price = 0;
     std::optional<blocks::content_id> id{};
     std::map<node_index, copy> copies; ///< of all nodes that should have it, also of `by`
   };

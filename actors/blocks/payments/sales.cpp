@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/blocks/payments/sales.hpp"
+
+#include "actors/blocks/library.hpp"
+
+namespace troupe::blocks {
+
+void sales::refresh_standing(const peer_id& peer, buyer& state, time_point now) {
+  if (state.standing_asked_at && now - *state.standing_asked_at < standing_lasts)
+    return;
+  state.standing_asked_at = now;
+  till_->effects.push(till::ask_standing{peer});
+}
+
+void sales::take(const standing& news, time_point) {
+  const auto found = buyers_.find(news.peer);
+  if (found == buyers_.end())
+    return;
+  found->second.has_standing = true;
+  if (till_->book.of(news.peer).is_known != news.is_known && till_->book.has_room(news.peer))
+    till_->book.change(news.peer).is_known = news.is_known;
+}
+
+// ---- parts
+
+void sales::take(const reserve& request, time_point now) {
+  const auto found = buyers_.find(request.peer);
+  if (found == buyers_.end() || waiting_.size() >= waiting_max)
+    return till_->effects.push(till::answer{request.order, false});
+  refresh_standing(request.peer, found->second, now);
+  waiting_.push_back({request, now + patience});
+}
+
+void sales::take(const release& unsent, time_point) {
+  auto& used = till_->book.change(allowance_of(unsent.peer)).unsigned_bytes;
+  used -= std::min(used, unsent.bytes);
+}
+
+bool sales::has_credit(const peer_id& peer) const {
+  auto left = static_cast<std::int64_t>(till_->terms.credit);
+  if (const auto own = till_->book.of(peer); own.is_known || own.balance() < 0 || own.balance() >= left)
+    return own.balance() < left;
+  // Without `unearned`, one signature would use up the credit of all strangers.
+  for (const auto& [other, account] : till_->book.all())
+    if (const auto unearned = static_cast<std::int64_t>(account.unearned);
+        !account.is_known && left > 0 && account.balance() > unearned)
+      left -= account.balance() - unearned;
+  return left > 0;
+}
+
+/// Nothing: the part goes on waiting.
+std::optional<bool> sales::decide(const waiting_part& part, time_point now) {
+  constexpr std::chrono::milliseconds group_read_every{50};
+  auto& book = till_->book;
+  const auto& peer = part.request.peer;
+  const auto found = buyers_.find(peer);
+  if (found == buyers_.end() || now >= part.until)
+    return false;
+  if (!found->second.has_standing || book.of(allowance_of(peer)).unsigned_bytes + part_size > unsigned_max)
+    return std::nullopt;
+  if (!book.has_room(peer, account_book::strangers_max))
+    return false;
+  if (has_credit(peer)) {
+    book.change(allowance_of(peer)).unsigned_bytes += part_size;
+    return true;
+  }
+  if (!book.of(peer).is_known || !till_->terms.can_settle)
+    return false;
+  if (now >= group_due_at_) {
+    group_due_at_ = now + group_read_every;
+    till_->effects.push(till::read_group{});
+  }
+  return std::nullopt;
+}
+
+bool sales::forgive() {
+  bool has_more = false;
+  for (const auto& [peer, account] : till_->book.all()) {
+    if (account.unsigned_bytes > 0)
+      till_->book.change(peer).unsigned_bytes -= std::min(account.unsigned_bytes, forgiven_bytes);
+    has_more = has_more || account.unsigned_bytes > 0;
+  }
+  return has_more;
+}
+
+// ---- payments
+
+void sales::take(const from_peer<wire::BlocksPayment>& came, time_point now) {
+  const auto found = buyers_.find(came.peer);
+  if (found == buyers_.end() || till_->terms.price == 0)
+    return;
+  const auto payment = payment_in(*came.message);
+  if (actor_of(*came.message->payer()) != came.peer ||
+      actor_of(*came.message->payee()) != till_->terms.self || payment.total > total_max)
+    return till_->effects.push(till::punish{came.peer, "sent a payment of others, or beyond the limit"});
+  auto& state = found->second;
+  refresh_standing(came.peer, state, now);
+  state.is_awaited = came.message->is_awaited();
+  if (payment.total <= till_->book.of(came.peer).received.total)
+    return acknowledge(came.peer, state, now);
+  state.claimed = payment;
+  state.checking = till_->check(came.peer, till_->terms.self, payment);
+}
+
+void sales::take(const verified& result, time_point now) {
+  const auto found =
+    std::ranges::find(buyers_, result.id, [](const auto& entry) { return entry.second.checking; });
+  if (found == buyers_.end())
+    return;
+  auto& [peer, state] = *found;
+  if (!result.valid)
+    return till_->effects.push(till::punish{peer, "sent a payment with a false signature"});
+  if (!till_->book.has_room(peer, account_book::strangers_max))
+    return; // it gets no more parts, either
+  auto& account = till_->book.change(peer);
+  auto& used = till_->book.change(allowance_of(peer)).unsigned_bytes;
+  const auto added = state.claimed.total - account.received.total;
+  const auto covered = std::min(used, added / till_->terms.price);
+  used -= covered;
+  account.unearned += added - covered * till_->terms.price;
+  account.received = state.claimed;
+  acknowledge(peer, state, now);
+}
+
+void sales::acknowledge(const peer_id& peer, buyer& state, time_point now) {
+  const auto latest = till_->book.of(peer).received.total;
+  state.answer_from = state.answer_from.value_or(latest);
+  if (state.is_awaited && till_->book.stored(peer).received.total < latest)
+    till_->write_by(now);
+}
+
+bool sales::advance(time_point now) {
+  for (auto& [peer, state] : buyers_)
+    if (state.answer_from && till_->book.stored(peer).received.total >= *state.answer_from) {
+      const auto latest = till_->book.of(peer).received.total;
+      state.answer_from =
+        latest > till_->book.stored(peer).received.total ? std::optional{latest} : std::nullopt;
+      till_->effects.push(till::send{
+        peer, account_frame(till_->terms.price, till_->terms.credit, till_->book.stored(peer).received)});
+    }
+  std::erase_if(waiting_, [&](const waiting_part& part) {
+    const auto is_granted = decide(part, now);
+    if (is_granted)
+      till_->effects.push(till::answer{part.request.order, *is_granted});
+    return is_granted.has_value();
+  });
+  return !waiting_.empty();
+}
+
+} // namespace troupe::blocks

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `troupe debts` and `settle` (docs/protocols/payments.md).
+#include "tools/cli/commands.hpp"
+#include "tools/cli/file_flags.hpp"
+
+#include <CLI/CLI.hpp>
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+#include <iostream>
+
+namespace troupe::cli {
+namespace {
+
+struct payment_options : api_options {
+  std::string peer;
+};
+
+void print_debts(const boost::json::object& answer) {
+  const auto print_row = [](const auto& peer, const auto& owed_to_us, const auto& we_owe) {
+    std::cout << fmt::format("{:<52}  {:>14}  {:>14}\n", peer, owed_to_us, we_owe);
+  };
+  const auto& peers = answer.at("peers").as_array();
+  if (peers.empty())
+    std::cout << "no debts\n";
+  else
+    print_row("peer", "owed to us", "we owe");
+  for (const auto& row : peers) {
+    const auto& debt = row.as_object();
+    print_row(text_in(debt, "peer"), number_in(debt, "owed_to_us").value(),
+              number_in(debt, "we_owe").value());
+  }
+}
+
+void print_settlement(const boost::json::object& answer) {
+  const auto paid = number_in(answer, "paid").value();
+  std::cout << (paid == 0 ? "nothing is owed" : fmt::format("paid {}", paid)) << " to "
+            << text_in(answer, "peer") << '\n';
+}
+
+int run_debts(const payment_options& options) {
+  return print_answer("debts", ask_node(options, "GET", "/blocks/debts"), options.json, print_debts);
+}
+
+int run_settle(const payment_options& options) {
+  return print_answer("settle", ask_node(options, "POST", "/blocks/settle/" + options.peer), options.json,
+                      print_settlement);
+}
+
+} // namespace
+
+void add_payments(CLI::App& app, std::function<int()>& chosen) {
+  const auto options = std::make_shared<payment_options>();
+  const auto add = [&](const char* name, const char* help, int (*run)(const payment_options&)) {
+    auto* const command = app.add_subcommand(name, help);
+    add_api_options(*command, *options);
+    command->add_flag("--json", options->json, "print JSON only");
+    command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
+    return command;
+  };
+  add("debts", "list what a running node and its peers owe each other for files", run_debts);
+  add("settle", "pay what a running node owes a peer, through the accounts of their group", run_settle)
+    ->add_option("peer", options->peer, "its id, or a short one such as i:3497d6")
+    ->required()
+    ->type_name("PEER")
+    ->check(refuse_path);
+}
+
+} // namespace troupe::cli
