@@ -48,6 +48,9 @@ troupe_mutation(totality_dropped SOURCE actors/agreement/sync/totality.cpp
 troupe_mutation(unheeded_import SOURCE actors/agreement/sync/lock_import.cpp
   FIND "one.header.sequence == header.sequence && one.header != header" REPLACE "header.sequence == 0"
   SCENARIO joiners-without-locks CHECK agreement SEEDS 10)
+troupe_mutation(false_part_paid SOURCE actors/blocks/payments/purchases.cpp
+  FIND "if (!part.has_passed)" REPLACE "if (part.bytes == 0)"
+  SCENARIO payments-liars CHECK fair-payments SEEDS 20)
 troupe_mutation(unrepaired_damage SOURCE actors/chunks/store/chunk_store.cpp
   FIND "values_->forgotten() != damage_told_" REPLACE "false"
   SCENARIO uploads-damage CHECK acknowledged-readable SEEDS 20)

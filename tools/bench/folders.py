@@ -44,11 +44,13 @@ def timed(*words: str | Path) -> tuple[str, float]:
 
 
 @contextlib.contextmanager
-def node(troupe: Path, data: Path, *peers: Node) -> Iterator[Node]:
+def node(troupe: Path, data: Path, *peers: Node, price: int = 0) -> Iterator[Node]:
     """It does not synchronise, so all that it reads has to come over the network."""
     flags = ["--type=none", "--no-repl", "--log=off", "--api=127.0.0.1:0"]
     flags += [f"--peer={peer.address}" for peer in peers]
     settings = os.environ | {"TROUPE_CHUNKS_SYNC": "false"}
+    if price:
+        settings |= {"TROUPE_BLOCKS_PRICE": str(price), "TROUPE_BLOCKS_CREDIT": str(1 << 60)}
     with subprocess.Popen([troupe, "node", "--data", data, *flags], stdout=subprocess.PIPE, env=settings) as process:
         try:
             assert process.stdout

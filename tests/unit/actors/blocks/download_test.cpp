@@ -5,6 +5,7 @@
 #include "messages/codec/frame_reader.hpp"
 #include "messages/crypto/keys.hpp"
 #include "tests/support/block_frames.hpp"
+#include "tests/support/only_frame.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -571,6 +572,48 @@ TEST_CASE("download: looks for other nodes if no connected one has the missing p
                     on.now);
   on.wait(1s);
   CHECK(on.searches == 1);
+}
+
+void offer(fetching& file, std::size_t from, const part_ranges& parts, std::uint64_t price) {
+  const auto frame = have_frame(id_of(file.about).hash, file.about, parts, price);
+  file.give(from_peer<wire::BlocksHave>{peer(from), test::only_frame<wire::BlocksHave>(frame)});
+}
+
+TEST_CASE("a download buys only what no cheaper peer sends", "[blocks][payments]") {
+  fetching file{4, 2};
+  file.give(download::found{});
+  file.give(download::needed{{}, {{0, 4}}, {{{{0, 4}, 5}}}});
+  offer(file, 0, {{0, 4}}, 5);
+  offer(file, 1, {{0, 3}}, 1);
+  CHECK(file.asked[peer(0)] == numbers{3});
+  file.wait(3s); // the cheap one is silent
+  CHECK(file.asked[peer(0)].size() > 1);
+}
+
+TEST_CASE("the price limit of a reader counts only for its own parts", "[blocks][payments]") {
+  fetching file{200, 1};
+  file.give(download::found{});
+  file.give(download::needed{0, {{0, 200}}, {{{{0, 200}, 1}, {{150, 1}, 2}}}});
+  offer(file, 0, {{0, 200}}, 2);
+  CHECK(file.asked[peer(0)] == numbers{150});
+  file.wait(30s);
+  CHECK(file.reason.find("--max-price 2") != std::string::npos);
+}
+
+TEST_CASE("a part costs what its request named, and nothing if no reader would buy it",
+          "[blocks][payments]") {
+  fetching file{1, 1};
+  const std::uint64_t max_price = GENERATE(0U, 9U);
+  file.give(download::found{});
+  file.give(download::needed{0, {{0, 1}}, {{{{0, 1}, max_price}}}});
+  offer(file, 0, {{0, 1}}, 2);
+  offer(file, 0, {{0, 1}}, 9);
+  const auto piece =
+    test::only_frame<wire::BlocksPiece>(encode(id_of(file.about).hash, 0, {bytes(last_size), {}}).at(0));
+  file.give(download::piece_came{peer(0), *piece});
+  file.give(download::piece_came{peer(0), *piece});
+  REQUIRE(file.to_store.size() == 1);
+  CHECK(file.to_store[0].price == (max_price == 0 ? 0 : 2));
 }
 
 } // namespace download_test

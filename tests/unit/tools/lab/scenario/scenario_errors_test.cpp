@@ -65,7 +65,8 @@ drop = 1.5
       "1: no checks: a scenario without them passes whatever happens; write checks = [\"all\"], or some of "
       "agreement, no-double-echo, locked-first, validity, source-order, membership-agreement, votes-cast, "
       "equal-states, durability, bounded-memory, delivered-once, whole-files, no-orphans, no-restart-storm, "
-      "liveness, equivocators-expelled, bounded-history, coverage, no-part-twice, many-sources, fair-blame, "
+      "liveness, equivocators-expelled, bounded-history, coverage, no-part-twice, many-sources, "
+      "fair-payments, fair-blame, "
       "overlay-health, chunks-synced, chunks-readable, acknowledged-readable, feeds-followed, "
       "bounded-answers, "
       "few-connections, calls-answered, no-dead-letters, exactly-once, linearizable, safety, all",

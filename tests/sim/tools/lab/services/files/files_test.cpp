@@ -70,6 +70,15 @@ within = "10s")",
   CHECK(run.checks.back().detail == (is_blamed ? "1 liars blamed" : "0 liars blamed"));
 }
 
+TEST_CASE("lab files: a seller of false parts and a forger are banned, and earn nothing", "[sim][lab]") {
+  const std::string role = GENERATE("false-parts", "forge-payments");
+  const auto run =
+    played("nodes = 4\nchecks = [\"all\", \"fair-payments\", \"fair-blame\"]", "bytes = 3_500_000\nprice = 2",
+           fmt::format("[[byzantine]]\nnode = \"n4\"\nrole = \"{}\"", role));
+  check_all(run);
+  CHECK(run.checks.back().detail == "1 liars blamed");
+}
+
 TEST_CASE("lab files: a download that takes too long fails", "[sim][lab]") {
   const auto run = played(R"(nodes = 2
 checks = ["whole-files"])",
