@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Opens the view that the address names: #/network/NODE, #/actors/ACTOR, #/traces?search=TEXT, #/traces/ID/SPAN,
-// #/snapshots/ID, #/files/ADDRESS/PATH, #/overlay, #/chunks or #/durable/KIND/KEY.
+// #/snapshots/ID, #/files/ADDRESS/PATH, #/overlay, #/chunks, #/insurance or #/durable/KIND/KEY.
 // Each view is a module with these exports:
 //   topics            what it shows: network, actors, trace, snapshot, blocks, overlay or chunks
 //   show(rest, query) is called when the address has changed, and returns the title
@@ -11,6 +11,7 @@ import {load} from "./api.js";
 import * as chunks from "./chunks.js";
 import * as durable from "./durable.js";
 import * as files from "./files.js";
+import * as insurance from "./insurance.js";
 import {keep_fresh, start} from "./live.js";
 import * as network from "./network.js";
 import * as overlay from "./overlay.js";
@@ -19,7 +20,7 @@ import {colour_of} from "./text.js";
 import * as trace from "./trace.js";
 import * as traces from "./traces.js";
 
-const views = {network, actors, trace, traces, snapshots, files, overlay, chunks, durable};
+const views = {network, actors, trace, traces, snapshots, files, overlay, chunks, insurance, durable};
 
 // Links that people wrote by hand may have no slash, or a "%" that means nothing.
 function decoded(part) {

@@ -118,6 +118,9 @@ class FakeNode:
         self.feeds = {}  # the address in each "feed:ID"
         self.packs = []  # the query and the body of each uploaded folder
         self.answer_pack = lambda: (200, {"address": "zDvNew"})
+        self.insurance, self.proofs = None, {}  # the answer about duties; files by cheat
+        self.challenges = []  # the query and the body of each
+        self.answer_challenge = lambda: (200, [])  # the status, and the pieces of the body
         self.testbed = []  # nodes that the page can stop; none: there is no testbed
         self.durable = None  # a FakeDurable; none: the program has no kinds
         self.token, self.version, self.news = token, 0, threading.Condition()
@@ -167,6 +170,8 @@ class FakeNode:
                                                for i, node in enumerate(self.testbed)]}
         if path == "blocks":
             return {"files": self.files, "used": sum(each["size"] for each in self.files), "quota": 20 << 30, "downloads": self.downloads}
+        if path == "insurance":
+            return self.insurance
         if path == "chunks/files":
             return {"files": self.overlay_files}
         if path == "chunks":
@@ -225,6 +230,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.reply(200, "application/json", json.dumps(self.fake.snapshots[0]).encode())
         elif self.path.startswith("/api/v1/files"):
             self.take_pack()
+        elif self.path.startswith("/api/v1/insurance/challenges"):
+            self.take_challenge()
         elif self.path.endswith("/pin"):
             self.fake.pinned.append(self.path.split("/")[-2])
             self.reply(202, "application/json", b"{}")
@@ -270,6 +277,18 @@ class Handler(http.server.BaseHTTPRequestHandler):
             if answer := self.fake.answer_pack():
                 self.reply(answer[0], "application/json", json.dumps(answer[1]).encode())
 
+    def take_challenge(self):
+        policy = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        if self.refuses_token():
+            return
+        self.fake.challenges.append((self.path.partition("?")[2], policy))
+        status, pieces = self.fake.answer_challenge()
+        self.send_response(status)
+        self.send_header("Content-Type", "application/x-ndjson")
+        self.end_headers()
+        for piece in pieces:
+            self.wfile.write(piece.encode())
+
     def serve_entry(self, query, address, *names):
         root, found = self.fake.feeds.get(address, address), self.fake.tree
         for name in (root, *names):
@@ -288,6 +307,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         if path.startswith("files/"):
             return self.serve_entry(query, *path.split("/")[1:])
+        if proof := self.fake.proofs.get(path.removeprefix("insurance/cheats/")):
+            return self.reply(200, "application/octet-stream", proof)
         if path == "events":
             return self.events()
         if path.removeprefix("chunks/") in self.fake.contents:

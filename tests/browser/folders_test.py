@@ -20,25 +20,38 @@ ADDRESS, FEED = "a" * 64, "feed:" + "f" * 64
 ODD = "<img src=x onerror=alert(1)> 100%25 ?#&+ é"
 
 
-class Folders(PageTest):
+class WithFiles(PageTest):
+    """A fake node, and a folder for the files that the user chooses and saves."""
+
     def setUp(self):
         self.fake = FakeNode()
         self.addCleanup(self.fake.close)
         self.disk = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def open(self, rest=""):
-        self.browser.open(f"{self.fake.url}#/files{rest}")
-        self.wait_for_text("#files-space", "used")
-
     def wait_for_text(self, selector, part):
         self.browser.wait(f"{text(selector)}.includes({part!r})")
-
-    def wait_for_rows(self, *names):
-        self.browser.wait(f"{visible('#folder-rows')} && {texts('#folder-rows a')}.join() === {','.join(names)!r}")
 
     def enter_token(self):
         self.browser.wait("document.getElementById('token').open")
         self.browser.run(search("token", self.fake.token))
+
+    def save(self, selector, name):
+        """The content of the file that a click on the link saves."""
+        self.browser.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(self.disk))
+        self.browser.run(click(selector))
+        saved, until = self.disk / name, time.monotonic() + STEP_SECONDS
+        while not (saved.exists() and saved.stat().st_size) and time.monotonic() < until:
+            time.sleep(0.05)
+        return saved.read_bytes()
+
+
+class Folders(WithFiles):
+    def open(self, rest=""):
+        self.browser.open(f"{self.fake.url}#/files{rest}")
+        self.wait_for_text("#files-space", "used")
+
+    def wait_for_rows(self, *names):
+        self.browser.wait(f"{visible('#folder-rows')} && {texts('#folder-rows a')}.join() === {','.join(names)!r}")
 
     def write(self, files):
         site = self.disk / "site"
@@ -56,15 +69,6 @@ class Folders(PageTest):
         data = {"items": [], "files": [str(folder)], "dragOperationsMask": 1}
         for step in ("dragEnter", "dragOver", "drop"):
             self.browser.call("Input.dispatchDragEvent", type=step, x=300, y=100, data=data)
-
-    def save(self, selector, name):
-        """The content of the file that a click on the link saves."""
-        self.browser.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(self.disk))
-        self.browser.run(click(selector))
-        saved, until = self.disk / name, time.monotonic() + STEP_SECONDS
-        while not (saved.exists() and saved.stat().st_size) and time.monotonic() < until:
-            time.sleep(0.05)
-        return saved.read_bytes()
 
     def test_chosen_folder_goes_to_either_store_in_the_order_of_utf8(self):
         site = self.write({"\U0001f600": "4", "\uff5e": "3", "a.txt": "", "a/b c": "2\n", "Z": "1"})
