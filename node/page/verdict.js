@@ -52,7 +52,7 @@ export function show_verdict(told, is_sample) {
   at("summary").replaceChildren(make("p", {}, meaning),
     make("p", {class: "soft"}, "File ", make("code", {}, told.address)),
     make("p", {class: "soft"}, `Insured until ${date_text(told.until)}; challenged at ${date_text(told.time)}`),
-    make("dl", {class: "tiles"}, names.filter(name => told[name]).map(name => tile(name, several(told[name], "chunk"), outcomes[name].colour))));
+    make("dl", {class: "tiles"}, names.filter(name => told[name]).map(name => tile(`chunks: ${name}`, count_text(told[name]), outcomes[name].colour))));
 
   const file = new Uint8Array(told.file.length / 2).map((_, place) => parseInt(told.file.slice(2 * place, 2 * place + 2), 16));
   save.href = URL.createObjectURL(new Blob([file], {type: "application/octet-stream"}));
