@@ -13,6 +13,9 @@ file(GLOB long_scenarios CONFIGURE_DEPENDS ${folder}/long/*.toml)
 add_test(NAME "lab: every long scenario holds" COMMAND troupe lab sweep ${long_scenarios} --seeds 1..2 --out ${failures})
 set_tests_properties("lab: every scenario holds for 50 seeds" "lab: every long scenario holds"
   PROPERTIES LABELS "lab;full" TIMEOUT 1800 RUN_SERIAL ON)
+add_test(NAME "lab: no honest insurer is guilty in 1,000 runs"
+  COMMAND troupe lab sweep ${folder}/insured-crashes.toml --seeds 1..1000 --out ${failures})
+set_tests_properties("lab: no honest insurer is guilty in 1,000 runs" PROPERTIES LABELS "lab;full" TIMEOUT 1800 RUN_SERIAL ON)
 
 # On worker processes, in real time.
 function(on_workers scenario)

@@ -57,6 +57,12 @@ troupe_mutation(unrepaired_damage SOURCE actors/chunks/store/chunk_store.cpp
 troupe_mutation(acknowledged_too_early SOURCE actors/chunks/sync/handover.cpp
   FIND "if (fewest_holders(sent, false, now).size() >= copies)" REPLACE "if (fewest_holders(sent, true, now).size() >= copies)"
   SCENARIO uploads-slow-links CHECK acknowledged-readable SEEDS 20)
+troupe_mutation(takeover_before_sync SOURCE actors/chunks/custody/custody_store.cpp
+  FIND "durable = appended.and_then(" REPLACE "durable = true ? appended : appended.and_then("
+  SCENARIO insured-crashes CHECK no-false-guilt SEEDS 50)
+troupe_mutation(continuity_unchecked SOURCE actors/chunks/custody/taker.cpp
+  FIND "is_fork(known.latest, next)" REPLACE "false"
+  SCENARIO insured-fork CHECK no-false-guilt SEEDS 5)
 troupe_mutation(answer_before_commit SOURCE actors/durable/shard/shard.cpp
   FIND "if (is_in_memory)" REPLACE "if (is_in_memory || is_change)"
   SCENARIO durable-crashes CHECK linearizable SEEDS 20)

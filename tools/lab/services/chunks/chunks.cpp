@@ -4,6 +4,7 @@
 #include "messages/codec/chunks_codec.hpp"
 #include "messages/codec/custody_codec.hpp"
 #include "tools/lab/check/check.hpp"
+#include "tools/lab/services/chunks/insured.hpp"
 #include "tools/lab/services/chunks/uploads.hpp"
 
 #include <fmt/format.h>
@@ -65,6 +66,7 @@ void add_chunks(service_tables& to) {
   to.workloads.push_back(chunks_kind());
   to.workloads.push_back(uploads_kind());
   to.workloads.push_back(feeds_kind());
+  to.workloads.push_back(insured_kind());
   to.checks.insert(to.checks.end(),
                    {
                      {"chunks-synced", "each chunk ends on all correct nodes that should store it, in time",
@@ -76,6 +78,7 @@ void add_chunks(service_tables& to) {
                       "no number of a feed has two contents, and followers get each update once and in order",
                       new_check<followed_check>, false},
                    });
+  add_insured_checks(to);
   to.actors.insert(to.actors.end(),
                    {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch", "streams", "syncer",
                     "downloads", "feeds", "custody", "insurer", "policyholder"});
@@ -86,6 +89,7 @@ void add_chunks(service_tables& to) {
   for (const auto& row : chunks::custody::custody_messages.rows)
     to.frames.push_back({row.type, row.name});
   add_chunk_liars(to);
+  add_faulty_insurers(to);
 }
 
 } // namespace troupe::lab

@@ -68,7 +68,7 @@ drop = 1.5
       "liveness, equivocators-expelled, bounded-history, coverage, no-part-twice, many-sources, "
       "fair-payments, fair-blame, "
       "overlay-health, chunks-synced, chunks-readable, acknowledged-readable, feeds-followed, "
-      "bounded-answers, "
+      "no-false-guilt, losses-blamed, cheats-shunned, bounded-answers, "
       "few-connections, calls-answered, no-dead-letters, exactly-once, linearizable, safety, all",
       "2: name \"a/b\" cannot name a folder of results: use letters, digits, '-', '_' and '.', which is not "
       "the first",
