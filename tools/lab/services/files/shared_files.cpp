@@ -75,7 +75,8 @@ void shared_files::get(std::size_t index, node_index who) {
   // The node has said that the file is durable, so it must still have all of it.
   on.status(*one.id, [=](const expected<blocks::file_status, blocks::file_problem>& known) {
     if (!known || known->parts < known->parts_all())
-      return done({known ? "parts that were durable are gone" : known.error().text, true});
+      return done({known ? "parts that were durable are gone" : known.error().text,
+                   known || known.error().status != 503});
     fetch();
   });
 }

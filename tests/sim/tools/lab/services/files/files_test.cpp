@@ -96,4 +96,11 @@ TEST_CASE("lab files: a store may end while the laboratory keeps it from opening
   check_all(play(*crashes, options));
 }
 
+TEST_CASE("lab files: a store that restarts while it is asked has lost no file", "[sim][lab]") {
+  experiment_options options;
+  options.seed = 125;
+  check_all(play(load_scenario(troupe::in_source_tree("tools/lab/scenarios/payments-crashes.toml")).value(),
+                 options));
+}
+
 } // namespace lab_files_test
