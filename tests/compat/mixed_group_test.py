@@ -139,28 +139,34 @@ def check_newer_storage(earlier: Path, troupe: Path, work: Path) -> None:
             check_no_penalties(node)
 
 
+def check_sale(troupe: Path, seller: Node, old: Node, folder: Path) -> None:
+    """An old node gets nothing from a seller, and nobody is punished."""
+    seller.wait_until("peers 2")
+    expect(seller.http(old.put_files(b"free")[0] + "?max_price=2"), b"free")
+    path = seller.put_files(b"dear")[0]
+    expect(fetch(old.api, "GET", path)[0].status in (404, 503), True)
+    expect(seller.json("/api/v1/blocks/debts"), {"peers": []})
+    with Node(troupe, folder, "--peer", seller.address, "--peer", old.address, level="debug") as buyer:
+        eventually(lambda: expect(buyer.http(path + "?max_price=2"), b"dear"))
+        eventually(lambda: expect(old.http(path), b"dear"))
+        for node in (seller, old, buyer):
+            check_no_penalties(node)
+
+
 def check_prices(earlier: Path, troupe: Path, work: Path) -> None:
-    """An old node gets nothing from a seller, and nobody is punished. Their accounts keep the old rules."""
+    """The accounts of a group with an old node keep the old rules."""
     work.mkdir()
     flags = ("--type", "at2")
     with ExitStack() as stack:
         seller = stack.enter_context(Node(troupe, work / "seller", *flags, "--price", "2", level="debug"))
         old = stack.enter_context(Node(earlier, work / "old", *flags, "--peer", seller.address, level="debug"))
+        check_sale(troupe, seller, old, work / "buyer")
         seller.ask("trust me")
         join(seller, old, seller, 2)
         seller.ask("open 5")
         old.ask("open 700")
         eventually(lambda: expect("700" in seller.ask(f"balance {old.id}").splitlines(), True))
         expect(fetch(seller.api, "POST", f"/api/v1/blocks/settle/{old.id}")[0].status, 409)
-        expect(seller.http(old.put_files(b"free")[0] + "?max_price=2"), b"free")
-        path = seller.put_files(b"dear")[0]
-        expect(fetch(old.api, "GET", path)[0].status in (404, 503), True)
-        expect(seller.json("/api/v1/blocks/debts"), {"peers": []})
-        buyer = stack.enter_context(Node(troupe, work / "buyer", "--peer", seller.address, "--peer", old.address))
-        eventually(lambda: expect(buyer.http(path + "?max_price=2"), b"dear"))
-        eventually(lambda: expect(old.http(path), b"dear"))
-        for node in (seller, old, buyer):
-            check_no_penalties(node)
 
 
 def check_upgrade(earlier: Path, troupe: Path, folder: Path) -> None:

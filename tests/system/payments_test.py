@@ -9,7 +9,7 @@ import storage_nodes
 from storage_nodes import MIB, TROUPE, Node, command, content, eventually, expect, kill, metric, noise, refusal, report
 
 # isort: split
-from programs import fetch, join
+from programs import fetch, join, run
 
 PRICE = ("--price", "2")
 PAYING = ("--max-price", "2")
@@ -139,7 +139,8 @@ class Settling(Market):
         self.open_accounts(nodes, 100_000_000)
         self.buy(10_000_000)
         for paid in (20_000_000, 0):
-            expect(report(self.buyer, "settle", self.seller.id), {"peer": self.seller.id, "paid": paid, "total": 20_000_000})
+            answer = report(self.buyer, "settle", self.seller.id)
+            expect(answer, {"peer": self.seller.id, "paid": paid, "total": 20_000_000})
             self.expect_balance(nodes, self.buyer, 80_000_000)
             self.expect_balance(nodes, self.seller, 120_000_000)
             self.expect_debt(0)
@@ -170,8 +171,8 @@ class Rules(Market):
         self.assertIn("is no voter", refusal(self.seller, "settle", other.id))
         other.stop()
         for balance in (0, 100):
-            with self.assertRaisesRegex(RuntimeError, "--opening-balance 101"):
-                self.voter("other", balance)
+            with self.assertRaisesRegex(AssertionError, "--opening-balance 101"):
+                run(TROUPE, "node", "--data", other.folder, "--type", "at2", "--opening-balance", str(balance))
 
 
 if __name__ == "__main__":
