@@ -165,6 +165,7 @@ if(TROUPE_TESTS)
   storage_tests(gateway Gateway OverlayGateway)
   storage_tests(parity Parity)
   storage_tests(feeds Feeds)
+  storage_tests(custody Chain Policies Refusals)
   foreach(part Settings Quic Cuts Containers)
     add_test(NAME "system: networks: ${part}"
       COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/system/networks_test.py $<TARGET_FILE:troupe> ${part})

@@ -213,7 +213,8 @@ void download::request_parts(time_point now) {
       if (!number)
         continue;
       any = true;
-      add_request(at, *number, now);
+      at.lowest_bid = std::min(at.price, at.lowest_bid.value_or(at.price));
+      add_request(at, {*number, now, at.price});
       chosen[who].push_back(*number);
     }
   }
@@ -227,13 +228,10 @@ void download::request_parts(time_point now) {
   }
 }
 
-void download::add_request(source& at, std::uint32_t number, time_point now) {
+void download::add_request(source& at, const request& added) {
   ++in_flight_;
-  pending_->set(number, state::requested);
-  if (at.waiting.empty())
-    at.heard_at = at.got_at = now;
-  at.due_since = at.due_since.value_or(now);
-  at.waiting.push_back({number, now, limits_.price_to_pay(at, number)});
+  pending_->set(added.number, state::requested);
+  at.await(added);
 }
 
 /// These parts can be requested again. They may still come from this peer.
@@ -319,7 +317,7 @@ bool download::begin_part(const piece_came& what, source& at, time_point now) {
       return false;
     }
     if (is_useful) { // it is as good as a requested one, and comes before those
-      add_request(at, number, now);
+      add_request(at, {number, now, limits_.price_to_pay(at, number)});
       std::rotate(at.waiting.begin(), at.waiting.end() - 1, at.waiting.end());
     }
   }
@@ -349,6 +347,7 @@ void download::finish_part(const peer_id& from, source& at, time_point now) {
     effects_.push(duplicate{part.what.data.size()});
   } else {
     ++at.got;
+    had_free_part_ |= at.price == 0;
     pending_->set(part.number, state::storing);
     effects_.push(add_part{from, part.number, std::move(part.what), price});
   }
@@ -406,7 +405,7 @@ void download::give_up_waiting() {
 
 /// Cheaper peers get some time to turn up, and debts to be settled.
 std::optional<std::string> download::lack_of_money(time_point now) const {
-  const bool has_hope = searching_ || in_flight_ > 0;
+  const bool has_hope = searching_ || in_flight_ > 0 || had_free_part_;
   if (!pending_ || !with_.at_once ||
       now - progress_at_ < (has_hope ? with_.progress_within : with_.found_within))
     return std::nullopt;

@@ -204,7 +204,7 @@ private:
     searching_ = true;
     effects_.push(search{});
   }
-  void add_request(source& at, std::uint32_t number, time_point now);
+  void add_request(source& at, const request& added);
   void note_piece(source& at, std::uint32_t offset, time_point now);
   bool begin_part(const piece_came& what, source& at, time_point now);
   void finish_part(const peer_id& from, source& at, time_point now);
@@ -225,6 +225,7 @@ private:
 
   options with_;
   bool loaded_ = false;
+  bool had_free_part_ = false; // so a free peer may come back
   bool ended_ = false;
   std::optional<manifest> about_;
   std::optional<pending_parts> pending_;

@@ -50,12 +50,20 @@ struct part_source {
   bool has_answered = false;                     ///< it has told which parts it has
   std::uint64_t price = 0;                       ///< for each byte
   bool denies_credit = false;                    ///< since its last part
+  /// The lowest price in any request to it. A part that comes unasked costs no more.
+  std::optional<std::uint64_t> lowest_bid = {};
 
   /// It sends a part whose request was taken back.
   bool is_late() const { return coming && !awaits(coming->number); }
   bool offers(std::uint32_t number) const { return number < has.size() && has[number]; }
   bool awaits(std::uint32_t number) const {
     return std::ranges::find(waiting, number, &request::number) != waiting.end();
+  }
+  void await(const request& added) {
+    if (waiting.empty())
+      heard_at = got_at = added.at;
+    due_since = due_since.value_or(added.at);
+    waiting.push_back(added);
   }
   void add_latency(duration latest) {
     latencies.push_back(latest);

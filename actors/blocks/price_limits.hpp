@@ -16,9 +16,9 @@ struct price_limits {
   std::vector<limit> readers;
 
   bool allow(const part_source& seller, std::uint32_t number) const;
-  /// Nothing is paid for a part that a seller sends although no reader would buy it.
+  /// For a part that comes late or unasked. It costs nothing if no reader would buy it.
   std::uint64_t price_to_pay(const part_source& seller, std::uint32_t number) const {
-    return allow(seller, number) ? seller.price : 0;
+    return allow(seller, number) ? std::min(seller.price, seller.lowest_bid.value_or(0)) : 0;
   }
   /// Like pending_parts::choose, without parts that cost too much, or that a cheaper peer can send.
   std::optional<std::uint32_t> choose(pending_parts& pending, std::optional<std::uint32_t> first,

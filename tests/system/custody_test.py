@@ -231,6 +231,17 @@ class Policies(WithInsurers):
         command(holder, "gc", "--all")
         expect((stored(holder), content(holder, address)), (CHUNKS, DATA))
 
+    def test_an_insurer_replaces_a_rotten_chunk_before_it_signs(self) -> None:
+        uploader = self.node("uploader", peers=[self.holder], settings=[self.listed, NO_SYNC])
+        output(self.holder, "put", *OVERLAY, self.file)
+        segment = next(self.holder.folder.glob("chunks/**/*.seg"))
+        with segment.open("r+b") as log:
+            log.seek(log.read().index(DATA[-CHUNK:]))
+            log.write(b"rot")
+        self.insure(uploader, self.file)
+        kill(uploader.process)
+        expect((metric(self.holder, "chunks_damaged_total"), self.challenge(self.holder)["held"]), (1, CHUNKS))
+
     def test_all_of_a_folder_is_insured(self) -> None:
         source = self.folder("site", {"a": DATA, "b/same": DATA, "b/c/d": noise(5_000), "empty": b"", "none": None})
         self.expect_folder(self.holder, self.insure_and_delete(source), source)

@@ -147,6 +147,18 @@ class Settling(Market):
             kill(self.buyer.process)
             nodes[1] = self.buyer = self.voter("n1", 100_000_000, [self.seller])
 
+    def test_only_the_difference_of_two_debts_is_settled(self):
+        nodes = self.group(2, 7_000, ["TROUPE_BLOCKS_CREDIT=2000"])
+        self.open_accounts(nodes, 7_000)
+        self.buy(400)
+        self.seller, self.buyer = self.buyer, self.seller
+        self.buy(850)
+        expect(report(self.buyer, "settle", self.seller.id)["paid"], 900)
+        self.expect_balance(nodes, self.seller, 7_900)
+        self.seller, self.buyer = self.buyer, self.seller
+        self.buy(600)  # half of the credit, if the buyer has noticed that it was paid
+        self.expect_balance(nodes, self.buyer, 6_700)
+
     def test_a_buyer_settles_by_itself_until_its_money_is_gone(self):
         nodes = self.group(2, 7_000, ["TROUPE_BLOCKS_CREDIT=2000"])
         self.open_accounts(nodes, 7_000)

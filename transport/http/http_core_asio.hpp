@@ -33,7 +33,8 @@ struct http_core {
     ended_ = true;
   }
 
-  boost::asio::io_context io{1};
+  /// Without the hint that one thread runs it. With that, posts of other threads could overtake its own.
+  boost::asio::io_context io;
   http_handler handler;
   const http_limits limits;
   const std::shared_ptr<http_counters> counters;

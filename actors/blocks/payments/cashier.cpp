@@ -44,8 +44,13 @@ void cashier::take(const settled& payment, time_point) {
 }
 
 void cashier::take(const verified& result, time_point now) {
-  sales_.take(result, now);
-  purchases_.take(result, now);
+  const auto open = till_->checks.extract(result.id);
+  if (result.valid) {
+    sales_.take(result, now);
+    purchases_.take(result, now);
+  } else if (open) {
+    till_->effects.push(till::punish{open.mapped().first, "sent a payment with a false signature"});
+  }
 }
 
 void cashier::take(const sales::reserve& request, time_point now) {

@@ -101,7 +101,9 @@ void find_debts(const service_pointer& service, const files::answer<std::vector<
 void settle_with(const service_pointer& service, const peer_id& peer, const files::answer<settlement>& done) {
   with_accounts(service, true, done, [service, peer, done](const peer_accounts& accounts) {
     const auto account = accounts.contains(peer) ? accounts.at(peer) : peer_account{};
-    pay_in_group(service, peer, {account.we_owe(), account.bought}, done);
+    // Only the difference. Otherwise the peer could keep the money, and never settle its own debt.
+    const auto due = account.we_owe() - std::min(account.we_owe(), account.owed_to_us());
+    pay_in_group(service, peer, {due, account.settled_out + due}, done);
   });
 }
 

@@ -69,8 +69,10 @@ void purchases::take(const from_peer<wire::BlocksAccount>& came, time_point now)
   const auto payment = payment_in(*came.message);
   if (payment.total <= till_->book.of(came.peer).bought)
     return confirm(came.peer, state, payment.total, now);
-  state.claimed = payment.total;
-  state.checking = till_->check(till_->terms.self, came.peer, payment);
+  if (const auto id = till_->check(till_->terms.self, came.peer, payment, now)) {
+    state.claimed = payment.total;
+    state.checking = *id;
+  }
 }
 
 void purchases::take(const verified& result, time_point now) {
@@ -79,8 +81,8 @@ void purchases::take(const verified& result, time_point now) {
   if (found == sellers_.end())
     return;
   auto& [peer, state] = *found;
-  if (!result.valid || state.claimed > total_max)
-    return till_->effects.push(till::punish{peer, "claimed a payment that was never signed"});
+  if (state.claimed > total_max)
+    return till_->effects.push(till::punish{peer, "claimed a payment beyond the limit"});
   if (!till_->book.has_room(peer))
     return;
   auto& total = till_->book.change(peer).bought;
@@ -90,6 +92,11 @@ void purchases::take(const verified& result, time_point now) {
 }
 
 void purchases::confirm(const peer_id& peer, seller& state, std::uint64_t total, time_point now) {
+  // What the peer has settled no longer offsets this node's debt, which may then be due.
+  if (till_->terms.can_settle && till_->book.of(peer).owed_to_us() > 0 && total > state.compared) {
+    state.compared = total;
+    till_->effects.push(till::read_group{});
+  }
   state.confirmed = total;
   state.has_greeted = true;
   if (state.held > 0)

@@ -61,6 +61,7 @@ private:
     std::uint64_t spent = 0; ///< since the start
     time_point spent_at{};
     std::optional<std::uint64_t> confirmed; ///< the total that it has stored, as told on this lane
+    std::uint64_t compared = 0;             ///< the highest of these for which the replica was read
     std::uint64_t credit = 0;
     std::uint64_t sent = 0; ///< the total of the latest payment
     time_point repeat_at{};

@@ -98,8 +98,10 @@ void sales::take(const from_peer<wire::BlocksPayment>& came, time_point now) {
   state.is_awaited = came.message->is_awaited();
   if (payment.total <= till_->book.of(came.peer).received.total)
     return acknowledge(came.peer, state, now);
-  state.claimed = payment;
-  state.checking = till_->check(came.peer, till_->terms.self, payment);
+  if (const auto id = till_->check(came.peer, till_->terms.self, payment, now)) {
+    state.claimed = payment;
+    state.checking = *id;
+  }
 }
 
 void sales::take(const verified& result, time_point now) {
@@ -108,8 +110,7 @@ void sales::take(const verified& result, time_point now) {
   if (found == buyers_.end())
     return;
   auto& [peer, state] = *found;
-  if (!result.valid)
-    return till_->effects.push(till::punish{peer, "sent a payment with a false signature"});
+
   if (!till_->book.has_room(peer, account_book::strangers_max))
     return; // it gets no more parts, either
   auto& account = till_->book.change(peer);

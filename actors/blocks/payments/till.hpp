@@ -5,6 +5,9 @@
 #include "actors/blocks/payments/account_book.hpp"
 #include "actors/runtime/machine.hpp"
 
+#include <algorithm>
+#include <utility>
+
 #include <variant>
 
 namespace troupe::blocks {
@@ -19,6 +22,9 @@ struct trade_terms {
 
 struct till {
   static constexpr std::uint32_t forgery_cost = 100; ///< points: the peer is banned
+  static constexpr std::size_t checks_max = 16;      ///< of signatures of one peer, at the same time
+  static constexpr duration checked_within =
+    std::chrono::seconds{10}; ///< a crypto worker that restarts loses its jobs
 
   struct send {
     peer_id to;
@@ -55,10 +61,20 @@ struct till {
   effect_queue<effect> effects = {};
   time_point write_at = time_point::max(); ///< somebody needs the changes on the disk then
   std::uint64_t tickets = 0;
+  std::map<ticket, std::pair<peer_id, time_point>> checks = {}; ///< whose message it is, and since when
 
   void write_by(time_point latest) { write_at = std::min(write_at, latest); }
-  ticket check(const peer_id& payer, const peer_id& payee, const signed_total& payment) {
+  /// Nothing if the peer has too many open checks. It repeats what is not answered.
+  std::optional<ticket> check(const peer_id& payer, const peer_id& payee, const signed_total& payment,
+                              time_point now) {
+    const auto& peer = payer == terms.self ? payee : payer;
+    std::erase_if(checks, [&](const auto& open) { return now - open.second.second >= checked_within; });
+    if (std::cmp_greater_equal(
+          std::ranges::count_if(checks, [&](const auto& open) { return open.second.first == peer; }),
+          checks_max))
+      return std::nullopt;
     const ticket id{++tickets};
+    checks[id] = {peer, now};
     effects.push(verify{id, payer, payment_statement(terms.network, payer, payee, payment.total),
                         to_bytes(payment.seal)});
     return id;

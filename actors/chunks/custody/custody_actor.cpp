@@ -6,7 +6,10 @@
 namespace troupe::chunks::custody {
 namespace {
 
-constexpr std::size_t unsigned_max = 4'096; // messages; a crypto worker that restarts loses its jobs
+// When so many messages wait for a signature, each peer only gets its share. So none can silence this node.
+constexpr std::size_t unsigned_max = 4'096;
+constexpr std::size_t unsigned_share = 64;
+constexpr std::chrono::seconds sealed_within{10}; // a crypto worker that restarts loses its jobs
 constexpr std::size_t unsent_bytes_max = 8U << 20U;
 constexpr std::chrono::seconds reached_within{5};
 
@@ -18,7 +21,8 @@ struct custody_lane {
   custody_pointer self = nullptr;
   service_pointer service;
   std::set<peer_id> open;
-  std::map<std::uint64_t, send_to> signing; ///< by ticket
+  std::map<std::uint64_t, std::pair<send_to, time_point>> signing; ///< by ticket
+  std::map<peer_id, std::size_t> shares;                           ///< of these
   std::uint64_t last_ticket = 0;
   std::map<peer_id, std::vector<chunk_ptr>> unsent; ///< until the lane opens
   std::size_t unsent_bytes = 0;
@@ -36,16 +40,28 @@ struct custody_lane {
     const auto [signed_part, seal] = seal_in(order.message);
     if (seal == nullptr)
       return deliver(std::move(order));
-    if (signing.size() == unsigned_max)
-      signing.erase(signing.begin());
-    signing.emplace(++last_ticket, std::move(order));
+    const auto now = service->links.context.clock->now();
+    while (!signing.empty() && now - signing.begin()->second.second >= sealed_within)
+      end_signing(signing.begin()->first);
+    auto& share = shares[order.peer];
+    if (signing.size() >= unsigned_max && share >= unsigned_share)
+      return;
+    ++share;
+    signing.try_emplace(++last_ticket, std::move(order), now);
     service->links.desk.crypto.run(self, {ticket{last_ticket}, {}, {signed_part}});
   }
   void take(const crypto_result& result) {
-    if (auto order = signing.extract(result.id.value())) {
-      *seal_in(order.mapped().message).second = result.signatures.front();
-      deliver(std::move(order.mapped()));
-    }
+    if (!signing.contains(result.id.value()))
+      return;
+    auto order = end_signing(result.id.value());
+    *seal_in(order.message).second = result.signatures.front();
+    deliver(std::move(order));
+  }
+  send_to end_signing(std::uint64_t id) {
+    auto order = std::move(signing.extract(id).mapped().first);
+    if (--shares.at(order.peer) == 0)
+      shares.erase(order.peer);
+    return order;
   }
 
   void deliver(send_to order) {

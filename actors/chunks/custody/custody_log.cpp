@@ -180,6 +180,14 @@ store_result<std::optional<pointer>> custody_log::point(const digest& address, s
   return leaves.checked(std::optional<pointer>{});
 }
 
+std::uint64_t custody_log::latest_expired(std::uint64_t wall_ms) const {
+  std::uint64_t latest = 0;
+  for (const auto& each : runs_)
+    if (expiry_ms(each.until) <= wall_ms)
+      latest = std::max(latest, each.until);
+  return latest;
+}
+
 bool custody_log::expire(std::uint64_t wall_ms) {
   for (auto& each : runs_)
     if (expiry_ms(each.until) <= wall_ms && std::exchange(each.is_held, false))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/chunks/custody/custody_store.hpp"
 
+#include "actors/chunks/custody/judge.hpp"
 #include "actors/overlay/address.hpp"
 #include "messages/codec/chunks_codec.hpp"
 #include "messages/codec/packed.hpp"
@@ -31,6 +32,8 @@ store_result<> custody_store::load(const std::vector<store::value_store::collect
   last_id_ = random;
   for (const auto& [id, expires, content] : collections) {
     unpacker fields{content};
+    if (id[0] == horizon_kind)
+      horizon_ = fields.u64();
     if (id[0] == cheat_kind)
       state_.cheats.insert(fields.id());
     if (id[0] != log_kind)
@@ -55,12 +58,20 @@ void custody_store::count() {
   }
 }
 
-void custody_store::expire(std::uint64_t wall_ms) {
+store_result<> custody_store::expire(std::uint64_t wall_ms) {
+  auto horizon = horizon_;
+  for (const auto& log : logs_)
+    horizon = std::max(horizon, log.latest_expired(wall_ms));
+  if (horizon > horizon_)
+    if (const auto saved = values_.declare({{horizon_kind}, 0, packer{}.u64(horizon).take()}); !saved)
+      return saved;
+  horizon_ = horizon;
   for (auto& open : open_)
     if (open.log != nullptr && open.log->expire(wall_ms))
       open = {};
   logs_.remove_if([&](custody_log& log) { return log.expire(wall_ms); });
   count();
+  return {};
 }
 
 store_result<> custody_store::sync() {
@@ -202,9 +213,10 @@ store_result<testimony> custody_store::testify(const challenge& question) {
   auto content = read(question.address);
   if (may_pass(content))
     return unexpected(content.error());
-  testimony answer{digest_of(question)};
+  testimony answer{digest_of(question), question.until <= horizon_ ? question.until : 0};
+  const auto bin = logs_.empty() ? 0 : bin_at(logs_.front().name().owner, question.address);
   for (auto log = logs_.rbegin(); log != logs_.rend() && (!content || question.prefers_pointer); ++log) {
-    if (log->name().insurers != question.insurers)
+    if (log->name().bin != bin || log->name().insurers != question.insurers)
       continue;
     const auto found = log->point(question.address, question.until);
     if (may_pass(found))

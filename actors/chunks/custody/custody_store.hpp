@@ -49,8 +49,8 @@ public:
   /// `random`: for the ids of new ones.
   store_result<> load(const std::vector<store::value_store::collection_entry>& collections,
                       std::uint64_t random);
-  /// Call it before value_store::expire().
-  void expire(std::uint64_t wall_ms);
+  /// It must succeed before value_store::expire() is called.
+  store_result<> expire(std::uint64_t wall_ms);
   const custody_state& state() const { return state_; }
 
   // ---- orders
@@ -65,8 +65,8 @@ public:
   /// The signature must have been checked. Returns whether the receipt covers the latest offer of its log.
   /// From then on, these chunks can be deleted like others.
   store_result<bool> accept(const takeover& receipt);
-  /// Without time and seal. "Missing" is only the result if the disk works, and has neither chunk nor
-  /// receipt.
+  /// Without a seal. Its time is the earliest that may be signed. "Missing" is only the result if the disk
+  /// works, and has neither chunk nor receipt.
   store_result<testimony> testify(const challenge& question);
 
   store_result<> note_cheat(const accusation& proven);
@@ -91,7 +91,8 @@ private:
   std::array<open_log, bin_count> open_{}; // those that get new leaves
   custody_state state_;
   std::uint64_t last_id_ = 0;
-  bool is_synced_ = false; // all leaves are durable
+  std::uint64_t horizon_ = 0; // duties up to this time were deleted, even if the clock has gone back since
+  bool is_synced_ = false;    // all leaves are durable
 };
 
 } // namespace troupe::chunks::custody

@@ -96,7 +96,7 @@ struct insurer_state {
   }
   void testify(const peer_id& challenger, testimony answer) const {
     ++service->counters.challenges;
-    answer.time = now();
+    answer.time = std::max(answer.time, now());
     (*this)(send_to{challenger, std::move(answer)});
   }
 

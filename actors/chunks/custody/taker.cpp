@@ -113,13 +113,14 @@ void taker::take(const sent_by<policy_terms>& applied, std::uint64_t now) {
   effects_.push(send_to{peer, decision{terms, objection::busy}});
   const bool has_turn = peer == self_ || (!applicants_.contains(peer) && applicants_.size() < applicants_max);
   if (has_turn && underwriting_.insert(terms).second) {
-    applicants_.insert(peer);
+    if (peer != self_)
+      applicants_.insert(peer);
     effects_.push(underwrite{peer, terms});
   }
 }
 
 void taker::underwritten(const peer_id& peer, const decision& result) {
-  applicants_.extract(peer);
+  applicants_.erase(peer);
   underwriting_.erase(result.terms);
   if (result.why == objection::none)
     granted_.push_front(result.terms);
@@ -133,6 +134,9 @@ void taker::underwritten(const peer_id& peer, const decision& result) {
 void taker::take(const sent_by<accusation>& charge, std::uint64_t) {
   const auto& [cheat, proof] = charge.message;
   if (!settings_.insurers.has(cheat) || cheats_.contains(cheat))
+    return;
+  // It could not be stored. A cheat might send it, so that the real proof is never passed on.
+  if (proof.size() > custody_store::proof_size_max && charge.peer != self_)
     return;
   if (convicts(proof, cheat))
     effects_.push(charge.message);

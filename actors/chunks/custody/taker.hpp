@@ -75,7 +75,7 @@ private:
   std::map<peer_id, std::deque<range>>
     taken_; // by giver, the latest first. After a restart, new ranges begin
   std::map<peer_id, range> storing_;
-  std::multiset<peer_id> applicants_;
+  std::set<peer_id> applicants_;
   std::set<policy_terms> underwriting_;
   std::deque<policy_terms> granted_; // the latest first
   effect_queue<effect> effects_;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the actor `insurer` does before it signs a policy. It first gets all chunks, and only then adds their
-// leaves. So a file that is incomplete or too large leaves no duty behind.
+// What the actor `insurer` does before it signs a policy. It first looks for all chunks, and only then adds
+// their leaves, as these stay even if no policy follows.
 #include "actors/chunks/custody/insured_walk.hpp"
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/chunks/sync/file_stream.hpp"
@@ -20,14 +20,11 @@ public:
       addresses_.push_back(next->address);
       step_.push_back(*std::move(next));
     }
-    if (step_.empty()) {
-      std::ranges::sort(
-        addresses_); // so each bin gets long runs, and the index of the store is read in order
-      return add_leaves(0);
-    }
-    ask_store<&custody_store::lacking>({addresses_of(step_), addresses_.size()}, [this](const auto& missing) {
-      fetch({missing.begin(), missing.end()});
-    });
+    if (step_.empty())
+      return add_leaves();
+    ask_store<&custody_store::lacking>(
+      {addresses_of(step_), addresses_.size() - added_},
+      [this](const auto& missing) { fetch({missing.begin(), missing.end()}); });
   }
 
 private:
@@ -88,15 +85,22 @@ private:
               [later = reply_promise<store_result<>>{on_, go_on}] { later({}); });
   }
 
-  void add_leaves(std::size_t first) {
-    const auto some = std::span{addresses_}.subspan(first, std::min(order_leaves, addresses_.size() - first));
+  void add_leaves() {
+    if (added_ == 0) // so each bin gets long runs, and the index of the store is read in order
+      std::ranges::sort(addresses_);
+    const auto some =
+      std::span{addresses_}.subspan(added_, std::min(order_leaves, addresses_.size() - added_));
     if (some.empty())
       return done_(objection::none);
     const new_leaves leaves{service_->links.self, terms_.insurers, terms_.until, {some.begin(), some.end()}};
-    ask_store<&custody_store::insure>({leaves, wall_seconds(service_->links)},
-                                      [this, end = first + some.size()](const auto& missing) {
-                                        missing.empty() ? add_leaves(end) : done_(objection::lacks_chunks);
-                                      });
+    ask_store<&custody_store::insure>(
+      {leaves, wall_seconds(service_->links)}, [this, count = some.size()](const auto& missing) {
+        added_ += missing.empty() ? count : 0;
+        repeats_ = missing.empty() ? 0 : repeats_ + 1;
+        for (const auto& address : missing) // damaged, or deleted to make room for later ones
+          step_.push_back({address, insured_chunk::kind::data});
+        repeats_ > pauses_max ? done_(objection::lacks_chunks) : walk();
+      });
   }
 
   service_pointer service_;
@@ -106,7 +110,9 @@ private:
   std::function<void(objection)> done_;
   std::vector<insured_chunk> step_;
   std::vector<digest> addresses_; // as many as fit into half of the quota
+  std::size_t added_ = 0;         // of these, as leaves
   std::size_t pauses_ = 0;
+  std::size_t repeats_ = 0;
 };
 
 } // namespace

@@ -455,11 +455,11 @@ void chunk_store::settle() {
 }
 
 store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
-  custody_.expire(wall_ms);
+
   const auto before = values_->size();
   const auto done =
-    values_
-      ->expire(wall_ms) // also deletes what failed uploads have left behind
+    custody_.expire(wall_ms)
+      .and_then([&] { return values_->expire(wall_ms); }) // also what failed uploads have left behind
       .and_then([&](auto) { return values_->size() < before ? ledger_.note_loss() : store_result<>{}; })
       .and_then([&] { return groups_.check_pins(); })
       .and_then([&] { return sync(); })

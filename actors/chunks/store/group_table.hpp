@@ -31,7 +31,8 @@ enum collection_kind : std::uint8_t {
   log_kind,
   hold_kind,
   receipt_kind,
-  cheat_kind
+  cheat_kind,
+  horizon_kind
 };
 
 struct listed_chunks {

@@ -137,19 +137,27 @@ crypto_handle::behavior_type stalled_signer(self_ptr<crypto_handle, service_scen
           [](const sign_order&) {}};
 }
 
-TEST_CASE_METHOD(insured_scene, "custody lane: drops the oldest of 4,097 unsigned messages", "[custody]") {
+TEST_CASE_METHOD(insured_scene, "custody lane: a peer with 4,096 unsigned messages leaves others their share",
+                 "[custody]") {
   std::vector<crypto_order> orders;
   const auto stalled = spawn(on.system(), on.context("stalled"), stalled_signer, &orders);
   service->links.desk.crypto = crypto_desk{{{stalled, nullptr}}, nullptr};
   for (std::uint64_t time = 0; time < 4'097; ++time)
     post(service->custody_lane, send_to{peer, testimony{{}, time}});
   connect(peer);
+  CHECK(orders.size() == 4'096);
+  for (int i = 0; i < 65; ++i)
+    post(service->custody_lane, send_to{world.a.id(), testimony{}});
+  on.pass(10s); // then they count as lost
+  CHECK(orders.size() == 4'096 + 64);
+  post(service->custody_lane, send_to{peer, testimony{{}, 9'999}});
+  on.run();
   on.stop(stalled);
   for (const auto& order : orders)
     post(order.who, crypto_result{order.what.id, {}, {signature{}}});
   const auto sent = got<wire::CustodyAnswer>();
-  REQUIRE(sent.size() == 4'096);
-  CHECK(std::get<testimony>(message_in(*sent.front()).value()).time == 1);
+  REQUIRE(sent.size() == 1);
+  CHECK(std::get<testimony>(message_in(*sent.front()).value()).time == 9'999);
 }
 
 } // namespace custody_actors_test

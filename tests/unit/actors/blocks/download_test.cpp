@@ -616,4 +616,33 @@ TEST_CASE("a part costs what its request named, and nothing if no reader would b
   CHECK(file.to_store[0].price == (max_price == 0 ? 0 : 2));
 }
 
+TEST_CASE("a seller earns nothing by sending what a free peer was asked for", "[blocks][payments]") {
+  fetching file{1, 2};
+  file.give(download::found{});
+  file.give(download::needed{0, {{0, 1}}, {{{{0, 1}, 9}}}});
+  offer(file, 0, {{0, 1}}, 0);
+  offer(file, 1, {{0, 1}}, 9);
+  const auto piece =
+    test::only_frame<wire::BlocksPiece>(encode(id_of(file.about).hash, 0, {bytes(last_size), {}}).at(0));
+  file.give(download::piece_came{peer(1), *piece});
+  REQUIRE(file.to_store.size() == 1);
+  CHECK(file.to_store[0].price == 0);
+}
+
+TEST_CASE("a seller does not shorten the wait for a free peer that has sent parts", "[blocks][payments]") {
+  fetching file{2, 2};
+  file.give(download::found{});
+  file.give(download::needed{0, {{0, 2}}, {{{{0, 2}, 0}}}});
+  offer(file, 0, {{1, 1}}, 0);
+  offer(file, 1, {{0, 2}}, 9);
+  const auto piece =
+    test::only_frame<wire::BlocksPiece>(encode(id_of(file.about).hash, 1, {bytes(last_size), {}}).at(0));
+  file.give(download::piece_came{peer(0), *piece});
+  file.give(download::stored{peer(0), 1, {}});
+  file.wait(20s);
+  CHECK(file.reason.empty());
+  file.wait(15s);
+  CHECK(file.reason.find("--max-price 9") != std::string::npos);
+}
+
 } // namespace download_test

@@ -152,6 +152,9 @@ TEST_CASE_METHOD(insuring, "custody store: nothing deletes a chunk before its re
   CHECK(used() == custody_log::usage{});
   open();
   CHECK(used() == custody_log::usage{});
+  CHECK(fate(kept) == "expired"); // although the clock of these answers has gone back
+  ++trial.insured.terms.until;
+  CHECK(fate(kept) == "guilty");
 }
 
 TEST_CASE_METHOD(insuring, "custody store: the receipt for one duty does not end another", "[custody]") {
@@ -505,6 +508,17 @@ TEST_CASE_METHOD(taking, "taker: notes only proven cheats of its list", "[custod
   }
 }
 
+TEST_CASE_METHOD(taking, "taker: takes no proof from a peer that is too long to pass on", "[custody]") {
+  auto padded = verdict_against_b();
+  padded.findings.resize(findings_max, finding{padded.findings.front()});
+  const auto proof = encode_evidence(padded);
+  REQUIRE(proof.size() > custody_store::proof_size_max);
+  for (const auto& sender : {c, b}) {
+    probe.machine.take(sent_by<accusation>{sender.id(), {b.id(), proof}}, today);
+    CHECK(probe.take<accusation>().empty() == (sender.id() == c.id()));
+  }
+}
+
 TEST_CASE_METHOD(taking, "taker: refuses long terms and other lists", "[custody]") {
   CHECK(apply(a.id(), terms_for(1, term_end + clock_allowance + 1)) == objection::too_long);
   CHECK(apply(a.id(), {file, {}, term_end}) == objection::other_insurers);
@@ -519,6 +533,7 @@ TEST_CASE_METHOD(taking, "taker: serves a few peers at a time, and its own users
     CHECK(apply(node, terms_for(number)) == objection::busy);
     return !probe.take<taker::underwrite>().empty();
   };
+  CHECK(begins(b.id(), 200));
   for (std::uint8_t i = 0; i <= taker::applicants_max; ++i) {
     CHECK(begins(test::chunk_peer(i), i) == (i < taker::applicants_max));
     CHECK(!begins(test::chunk_peer(i), 100));

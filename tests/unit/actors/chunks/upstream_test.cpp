@@ -58,6 +58,20 @@ TEST_CASE("upstream: a peer is invited once to each of its bins that has chunks"
   CHECK(on.invited() == bins{3, 5});
 }
 
+TEST_CASE("upstream: a proven cheat gets no bins, and is no copy", "[unit][chunks][custody]") {
+  scene on{{2}};
+  CHECK(on.invited() == bins{3});
+  on.stored(1, 100);
+  on.store.duties.cheats = {chunk_peer(1)};
+  on.store.newest[5] = 1;
+  on.give(on.store);
+  on.stored(1, 100);
+  CHECK(on.take<upstream::serve>().back().bins.none());
+  CHECK(on.take<upstream::reachable>().back().now->full.empty());
+  CHECK(on.invited().empty());
+  CHECK(on.copies() == numbers{0, 0});
+}
+
 TEST_CASE("upstream: a bin with only one peer also goes to the neighbours", "[unit][chunks]") {
   CHECK(scene{{0, 1, 2}}.invited() == bins{0, 0, 3});
   CHECK(scene{{0, 0, 2}}.invited() == bins{0, 0, 3});

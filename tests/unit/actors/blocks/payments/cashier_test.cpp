@@ -105,6 +105,27 @@ TEST_CASE("a buyer settles at half its credit, and the seller believes its own r
   CHECK(part == true);
 }
 
+TEST_CASE("a flood of forged payments gets few checks, and the first result bans", "[payments]") {
+  market on{2};
+  auto& seller = on.nodes[0].machine;
+  const auto forged = payment_frame(on.id(1), on.id(0), {9}, false);
+  const auto flood = [&] {
+    std::vector<ticket> checks;
+    for (int i = 0; i < 100; ++i)
+      seller.handle(from_peer<wire::BlocksPayment>{on.id(1), test::only_frame<wire::BlocksPayment>(forged)},
+                    on.now);
+    while (const auto effect = seller.poll())
+      if (const auto* check = std::get_if<verify>(&*effect))
+        checks.push_back(check->id);
+    REQUIRE(checks.size() == till::checks_max);
+    return checks.front();
+  };
+  flood();
+  on.wait(till::checked_within);
+  on.give(0, verified{flood(), false});
+  CHECK(on.nodes[0].punished + on.nodes[1].punished == 1);
+}
+
 TEST_CASE("a part that failed its check costs nothing", "[payments]") {
   market on{2};
   on.buy(1, 5);
