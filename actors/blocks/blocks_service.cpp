@@ -96,7 +96,8 @@ service blocks_service() {
        .range(1, std::uint64_t{1} << 40),
      setting{"keep_days", "how long files of other nodes are kept; 0: for ever", std::uint64_t{30}}.range(
        0, 100'000),
-     setting{"price", "what peers owe for each byte of a file that they get from this node", std::uint64_t{0}}
+     setting{"price", "what peers owe for each byte of a file from this node; the overlay is always free",
+             std::uint64_t{0}}
        .range(0, price_max)
        .with_flag("PRICE"),
      setting{"credit", "the debt at which a peer gets no more; all strangers share one",

@@ -213,7 +213,6 @@ void download::request_parts(time_point now) {
       if (!number)
         continue;
       any = true;
-      at.lowest_bid = std::min(at.price, at.lowest_bid.value_or(at.price));
       add_request(at, {*number, now, at.price});
       chosen[who].push_back(*number);
     }
@@ -304,7 +303,8 @@ bool download::begin_part(const piece_came& what, source& at, time_point now) {
     }
     --at.surplus;
     const auto known = pending_->of(number);
-    const bool is_missing = known != state::stored && known != state::storing;
+    const bool is_missing =
+      known != state::stored && known != state::storing && limits_.take_unasked(at, number, sources_);
     const bool is_useful = is_missing && at.waiting.size() < at.window;
     // Others need not send it now. But a peer that was silent several times may never complete it.
     if (is_useful && at.silences <= 1)
@@ -317,7 +317,7 @@ bool download::begin_part(const piece_came& what, source& at, time_point now) {
       return false;
     }
     if (is_useful) { // it is as good as a requested one, and comes before those
-      add_request(at, {number, now, limits_.price_to_pay(at, number)});
+      add_request(at, {number, now, at.price});
       std::rotate(at.waiting.begin(), at.waiting.end() - 1, at.waiting.end());
     }
   }
@@ -329,19 +329,15 @@ bool download::begin_part(const piece_came& what, source& at, time_point now) {
 void download::finish_part(const peer_id& from, source& at, time_point now) {
   auto part = *std::exchange(at.coming, std::nullopt);
   if (!at.awaits(part.number)) { // a late one
+    if (!limits_.take_unasked(at, part.number, sources_))
+      return effects_.push(duplicate{part.what.data.size()});
     ++in_flight_;
-    at.waiting.push_front({part.number, part.begun_at, limits_.price_to_pay(at, part.number)});
+    at.waiting.push_front({part.number, part.begun_at, at.price});
   }
   // What was requested earlier would have come before, so it is lost.
   while (at.waiting.front().number != part.number)
     give_up(at, {at.waiting.front().number});
-  at.learn_speed(at.waiting.front().at, now);
-  const auto price = at.waiting.front().price;
-  at.denies_credit = false;
-  at.waiting.pop_front();
-  at.last_offset.reset();
-  if (at.waiting.empty())
-    at.due_since.reset();
+  const auto price = at.finish_first(now);
   if (const auto known = pending_->of(part.number); known == state::stored || known == state::storing) {
     --in_flight_;
     effects_.push(duplicate{part.what.data.size()});

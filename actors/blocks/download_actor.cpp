@@ -73,8 +73,10 @@ struct download_state {
     };
     const auto length = static_cast<std::uint32_t>(order.what.data.size());
     auto part = check_part(*core->machine().about(), order.number, std::move(order.what));
-    if (order.price > 0) // before the store has the part, so that whoever reads it can await the payment
+    if (order.price > 0) { // before the store has the part, so that whoever reads it can await the payment
       tell_cashier(*service, {purchases::part_checked{order.from, order.price, length, part.has_value()}});
+      post(download_handle{self}, look_at_readers{false}); // so nothing more is bought for one that has left
+    }
     if (part && order.number == 0 && core->machine().about()->size <= folders::listing_size_max)
       is_listing = as_text(part->what().data).starts_with(folders::listing_head);
     part && !is_probe

@@ -50,8 +50,6 @@ struct part_source {
   bool has_answered = false;                     ///< it has told which parts it has
   std::uint64_t price = 0;                       ///< for each byte
   bool denies_credit = false;                    ///< since its last part
-  /// The lowest price in any request to it. A part that comes unasked costs no more.
-  std::optional<std::uint64_t> lowest_bid = {};
 
   /// It sends a part whose request was taken back.
   bool is_late() const { return coming && !awaits(coming->number); }
@@ -70,7 +68,17 @@ struct part_source {
     if (latencies.size() > latencies_max)
       latencies.pop_front();
   }
-  /// A whole part has come.
+  /// The first part that waits has come. Returns its price.
+  std::uint64_t finish_first(time_point now) {
+    const auto first = waiting.front();
+    waiting.pop_front();
+    learn_speed(first.at, now);
+    denies_credit = false;
+    last_offset.reset();
+    if (waiting.empty())
+      due_since.reset();
+    return first.price;
+  }
   void learn_speed(time_point requested, time_point now) {
     silences = 0;
     got_at = now;

@@ -38,6 +38,15 @@ std::optional<std::uint32_t> price_limits::choose(pending_parts& pending, std::o
   return pending.choose(seller.has, first, accepts, from);
 }
 
+bool price_limits::take_unasked(const part_source& seller, std::uint32_t number,
+                                const part_sources& all) const {
+  if (!seller.has_answered) // its price is not known yet
+    return std::ranges::all_of(readers, [](const limit& reader) { return reader.max_price == 0; });
+  return allow(seller, number) && std::ranges::none_of(all, [&](const auto& other) {
+           return other.second.price < seller.price && other.second.offers(number);
+         });
+}
+
 bool price_limits::others_have(const part_sources& all, const peer_id& but, std::uint32_t number,
                                time_point now) const {
   return std::ranges::any_of(all, [&](const auto& entry) {
@@ -64,8 +73,9 @@ std::optional<std::string> price_limits::obstacle(std::uint32_t number, const pa
   if (!allow(seller, number))
     return fmt::format("the lowest price is {0} for each byte, at {1} (allow it with --max-price {0})",
                        seller.price, short_name(peer));
-  return fmt::format("{0} gives this node no more credit (see `troupe debts`, and run `troupe settle {0}`; "
-                     "after interrupted downloads, wait a minute)",
+  return fmt::format("{0} gives this node no more credit (`troupe debts` shows what it owes, also for this "
+                     "file. Voters can run `troupe settle {0}`, and others need a higher blocks.credit at "
+                     "the seller; after interrupted downloads, wait a minute)",
                      short_name(peer));
 }
 

@@ -16,10 +16,8 @@ struct price_limits {
   std::vector<limit> readers;
 
   bool allow(const part_source& seller, std::uint32_t number) const;
-  /// For a part that comes late or unasked. It costs nothing if no reader would buy it.
-  std::uint64_t price_to_pay(const part_source& seller, std::uint32_t number) const {
-    return allow(seller, number) ? std::min(seller.price, seller.lowest_bid.value_or(0)) : 0;
-  }
+  /// Whether a part that comes late or unasked is bought. Otherwise it must be dropped.
+  bool take_unasked(const part_source& seller, std::uint32_t number, const part_sources& all) const;
   /// Like pending_parts::choose, without parts that cost too much, or that a cheaper peer can send.
   std::optional<std::uint32_t> choose(pending_parts& pending, std::optional<std::uint32_t> first,
                                       const part_source& seller, const part_sources& all,

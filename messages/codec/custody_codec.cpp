@@ -15,7 +15,7 @@ constexpr std::array objections{
   "agrees",
   "has not finished in time",
   "cannot get all chunks (put the file again)",
-  "has no room (insured chunks may take half of its chunks.quota_mb)",
+  "has no room (its disk is full, or insured chunks would exceed half of its chunks.quota_mb)",
   "does not insure for so long (see its chunks.insure_days_max, and both clocks)",
   "has another list in chunks.insurers",
   "has a proof that this node cheats",

@@ -242,6 +242,12 @@ class Policies(WithInsurers):
         kill(uploader.process)
         expect((metric(self.holder, "chunks_damaged_total"), self.challenge(self.holder)["held"]), (1, CHUNKS))
 
+    def test_the_damaged_field_of_a_policy_is_named(self) -> None:
+        policy = self.insure(self.holder, self.file)
+        for field in ("address", "until", "insurer", "insurers", "signature"):
+            self.policy.write_text(json.dumps(policy | {field: "1"}))
+            self.assertIn(f'field "{field}"', refusal(self.holder, "challenge", self.policy))
+
     def test_all_of_a_folder_is_insured(self) -> None:
         source = self.folder("site", {"a": DATA, "b/same": DATA, "b/c/d": noise(5_000), "empty": b"", "none": None})
         self.expect_folder(self.holder, self.insure_and_delete(source), source)

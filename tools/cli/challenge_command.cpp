@@ -55,7 +55,11 @@ void print_rulings(const boost::json::object& told) {
     if (const auto count = number_in(found, "chunks"))
       std::cout << fmt::format("  chunk {}{}\n  custody: {}\n", text_in(found, "chunk"),
                                *count > 1 ? fmt::format(" and {} more", *count - 1) : "", chain);
+    if (told.contains("address") && found.at("chunk") == told.at("address") && found.at("verdict") != "held")
+      std::cout << "  this is the root of the file: without it, no other chunk can be read or counted\n";
   }
+  if (number_in(told, "time") > number_in(told, "until"))
+    std::cout << "the policy has ended\n";
   std::string counts;
   for (const auto* name : custody::outcome_names)
     if (const auto count = number_in(told, name).value_or(0); count > 0)

@@ -100,7 +100,7 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
     if (run == run_get || run == run_pin || run == run_ls || run == run_stat || run == run_check)
       command
         ->add_option("--max-price", options->max_price, "pay peers up to so much for each byte. Default: 0")
-        ->type_name("PRICE")
+        ->type_name("N")
         ->check(CLI::Range(std::uint64_t{0}, blocks::price_max));
     command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
     return std::pair{command, options};

@@ -19,7 +19,8 @@ file_problem settling_problem(const std::string& error) {
     {"FromAccountDoesNotExist",
      "this node has no account (type `open` and the opening balance in its console)"},
     {"ToAccountDoesNotExist", "the peer has no account (type `open` and the opening balance in its console)"},
-    {"InsufficientFunds", "this node's account has insufficient funds (see `balance` in its console)"}};
+    {"InsufficientFunds",
+     "this node's account has insufficient funds (compare `troupe debts` with `balance` in its console)"}};
   if (const auto known = advice.find(error); known != advice.end())
     return {409, known->second};
   return {504, fmt::format("the group has not answered: {} (it is safe to try again)", error)};

@@ -31,11 +31,14 @@ std::string text_at(const json::value* field) {
   return field != nullptr && field->is_string() ? std::string{field->get_string()} : std::string{};
 }
 
-std::optional<policy> policy_in(const json::object& fields) {
+/// The error is the name of a field.
+expected<policy, const char*> policy_in(const json::object& fields) {
   const auto* const until = fields.if_contains("until");
   const auto* const members = fields.if_contains("insurers");
-  if (until == nullptr || !until->is_int64() || members == nullptr || !members->is_array())
-    return std::nullopt;
+  if (until == nullptr || !until->is_int64())
+    return unexpected<const char*>{"until"};
+  if (members == nullptr || !members->is_array())
+    return unexpected<const char*>{"insurers"};
   std::vector<std::string> ids;
   for (const auto& member : members->get_array())
     ids.push_back(text_at(&member));
@@ -44,8 +47,10 @@ std::optional<policy> policy_in(const json::object& fields) {
   const auto file = parse_address(text_at(fields.if_contains("address")));
   const auto index = parse_address(text_at(fields.if_contains("index"))).value_or(digest{});
   const auto seal = array_in_hex<signature>(text_at(fields.if_contains("signature")));
-  if (!insurers || !insurer || !file || !seal)
-    return std::nullopt;
+  if (!insurers || !insurer)
+    return unexpected{insurers ? "insurer" : "insurers"};
+  if (!file || !seal)
+    return unexpected{file ? "signature" : "address"};
   return policy{{*file, index, static_cast<std::uint64_t>(until->get_int64()), insurers->hash()},
                 *insurers,
                 *insurer,
@@ -111,9 +116,13 @@ std::string policy_text(const policy& insured) {
 expected<policy, explained> parse_policy(std::string_view text) {
   boost::system::error_code failed;
   const auto fields = json::parse(typed::trimmed(text), failed);
-  const auto insured = !failed && fields.is_object() ? policy_in(fields.get_object()) : std::nullopt;
+  if (failed || !fields.is_object())
+    return unexpected(explained{"this is no policy: it must be one JSON object and nothing else (`troupe put "
+                                "--overlay --insure 30d FILE` prints one)"});
+  const auto insured = policy_in(fields.get_object());
   if (!insured)
-    return unexpected(explained{"this is no policy (`troupe put --overlay --insure 30d FILE` prints one)"});
+    return unexpected(
+      explained{fmt::format("this is no policy: its field \"{}\" is missing or malformed", insured.error())});
   return check_policy(*insured).map([&] { return *insured; });
 }
 

@@ -3,6 +3,7 @@
 // longer listed may still have duties, and every node passes on proofs against cheats.
 #include "actors/chunks/custody/giver.hpp"
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/runtime/job_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
 
 namespace troupe::chunks::custody {
@@ -11,6 +12,7 @@ namespace {
 constexpr std::size_t rescues_max =
   1'024; // challenges that wait for a lost chunk; further ones get no answer
 constexpr std::chrono::seconds rescued_within{5};
+constexpr std::chrono::seconds reassured_every{3};
 
 using insurer_inside = with_timers<insurer_handle>::extend<takes<resume>>;
 
@@ -60,10 +62,24 @@ struct insurer_state {
                });
   }
   void operator()(const taker::underwrite& order) {
-    underwrite_file(service, self, order.terms, [this, order](objection why) {
+    const auto is_at_work = std::make_shared<bool>(true);
+    underwrite_file(service, self, order.terms, [this, order, is_at_work](objection why) {
+      *is_at_work = false;
       taking->underwritten(order.peer, {order.terms, why});
       serve_taker();
     });
+    reassure(order, is_at_work);
+  }
+  /// On a slow link, the repeats of an application wait behind the chunks, so they cannot be answered in
+  /// time.
+  void reassure(const taker::underwrite& order, const std::shared_ptr<bool>& is_at_work) {
+    const resume again{[=, this] {
+      if (!*is_at_work)
+        return;
+      (*this)(send_to{order.peer, decision{order.terms, objection::busy}});
+      reassure(order, is_at_work);
+    }};
+    run_after(service->links.caller, reassured_every, [actor = self, again] { post(actor, again); });
   }
   void operator()(const taker::punish& order) const {
     service->punish(order.peer, order.why, peer::malformed_message_cost);

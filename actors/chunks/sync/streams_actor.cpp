@@ -121,7 +121,9 @@ struct streams_state {
   }
   void operator()(const handover::over& order) {
     const auto file = files.extract(order.id).mapped();
-    const auto* const advice = file.copies ? "" : "; the file is only on this node: put it again later";
+    std::string advice = file.copies ? "" : "; the file is only on this node: put it again later";
+    if (service->counters.cheats > 0)
+      advice += "; insurers that are proven cheats do not count";
     if (order.how != handover::outcome::safe)
       return file.done(
         unexpected(chunk_problem{order.how == handover::outcome::no_room ? 507u : 503u,

@@ -100,6 +100,21 @@ TEST_CASE_METHOD(insured_scene, "insurer: looks for at most 1,024 lost chunks at
   }
 }
 
+TEST_CASE_METHOD(insured_scene, "insurer: says that it is at work, until it gives up on a missing file",
+                 "[custody]") {
+  service->insuring.insurers = list_of({world.stranger});
+  on.run();
+  actors.kill("insurer"); // it reads the list when it starts
+  on.pass(5s);
+  connect(peer);
+  receive(policy_terms{numbered(1), {}, 1, service->insuring.insurers.hash()});
+  on.pass(2min);
+  const auto said = got<wire::CustodyDecision>();
+  REQUIRE(said.size() > 2);
+  CHECK(objection{said[1]->why()} == objection::busy);
+  CHECK(objection{said.back()->why()} == objection::lacks_chunks);
+}
+
 TEST_CASE_METHOD(insured_scene, "custody lane: keeps 8 MiB for 5 s until it opens", "[custody]") {
   const send_to large{peer, accusation{peer, bytes(400'000)}};
   const auto delivered_after = [&](duration time) {

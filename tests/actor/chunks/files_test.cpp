@@ -163,8 +163,8 @@ TEST_CASE("chunk files: a pin that fails leaves another one of the same file alo
   scene now;
   const auto file = put_elsewhere(now, random_text(long_size));
   const auto& all = *now.service;
-  const service_pointer without_peers{
-    new running{all.links, all.overlay, true, all.filter, all.store, {}, {}, all.downloads, all.uploads}};
+  const service_pointer without_peers{new running{
+    all.links, all.overlay, true, all.filter, all.insuring, all.store, {}, {}, all.downloads, all.uploads}};
   files{without_peers}.pin(file, scene::keep_in(failed));
   CHECK(pin(now, file));
   CHECK_FALSE(failed.value());

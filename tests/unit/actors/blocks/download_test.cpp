@@ -600,7 +600,7 @@ TEST_CASE("the price limit of a reader counts only for its own parts", "[blocks]
   CHECK(file.reason.find("--max-price 2") != std::string::npos);
 }
 
-TEST_CASE("a part costs what its request named, and nothing if no reader would buy it",
+TEST_CASE("a part costs what its request named, and is dropped if no reader would buy it",
           "[blocks][payments]") {
   fetching file{1, 1};
   const std::uint64_t max_price = GENERATE(0U, 9U);
@@ -612,8 +612,9 @@ TEST_CASE("a part costs what its request named, and nothing if no reader would b
     test::only_frame<wire::BlocksPiece>(encode(id_of(file.about).hash, 0, {bytes(last_size), {}}).at(0));
   file.give(download::piece_came{peer(0), *piece});
   file.give(download::piece_came{peer(0), *piece});
-  REQUIRE(file.to_store.size() == 1);
-  CHECK(file.to_store[0].price == (max_price == 0 ? 0 : 2));
+  REQUIRE(file.to_store.size() == (max_price == 0 ? 0 : 1));
+  for (const auto& part : file.to_store)
+    CHECK(part.price == 2);
 }
 
 TEST_CASE("a seller earns nothing by sending what a free peer was asked for", "[blocks][payments]") {
@@ -625,8 +626,7 @@ TEST_CASE("a seller earns nothing by sending what a free peer was asked for", "[
   const auto piece =
     test::only_frame<wire::BlocksPiece>(encode(id_of(file.about).hash, 0, {bytes(last_size), {}}).at(0));
   file.give(download::piece_came{peer(1), *piece});
-  REQUIRE(file.to_store.size() == 1);
-  CHECK(file.to_store[0].price == 0);
+  CHECK(file.to_store.empty());
 }
 
 TEST_CASE("a seller does not shorten the wait for a free peer that has sent parts", "[blocks][payments]") {
