@@ -125,7 +125,7 @@ TEST_CASE("chunk exchange: after a restart, the node asks for invites, and strea
   CHECK_FALSE(now.got<wire::ChunksSynced>().at(0)->forgot());
   now.actors.kill(actor);
   now.on.pass(10s);
-  REQUIRE(now.mounted == 1);
+  REQUIRE(now.mounted == 2); // the lanes of streams and of custody
   now.open_lane();
   CHECK(now.got<wire::ChunksSynced>().at(0)->forgot());
   invite(now);
@@ -292,7 +292,7 @@ TEST_CASE("chunk exchange: a lane that closes while its actor restarts does not 
   REQUIRE_FALSE(is_synced(now));
   now.actors.kill("streams");
   now.on.pass(10s); // nobody says that the lane has closed
-  REQUIRE(now.mounted == 1);
+  REQUIRE(now.mounted == 2); // the lanes of streams and of custody
   CHECK(is_synced(now)); // nothing is missing that a connected peer has
 }
 

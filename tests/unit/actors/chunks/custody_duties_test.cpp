@@ -510,7 +510,9 @@ TEST_CASE_METHOD(taking, "taker: notes only proven cheats of its list", "[custod
 
 TEST_CASE_METHOD(taking, "taker: takes no proof from a peer that is too long to pass on", "[custody]") {
   auto padded = verdict_against_b();
-  padded.findings.resize(findings_max, finding{padded.findings.front()});
+  auto& lie = padded.findings.front().answers.back();
+  lie.chunk.resize(custody_store::proof_size_max);
+  lie = sealed_by(b, lie);
   const auto proof = encode_evidence(padded);
   REQUIRE(proof.size() > custody_store::proof_size_max);
   for (const auto& sender : {c, b}) {
