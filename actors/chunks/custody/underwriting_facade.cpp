@@ -18,7 +18,7 @@ public:
   void walk() {
     for (std::optional<insured_chunk> next; step_.size() < step_size && (next = walk_.next());) {
       addresses_.push_back(next->address);
-      step_.push_back(*std::move(next));
+      step_.push_back(*next);
     }
     if (step_.empty())
       return add_leaves();
