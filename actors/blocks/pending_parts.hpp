@@ -39,7 +39,8 @@ public:
     holders = static_cast<std::int16_t>(holders + (more ? 1 : -1));
   }
   /// The missing part that the fewest peers have, of those that `has` marks. With `first`, that one if
-  /// possible. Nothing if there is none. `accepts` may exclude parts, and does so for all before `from`.
+  /// possible. Nothing if there is none. Only parts that `accepts` allows are chosen, and it must allow none
+  /// before the part `from`.
   std::optional<std::uint32_t> choose(const std::vector<bool>& has, std::optional<std::uint32_t> first,
                                       const std::function<bool(std::uint32_t)>& accepts = nullptr,
                                       std::uint32_t from = 0);

@@ -24,7 +24,7 @@ struct price_limits {
                                       time_point now) const;
   /// Whether another peer can be asked for the part now.
   bool others_have(const part_sources& all, const peer_id& but, std::uint32_t number, time_point now) const;
-  /// A line for the user, if only money keeps this part from coming.
+  /// The error for the user if peers have this part, but each costs too much or gives no more credit.
   std::optional<std::string> obstacle(std::uint32_t number, const part_sources& all) const;
 };
 

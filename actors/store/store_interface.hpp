@@ -20,7 +20,7 @@ namespace troupe::store {
 struct record_order {
   std::vector<record_change> records;
   bool synced = false; ///< make the change durable at once, for rare writes; otherwise with the next sync
-  /// Is told on the store's thread whether that has worked, so it must only send a message. May be null.
+  /// Gets the result of the write. It runs on the store's thread, so it may only send a message. May be null.
   std::function<void(bool is_written)> done = nullptr;
 };
 

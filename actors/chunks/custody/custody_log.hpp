@@ -44,7 +44,7 @@ public:
   store_result<std::optional<pointer>> point(const digest& address, std::uint64_t until);
   /// The latest end time of a leaf that has expired by then, or 0.
   std::uint64_t latest_expired(std::uint64_t wall_ms) const;
-  /// Forgets the holds that the value store lets expire now. Returns whether the whole log has expired.
+  /// Marks expired runs as no longer held. Returns whether the whole log has expired.
   bool expire(std::uint64_t wall_ms);
 
   const log_name& name() const { return name_; }

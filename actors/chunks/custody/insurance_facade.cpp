@@ -7,8 +7,8 @@
 namespace troupe::chunks {
 namespace {
 
-/// Puts a file with the addresses of all entries of a folder. With it, a few chunks prove that one belongs to
-/// the folder, where the listings could take megabytes. The answer has zeros if there are no entries.
+/// Stores the index of a folder: a file with the addresses of all its entries. Verdicts use it in place of
+/// the listings, which can take megabytes. Answers with its address, or with zeros if there are no entries.
 void put_index(const service_pointer& service, const std::shared_ptr<folders::folder_index>& entries,
                const files::answer<digest>& done) {
   if (!entries)
