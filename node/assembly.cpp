@@ -7,6 +7,7 @@
 #include "actors/runtime/shell/clock.hpp"
 #include "actors/store/memory_record_store.hpp"
 #include "actors/store/memory_storage.hpp"
+#include "actors/survey/survey_interface.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/api/event_feed.hpp"
 #include "node/config/check_config.hpp"
@@ -133,6 +134,9 @@ assembly::open_services(runtime& on, const node::options& with, const std::vecto
   links_.may_connect = std::bind_front(&access_filter::admits, access_);
   links_.changed = [changes = changes_] { changes->raise(); };
   links_.news = [events = on.events()](std::string_view topic) { events->changed(topic); };
+  survey::enable(links_, std::make_shared<survey::observers>(with.may_look));
+  if (const auto listed = set_observers(with.config.observers); !listed)
+    return unexpected(listed.error());
   auto made = make_services(services, links_, with.config.services, stored_);
   // Without agreement, nothing has checked whether the promises of an old directory belong to this network.
   const bool fits = stored_.promises.records.empty() || (made && agreement::running_in(*made));
@@ -169,6 +173,11 @@ expected<void, explained> assembly::set_access(const std::vector<std::string>& a
     access_->set(std::move(access));
     network_->check_links();
   });
+}
+
+expected<void, explained> assembly::set_observers(const std::vector<std::string>& observers) {
+  return read_observers(observers).map(
+    [this](auto listed) { links_.observers->set_listed(std::move(listed)); });
 }
 
 expected<void, explained> assembly::open_network(const node::options& with) {

@@ -32,6 +32,7 @@ public:
   transport::socket_network& network() { return *network_; }
   expected<void, explained> set_access(const std::vector<std::string>& allow,
                                        const std::vector<std::string>& deny);
+  expected<void, explained> set_observers(const std::vector<std::string>& observers);
   const std::shared_ptr<peer::network_bridge>& bridge() const { return bridge_; }
   const node_handles& handles() const { return handles_; }
   const peer::peer_counters& counters() const { return *counters_; }

@@ -89,6 +89,10 @@ node::outcome node::set_access(const std::vector<std::string>& allow, const std:
   return impl_->parts->set_access(allow, deny);
 }
 
+node::outcome node::set_observers(const std::vector<std::string>& observers) {
+  return impl_->parts->set_observers(observers);
+}
+
 void node::set_announced(const std::vector<multiaddr>& addresses) {
   std::vector<multiaddr> plain;
   std::ranges::transform(addresses, std::back_inserter(plain), &multiaddr::without_peer);

@@ -65,6 +65,9 @@ public:
     /// either direction. The overlay does not suggest peers that it refuses. Called on several threads, and
     /// must not block. May be null.
     std::function<bool(const peer_id& peer, const multiaddr& address)> may_connect = nullptr;
+    /// Names further peers that may look into the node, as if they were in node.observers. Called from any
+    /// thread; must not block. May be null.
+    std::function<bool(const peer_id&)> may_look = nullptr;
   };
 
   /// Opens the data directory (or makes a new key), listens, and starts the tree. The error
@@ -93,6 +96,9 @@ public:
   /// Replaces `peers.allow` and `peers.deny`, and closes the connections that they or options::may_connect
   /// now refuse. After an error, such as a file that cannot be read, the old lists stay.
   outcome set_access(const std::vector<std::string>& allow, const std::vector<std::string>& deny);
+  /// Replaces `node.observers`. Reads the files that it names, so it blocks. After an error nothing is
+  /// changed.
+  outcome set_observers(const std::vector<std::string>& observers);
   /// Replaces `node.announce`, and tells the connected peers.
   void set_announced(const std::vector<multiaddr>& addresses);
   /// One entry for this node, and one for each peer that it knows, connected or not. There is no error: if

@@ -204,7 +204,7 @@ service_parts parts_of(const service_links& links, const brb::options_ptr& optio
   const running made{spawn_proxy<brb::replica_handle>(*links.system, links.context.named("replica-address")),
                      std::string{options->type.name}, options->memory};
   const group of{links, made};
-  const brb::replica_links with{links.peers, links.desk.crypto, links.store, made.replica};
+  const brb::replica_links with{links.peers, links.desk.crypto, links.store, made.replica, links.observers};
   service_parts parts;
   parts.lanes = brb::replica_lanes(options, made.replica);
   parts.children.push_back(make_child({"replica"}, made.replica, [options, with](auto& on, const auto& as) {

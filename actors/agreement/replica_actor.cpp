@@ -7,6 +7,7 @@
 #include "actors/agreement/outbox_shell_actor.hpp"
 #include "actors/agreement/replica.hpp"
 #include "actors/agreement/types/orswot.hpp"
+#include "actors/peer/lane_sink_interface.hpp"
 
 namespace troupe::brb {
 
@@ -131,8 +132,11 @@ void replica_shell::serve(effect& next) {
     [this]<class Effect>(Effect& one) {
       if constexpr (requires { this->carry_out(one); })
         carry_out(one);
-      if constexpr (std::same_as<Effect, members_changed>)
+      if constexpr (std::same_as<Effect, members_changed>) {
         send(self_, links_.peers, peer::protect{"voting", memory_.members.view.voters()});
+        if (links_.observers)
+          links_.observers->set_voters(memory_.members.view.voters());
+      }
       if constexpr (std::same_as<Effect, checkpointed>)
         if (options_->checkpointed)
           options_->checkpointed(memory_.checkpoint.delivered());
@@ -286,6 +290,7 @@ std::vector<peer::lane_spec> replica_lanes(const options_ptr& options,
     }
     return true;
   };
+  voting.sink = peer::actor_sink{caf::actor_cast<caf::actor>(to), voting.sink};
   auto broadcast = voting;
   broadcast.protocol = lane_name(protocol_id, options->type.name_with_rules());
   broadcast.frame_max = 2 * page_bytes_max; // the longest frame is a page of anti-entropy

@@ -8,6 +8,7 @@
 #include "actors/runtime/shell/spawn.hpp"
 #include "actors/runtime/sure_answer.hpp"
 #include "actors/store/store_interface.hpp"
+#include "actors/survey/observers.hpp"
 
 namespace troupe::brb {
 
@@ -83,6 +84,7 @@ struct replica_links {
   crypto_desk crypto;
   store::orders_handle store;
   replica_handle address; ///< the replica's own, which stays valid when it restarts
+  std::shared_ptr<survey::observers> observers = nullptr; ///< is told who votes; may be null
 };
 
 using options_ptr = std::shared_ptr<const agreement_options>;

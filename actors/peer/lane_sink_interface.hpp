@@ -10,6 +10,7 @@
 #include "messages/types/flat.hpp"
 
 #include <functional>
+#include <typeinfo>
 #include <utility>
 
 namespace troupe::peer {
@@ -58,11 +59,20 @@ bool sink_some(const Handle& to, const received& how, const frame_run& run, std:
   }
 }
 
+/// A sink that tells snapshots which actor gets its frames, and what they are called.
+struct actor_sink {
+  caf::actor receiver;
+  std::function<bool(const received&, const frame_run&)> deliver;
+  std::vector<std::pair<std::uint16_t, const std::type_info*>> tables = {}; ///< by frame type
+
+  bool operator()(const received& source, const frame_run& run) const { return deliver(source, run); }
+};
+
 /// Makes a sink that verifies each frame as one of `Messages`, by its type, and sends (received, message) to
 /// the handle. flat<T> sends one message per frame, batch<T> one per sequence of frames of the same type.
 template <class... Messages, class Handle>
 std::function<bool(const received&, const frame_run&)> deliver_to(Handle to) {
-  return [to](const received& how, const frame_run& run) {
+  const auto deliver = [to](const received& how, const frame_run& run) {
     for (std::size_t at = 0; at < run.items.size();) {
       const auto type = run.items[at].type;
       const bool good =
@@ -73,6 +83,10 @@ std::function<bool(const received&, const frame_run&)> deliver_to(Handle to) {
     }
     return true;
   };
+  return actor_sink{
+    caf::actor_cast<caf::actor>(to),
+    deliver,
+    {{frame_type_v<typename sunk<Messages>::table>, &typeid(typename sunk<Messages>::table)}...}};
 }
 
 /// Makes a handler of batch<Table> from a handler of single messages, which it calls in order. A run of small

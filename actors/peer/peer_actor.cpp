@@ -3,6 +3,7 @@
 #include "actors/peer/peer_actor.hpp"
 
 #include "actors/peer/frame_log.hpp"
+#include "actors/peer/lane_recorder.hpp"
 #include "actors/peer/link_set.hpp"
 #include "actors/peer/session_streams.hpp"
 #include "actors/peer/traced_frames.hpp"
@@ -54,6 +55,7 @@ public:
     charged_to(remote_, [&] {
       read_drained();
       take(input);
+      advance_recorder();
       drain();
     });
   }
@@ -66,6 +68,7 @@ public:
         session_.expire(*timer, now());
         dialler_.expire(*timer, now());
         links_.expire(*timer, now());
+        advance_recorder();
         if (*timer == linger_timer && links_.size() == 0)
           tell(idle{});
         drain();
@@ -144,11 +147,15 @@ private:
     if (const auto lane = session_.find(gone.protocol))
       session_.unmount(*lane, now());
   }
+  void take(const cut_order& order) { recorder_.handle(order, now()); }
+
   void take(send_frames& sent) {
     const auto lane = session_.find(sent.protocol);
     if (!lane)
       return dropped(admission::not_mounted, sent);
     sent.frames = in_current_trace(std::move(sent.frames), remote_, sent.protocol);
+    if (!recorder_.is_idle())
+      recorder_.before_send(*lane, now());
     const auto before = session_.frames_taken();
     const auto& spec = *specs_[lane->value()];
     const auto logged = log_.wants(spec) ? sent.frames : chunk_ptr{};
@@ -230,19 +237,27 @@ private:
     const auto lane = session_.find(came.protocol);
     if (!lane)
       return;
-    auto& refused = refused_[lane->value()];
-    if (came.credit->lane() == refused.lock())
+    if (came.credit->lane() == refused_[lane->value()].lock())
       return; // this stream was reset; the peer repeats the rest on the next one
     const auto part = session_.receive(*lane, came.run, now());
     auto& items = came.run.items;
     items.erase(items.begin(), items.begin() + static_cast<std::ptrdiff_t>(part.skip));
     items.resize(part.take);
     came.run.first += part.skip;
-    log_.came(*specs_[lane->value()], came.run);
-    if (part.take > 0 && !sunk(specs_[lane->value()]->sink, came)) {
+    if (items.empty())
+      return;
+    if (recorder_.is_idle() && !lane_recorder::has_marker(came.run))
+      deliver(*lane, came);
+    else
+      recorder_.receive(*lane, std::move(came), now());
+  }
+
+  void deliver(slot lane, const run_came& came) {
+    log_.came(*specs_[lane.value()], came.run);
+    if (!sunk(specs_[lane.value()]->sink, came)) {
       context_.line(log_level::debug, "ended a stream of " + came.protocol + " from " + short_name(remote_) +
                                         ": " + std::string{name_of(session_errc::message_refused)});
-      refused = came.credit->lane();
+      refused_[lane.value()] = came.credit->lane();
       came.credit->lane()->reset();
       complain(session_errc::message_refused);
     }
@@ -265,6 +280,15 @@ private:
       throw;
     }
   }
+  /// Frames are passed on outside of drain(), as a sink that throws needs it.
+  void advance_recorder() {
+    if (recorder_.is_idle())
+      return;
+    recorder_.advance(now());
+    while (drain_one(recorder_))
+      continue;
+  }
+
   void read_drained() {
     streams_.drained([this](slot lane, std::uint64_t total) { session_.drained(lane, total, now()); });
   }
@@ -345,7 +369,11 @@ private:
     links_.established(up.remote);
     tell(up);
   }
-  void serve(const session::ended& over) { tell(over); }
+  void serve(const session::ended& over) {
+    recorder_.abandon(short_name(remote_) + " has left", now());
+    advance_recorder();
+    tell(over);
+  }
   void serve(const session::parted& how) {
     if (how.why == session_errc::hello_timeout)
       streams_.reset({}); // the peer does not answer, so it would never end the stream
@@ -366,6 +394,9 @@ private:
     if (const auto& credit = specs_[given.lane.value()]->credit)
       credit(remote_, given.bytes);
   }
+  void serve(const lane_recorder::pass& order) { deliver(order.lane, order.frames); }
+  void serve(lane_recorder::ended& recording) { recording.cut->done(remote_, std::move(recording.records)); }
+
   void serve(const dialler::dial& order) { tell(want_dial{order.again}); }
 
   self_base* self_;
@@ -378,6 +409,7 @@ private:
   link_set links_;
   session_streams streams_;
   frame_log log_;
+  lane_recorder recorder_{session_, remote_};
   timer_table timers_;
   std::map<link_id, open_link> open_;
   std::vector<std::shared_ptr<const lane_spec>> specs_;     // by slot

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/peer/dialler.hpp"
+#include "actors/peer/lane_cut.hpp"
 #include "actors/peer/link_port.hpp"
 #include "actors/peer/peer_counters.hpp"
 #include "actors/peer/peer_signals.hpp"
@@ -40,7 +41,7 @@ struct mount_lane {
 };
 struct peer_order {
   std::variant<take_link, dial_missed_for_peer, keep_peer, release_peer, drop_peer, ban_peer, mount_lane,
-               unmount>
+               unmount, cut_order>
     what;
 };
 

@@ -32,6 +32,8 @@ inline const std::string session_protocol = "/troupe/session/1";
 struct joined {
   peer_id peer;
   incarnation remote;
+  std::uint64_t features = 0; ///< from its hello
+  bool is_local = false;      ///< it is connected over loopback
 };
 struct left {
   peer_id peer;

@@ -77,6 +77,14 @@ void peers_shell::take(send_frames& sent) {
   send(self_, to, std::move(sent));
 }
 
+void peers_shell::take(const cut_order& order) {
+  for (const auto& peer : order.cut->peers)
+    if (const auto child = child_of(peer))
+      send(self_, child, peer_order{order});
+    else if (order.step == cut_step::begin)
+      order.cut->done(peer, unexpected(explained{short_name(peer) + " has left"}));
+}
+
 void peers_shell::drop_unmet(const peer_id& who) {
   options_.counters->dropped(admission::never_met);
   context_.line(log_level::debug, "dropped frames for " + short_name(who) + ": never met");
@@ -370,6 +378,7 @@ peers_inside::behavior_type peers_actor(self_ptr<peers_inside, peers_state> self
           [&shell](network_event& event) { shell.take(event); },
           [&shell](introduction_came& came) { shell.take(came); },
           [&shell](peer_news& news) { shell.take(news); },
+          [&shell](const cut_order& order) { shell.take(order); },
           [&shell](const timer_fired& fired) { shell.take(fired); }};
 }
 

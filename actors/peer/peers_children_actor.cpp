@@ -202,8 +202,9 @@ void peers_shell::hear(const peer_id& who, const session::established& up) {
   auto& known = peers_.at(who);
   known.joined = known.was_joined = true;
   known.remote = up.remote;
+  known.features = up.features;
   memory_.joined.insert(who);
-  tell_all(memory_.subscribers, joined{who, up.remote});
+  tell_all(memory_.subscribers, joined{who, up.remote, up.features, on_loopback(who)});
   if (known.introduced && memory_.introduced.insert(who).second)
     send(self_, child_of(who), peer_order{keep_peer{}});
   introductions_.joined(who, on_loopback(who));

@@ -22,8 +22,8 @@ struct introduction_came {
 };
 
 using introduction_taker = handle<takes<introduction_came>>;
-using peers_inside =
-  peers_handle::extend<takes<network_event>, takes<peer_news>, takes<introduction_came>, takes<timer_fired>>;
+using peers_inside = peers_handle::extend<takes<network_event>, takes<peer_news>, takes<introduction_came>,
+                                          takes<cut_order>, takes<timer_fired>>;
 
 class peers_shell {
 public:
@@ -50,6 +50,7 @@ public:
   void take(protect& order);
   void take(const misbehaved& report);
   void take(open_stream& order);
+  void take(const cut_order& order);
   peer_list list(const list_peers& which) const;
 
   // ---- from the network and the peers
@@ -83,6 +84,7 @@ private:
     bool introduced = false; ///< dialled after an introduction; redialled only if it joined
     bool identified = false; ///< identify is done on the current connection, and watchers know
     transport::identity_ptr identity;
+    std::uint64_t features = 0; ///< of its session
   };
   using dial_owner = std::optional<dial_desk::owner>;
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstring>
 #include <iterator>
+#include <tuple>
 
 namespace troupe::peer {
 
@@ -51,6 +52,13 @@ admission send_lane::push(chunk_ptr frames) {
   hold(cost_of(entries_.back()));
   next_ += *count;
   return admission::taken;
+}
+
+bool send_lane::push_marker(chunk_ptr frame) {
+  const auto before = std::pair{credit_, dropped_};
+  const bool is_taken = push(std::move(frame)) == admission::taken;
+  std::tie(credit_, dropped_) = before;
+  return is_taken;
 }
 
 admission send_lane::refuse(const chunk_ptr& frames) {

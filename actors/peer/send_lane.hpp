@@ -42,6 +42,9 @@ public:
 
   /// Numbers the frames of the chunk and queues it. Copies the chunk first if others use it, too.
   admission push(chunk_ptr frames);
+  /// The same for a marker, which uses no credit of the senders. Returns false if the lane cannot take it
+  /// now.
+  bool push_marker(chunk_ptr frame);
   /// Counts the chunk as dropped, because the peer does not have the lane.
   admission refuse(const chunk_ptr& frames);
   /// If nothing was written yet, drops all frames. The next frame gets the number of the first one dropped.

@@ -329,6 +329,20 @@ admission session::send(slot which, chunk_ptr frames, time_point now) {
   return verdict;
 }
 
+bool session::send_marker(slot which, chunk_ptr frame, time_point now) {
+  if (!at(which).out.push_marker(std::move(frame)))
+    return false;
+  if (phase_ == phase::up && !at(which).asked_to_open)
+    open_lanes(now);
+  pump(at(which), now);
+  return true;
+}
+
+bool session::is_shared(slot which) const {
+  const auto& known = lanes_[which.value()];
+  return known.mounted && remote_named(known.options.protocol);
+}
+
 accepted session::receive(slot which, const frame_run& run, time_point now) {
   auto& l = at(which);
   if (phase_ != phase::up) {

@@ -140,6 +140,10 @@ public:
   void drained(slot lane, std::uint64_t total, time_point now);
 
   admission send(slot lane, chunk_ptr frames, time_point now);
+  /// Sends the marker of a snapshot. Returns false, and loses nothing, if the lane cannot take it now.
+  bool send_marker(slot lane, chunk_ptr frame, time_point now);
+  /// True if both sides have the lane.
+  bool is_shared(slot which) const;
   const send_lane& out(slot which) const { return lanes_[which.value()].out; }
   /// The number of frames that send() has accepted, on all lanes.
   std::uint64_t frames_taken() const { return frames_taken_; }

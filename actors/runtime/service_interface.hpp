@@ -26,6 +26,10 @@
 
 namespace troupe {
 
+namespace survey {
+class observers;
+} // namespace survey
+
 /// What a service may use of its node. Copies are cheap. Handles stay valid when the
 /// actors behind them restart.
 struct service_links {
@@ -47,6 +51,9 @@ struct service_links {
   std::map<std::string, std::any, std::less<>> services = {};
   /// False if the node would refuse a connection to this peer at this address. From any thread.
   std::function<bool(const peer_id&, const multiaddr&)> may_connect = [](auto&, auto&) { return true; };
+  /// For actors/survey/survey_interface.hpp. Both are null if the node takes no part in surveys.
+  caf::actor surveyor = nullptr;
+  std::shared_ptr<survey::observers> observers = nullptr;
 };
 
 /// The state that earlier runs of the node have stored in its data directory.
@@ -120,7 +127,7 @@ auto next_piece(std::shared_ptr<http_body> body, completion_token auto token) {
 using saved_answer = std::function<void(expected<snapshot::saved, explained>)>;
 using save_function = std::function<void(const snapshot::marker& what, saved_answer done)>;
 
-/// For services whose messages need not be recorded: saves the JSON that the function returns.
+/// Saves the JSON that the function returns. It may run inside an actor of the service, so it must not block.
 inline save_function save_json(std::function<std::string()> state) {
   return [state = std::move(state)](const auto&, const saved_answer& done) {
     snapshot::saved made;
@@ -128,6 +135,10 @@ inline save_function save_json(std::function<std::string()> state) {
     done(std::move(made));
   };
 }
+
+/// Gets the answer to a survey, or why there is none. Called once, from any thread.
+using survey_answer = std::function<void(expected<bytes, explained>)>;
+using survey_function = std::function<void(const peer_id& origin, const bytes& question, survey_answer done)>;
 
 /// A service as it runs on one node. Its functions may be called from any thread.
 struct service_parts {
@@ -143,6 +154,11 @@ struct service_parts {
   std::vector<console_condition> conditions = {};
   std::vector<api_route> routes = {};
   std::any handles = {}; ///< used by the service's class for embedders
+  /// Used in place of `save` for those who may look into the node (docs/trust.md). Any direct peer may get
+  /// what `save` saves. May be null.
+  save_function save_for_observers = nullptr;
+  /// Answers a node that may look into this one (docs/protocols/survey.md). Must not block. May be null.
+  survey_function answer_survey = nullptr;
 };
 
 struct running_service {

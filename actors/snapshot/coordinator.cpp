@@ -13,6 +13,9 @@ std::size_t result::in_flight() const {
     for (const auto& one : services)
       for (const auto& from : one.channels)
         total += from.in_flight.size();
+  for (const auto& [node, records] : lanes)
+    for (const auto& lane : records)
+      total += lane.in_flight.size() + lane.unlisted;
   return total;
 }
 
@@ -21,29 +24,115 @@ std::size_t result::bytes() const {
   for (const auto& [node, services] : nodes)
     for (const auto& one : services)
       total += size_of(one);
+  for (const auto& [node, records] : lanes)
+    for (const auto& lane : records)
+      total += size_of(lane);
   return total;
 }
 
-expected<snapshot_id, explained> coordinator::handle(const take&, time_point now) {
+expected<snapshot_id, explained> coordinator::handle(const take_network&, time_point now) {
   if (running_.size() >= running_max)
     return unexpected(explained{fmt::format("{} snapshots are running already; wait for one", running_max)});
+  last_number_ = std::max(last_number_ + 1, unix_us(now));
+  const snapshot_id id{self_, last_number_};
+  running_[id] = {{.id = id, .begun_us = unix_us(now)}, {self_}, now};
+  set_timer(now);
+  return id;
+}
+
+expected<snapshot_id, explained> coordinator::handle(const take&, time_point now) {
   if (peers_.size() >= members_max)
     return unexpected(explained{fmt::format("this node has {} peers, but a snapshot has at most {} members",
                                             peers_.size(), members_max)});
-  last_number_ = std::max(last_number_ + 1, unix_us(now));
-  const snapshot_id id{self_, last_number_};
-  auto& one = running_[id];
-  one.collected.id = id;
-  one.collected.begun_us = unix_us(now);
-  one.missing = peers_;
-  one.missing.insert(self_);
-  one.begun = now;
-  const auto members = keys_of(one.missing);
-  effects_.push(save_services{{id, members}});
-  for (const auto& peer : peers_)
-    effects_.push(send_message{peer, marker{id, members}});
-  set_timer(now);
+  const auto id = handle(take_network{}, now);
+  if (!id)
+    return id;
+  auto& running = running_.at(*id);
+  for (const auto& [peer, state] : peers_)
+    running.missing.insert(peer);
+  running.collected.left_out.push_back({{}, "the lanes, and all nodes but the direct peers"});
+  const auto members = keys_of(running.missing);
+  effects_.push(save_services{{*id, members}});
+  for (const auto& [peer, state] : peers_)
+    effects_.push(send_message{peer, marker{*id, members}});
   return id;
+}
+
+std::optional<membership> coordinator::handle(const roll_called& roll, time_point now) {
+  if (const auto why = roll.nodes ? roll.nodes->at(self_).why() : roll.nodes.error().text; !why.empty())
+    abort(roll.id, short_name(self_) + ": " + why, now);
+  if (!running_.contains(roll.id))
+    return std::nullopt;
+  auto& running = running_.at(roll.id);
+  auto members = choose_members(roll.id, *roll.nodes);
+  running.begun = now;
+  running.plan = members.plan;
+  running.collected.left_out = members.left_out;
+  running.missing.insert(members.observed.begin(), members.observed.end());
+  running.missing.insert(members.strangers.begin(), members.strangers.end());
+  for (const auto& member : running.missing)
+    running.collected.clocks_ahead[member] = roll.nodes->at(member).ahead.likely();
+  for (const auto& peer : members.strangers)
+    effects_.push(send_message{peer, members.plan.members()});
+  return members;
+}
+
+void coordinator::handle(const network_cut& reports, time_point now) {
+  const auto& id = reports.id;
+  if (!reports.nodes)
+    return abort(id, reports.nodes.error().text, now);
+  // The survey ends at the first failure, so the silence of others only counts if there is none.
+  for (const bool is_silent : {false, true})
+    for (const auto& [node, reply] : *reports.nodes)
+      if (reply.result != survey::outcome::answered && (reply.result == survey::outcome::silent) == is_silent)
+        return abort(id, short_name(node) + ": " + reply.why(), now);
+  const auto running = running_.find(id);
+  if (running == running_.end() || !running->second.plan)
+    return;
+  auto& collected = running->second.collected;
+  std::ranges::move(unplanned_links(*running->second.plan, *reports.nodes),
+                    std::back_inserter(collected.left_out));
+  saved_nodes states;
+  for (const auto& [node, reply] : *reports.nodes) {
+    auto report = decode_report(reply.body);
+    if (!report)
+      return abort(id, short_name(node) + ": its report is malformed", now);
+    collected.lanes[node] = std::move(report->lanes);
+    states[node] = std::move(report->services);
+  }
+  // Otherwise their messages would count twice.
+  for (const auto& service : self_recording(states))
+    for (auto& [node, records] : collected.lanes)
+      std::erase_if(records, [&](const lane_record& lane) { return lane.service == service; });
+  for (auto& [node, services] : states)
+    add(id, node, std::move(services), now);
+}
+
+std::vector<peer_id> coordinator::peers_in(const cut_plan& plan) const {
+  std::vector<peer_id> linked;
+  for (const auto& [peer, state] : peers_)
+    if (plan.are_linked(self_, peer))
+      linked.push_back(peer);
+  return linked;
+}
+
+void coordinator::help(const peer_id& initiator, marker request, time_point now) {
+  const auto id = request.id;
+  if (id.initiator != initiator || helping_.contains(id))
+    return;
+  const auto known = peers_.find(initiator); // its marker may have overtaken joined_session
+  auto& from = known == peers_.end() ? newcomers_ : known->second;
+  const auto own =
+    std::ranges::count_if(helping_, [&](const auto& one) { return one.second.initiator == initiator; });
+  if (own >= static_cast<std::ptrdiff_t>(running_max) || !from.markers.admit(now))
+    return effects_.push(
+      send_message{initiator, aborted{id, short_name(self_) + " takes part in too many snapshots"}});
+  // An empty report, as a refusal would spoil the peer's snapshot of all others.
+  if (allowed_ && !allowed_->serves_strangers() && !from.is_local && !allowed_->contains(initiator))
+    return effects_.push(send_message{initiator, node_report{id, {}}});
+  helping_[id] = {initiator, now};
+  effects_.push(save_services{std::move(request)});
+  set_timer(now);
 }
 
 void coordinator::handle(const left_session& who, time_point now) {
@@ -59,16 +148,7 @@ void coordinator::handle(const left_session& who, time_point now) {
 
 void coordinator::handle(told_by_peer what, time_point now) {
   if (auto* asked = std::get_if<marker>(&what.what)) {
-    if (asked->id.initiator != what.from || helping_.contains(asked->id))
-      return;
-    const auto own =
-      std::ranges::count_if(helping_, [&](const auto& one) { return one.second.initiator == what.from; });
-    if (own >= static_cast<std::ptrdiff_t>(running_max))
-      return effects_.push(
-        send_message{what.from, aborted{asked->id, short_name(self_) + " takes part in too many snapshots"}});
-    helping_[asked->id] = {what.from, now};
-    effects_.push(save_services{{asked->id, std::move(asked->members)}});
-    set_timer(now);
+    help(what.from, std::move(*asked), now);
   } else if (auto* report = std::get_if<node_report>(&what.what)) {
     effects_.push(send_message{what.from, acknowledgement{report->id}});
     add(report->id, what.from, std::move(report->services), now);
@@ -116,7 +196,12 @@ void coordinator::add(const snapshot_id& id, const peer_id& from, std::vector<sa
     return;
   auto done = std::move(running_.extract(found).mapped());
   done.collected.how = result::state::complete;
-  done.collected.why = find_flaw(done.collected.nodes).value_or("");
+  const auto& nodes = done.collected.nodes;
+  const auto& lanes = done.collected.lanes;
+  done.collected.why = find_flaw(nodes).value_or(find_lane_flaw(lanes).value_or(""));
+  if (done.collected.consistent())
+    done.collected.checked = checks_of(nodes, lanes);
+  std::ranges::move(gaps_of(lanes), std::back_inserter(done.collected.left_out));
   end(std::move(done), now);
 }
 
@@ -127,6 +212,7 @@ void coordinator::abort(const snapshot_id& id, const std::string& why, time_poin
   one.mapped().collected.how = result::state::aborted;
   one.mapped().collected.why = why;
   one.mapped().collected.nodes.clear(); // partial data would mislead
+  one.mapped().collected.lanes.clear();
   end(std::move(one.mapped()), now);
 }
 

@@ -3,8 +3,11 @@
 // services save their state themselves; this class asks for it, collects the reports and checks them. Pure.
 #pragma once
 
+#include "actors/snapshot/coverage.hpp"
 #include "actors/snapshot/participant.hpp"
 #include "actors/snapshot/verify.hpp"
+#include "actors/survey/observers.hpp"
+#include "actors/survey/rate_limit.hpp"
 
 #include <memory>
 
@@ -19,6 +22,10 @@ struct result {
   std::uint64_t begun_us = 0; ///< microseconds since 1970
   std::uint64_t ended_us = 0;
   saved_nodes nodes = {};
+  recorded_lanes lanes = {};
+  std::map<peer_id, duration> clocks_ahead = {}; ///< of the initiator's; the times above are not corrected
+  std::vector<std::string> checked = {};
+  std::vector<omission> left_out = {};
 
   bool consistent() const { return how == state::complete && why.empty(); }
   std::size_t in_flight() const; ///< messages
@@ -30,7 +37,21 @@ struct ended {
 };
 
 // Inputs.
-struct take {}; ///< takes a snapshot. Further ones: joined_session, left_session
+struct take {};         ///< takes a snapshot of the direct peers. Further ones: joined_session, left_session
+struct take_network {}; ///< takes one of the whole network. Call the roll then
+struct roll_called {
+  snapshot_id id;
+  expected<survey::findings, explained> nodes;
+};
+/// The answers to the plan.
+struct network_cut {
+  snapshot_id id;
+  expected<survey::findings, explained> nodes;
+};
+/// Follows joined_session if the peer is on this machine.
+struct joined_locally {
+  peer_id peer;
+};
 struct told_by_peer {
   peer_id from;
   message what;
@@ -46,7 +67,8 @@ public:
   static constexpr std::size_t running_max = 8; ///< of each initiator at the same time
   static constexpr std::size_t kept_max = 32;   ///< results
   static constexpr std::size_t kept_bytes_max = 64u << 20;
-  static constexpr duration time_max = std::chrono::seconds{5};
+  static constexpr duration time_max = std::chrono::seconds{5}; ///< for the roll call, and for the cut
+  using peer_rate = survey::rate_limit<50>; ///< markers on /troupe/snapshot/1; further ones are refused
 
   struct send_message {
     peer_id to;
@@ -58,11 +80,18 @@ public:
   };
   using effect = std::variant<send_message, save_services, ended, arm>;
 
-  coordinator(peer_id self, time_anchor anchor) : self_(self), anchor_(anchor) {}
+  /// Without `allowed`, each peer gets the public state.
+  coordinator(peer_id self, time_anchor anchor, std::shared_ptr<const survey::observers> allowed = nullptr)
+    : self_(self), anchor_(anchor), allowed_(std::move(allowed)) {}
 
   void start(time_point) {}
   expected<snapshot_id, explained> handle(const take&, time_point now);
-  void handle(const joined_session& who, time_point) { peers_.insert(who.peer); }
+  expected<snapshot_id, explained> handle(const take_network&, time_point now);
+  /// Returns the members to send the plan to; nothing if the snapshot has ended.
+  std::optional<membership> handle(const roll_called& roll, time_point now);
+  void handle(const network_cut& reports, time_point now);
+  void handle(const joined_session& who, time_point) { peers_.try_emplace(who.peer); }
+  void handle(const joined_locally& who, time_point) { peers_[who.peer].is_local = true; }
   void handle(const left_session& who, time_point now);
   void handle(told_by_peer what, time_point now);
   void handle(services_saved what, time_point now);
@@ -71,18 +100,26 @@ public:
 
   /// Recent results, the newest first. Those in progress lack some nodes.
   std::vector<result_ptr> snapshot() const;
+  /// The peers whose lanes this node records, without those that have left.
+  std::vector<peer_id> peers_in(const cut_plan& plan) const;
 
 private:
   struct running_snapshot {
     result collected;
     std::set<peer_id> missing; // members whose report has not come
     time_point begun;
+    std::optional<cut_plan> plan = {};
+  };
+  struct session {
+    bool is_local = false;
+    peer_rate markers = {};
   };
   struct helping {
     peer_id initiator;
     time_point begun;
   };
 
+  void help(const peer_id& initiator, marker request, time_point now);
   void add(const snapshot_id& id, const peer_id& from, std::vector<saved> services, time_point now);
   void abort(const snapshot_id& id, const std::string& why, time_point now);
   void end(running_snapshot done, time_point now);
@@ -91,7 +128,9 @@ private:
 
   const peer_id self_;
   const time_anchor anchor_;
-  std::set<peer_id> peers_; // in session
+  const std::shared_ptr<const survey::observers> allowed_;
+  std::map<peer_id, session> peers_;
+  session newcomers_; // shared by the peers that are not in peers_ yet
   std::map<snapshot_id, running_snapshot> running_;
   std::map<snapshot_id, helping> helping_;
   fifo<result_ptr> ended_;

@@ -3,35 +3,39 @@
 #include "actors/peer/lane_sink_interface.hpp"
 #include "actors/runtime/charged.hpp"
 #include "actors/runtime/shell/shell.hpp"
+#include "actors/snapshot/node_cut_interface.hpp"
 #include "actors/snapshot/snapshot_interface.hpp"
 #include "actors/snapshot/snapshot_json.hpp"
+#include "actors/survey/survey_interface.hpp"
 #include "wire/snapshot_generated.h"
 
 #include <caf/typed_response_promise.hpp>
 
 #include <atomic>
-#include <mutex>
 
 namespace troupe::snapshot {
 namespace {
 
-constexpr const char* protocol = "/troupe/snapshot/1";
-constexpr duration answer_within = coordinator::time_max + std::chrono::seconds{1};
+constexpr duration answer_within = 2 * coordinator::time_max + std::chrono::seconds{1};
+// Longer than a node waits for markers and shorter than the coordinator waits, as they know less and less
+// about the cause.
+constexpr duration report_within = std::chrono::milliseconds{4'500};
+
+/// The plan of a snapshot has come.
+struct cut_wanted {
+  cut_plan plan;
+  survey_answer done;
+};
 
 using session_events = handle<takes<peer::joined>, takes<peer::left>>;
 using frames_handle =
   handle<takes<peer::received, flat<wire::SnapshotMarker>>, takes<peer::received, flat<wire::SnapshotReport>>,
          takes<peer::received, flat<wire::SnapshotAcknowledgement>>,
          takes<peer::received, flat<wire::SnapshotAbort>>>;
-using actor_handle =
-  snapshots_handle::extend_with<session_events>::extend_with<frames_handle>::extend<takes<services_saved>>;
+using actor_handle = snapshots_handle::extend_with<session_events>::extend_with<frames_handle>::extend<
+  takes<services_saved>, takes<roll_called>, takes<network_cut>, takes<cut_wanted>>;
 using inside = with_timers<actor_handle>;
 using self_pointer = self_ptr<inside, struct state>;
-
-struct named_save {
-  std::string name;
-  save_function save;
-};
 
 struct counters {
   std::atomic<std::uint64_t> consistent{0};
@@ -40,12 +44,10 @@ struct counters {
 };
 
 struct fixed_parts {
-  peer::peers_handle peers;
+  std::shared_ptr<const saved_node> node;
   actor_handle address; ///< survives restarts
-  std::vector<named_save> services;
+
   std::shared_ptr<counters> counted = std::make_shared<counters>();
-  std::function<void()> changed;
-  std::function<void(std::string_view)> news;
 };
 
 /// Carries out the machine's effects.
@@ -63,45 +65,15 @@ struct state {
   static inline const char* name = "snapshot";
 };
 
-/// Collects what the services of this node save. Thread-safe.
-class gathering {
-public:
-  gathering(snapshot_id id, std::size_t expected_count, actor_handle to)
-    : id_(std::move(id)), missing_(expected_count), to_(std::move(to)) {}
-
-  void add(const std::string& service, expected<saved, explained> how) {
-    const std::scoped_lock lock{guard_};
-    if (missing_ == 0)
-      return;
-    if (!how) {
-      missing_ = 0;
-      return post(to_, services_saved{id_, unexpected(explained{service + ": " + how.error().text})});
-    }
-    how->service = service;
-    all_.push_back(std::move(*how));
-    if (--missing_ == 0)
-      post(to_, services_saved{id_, std::move(all_)});
-  }
-
-private:
-  std::mutex guard_;
-  const snapshot_id id_;
-  std::size_t missing_;
-  std::vector<saved> all_;
-  const actor_handle to_;
-};
-
 void wiring::operator()(const coordinator::send_message& order) const {
-  send(self, with->peers, peer::send_frames{order.to, protocol, encode(order.what)});
+  send(self, with->node->links.peers, peer::send_frames{order.to, lane_protocol, encode(order.what)});
 }
 
 void wiring::operator()(const coordinator::save_services& order) const {
-  if (with->services.empty())
-    return post(with->address, services_saved{order.what.id, std::vector<saved>{}});
-  const auto all = std::make_shared<gathering>(order.what.id, with->services.size(), with->address);
-  for (const auto& one : with->services)
-    one.save(order.what,
-             [all, name = one.name](expected<saved, explained> how) { all->add(name, std::move(how)); });
+  save_public_state(with->node, order.what, [to = with->address, id = order.what.id](auto report) {
+    post(to,
+         services_saved{id, std::move(report).map([](cut_report all) { return std::move(all.services); })});
+  });
 }
 
 // The request is in `asked` only after feed(take) has returned, so the machine must not end it before that.
@@ -114,25 +86,54 @@ void wiring::operator()(const ended& done) const {
     self->state.core->context().line(log_level::warn, "snapshot " + summary(what));
   if (auto waiting = self->state.asked.extract(what.id))
     waiting.mapped().deliver(done);
-  with->changed();
-  with->news(service_name);
+  with->node->links.changed();
+  with->node->links.news(service_name);
+}
+
+/// Asks the network. The findings come back as `Input`.
+template <class Input>
+void ask_members(const fixed_parts& with, const snapshot_id& id, survey::inquiry request) {
+  survey::ask(with.node->links, std::move(request),
+              [to = with.address, id](auto nodes) { post(to, Input{id, std::move(nodes)}); });
+}
+
+/// An empty question is the roll call, and any other is a plan.
+survey_function answer_with(const actor_handle& address) {
+  return [address](const peer_id& origin, const bytes& question, survey_answer done) {
+    if (question.empty())
+      done(bytes{});
+    else if (auto plan = cut_plan::decode(origin, question))
+      post(address, cut_wanted{*std::move(plan), std::move(done)});
+    else
+      done(unexpected(explained{"the plan is malformed"}));
+  };
+}
+
+void cut(const fixed_parts& with, const cut_wanted& order, std::vector<peer_id> peers) {
+  // The cut is made all the same, as the other peers hold frames back until its markers come.
+  const bool is_whole = peers.size() == order.plan.links_of(with.node->links.self);
+  cut_node(
+    with.node, order.plan.members(), std::move(peers), [is_whole, done = order.done](const auto& report) {
+      done(is_whole ? report.and_then(encode_report) : unexpected(explained{"one of its peers has left"}));
+    });
 }
 
 inside::behavior_type snapshot_actor(self_pointer self, node_context context, peer_id own,
                                      std::shared_ptr<const fixed_parts> with) {
-  const time_anchor anchor = context.traces
-                               ? context.traces->anchor()
-                               : time_anchor{context.clock->now(), context.clock->wall_ms() * 1'000'000};
-  auto& core =
-    self->state.core.emplace(self, context, ticket_desk{}, coordinator{own, anchor}, wiring{self, with});
-  send(self, with->peers, peer::subscribe{with->address});
+  const auto& links = with->node->links;
+  auto& core = self->state.core.emplace(
+    self, context, ticket_desk{}, coordinator{own, with->node->anchor, links.observers}, wiring{self, with});
+  send(self, links.peers, peer::subscribe{with->address});
   const auto told = [&core](const peer::received& how, const auto& frame) {
     if (auto what = charged_to(how.from, [&] { return decode(*frame); }))
       core.feed_from(how.from, told_by_peer{how.from, std::move(*what)});
   };
   return {
-    [self, &core](const take& what) -> reply<ended> {
-      const auto id = core.feed(what);
+    [self, &core, with](const take& what) -> reply<ended> {
+      const bool has_surveys = with->node->links.surveyor != nullptr;
+      const auto id = has_surveys ? core.feed(take_network{}) : core.feed(what);
+      if (id && has_surveys)
+        ask_members<roll_called>(*with, *id, {std::string{service_name}});
       if (id)
         return self->state.asked.emplace(*id, self->template make_response_promise<ended>()).first->second;
       auto refused = std::make_shared<result>();
@@ -141,22 +142,35 @@ inside::behavior_type snapshot_actor(self_pointer self, node_context context, pe
       return ended{std::move(refused)};
     },
     [&core](const recent&) { return recent_results{core.snapshot()}; },
-    [&core](const peer::joined& who) { core.feed(joined_session{who.peer}); },
+    [&core](const peer::joined& who) {
+      core.feed(joined_session{who.peer});
+      if (who.is_local)
+        core.feed(joined_locally{who.peer});
+    },
     [&core](const peer::left& who) { core.feed(left_session{who.peer}); },
     [told](const peer::received& how, const flat<wire::SnapshotMarker>& frame) { told(how, frame); },
     [told](const peer::received& how, const flat<wire::SnapshotReport>& frame) { told(how, frame); },
     [told](const peer::received& how, const flat<wire::SnapshotAcknowledgement>& frame) { told(how, frame); },
     [told](const peer::received& how, const flat<wire::SnapshotAbort>& frame) { told(how, frame); },
     [&core](const services_saved& what) { core.feed(what); },
+    [&core, with](const roll_called& roll) {
+      if (const auto members = core.feed(roll))
+        ask_members<network_cut>(
+          *with, roll.id,
+          {std::string{service_name}, members->plan.encode(), report_within, members->observed});
+    },
+    [&core](const network_cut& reports) { core.feed(reports); },
+    [&core, with](const cut_wanted& order) { cut(*with, order, core.machine().peers_in(order.plan)); },
     [&core](timer_fired fired) { core.wake(fired); }};
 }
 
 console_command command(const snapshots& on) {
   console_command made{"snapshot", "help: snapshot", "take a consistent snapshot of all connected nodes"};
+  made.timeout = answer_within + std::chrono::seconds{1};
   made.run = [on](const auto&, const console_answer& done) {
     on.take([done](const result_ptr& one) {
       if (one->consistent())
-        done(summary(*one));
+        done(summary(*one) + coverage_lines(*one));
       else
         done(unexpected(explained{"snapshot: " + summary(*one)}));
     });
@@ -210,16 +224,16 @@ void snapshots::list(std::function<void(std::vector<result_ptr>)> done) const {
 running_service snapshot_service(const service_links& links, const std::vector<running_service>& others) {
   const auto address = spawn_proxy<actor_handle>(*links.system, links.context.named("snapshot-address"));
   auto with = std::make_shared<fixed_parts>();
-  with->peers = links.peers;
   with->address = address;
-  with->changed = links.changed;
-  with->news = links.news;
-  for (const auto& one : others)
-    with->services.push_back({one.name, one.parts.save});
+  saved_node node{links, survey::anchor_of(links.context), {}};
+  for (const auto& [name, parts] : others)
+    node.services.push_back(
+      {name, parts.save, parts.save_for_observers ? parts.save_for_observers : parts.save, parts.lanes});
+  with->node = std::make_shared<const saved_node>(std::move(node));
   const snapshots on{links.caller, address};
   service_parts parts;
   parts.lanes.push_back(
-    {.protocol = protocol,
+    {.protocol = lane_protocol,
      .sink = peer::deliver_to<flat<wire::SnapshotMarker>, flat<wire::SnapshotReport>,
                               flat<wire::SnapshotAcknowledgement>, flat<wire::SnapshotAbort>>(address)});
   parts.children.push_back(
@@ -234,6 +248,7 @@ running_service snapshot_service(const service_links& links, const std::vector<r
   };
   parts.commands.push_back(command(on));
   parts.routes = routes(on);
+  parts.answer_survey = answer_with(address);
   parts.handles = snapshots_handle{address};
   return {std::string{service_name}, std::move(parts)};
 }

@@ -21,8 +21,8 @@ struct recent_results {
 /// Answers when the snapshot has ended.
 using snapshots_handle = handle<answers<ended, take>, answers<recent_results, recent>>;
 
-/// Takes snapshots of a node and all its connected peers: `snapshot::snapshots{*node}.take(done)`. Methods
-/// may be called from any thread. Answers come on a thread of the runtime and must not block it.
+/// Takes snapshots of the network that a node is connected to: `snapshot::snapshots{*node}.take(done)`.
+/// Methods may be called from any thread. Answers come on a thread of the runtime and must not block it.
 class snapshots {
 public:
   explicit snapshots(const service_host& on);

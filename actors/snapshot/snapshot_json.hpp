@@ -10,5 +10,7 @@ std::string list_json(const std::vector<result_ptr>& all);
 std::string result_json(const result& one);
 /// One line for the console.
 std::string summary(const result& one);
+/// What was checked and what was left out, each after a line break.
+std::string coverage_lines(const result& taken);
 
 } // namespace troupe::snapshot

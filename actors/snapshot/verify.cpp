@@ -62,7 +62,51 @@ flaw flaw_of(const runs& all) {
   return std::nullopt;
 }
 
+flaw flaw_between(const lane_record& sender, const lane_record& receiver) {
+  auto last = receiver.received;
+  for (const auto& frame : receiver.in_flight) {
+    if (frame.number <= last)
+      return fmt::format("message {} was recorded after {}", frame.number, last);
+    last = frame.number;
+  }
+  if (last > sender.sent)
+    return fmt::format("message {} was sent after the cut, but came before the marker", last);
+  const auto seen = receiver.received + receiver.in_flight.size() + receiver.unlisted + receiver.markers;
+  if (sender.is_reliable ? seen != sender.sent : seen > sender.sent)
+    return fmt::format("{} messages were sent, but {} were received or recorded", sender.sent, seen);
+  return std::nullopt;
+}
+
 } // namespace
+
+flaw find_lane_flaw(const recorded_lanes& nodes) {
+  std::map<std::uint64_t, std::string> names;
+  std::map<std::tuple<std::uint64_t, std::uint64_t, std::string_view>, const lane_record*> records;
+  for (const auto& [node, lanes] : nodes) {
+    const auto key = member_key(node);
+    names.emplace(key, short_name(node));
+    for (const auto& lane : lanes)
+      records[{key, lane.peer, lane.protocol}] = &lane;
+  }
+  for (const auto& [place, outgoing] : records) {
+    const auto& [sender, receiver, protocol] = place;
+    const auto incoming = records.find({receiver, sender, protocol});
+    if (const auto wrong = incoming == records.end() ? flaw{"the messages were not recorded"}
+                                                     : flaw_between(*outgoing, *incoming->second))
+      return fmt::format("{}: from {} to {}: {}", protocol, names.at(sender),
+                         names.contains(receiver) ? names.at(receiver) : "a node that is no member", *wrong);
+  }
+  return std::nullopt;
+}
+
+std::set<std::string> self_recording(const saved_nodes& nodes) {
+  std::set<std::string> names;
+  for (const auto& [node, services] : nodes)
+    for (const auto& state : services)
+      if (state.run != 0)
+        names.insert(state.service);
+  return names;
+}
 
 flaw find_flaw(const saved_nodes& nodes) {
   std::map<std::string, runs> services;

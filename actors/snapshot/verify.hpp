@@ -4,8 +4,10 @@
 #pragma once
 
 #include "messages/codec/snapshot_codec.hpp"
+#include "messages/types/lane_record.hpp"
 
 #include <map>
+#include <set>
 
 namespace troupe::snapshot {
 
@@ -14,5 +16,13 @@ using saved_nodes = std::map<peer_id, std::vector<saved>>;
 
 /// Returns what is wrong, as one line; nothing if the snapshot is consistent.
 std::optional<std::string> find_flaw(const saved_nodes& nodes);
+/// The services that record their messages by themselves, with a `participant`. find_flaw checks these.
+std::set<std::string> self_recording(const saved_nodes& nodes);
+
+/// What the lanes of each node have recorded.
+using recorded_lanes = std::map<peer_id, std::vector<lane_record>>;
+
+/// The same for the lanes: compares what each side has recorded with what the other one has sent.
+std::optional<std::string> find_lane_flaw(const recorded_lanes& nodes);
 
 } // namespace troupe::snapshot

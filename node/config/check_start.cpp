@@ -74,6 +74,7 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
   note(announced_addresses(config));
   note(network_options_of(key_pair::from_seed({}), config));
   note(read_peer_access(config.allow, config.deny));
+  note(read_observers(config.observers));
   note(check_key_and_data(config, services));
   for (const auto& service : services)
     if (service.check)

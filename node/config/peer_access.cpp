@@ -68,4 +68,12 @@ expected<peer_access, explained> read_peer_access(const std::vector<std::string>
   return peer_access{allow.empty() ? std::nullopt : std::optional{std::move(*allowed)}, std::move(*denied)};
 }
 
+expected<std::optional<std::set<peer_id>>, explained> read_observers(const std::vector<std::string>& items) {
+  if (items.empty())
+    return std::nullopt;
+  return peers_of_setting("node.observers", items).map([](auto peers) {
+    return std::optional{std::move(peers)};
+  });
+}
+
 } // namespace troupe

@@ -25,5 +25,7 @@ struct peer_access {
 /// Each item is a peer id, or a file with one on each line. Reads the files, so it blocks.
 expected<peer_access, explained> read_peer_access(const std::vector<std::string>& allow,
                                                   const std::vector<std::string>& deny);
+/// The same for node.observers. Nothing if there are no items.
+expected<std::optional<std::set<peer_id>>, explained> read_observers(const std::vector<std::string>& items);
 
 } // namespace troupe

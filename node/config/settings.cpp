@@ -49,6 +49,11 @@ std::vector<node_setting> node_settings() {
      one("gateway", "host:port at which browsers can read folders and feeds; off: none")
        .with_flag("HOST:PORT"),
      &node_config::gateway},
+    {"node.observers",
+     one("observers", "peer ids, or files of them, that get this node's snapshots and traces")
+       .with_flag("ID|FILE")
+       .as_path(),
+     &node_config::observers},
     {"node.log",
      one("log", "lowest level to log")
        .one_of({"trace", "debug", "info", "warn", "error", "off"})

@@ -4,6 +4,7 @@
 #include "actors/peer/peer_records.hpp"
 #include "actors/peer/session_errc.hpp"
 #include "actors/snapshot/snapshot_interface.hpp"
+#include "actors/survey/survey_interface.hpp"
 
 #include <caf/abstract_actor.hpp>
 #include <caf/type_id.hpp>
@@ -121,6 +122,11 @@ make_services(const std::vector<service>& all, const service_links& links,
 
 node_handles start_tree(service_links links, node_parts parts, std::vector<running_service> services) {
   auto& system = *links.system;
+  if (const auto host = std::ranges::find(services, snapshot::service_name, &running_service::name);
+      links.surveyor && host != services.end()) {
+    survey::add_surveyor(host->parts, services, links, parts.key);
+    parts.peers.features |= survey::session_feature;
+  }
   // Mount all protocols before anything starts, so that connecting peers find them.
   const auto peers_changed = [changed = links.changed, news = links.news] {
     changed();

@@ -3,6 +3,7 @@
 
 #include "node/config/check_config.hpp"
 #include "node/config/network_settings.hpp"
+#include "node/config/peer_access.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -22,13 +23,17 @@ void reload_settings(const config_options& options, node_config& current, node& 
   const auto& wanted = loaded->config;
   const auto announced = announced_addresses(wanted);
   const auto applied =
-    announced.and_then([&](const auto&) { return running.set_access(wanted.allow, wanted.deny); });
+    announced
+      .and_then([&](const auto&) { return read_observers(wanted.observers); }) // before any change
+      .and_then([&](const auto&) { return running.set_access(wanted.allow, wanted.deny); })
+      .and_then([&] { return running.set_observers(wanted.observers); });
   if (!applied)
     return say(log_level::error, "nothing is changed: " + applied.error().text);
   running.set_announced(*announced);
   current.announce = wanted.announce;
   current.allow = wanted.allow;
   current.deny = wanted.deny;
+  current.observers = wanted.observers;
   current.log = wanted.log;
   current.peers = wanted.peers;
   out.set_level(parse_log_level(current.log));

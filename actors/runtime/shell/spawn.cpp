@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/runtime/shell/spawn.hpp"
 
+#include "actors/runtime/shell/caller.hpp"
+
 #include <caf/message_view.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/sec.hpp>
@@ -40,6 +42,11 @@ void guard(caf::scheduled_actor& self, std::shared_ptr<const node_context> conte
     [context](caf::scheduled_actor*, std::exception_ptr& thrown) { return crashed(*context, thrown); });
   self.set_default_handler(
     [borrowed](caf::scheduled_actor*, caf::message_view& unexpected) -> caf::result<caf::message> {
+      // Any actor runs a function between two of its messages. Snapshots save its state so.
+      if (const auto& content = unexpected.content(); content.match_elements<resume>()) {
+        run_guarded(*borrowed, content.get_as<resume>(0).run);
+        return caf::message{};
+      }
       borrowed->line(log_level::warn, "dropped an unexpected message " + unexpected.content().stringify());
       return caf::sec::unexpected_message;
     });

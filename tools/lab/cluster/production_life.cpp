@@ -4,6 +4,7 @@
 #include "actors/agreement/checkpoint/recovery.hpp"
 #include "actors/durable/durable_interface.hpp"
 #include "actors/store/promise_log.hpp"
+#include "actors/survey/survey_interface.hpp"
 #include "node/services.hpp"
 #include "node/tree/node_tree.hpp"
 #include "tools/lab/cluster/lane_tap.hpp"
@@ -228,6 +229,8 @@ private:
       return store;
     };
     auto links = make_links(options_.at->system(), options_.context, own.id(), lab_network_id, parts.crypto);
+    // All nodes are on this machine, whatever their addresses are.
+    survey::enable(links, std::make_shared<survey::observers>([](const peer_id&) { return true; }));
     parts.mounted_as = [tap = tapped(options_), spoil = options_.spoil, peers = links.peers](auto lane) {
       return tap(spoil ? spoil(std::move(lane), peers) : std::move(lane));
     };

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Saves the services of one node for a snapshot, and has its lanes cut at the same points
+// (docs/protocols/snapshot.md).
+#pragma once
+
+#include "actors/runtime/service_interface.hpp"
+#include "messages/codec/cut_codec.hpp"
+
+namespace troupe::snapshot {
+
+constexpr const char* lane_protocol = "/troupe/snapshot/1";
+/// Of the frames in flight that a node lists. Each of its peers gets an equal share.
+constexpr std::size_t listed_bytes_max = 512U << 10U;
+
+struct saved_service {
+  std::string name;
+  save_function save;
+  save_function save_for_observers; ///< not null
+  std::vector<peer::lane_spec> lanes;
+};
+
+struct saved_node {
+  service_links links;
+  time_anchor anchor;
+  std::vector<saved_service> services;
+};
+
+/// Called once, from any thread. The error is the first one that happened.
+using report_taker = std::function<void(expected<cut_report, explained>)>;
+
+/// Saves what any direct peer may see, and records no lanes.
+void save_public_state(std::shared_ptr<const saved_node> node, const marker& members, report_taker done);
+/// Saves what observers may see, and records the lanes from `peers`.
+void cut_node(std::shared_ptr<const saved_node> node, const marker& members, std::vector<peer_id> peers,
+              report_taker done);
+
+} // namespace troupe::snapshot
