@@ -3,6 +3,7 @@
 
 #include "actors/durable/cluster/lease_job.hpp"
 #include "actors/durable/limits.hpp"
+#include "actors/durable/records.hpp"
 
 #include <fmt/format.h>
 
