@@ -218,10 +218,18 @@ void lane_recorder::advance(time_point now) {
 
 /// Returns whether the recording has ended.
 bool lane_recorder::finish(recording& running, time_point now) {
-  const auto unfinished = std::ranges::find_if(running.channels, [](const auto& entry) {
-    return entry.second.is_open || entry.second.is_held || entry.second.out != outgoing::marker_sent;
+  const bool is_late = now - running.begun >= time_max;
+  const auto unfinished = std::ranges::find_if(running.channels, [is_late](const auto& entry) {
+    const auto& state = entry.second;
+    // An ephemeral lane may lose its marker, or have megabytes before it on a slow link. The cut is
+    // consistent without it, and only the list of messages in flight is short.
+    if (is_late && !state.record.is_reliable)
+      return state.out == outgoing::uncut;
+    return state.is_open || state.is_held || state.out != outgoing::marker_sent;
   });
   if (unfinished == running.channels.end()) {
+    if (is_late)
+      close(running.cut->token);
     std::vector<snapshot::lane_record> records;
     records.reserve(running.channels.size());
     for (auto& [lane, state] : running.channels)
@@ -229,7 +237,7 @@ bool lane_recorder::finish(recording& running, time_point now) {
     effects_.push(ended{running.cut, std::move(records)});
     return true;
   }
-  if (now - running.begun < time_max)
+  if (!is_late)
     return false;
   auto why =
     fmt::format("no marker {} {} on {}", unfinished->second.is_open ? "came from" : "could be sent to",

@@ -89,25 +89,32 @@ std::vector<std::string> checks_of(const saved_nodes& nodes, const recorded_lane
 
 std::vector<omission> gaps_of(const recorded_lanes& lanes) {
   std::set<std::string> blurred;
+  std::set<std::string> unmarked;
   std::uint64_t unlisted = 0;
   for (const auto& [node, records] : lanes)
     for (const auto& lane : records) {
       unlisted += lane.unlisted;
       if (lane.is_blurred)
         blurred.insert(lane.service);
+      if (lane.marker_us == 0)
+        unmarked.insert(lane.protocol);
     }
   std::vector<omission> gaps;
   if (unlisted > 0)
     gaps.push_back(
       {{}, fmt::format("the content of {} messages in flight, which were only counted", unlisted)});
+  if (!unmarked.empty())
+    gaps.push_back({{},
+                    fmt::format("some messages in flight on {}: a marker did not come in time",
+                                fmt::join(unmarked, ", "))});
   if (!blurred.empty())
     gaps.push_back({{},
                     fmt::format("the exact state of {}: messages passed while it was saved, so it may be "
                                 "a little newer than the cut",
                                 fmt::join(blurred, ", "))});
   gaps.push_back({{},
-                  "messages that use no lane: those between the actors of one node, and those of public "
-                  "protocols such as GossipSub"});
+                  "messages between the actors of one node, those of public protocols such as GossipSub, and "
+                  "those that wait for a lost connection"});
   return gaps;
 }
 

@@ -87,16 +87,13 @@ std::shared_ptr<sure_answer<bool>> surely(const caller_handle& caller, const std
     [caller, next](bool is_called) { is_called ? next() : post(caller, resume{next}); }, false);
 }
 
-/// Passes through the mailboxes of the service's first `lanes`, backwards, and saves it inside the last
-/// actor.
-void save_behind_frames(const cut_job& job, const saved_service& service, std::size_t lanes) {
-  while (lanes-- > 0)
-    if (const auto* sink = service.lanes[lanes].sink.target<peer::actor_sink>()) {
-      auto next =
-        surely(job.node->links.caller, [job, &service, lanes] { save_behind_frames(job, service, lanes); });
-      return post(sink->receiver, resume{[next = std::move(next)] { next->end(true); }});
-    }
-  save_service(job, service);
+/// Passes through the mailboxes of the first `count` receivers, backwards, and saves inside the first one.
+void save_behind_frames(const cut_job& job, const saved_service& service, std::size_t count) {
+  if (count == 0)
+    return save_service(job, service);
+  auto next =
+    surely(job.node->links.caller, [job, &service, count] { save_behind_frames(job, service, count - 1); });
+  post(service.receivers[count - 1], resume{[next = std::move(next)] { next->end(true); }});
 }
 
 std::string describe_frame(const peer::lane_spec& lane, const frame_run& run, const frame_run::item& frame) {
@@ -136,6 +133,22 @@ peer::lane_cut lanes_of(const cut_job& job, std::vector<peer_id> peers) {
 
 } // namespace
 
+saved_service::saved_service(const running_service& service)
+  : name(service.name), save(service.parts.save),
+    save_for_observers(service.parts.save_for_observers ? service.parts.save_for_observers : save),
+    lanes(service.parts.lanes) {
+  const auto add = [this](const caf::actor& receiver) {
+    if (receiver && std::find(receivers.begin(), receivers.end(), receiver) == receivers.end())
+      receivers.push_back(receiver);
+  };
+  for (const auto& lane : lanes)
+    if (const auto* sink = lane.sink.target<peer::actor_sink>())
+      add(sink->receiver);
+    else // it may send the frames to any of them
+      for (const auto& child : service.parts.children)
+        add(child.address);
+}
+
 void save_public_state(std::shared_ptr<const saved_node> node, const marker& members, report_taker done) {
   auto parts = std::make_shared<report_parts>(node->services.size(), std::move(done));
   const cut_job job{std::move(node), members, std::move(parts)};
@@ -150,7 +163,7 @@ void cut_node(std::shared_ptr<const saved_node> node, const marker& members, std
   job.lanes = std::make_shared<const peer::lane_cut>(lanes_of(job, std::move(peers)));
   job.tell_peers({.cut = job.lanes, .latch = surely(job.node->links.caller, [job] {
                                       for (const auto& service : job.node->services)
-                                        save_behind_frames(job, service, service.lanes.size());
+                                        save_behind_frames(job, service, service.receivers.size());
                                     })});
 }
 

@@ -13,10 +13,13 @@ constexpr const char* lane_protocol = "/troupe/snapshot/1";
 constexpr std::size_t listed_bytes_max = 512U << 10U;
 
 struct saved_service {
+  explicit saved_service(const running_service& service);
+
   std::string name;
   save_function save;
   save_function save_for_observers; ///< not null
   std::vector<peer::lane_spec> lanes;
+  std::vector<caf::actor> receivers; ///< the actors that get its frames
 };
 
 struct saved_node {

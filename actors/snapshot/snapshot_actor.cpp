@@ -226,9 +226,8 @@ running_service snapshot_service(const service_links& links, const std::vector<r
   auto with = std::make_shared<fixed_parts>();
   with->address = address;
   saved_node node{links, survey::anchor_of(links.context), {}};
-  for (const auto& [name, parts] : others)
-    node.services.push_back(
-      {name, parts.save, parts.save_for_observers ? parts.save_for_observers : parts.save, parts.lanes});
+  for (const auto& service : others)
+    node.services.emplace_back(service);
   with->node = std::make_shared<const saved_node>(std::move(node));
   const snapshots on{links.caller, address};
   service_parts parts;

@@ -18,7 +18,9 @@ clock_offset clock_offset::measure(std::uint64_t sent_ns, std::uint64_t asked_ns
 }
 
 duration clock_offset::likely() const {
-  return least <= duration{} && most >= duration{} ? duration{} : (least + most) / 2;
+  constexpr duration resolution = std::chrono::milliseconds{1}; // of node_clock::wall_ms
+  return least <= resolution && most >= -resolution ? std::clamp(duration{}, least, most)
+                                                    : (least + most) / 2;
 }
 
 std::string finding::why() const {
