@@ -2,6 +2,7 @@
 // Defines agreement as a service: its settings, how it reads its stored state, and its parts of a node.
 #include "actors/agreement/agreement_interface.hpp"
 #include "actors/agreement/checkpoint/recovery.hpp"
+#include "actors/agreement/replica_state_interface.hpp"
 #include "actors/agreement/routes_interface.hpp"
 #include "messages/codec/promise_codec.hpp"
 
@@ -182,7 +183,7 @@ std::vector<metric> metrics_of(const brb::replica_counters& now) {
           counter("operations_delivered_total", "operations delivered here, of all sources", now.delivered)};
 }
 
-/// The group and how many operations this node has delivered.
+/// For strangers: the group, and how many operations this node has delivered.
 save_function save_with(const group& of, std::shared_ptr<const brb::replica_memory> memory) {
   return [of, memory = std::move(memory)](const auto&, const saved_answer& done) {
     of.view([done, type = of.type(),
@@ -220,6 +221,7 @@ service_parts parts_of(const service_links& links, const brb::options_ptr& optio
   parts.conditions = console_conditions(of);
   parts.routes = group_routes(of);
   parts.save = save_with(of, options->memory);
+  parts.save_for_observers = save_parts(links, {brb::state_of_replica(made.replica, options)});
   parts.handles = made;
   return parts;
 }

@@ -4,8 +4,10 @@
 #include "actors/agreement/broadcast/instance_actor.hpp"
 #include "actors/agreement/checkpoint/checkpoint_records.hpp"
 #include "actors/agreement/frame_texts.hpp"
+#include "actors/agreement/memory_json.hpp"
 #include "actors/agreement/outbox_shell_actor.hpp"
 #include "actors/agreement/replica.hpp"
+#include "actors/agreement/replica_state_interface.hpp"
 #include "actors/agreement/types/orswot.hpp"
 #include "actors/peer/lane_sink_interface.hpp"
 
@@ -265,6 +267,11 @@ std::uint32_t cost_of(const refusal::reason& why) {
 replica_handle spawn_replica(caf::actor_system& system, node_context context, options_ptr options,
                              replica_links links) {
   return spawn(system, std::move(context), replica_actor, std::move(options), std::move(links));
+}
+
+state_part state_of_replica(const replica_handle& address, const options_ptr& options) {
+  return state_inside<replica_self>(
+    address, [options](replica_self) { return memory_json(options->type.name, *options->memory); });
 }
 
 std::vector<peer::lane_spec> replica_lanes(const options_ptr& options,

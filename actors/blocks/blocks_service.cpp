@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The service itself: settings, storage, metrics and routes.
 #include "actors/blocks/exchange_interface.hpp"
+#include "actors/blocks/file_census.hpp"
 #include "actors/blocks/payments/payments_interface.hpp"
+#include "actors/runtime/state_interface.hpp"
 #include "actors/store/segments/open_values.hpp"
 
 #include <fmt/format.h>
@@ -23,18 +25,43 @@ std::vector<metric> metrics_of(const running& from) {
     counter("downloads_failed_total", "downloads that ended before the file was complete", from.failed)};
 }
 
+boost::json::object download_state(const download::report& report) {
+  std::size_t requested = 0;
+  for (const auto& source : report.sources)
+    requested += source.waiting;
+  return {{"cid", content_id{content::manifest, report.file}.text()},
+          {"stored", report.stored},
+          {"sources", report.sources.size()},
+          {"requested", requested}};
+}
+
+state_part downloads_state(const service_pointer& service) {
+  return [service](const state_taker& done) {
+    const auto list = [done](const expected<downloads, file_problem>& reports) {
+      if (!reports)
+        return done(unexpected(explained{reports.error().text}));
+      boost::json::object fields;
+      add_list(fields, "downloads", *reports, download_state);
+      done(std::move(fields));
+    };
+    post(service->network, get_downloads{{service->links.caller, list}});
+  };
+}
+
 expected<std::optional<service_parts>, explained> make(const service_links& links, const section_values& with,
                                                        stored_state& state) {
   const auto shelf = std::make_shared<store::home<library>>();
+  const auto census = std::make_shared<file_census>();
   shelf->open = [open_values = store::values_in(state.directory, state.values, "files", links.self,
                                                 {.quota = with.number("quota_mb") << 20}),
-                 context = links.context.named("blocks")] {
+                 census, context = links.context.named("blocks")] {
     return open_values().and_then([&](const store::value_store::opened& values) {
       if (values.damaged > 0)
         context.line(
           log_level::warn,
           fmt::format("{} parts of files were damaged on the disk: they are downloaded again when needed",
                       values.damaged));
+      *census = file_census{values.store};
       return values.store->remove_undeclared()
         .map([&] { return std::make_shared<library>(values.store, context.clock->wall_ms() << 16); })
         .map_error(store::as_disk_error("incomplete files cannot be deleted"));
@@ -53,7 +80,12 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   if (const auto added = add_cashier(service, with.number("credit"), state, parts); !added)
     return unexpected(added.error());
   add_actors(service, shelf, state.directory != nullptr, parts);
-  parts.save = save_json([] { return "{}"; }); // files never change
+  const auto count_files = [census, clock = links.context.clock](library& stored) {
+    return census->take(stored, clock->now());
+  };
+  parts.save = save_json([] { return "{}"; }); // for strangers
+  parts.save_for_observers =
+    save_parts(links, {state_of_store(service->store, shelf, count_files), downloads_state(service)});
   parts.metrics = [service] {
     auto all = metrics_of(*service);
     std::ranges::move(payment_metrics(*service->payments), std::back_inserter(all));

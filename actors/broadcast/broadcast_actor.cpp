@@ -6,6 +6,7 @@
 #include "actors/peer/lane_sink_interface.hpp"
 #include "actors/peer/stream.hpp"
 #include "actors/pubsub/pubsub_interface.hpp"
+#include "actors/raintree/tree_state_interface.hpp"
 #include "actors/runtime/message_feed.hpp"
 #include "actors/runtime/shell/shell.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
@@ -293,7 +294,8 @@ inside::behavior_type broadcast_actor(self_pointer self, node_context context, c
           [&core](const broadcaster::dialled& result) { core.feed(result); }};
 }
 
-std::vector<metric> metrics_of(std::uint64_t sent, const delivery_counters& received) {
+std::vector<metric> metrics_of(std::uint64_t sent, const delivery_counters& received,
+                               const raintree::tree_counters& tree) {
   constexpr std::array<std::string_view, deduplicator::drop_reasons> names{
     "malformed", "misdirected", "too_old", "wrong_signature", "repeated", "overloaded"};
   std::vector<metric> made{counter("sent_total", "own messages that were signed", sent),
@@ -301,7 +303,16 @@ std::vector<metric> metrics_of(std::uint64_t sent, const delivery_counters& rece
   for (std::size_t i = 0; i < names.size(); ++i)
     made.push_back(counter("dropped_total", "copies of messages that were not delivered", received.dropped[i],
                            {{"reason", std::string{names[i]}}}));
+  std::ranges::copy(raintree::metrics_of(tree), std::back_inserter(made));
   return made;
+}
+
+state_part counts_state(const setup& sending, const deduplicator_setup& receiving) {
+  return [sent = sending.sent, open = sending.unacknowledged,
+          received = receiving.counts](const state_taker& done) {
+    done(boost::json::object{
+      {"sent", sent->load()}, {"delivered", received->delivered.load()}, {"unacknowledged", open->load()}});
+  };
 }
 
 /// The messenger for the type that a request names, if it names one.
@@ -388,7 +399,9 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                               std::make_shared<waiting_bytes>(load_max),
                               receiving.counts};
   service_parts parts;
-  parts.save = save_json([] { return "{}"; }); // messages on their way belong to nobody
+  parts.save = save_json([] { return "{}"; }); // for strangers
+  parts.save_for_observers =
+    save_parts(links, {counts_state(with, receiving), raintree::tree_state(tree.at)});
   parts.lanes = {tree.lane,
                  {.protocol = protocol_name,
                   .frame_max = 2u << 20,
@@ -401,9 +414,7 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                       return spawn(on, as, broadcast_actor, with);
                     })};
   parts.metrics = [sent = with.sent, received = receiving.counts, tree_counts = tree.counters] {
-    auto all = metrics_of(*sent, *received);
-    std::ranges::copy(raintree::metrics_of(*tree_counts), std::back_inserter(all));
-    return all;
+    return metrics_of(*sent, *received, *tree_counts);
   };
   const messenger facade{links, parts_running};
   parts.commands = console_commands(facade);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The service itself: settings, storage and metrics.
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/runtime/state_interface.hpp"
 #include "actors/store/directory_format.hpp"
 #include "actors/store/segments/open_values.hpp"
+#include "messages/codec/hex.hpp"
 
 namespace troupe::chunks {
 namespace {
@@ -26,6 +28,46 @@ std::vector<metric> metrics_of(const chunk_counters& from) {
     gauge("feed_followers", "users that follow a feed", from.followers),
     gauge("fetching", "chunks that this node looks for", from.fetching),
     gauge("lag", "chunks that peers have, and this node has not looked at yet", from.lag)};
+}
+
+expected<boost::json::object, explained> stored_chunks_state(chunk_store& store) {
+  const auto stored = store.status();
+  if (!stored)
+    return unexpected(explained{std::string{describe(stored.error())}});
+  boost::json::object fields{{"chunks", stored->chunks}, {"used", stored->used}};
+  auto& newest = fields["newest"].emplace_object(); // by bin
+  for (std::size_t bin = 0; const auto number : store.summary().newest) {
+    if (number > 0)
+      newest[std::to_string(bin)] = number;
+    ++bin;
+  }
+  add_list(fields, "pinned", stored->pinned, [](const auto& file) {
+    return boost::json::object{{"address", to_hex(file.root)}, {"complete", file.is_complete}};
+  });
+  return fields;
+}
+
+boost::json::object cursors_state(const sync_state& sync, const chunk_counters& counters) {
+  std::map<peer_id, boost::json::object> cursors; // by bin; to be compared with the peer's `newest`
+  for (const auto& stream : sync.streams)
+    if (auto& of_peer = cursors[stream.peer]; stream.now.newest > 0)
+      of_peer[std::to_string(stream.bin)] = stream.now.complete_to;
+  boost::json::object fields{{"synced", sync.is_synced},
+                             {"lag", sync.lag},
+                             {"fetching", counters.fetching.load()},
+                             {"insured", counters.insured.load()}};
+  add_list(fields, "peers", cursors, [](const auto& entry) {
+    return boost::json::object{{"node", short_name(entry.first)}, {"cursors", entry.second}};
+  });
+  return fields;
+}
+
+state_part streams_state(const service_pointer& service) {
+  return [service](const state_taker& done) {
+    files{service}.streams([service, done](const expected<sync_state, chunk_problem>& sync) {
+      sync ? done(cursors_state(*sync, service->counters)) : done(unexpected(explained{sync.error().text}));
+    });
+  };
 }
 
 expected<custody::insurer_list, explained> insurers_in(const section_values& with,
@@ -75,7 +117,9 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                 {*insurers, with.number("insure_days_max")}}};
   service_parts parts;
   add_actors(service, chunks, state.directory != nullptr, parts);
-  parts.save = save_json([] { return "{}"; }); // chunks never change
+  parts.save = save_json([] { return "{}"; }); // for strangers
+  parts.save_for_observers =
+    save_parts(links, {state_of_store(service->store, chunks, stored_chunks_state), streams_state(service)});
   parts.metrics = [service] { return metrics_of(service->counters); };
   parts.routes = chunk_routes(files{service});
   parts.commands = chunk_commands(files{service});

@@ -7,6 +7,7 @@
 #include "actors/durable/store/embedded_store.hpp"
 #include "actors/durable/store/memory_store.hpp"
 #include "actors/durable/store/postgres_store.hpp"
+#include "actors/runtime/state_interface.hpp"
 
 #include <fmt/format.h>
 
@@ -148,7 +149,8 @@ make_parts(const std::vector<kind>& kinds, cluster_seat seat, const std::optiona
                     make_child({"router"}, service->router, [service](auto& system, const auto& context) {
                       return spawn_router(system, context, service);
                     })};
-  parts.save = save_json([] { return "{}"; }); // the store has the state
+  parts.save = save_json([] { return "{}"; }); // for strangers
+  parts.save_for_observers = save_gauges([service] { return metrics_of(*service); });
   parts.metrics = [service] { return metrics_of(*service); };
   parts.routes = durable_routes(service);
   parts.handles = worker_pointer{service};

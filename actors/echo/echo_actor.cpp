@@ -4,6 +4,7 @@
 #include "actors/echo/echoes.hpp"
 #include "actors/peer/lane_sink_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
+#include "actors/runtime/state_interface.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "wire/echo_generated.h"
 
@@ -57,6 +58,10 @@ inside::behavior_type echo_actor(self_pointer self, node_context context, peer::
           [&core](timer_fired fired) { core.wake(fired); }};
 }
 
+boost::json::object saved_state(self_pointer self) {
+  return {{"open_requests", self->state.core->snapshot()}};
+}
+
 /// `echo <id> <text>`
 console_command command(const service_links& links, const echo_handle& to) {
   console_command made{"echo", "help: echo id:8f4e <text>", "send <text> to <id>, which sends it back"};
@@ -86,7 +91,8 @@ service echo_service() {
     "echo", {}, [](const service_links& links, const auto&, auto&) {
       const auto address = spawn_proxy<echo_handle>(*links.system, links.context.named("echo-address"));
       service_parts parts;
-      parts.save = save_json([] { return "{}"; }); // it keeps nothing that matters after a restart
+      parts.save = save_json([] { return "{}"; }); // for strangers
+      parts.save_for_observers = save_parts(links, {state_inside<self_pointer>(address, saved_state)});
       parts.lanes.push_back({.protocol = protocol, .sink = peer::deliver_to<flat<wire::Echo>>(address)});
       parts.children.push_back(make_child({"echo"}, address, [peers = links.peers](auto& on, const auto& as) {
         return spawn(on, as, echo_actor, peers);

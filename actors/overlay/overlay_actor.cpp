@@ -4,6 +4,8 @@
 
 #include "actors/peer/lane_sink_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
+#include "actors/runtime/state_interface.hpp"
+#include "messages/codec/hex.hpp"
 #include "messages/codec/packed.hpp"
 #include "wire/crypto_generated.h" // before the other, which uses it
 
@@ -213,6 +215,24 @@ std::vector<metric> metrics_of(const overlay_counters& from) {
   return made;
 }
 
+boost::json::object table_state(self_pointer self) {
+  auto& core = *self->state.core;
+  const auto view = core.snapshot();
+  const auto& table = view->table;
+  boost::json::object fields{{"overlay", to_hex(table.self())},
+                             {"depth", table.depth()},
+                             {"connected", table.connected_count()},
+                             {"known", table.known_count()},
+                             {"open_lookups", self->state.asked.size() + self->state.located.size()},
+                             {"provider_records", core.own().with.counters->provider_records.load()}};
+  add_list(fields, "peers", view->members, [&table](const auto& other) {
+    return boost::json::object{{"node", short_name(other.who)},
+                               {"bin", proximity(table.self(), other.at)},
+                               {"full", other.as == role::full}};
+  });
+  return fields;
+}
+
 const std::vector<setting>& overlay_settings() {
   static const std::vector<setting> all{
     setting{"enabled", "take part in the overlay", true},
@@ -295,7 +315,8 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const hive_setup setup{
     links,   std::move(options), address, counters, std::make_shared<std::vector<bytes>>(saved_peers(state)),
     at.files};
-  parts.save = save_json([] { return "{}"; }); // peers are found again
+  parts.save = save_json([] { return "{}"; }); // for strangers
+  parts.save_for_observers = save_parts(links, {state_inside<self_pointer>(address, table_state)});
   parts.lanes.push_back(
     {.protocol = protocol,
      .frame_max = 64u << 10,

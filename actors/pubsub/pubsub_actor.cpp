@@ -2,6 +2,8 @@
 // The service itself: its metrics and routes.
 #include "actors/pubsub/router_actor.hpp"
 #include "actors/runtime/message_feed.hpp"
+#include "actors/runtime/state_interface.hpp"
+#include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>
 
@@ -32,6 +34,32 @@ std::vector<metric> metrics_of(const router_memory& from) {
     made.push_back(counter("refused_total", "parts of messages that were refused", from.refused[i],
                            {{"reason", std::string{reasons[i]}}}));
   return made;
+}
+
+boost::json::object topic_state(const topic_report& report) {
+  constexpr std::size_t name_max = 200; // bytes
+  std::vector<std::string> mesh;
+  for (const auto& member : report.peers)
+    if (member.in_mesh)
+      mesh.push_back(short_name(member.peer));
+  return {{"name", printable(report.name, name_max)},
+          {"subscribed", report.subscribed},
+          {"subscribers", report.subscribers},
+          {"mesh", boost::json::value_from(mesh)}};
+}
+
+state_part topics_state(const topics& facade, const std::shared_ptr<router_memory>& kept) {
+  return [facade, counts = kept->topic_counts](const state_taker& done) {
+    facade.list(
+      [done, counts](topic_reports reports) {
+        std::ranges::stable_partition(reports, &topic_report::subscribed); // those of peers are cut first
+        boost::json::object fields{{"published", counts->published.load()},
+                                   {"delivered", counts->delivered.load()}};
+        add_list(fields, "topics", reports, topic_state);
+        done(std::move(fields));
+      },
+      [done](const std::string& why) { done(unexpected(explained{why})); });
+  };
 }
 
 /// Answers with the messages of a topic, once the topic's actor has subscribed.
@@ -79,7 +107,8 @@ service pubsub_service() {
         [settings = *chosen](const std::string& topic) { return settings.options_of(topic).with; }};
       const topics facade{links, at};
       service_parts parts;
-      parts.save = save_json([] { return "{}"; }); // subscriptions belong to the program, not to the node
+      parts.save = save_json([] { return "{}"; }); // for strangers
+      parts.save_for_observers = save_parts(links, {topics_state(facade, setup.kept)});
       parts.children.push_back(make_child(
         {"pubsub"}, at.at, [setup](auto& on, const auto& as) { return spawn_router(on, as, setup); }));
       parts.metrics = [kept = setup.kept] { return metrics_of(*kept); };

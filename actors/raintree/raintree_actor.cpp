@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/peer/lane_sink_interface.hpp"
 #include "actors/raintree/raintree_interface.hpp"
+#include "actors/raintree/tree_state_interface.hpp"
 #include "actors/runtime/shell/shell.hpp"
 #include "wire/crypto_generated.h" // before the other, which uses it
 
@@ -117,6 +118,17 @@ tree_parts make_tree(const service_links& links, const tree::options& how, const
                        .sink =
                          peer::deliver_to<batch<wire::RainTreeMessage>, flat<wire::RainTreeAck>>(address)};
   return {address, std::move(actor), std::move(lane), with.counters};
+}
+
+state_part tree_state(const tree_handle& address) {
+  return state_inside<self_pointer>(address, [](self_pointer self) {
+    auto& core = *self->state.core;
+    const auto status = core.snapshot();
+    boost::json::object fields{{"epoch", status.epoch}, {"members_connected", status.connected}};
+    add_list(fields, "members", core.own().with.members->members,
+             [](const peer_id& member) { return short_name(member); });
+    return fields;
+  });
 }
 
 std::vector<metric> metrics_of(const tree_counters& from) {

@@ -190,7 +190,11 @@ service trace_service() {
         folder = stored.directory ? stored.directory->path() : ".";
       const auto parts_running = make_running(links, folder);
       service_parts parts;
-      parts.save = save_json([] { return "{}"; }); // traces are about the node, not part of it
+      parts.save = save_json([] { return "{}"; }); // for strangers
+      parts.save_for_observers = save_json([recorder] {
+        return fmt::format(R"({{"steps":{},"overwritten":{}}})", recorder->recorded(),
+                           recorder->overwritten());
+      });
       parts.metrics = [recorder] {
         return std::vector{
           counter("spans_total", "recorded steps of traces", recorder->recorded()),

@@ -31,6 +31,7 @@ public:
   bool load(byte_view saved) override;
 
   std::set<std::uint64_t> values() const;
+  const std::map<std::uint64_t, clock>& entries() const { return all_.entries; }
 
 private:
   class ahead;

@@ -2,6 +2,7 @@
 #include "actors/runtime/shell/spawn.hpp"
 
 #include "actors/runtime/shell/caller.hpp"
+#include "actors/runtime/shell/visit.hpp"
 
 #include <caf/message_view.hpp>
 #include <caf/scheduled_actor.hpp>
@@ -41,10 +42,12 @@ void guard(caf::scheduled_actor& self, std::shared_ptr<const node_context> conte
   self.set_exception_handler(
     [context](caf::scheduled_actor*, std::exception_ptr& thrown) { return crashed(*context, thrown); });
   self.set_default_handler(
-    [borrowed](caf::scheduled_actor*, caf::message_view& unexpected) -> caf::result<caf::message> {
+    [borrowed](caf::scheduled_actor* actor, caf::message_view& unexpected) -> caf::result<caf::message> {
       // Any actor runs a function between two of its messages. Snapshots save its state so.
       if (const auto& content = unexpected.content(); content.match_elements<resume>()) {
+        visited_actor = actor;
         run_guarded(*borrowed, content.get_as<resume>(0).run);
+        visited_actor = nullptr;
         return caf::message{};
       }
       borrowed->line(log_level::warn, "dropped an unexpected message " + unexpected.content().stringify());
