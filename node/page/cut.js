@@ -4,6 +4,10 @@
 import {colour_of, duration_text} from "./text.js";
 const d3 = window.d3;
 
+/** Rows of the table. More take long to draw, and nobody reads them. The diagram adds as many samples of the rest. */
+export const messages_max = 500;
+const thick_max = 50; // more messages get thin arrows
+const untimed_length = 18; // frames carry no time, so their arrows begin so many pixels before the cut
 const names_width = 74, margin = 12, top = 30;
 const row_height = 30, dense_row_height = 18, dense = 24; // more nodes than this get the lower rows
 const before_max = 0.6; // what was sent long before is cut off at this share of the time in which the nodes saved
@@ -56,22 +60,26 @@ function draw_cut(nodes, {x, rows, height}) {
     .select("title").text(each => `${each.node} saved its state after ${duration_text(each.recorded_us)}`);
 }
 
-// Every node sends a marker to every other one. Those that came first made their receivers save, and are drawn stronger.
+// Every node sends markers to its peers. The first one to reach each node is drawn stronger.
 function draw_arrows(nodes, {x, rows}) {
   const known = each => rows.has(each.from) && rows.has(each.to) && Number.isFinite(each.received_us);
-  const line = each => arrow([x(each.sent_us), rows.get(each.from)], [x(each.received_us), rows.get(each.to)]);
+  const start = each => Math.max(names_width, x(each.sent_us) - (each.lane ? untimed_length : 0));
+  const line = each => arrow([start(each), rows.get(each.from)], [x(each.received_us), rows.get(each.to)]);
   const first = new Map();
   for (const each of snapshot.markers.filter(known))
     if (!(first.get(each.to)?.received_us <= each.received_us))
       first.set(each.to, each);
-  const text = (each, what) => `${what} from ${each.from} to ${each.to}: sent after ${duration_text(each.sent_us)}, arrived after ${
-    duration_text(each.received_us)}`;
+  const text = (each, what) => `${what} from ${each.from} to ${each.to}: sent ${
+    each.lane ? "before the cut" : `after ${duration_text(each.sent_us)}`}, arrived after ${duration_text(each.received_us)}`;
   const draw_all = (name, data, title) => arrows.selectAll(`path.${name}`).data(data)
     .join(enter => enter.append("path").call(path => path.append("title"))).attr("d", line).attr("class", name)
     .call(path => path.select("title").text(title));
   draw_all("marker", snapshot.markers.filter(known), each => text(each, "Marker"))
     .classed("first", each => first.get(each.to) === each && each.to !== nodes[0].node);
-  draw_all("message", snapshot.messages.filter(known), each => `${text(each, each.text)} (${each.service})`).raise();
+  const step = Math.ceil(snapshot.messages.length / messages_max);
+  const drawn = snapshot.messages.filter((each, i) => known(each) && (i < messages_max || i % step === 0));
+  svg.classed("crowded", drawn.length > thick_max);
+  draw_all("message", drawn, each => `${text(each, each.text)} (${each.service})`).raise();
 }
 
 /** Draws the diagram. The nodes stand in the order in which they saved their states. */

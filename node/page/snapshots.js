@@ -4,14 +4,17 @@ import {load} from "./api.js";
 import * as cut from "./cut.js";
 import {arrow_keys, make, redraw} from "./elements.js";
 import {refresh_now} from "./live.js";
-import {clock_text, colour_of, count_text, duration_text, several} from "./text.js";
+import {clock_text, colour_of, count_text, duration_text, several, size_text} from "./text.js";
+const d3 = window.d3;
 
 export const topics = ["snapshot"];
 
-const messages_max = 500; // rows of the table; more take long to draw and nobody reads them
+const unfolded_max = 40; // characters of a field
 
 const list = document.getElementById("snapshots-list"), take = document.getElementById("snapshot-take");
 const refused = document.getElementById("snapshot-refused");
+const coverage = make("section", {id: "snapshot-coverage", "aria-label": "What the snapshot covers"});
+document.getElementById("snapshot-story").after(coverage);
 let selected = ""; // as in the address
 let snapshots = [];
 let snapshot; // the one that is shown
@@ -53,48 +56,103 @@ function draw_list() {
 }
 
 function told() {
-  const {participants, messages, why} = snapshot;
+  const {participants, in_flight, why, left_out = []} = snapshot;
   if (snapshot.state !== "complete")
     return why || "The nodes are still saving their states.";
   const saved = participants.map(each => each.recorded_us);
   const within = participants.length > 1 ? ` within ${duration_text(Math.max(...saved) - Math.min(...saved))}` : "";
-  const flight = messages.length ? `${several(messages.length, "message")} ${messages.length === 1 ? "was" : "were"} on the way`
+  const flight = in_flight ? `${several(in_flight, "message")} ${in_flight === 1 ? "was" : "were"} on the way`
     : "No message was on its way";
-  const checked = snapshot.consistent ? "No state shows a message that was not sent yet."
+  const checked = snapshot.consistent ? (snapshot.checked?.length === 0 ? "There was nothing to check."
+    : "No state shows a message that was not sent yet.")
     : `${why || "The states contradict each other"}.`;
-  return `${several(participants.length, "node")} saved their state${within}. ${flight} between them. ${checked}`;
+  const missing = left_out.filter(each => each.node).length;
+  const gaps = missing ? ` ${several(missing, "node")} ${missing === 1 ? "is" : "are"} left out, or only shown in part.` : "";
+  return `${several(participants.length, "node")} saved their state${within}. ${flight} between them. ${checked}${gaps}`;
 }
 
 const node_name = node => [make("span", {class: `swatch ${colour_of(node)}`}), node];
+const head = names => make("thead", {}, make("tr", {}, names.map(name => make("th", {}, name))));
 
-function draw_messages() {
-  const {messages} = snapshot, table = document.querySelector("#snapshot-messages table");
-  redraw(table, messages, () => messages.length ? [
-    make("thead", {}, make("tr", {}, ["Message", "From", "To", "Sent", "Arrived", "Service"].map(name => make("th", {}, name)))),
-    make("tbody", {}, messages.slice(0, messages_max).map((each, i) => make("tr", {
-      tabindex: 0, mouseenter: () => cut.mark(i), mouseleave: () => cut.mark(), focus: () => cut.mark(i), blur: () => cut.mark()},
-    make("td", {class: "text"}, each.text), make("td", {class: "number"}, node_name(each.from)),
-    make("td", {class: "number"}, node_name(each.to)), make("td", {class: "number"}, duration_text(each.sent_us)),
-    make("td", {class: "number"}, duration_text(each.received_us)), make("td", {}, each.service)))),
-    messages.length > messages_max && make("caption", {}, `The first ${messages_max} of ${count_text(messages.length)}`),
-  ] : make("tbody", {}, make("tr", {}, make("td", {class: "soft"}, "None."))));
+function draw_coverage() {
+  const {checked = [], left_out = []} = snapshot;
+  coverage.hidden = !checked.length && !left_out.length;
+  const part = (id, title, lines) => lines.length > 0
+    && make("div", {id}, make("h2", {}, title), make("ul", {}, lines.map(line => make("li", {}, line))));
+  redraw(coverage, [checked, left_out], () => [
+    part("snapshot-checked", "Checked", checked),
+    part("snapshot-left-out", "Left out", left_out.map(({node, why}) => node ? [make("strong", {}, node), `: ${why}`] : why)),
+  ]);
 }
 
-// {"balance": 998} becomes "balance 998".
+// A frame of a lane opens to show its first bytes.
+function message_text({text, lane, type, bytes, payload}) {
+  if (!lane)
+    return text;
+  const rest = payload.length < 2 * bytes ? ".." : "";
+  return make("details", {}, make("summary", {}, text),
+    make("p", {}, `Frame 0x${type.toString(16).padStart(4, "0")} on ${lane}`), make("code", {}, payload + rest));
+}
+
+function draw_messages() {
+  const {messages, in_flight} = snapshot, shown = messages.slice(0, cut.messages_max);
+  const counts = d3.rollups(messages, all => all.length, each => each.lane ?? each.service).sort((a, b) => b[1] - a[1]);
+  const caption = [in_flight > shown.length && `The first ${shown.length} of ${count_text(in_flight)}.`,
+    counts.map(([name, count]) => `${count_text(count)} of ${name}`).join(", ")].filter(Boolean).join(" ");
+  redraw(document.querySelector("#snapshot-messages table"), [shown, caption], () => shown.length ? [
+    make("caption", {}, caption), head(["Message", "From", "To", "Sent", "Arrived", "Service", "Size"]),
+    make("tbody", {}, shown.map((each, i) => make("tr", {
+      tabindex: 0, mouseenter: () => cut.mark(i), mouseleave: () => cut.mark(), focus: () => cut.mark(i), blur: () => cut.mark()},
+    make("td", {class: "text"}, message_text(each)), make("td", {class: "number"}, node_name(each.from)),
+    make("td", {class: "number"}, node_name(each.to)),
+    make("td", {class: "number"}, each.lane ? "before the cut" : duration_text(each.sent_us)),
+    make("td", {class: "number"}, duration_text(each.received_us)), make("td", {}, each.service),
+    make("td", {class: "number"}, each.lane ? size_text(each.bytes) : "")))),
+  ] : make("tbody", {}, make("tr", {}, make("td", {class: "soft"}, in_flight ? "They were only counted." : "None."))));
+}
+
+const is_record = value => value !== null && typeof value === "object" && !Array.isArray(value);
+
+// {"balance": 998, "to": ["a", "b"]} becomes "balance: 998, to: (a, b)".
 function plain(value) {
+  const inner = each => each !== null && typeof each === "object" ? `(${plain(each)})` : String(each);
   if (Array.isArray(value))
-    return value.map(plain).join(", ");
-  return value !== null && typeof value === "object"
-    ? Object.entries(value).map(([name, each]) => `${name} ${plain(each)}`).join(", ") : String(value);
+    return value.map(inner).join(", ");
+  return is_record(value) ? Object.entries(value).map(([name, each]) => `${name}: ${inner(each)}`).join(", ") : String(value);
+}
+
+// Long values are folded. `omitted` is the number of entries that the node has cut off, or true for a text.
+function field_text(value, omitted) {
+  const text = plain(value), is_list = Array.isArray(value);
+  if (text.length <= unfolded_max && !omitted)
+    return text || make("span", {class: "soft"}, "none");
+  const title = !is_list ? `${text.slice(0, unfolded_max / 2)}..${omitted ? " (cut)" : ""}`
+    : omitted ? `the first ${count_text(value.length)} of ${count_text(value.length + omitted)}` : several(value.length, "item");
+  return make("details", {}, make("summary", {}, title), make("div", {class: "whole"}, is_list ? value.map(plain).join("\n") : text));
+}
+
+// A row for each node and a column for each field, so that the nodes can be compared.
+function state_table(title, rows) {
+  const all = [...new Set(rows.flatMap(([, fields]) => Object.keys(fields)))];
+  const names = all.filter(name => !(name.endsWith("_cut") && all.includes(name.slice(0, -4))));
+  const cell = (fields, name) => !Object.hasOwn(fields, name) ? make("td")
+    : name === "unavailable" ? make("td", {class: "bad"}, plain(fields[name]))
+      : make("td", {}, field_text(fields[name], fields[`${name}_cut`]));
+  return names.length > 0 && make("table", {"data-service": title}, title && make("caption", {}, title),
+    head(["Node", ...names.map(name => name.replaceAll("_", " "))]),
+    make("tbody", {}, rows.map(([node, fields]) => make("tr", {},
+      make("td", {class: "number"}, node_name(node)), names.map(name => cell(fields, name))))));
 }
 
 function draw_states() {
-  const {participants} = snapshot, services = [...new Set(participants.flatMap(each => Object.keys(each.state ?? {})))];
-  redraw(document.querySelector("#snapshot-states table"), participants, () => [
-    make("thead", {}, make("tr", {}, ["Node", "Saved after", ...services].map(name => make("th", {}, name)))),
-    make("tbody", {}, participants.map(each => make("tr", {},
-      make("td", {class: "number"}, node_name(each.node)), make("td", {class: "number"}, duration_text(each.recorded_us)),
-      services.map(name => make("td", {}, plain(each.state?.[name] ?? "")))))),
+  const participants = [...snapshot.participants].sort((a, b) => a.recorded_us - b.recorded_us);
+  const services = [...new Set(participants.flatMap(each => Object.keys(each.state ?? {})))].sort();
+  const times = ({node, recorded_us, clock_ahead_us: ahead}) => [node, {"Saved after": duration_text(recorded_us),
+    "Clock correction": ahead ? `its clock is ${duration_text(Math.abs(ahead))} ${ahead > 0 ? "ahead" : "behind"}` : ""}];
+  const fields_of = (state = {}) => is_record(state) ? state : {state};
+  redraw(document.querySelector("#snapshot-states .scroll"), participants, () => [
+    state_table("", participants.map(times)),
+    ...services.map(name => state_table(name, participants.map(each => [each.node, fields_of(each.state?.[name])]))),
   ]);
 }
 
@@ -113,6 +171,7 @@ function draw() {
     section.hidden = gone;
   if (gone)
     return;
+  draw_coverage();
   cut.draw(snapshot);
   draw_messages();
   draw_states();
