@@ -166,6 +166,8 @@ if(TROUPE_TESTS)
   storage_tests(parity Parity)
   storage_tests(feeds Feeds)
   storage_tests(custody Chain Policies Refusals)
+  storage_tests(snapshots Line States Faults Observers)
+  set_tests_properties("system: snapshots: Observers" PROPERTIES SKIP_RETURN_CODE 77)
   foreach(part Settings Quic Cuts Containers)
     add_test(NAME "system: networks: ${part}"
       COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/system/networks_test.py $<TARGET_FILE:troupe> ${part})

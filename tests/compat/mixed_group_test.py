@@ -169,6 +169,35 @@ def check_prices(earlier: Path, troupe: Path, work: Path) -> None:
         expect(fetch(seller.api, "POST", f"/api/v1/blocks/settle/{old.id}")[0].status, 409)
 
 
+def check_snapshots_and_traces(earlier: Path, troupe: Path, work: Path) -> None:
+    """An old node knows neither surveys nor markers in lanes, so it must get none."""
+    work.mkdir()
+    with ExitStack() as stack:
+        nodes: list[Node] = []
+        for program, name in ((earlier, "old"), (troupe, "first"), (troupe, "second")):
+            dialled = [word for peer in nodes for word in ("--peer", peer.address)]
+            nodes.append(stack.enter_context(Node(program, work / name, *dialled, level="debug")))
+        old, first, second = nodes
+        for node in nodes:
+            node.wait_until("peers 3")
+        old_name = next(peer["actor"] for peer in first.json("/api/v1/peers")["peers"] if peer["peer"] == old.id)
+        for _ in range(3):
+            taken = first.json("/api/v1/snapshot", b"")
+            expect((taken["consistent"], taken["why"]), (True, ""))
+            expect({member["peer"] for member in taken["participants"]}, {first.id, second.id})
+            named = [entry for entry in taken["left_out"] if entry["node"]]
+            expect(named, [{"node": old_name, "why": "it runs an older version of troupe"}])
+            taken = old.json("/api/v1/snapshot", b"")
+            expect((taken["consistent"], taken["why"], len(taken["participants"])), (True, "", 3))
+        for program, sender, receiver in ((troupe, first, old), (earlier, old, first)):
+            expect("good morning (" in sender.ask(f"echo {receiver.id} good morning"), True)
+            trace = sender.json("/api/v1/trace?search=echo")["traces"][0]["id"]
+            story = run(program, "trace", "show", trace, "--api", sender.api)
+            expect(("echo" in story, "older version" in story), (True, sender is first))
+        for node in nodes:
+            check_no_penalties(node)
+
+
 def check_upgrade(earlier: Path, troupe: Path, folder: Path) -> None:
     """The largest file has several groups of chunks in a bin. No peer is there to supply what was misread."""
     files: dict[str, bytes] = {}
@@ -209,6 +238,7 @@ def main() -> None:
                 join(old, new, founder, 3)
                 founder.wait_until("voting 3")
                 check_agreement([founder, old, new])
+        check_snapshots_and_traces(earlier, troupe, Path(work, "snapshots"))
         check_prices(earlier, troupe, Path(work, "prices"))
         check_newer_storage(earlier, troupe, Path(work, "storage"))
         check_upgrade(earlier, troupe, Path(work, "upgraded"))
