@@ -25,4 +25,8 @@ std::vector<actor_store::result<read_records>> actor_store::read(std::span<const
   return results;
 }
 
+expected<std::unique_ptr<frozen_store>, explained> actor_store::freeze() {
+  return unexpected(explained{"this store cannot show all of its records at one moment"});
+}
+
 } // namespace troupe::durable

@@ -9,6 +9,7 @@
 #include "messages/types/time.hpp"
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -71,6 +72,20 @@ struct read_records {
   std::vector<record_page> pages = {};
 };
 
+struct shard_range {
+  shard_id shard;
+  key_range keys;
+};
+
+/// The records of all shards as they were at one moment, no later than the first scan. It may be used on
+/// another thread than its store, which goes on committing. It must not outlive the store.
+class frozen_store {
+public:
+  virtual ~frozen_store() = default;
+  /// One page for each range. After an error it must not be called again.
+  virtual expected<std::vector<record_page>, explained> scan(std::span<const shard_range> ranges) = 0;
+};
+
 class actor_store {
 public:
   template <class T = void>
@@ -101,6 +116,9 @@ public:
 
   /// Writes the changes of several shards, in this order and with as few syncs as it can.
   virtual std::vector<commit_outcome> commit(std::span<const shard_commit> commits) = 0;
+
+  /// For snapshots. The one before must have been destroyed. By default, the store says that it cannot.
+  virtual expected<std::unique_ptr<frozen_store>, explained> freeze();
 };
 
 } // namespace troupe::durable

@@ -110,27 +110,15 @@ public:
       static_cast<void>(checkpoint({})); // if it fails, the next process reads the journal
   }
 
+  expected<std::unique_ptr<frozen_store>, explained> freeze() override {
+    return table_.freeze().map(
+      [this](const walker& table) { return frozen(std::bind_front(walk_changed, table, recent_)); });
+  }
+
 private:
   result<> walk(std::string_view from, const visitor& visit) override {
-    auto next = recent_.lower_bound(from);
-    bool goes_on = true;
-    // Visits the recent records up to this key, and returns whether it is one of them.
-    const auto visit_recent = [&](std::optional<std::string_view> last) {
-      bool has_last = false;
-      for (; goes_on && next != recent_.end() && (!last || next->first <= *last); ++next) {
-        goes_on = !next->second || visit(next->first, *next->second);
-        has_last = next->first == last;
-      }
-      return has_last;
-    };
-    return table_
-      .walk(from,
-            [&](std::string_view key, std::string_view value) {
-              if (!visit_recent(key) && goes_on)
-                goes_on = visit(key, value);
-              return goes_on;
-            })
-      .map([&] { static_cast<void>(visit_recent(std::nullopt)); });
+    return walk_changed([this](auto first, const auto& take) { return table_.walk(first, take); }, recent_,
+                        from, visit);
   }
 
   result<> write(std::span<const shard_commit* const> commits) override {
@@ -227,6 +215,9 @@ public:
   std::vector<commit_outcome> commit(std::span<const shard_commit> commits) override {
     const auto lock = take_turn();
     return local_store::commit(commits);
+  }
+  expected<std::unique_ptr<frozen_store>, explained> freeze() override {
+    return table_.freeze().map(&frozen);
   }
 
 private:

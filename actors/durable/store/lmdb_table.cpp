@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <mutex>
 
 namespace troupe::durable {
 namespace {
@@ -18,6 +19,8 @@ namespace fs = std::filesystem;
 using store::store_errc;
 
 constexpr std::size_t first_map_size = 64U << 20U; // of address space; it doubles when it is full
+/// The address space that is kept for the commits during a long read, as the map cannot grow then.
+constexpr std::size_t long_read_room = std::size_t{4} << 30U;
 constexpr std::size_t checksum_size = sizeof(std::uint32_t);
 
 using lmdb_environment = std::unique_ptr<MDB_env, void (*)(MDB_env*)>;
@@ -122,7 +125,37 @@ int put_all(MDB_txn* transaction, MDB_dbi table, const record_changes& changes) 
   return 0;
 }
 
+int walk_in(MDB_txn* transaction, MDB_dbi table, std::string_view from, const lmdb_table::visitor& visit) {
+  MDB_cursor* opened = nullptr;
+  if (const int code = ::mdb_cursor_open(transaction, table, &opened))
+    return code;
+  const lmdb_cursor cursor{opened, ::mdb_cursor_close};
+  auto key = lmdb_value(from);
+  MDB_val value{};
+  int code = ::mdb_cursor_get(opened, &key, &value, MDB_SET_RANGE);
+  while (code == 0 && visit(text_of(key), without_checksum(text_of(key), text_of(value))))
+    code = ::mdb_cursor_get(opened, &key, &value, MDB_NEXT);
+  return code == MDB_NOTFOUND ? 0 : code;
+}
+
+actor_store::result<> result_of_walk(int failed) {
+  if (failed != 0)
+    return unexpected(failed == MDB_CORRUPTED || failed == MDB_PAGE_NOTFOUND ? store_errc::record_damaged
+                                                                             : store_errc::io_failed);
+  return {};
+}
+
 } // namespace
+
+struct lmdb_table::long_read {
+  std::mutex guard;
+  lmdb_transaction transaction{nullptr, ::mdb_txn_abort};
+
+  void end() {
+    const std::scoped_lock lock{guard};
+    transaction.reset();
+  }
+};
 
 expected<lmdb_table, std::string> lmdb_table::open(const fs::path& folder) {
   auto opened = open_environment(folder, 0);
@@ -156,18 +189,34 @@ std::string lmdb_table::error_text(int code) {
   return ::mdb_strerror(code);
 }
 
-/// Runs `work` in a transaction, with the table. Both return an error of LMDB.
-int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_dbi)>& work) {
+void lmdb_table::end_long_read() {
+  if (long_read_)
+    long_read_->end();
+}
+
+/// LMDB only allows that while this process has no transaction.
+int lmdb_table::resize_map(std::size_t size) {
+  end_long_read();
+  return ::mdb_env_set_mapsize(environment_.get(), size);
+}
+
+int lmdb_table::begin(unsigned flags, MDB_txn*& begun) {
   if (!environment_) {
     auto opened = open_environment(folder_, 0);
     if (!opened)
       return opened.error();
     environment_ = *std::move(opened);
   }
-  MDB_txn* begun = nullptr;
   int failed = ::mdb_txn_begin(environment_.get(), nullptr, flags, &begun);
-  while (failed == MDB_MAP_RESIZED && ::mdb_env_set_mapsize(environment_.get(), 0) == 0) // by another process
+  while (failed == MDB_MAP_RESIZED && resize_map(0) == 0) // by another process
     failed = ::mdb_txn_begin(environment_.get(), nullptr, flags, &begun);
+  return failed;
+}
+
+/// Runs `work` in a transaction, with the table. Both return an error of LMDB.
+int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_dbi)>& work) {
+  MDB_txn* begun = nullptr;
+  int failed = begin(flags, begun);
   if (failed != 0)
     return failed;
   lmdb_transaction transaction{begun, ::mdb_txn_abort};
@@ -181,22 +230,36 @@ int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_d
 }
 
 actor_store::result<> lmdb_table::walk(std::string_view from, const visitor& visit) {
-  const int failed = transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi table) {
-    MDB_cursor* opened = nullptr;
-    if (const int code = ::mdb_cursor_open(transaction, table, &opened))
-      return code;
-    const lmdb_cursor cursor{opened, ::mdb_cursor_close};
-    auto key = lmdb_value(from);
-    MDB_val value{};
-    int code = ::mdb_cursor_get(opened, &key, &value, MDB_SET_RANGE);
-    while (code == 0 && visit(text_of(key), without_checksum(text_of(key), text_of(value))))
-      code = ::mdb_cursor_get(opened, &key, &value, MDB_NEXT);
-    return code == MDB_NOTFOUND ? 0 : code;
-  });
+  return result_of_walk(transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi table) {
+    return walk_in(transaction, table, from, visit);
+  }));
+}
+
+expected<lmdb_table::walker, explained> lmdb_table::freeze() {
+  end_long_read();
+  std::error_code no_size;
+  const auto size = fs::file_size(folder_ / file_name, no_size);
+  if (MDB_envinfo about{}; environment_ && !no_size && ::mdb_env_info(environment_.get(), &about) == 0 &&
+                           about.me_mapsize < size + long_read_room &&
+                           resize_map(size + 2 * long_read_room) != 0)
+    environment_.reset(); // the address space has a limit, so it goes on with the usual map
+  const auto read = long_read_ = std::make_shared<long_read>();
+  MDB_txn* begun = nullptr;
+  MDB_dbi table = 0;
+  int failed = begin(MDB_RDONLY, begun);
+  lmdb_transaction transaction{begun, ::mdb_txn_abort};
+  if (failed == 0)
+    failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
   if (failed != 0)
-    return unexpected(failed == MDB_CORRUPTED || failed == MDB_PAGE_NOTFOUND ? store_errc::record_damaged
-                                                                             : store_errc::io_failed);
-  return {};
+    return unexpected(explained{error_text(failed)});
+  read->transaction = std::move(transaction);
+  const std::shared_ptr<long_read> lent{read.get(), [read](long_read*) { read->end(); }};
+  return [lent, table](std::string_view from, const visitor& visit) -> actor_store::result<> {
+    const std::scoped_lock lock{lent->guard};
+    if (!lent->transaction)
+      return unexpected(store_errc::restarted);
+    return result_of_walk(walk_in(lent->transaction.get(), table, from, visit));
+  };
 }
 
 actor_store::result<> lmdb_table::write(std::initializer_list<const record_changes*> changes) {
@@ -212,13 +275,14 @@ actor_store::result<> lmdb_table::write(std::initializer_list<const record_chang
   const auto before = last_transaction();
   int failed = transact(0, apply_all);
   for (MDB_envinfo about{}; failed == MDB_MAP_FULL && ::mdb_env_info(environment_.get(), &about) == 0 &&
-                            ::mdb_env_set_mapsize(environment_.get(), 2 * about.me_mapsize) == 0;)
+                            resize_map(2 * about.me_mapsize) == 0;)
     failed = transact(0, apply_all);
   if (failed == 0)
     return {};
   // LMDB reports a write that was cut short as EIO. After some errors it has to be opened again.
   const bool is_full =
     failed == ENOSPC || failed == EDQUOT || failed == EFBIG || (failed == EIO && !can_grow());
+  end_long_read();
   environment_.reset();
   const bool is_unchanged =
     before && last_transaction() == before && ::mdb_env_sync(environment_.get(), 1) == 0;

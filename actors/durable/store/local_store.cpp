@@ -171,6 +171,11 @@ local_store::load(shard_id shard, std::span<const std::string> keys) {
 }
 
 actor_store::result<record_page> local_store::scan(shard_id shard, const key_range& range) {
+  return scan_table([this](auto from, const auto& visit) { return walk(from, visit); }, shard, range);
+}
+
+actor_store::result<record_page> local_store::scan_table(const walker& table, shard_id shard,
+                                                         const key_range& range) {
   const auto until = table_key(shard, range.until);
   record_page page{{}, range.until};
   std::size_t size = 0;
@@ -186,7 +191,51 @@ actor_store::result<record_page> local_store::scan(shard_id shard, const key_ran
     size += key.size() + value.size();
     return true;
   };
-  return walk(table_key(shard, range.from), take).map([&] { return std::move(page); });
+  return table(table_key(shard, range.from), take).map([&] { return std::move(page); });
+}
+
+actor_store::result<> local_store::walk_changed(const walker& table, const record_changes& changes,
+                                                std::string_view from, const visitor& visit) {
+  auto next = changes.lower_bound(from);
+  bool goes_on = true;
+  // Visits the changed records up to this key, and returns whether it is one of them.
+  const auto visit_changed = [&](std::optional<std::string_view> last) {
+    bool has_last = false;
+    for (; goes_on && next != changes.end() && (!last || next->first <= *last); ++next) {
+      goes_on = !next->second || visit(next->first, *next->second);
+      has_last = next->first == last;
+    }
+    return has_last;
+  };
+  return table(from,
+               [&](std::string_view key, std::string_view value) {
+                 if (!visit_changed(key) && goes_on)
+                   goes_on = visit(key, value);
+                 return goes_on;
+               })
+    .map([&] { static_cast<void>(visit_changed(std::nullopt)); });
+}
+
+std::unique_ptr<frozen_store> local_store::frozen(walker table) {
+  struct frozen_table final : frozen_store {
+    explicit frozen_table(walker source) : records(std::move(source)) {}
+
+    expected<std::vector<record_page>, explained> scan(std::span<const shard_range> ranges) override {
+      std::vector<record_page> pages;
+      for (const auto& [shard, keys] : ranges) {
+        auto page = scan_table(records, shard, keys);
+        if (!page)
+          return unexpected(explained{page.error() == store::store_errc::restarted
+                                        ? "the store has grown too much meanwhile, or a commit has failed"
+                                        : describe(page.error())});
+        pages.push_back(*std::move(page));
+      }
+      return pages;
+    }
+
+    walker records;
+  };
+  return std::make_unique<frozen_table>(std::move(table));
 }
 
 std::vector<commit_outcome> local_store::commit(std::span<const shard_commit> commits) {

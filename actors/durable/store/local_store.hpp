@@ -33,6 +33,13 @@ protected:
   using visitor = std::function<bool(std::string_view key, std::string_view value)>;
   /// The key of a record in the table.
   static std::string table_key(shard_id shard, std::string_view key);
+  /// Like walk(), for any table.
+  using walker = std::function<result<>(std::string_view from, const visitor& visit)>;
+  /// Walks a table as if these changes were made to it.
+  static result<> walk_changed(const walker& table, const record_changes& changes, std::string_view from,
+                               const visitor& visit);
+  /// `table` must always show the same records.
+  static std::unique_ptr<frozen_store> frozen(walker table);
 
   /// Visits the records of the table from this key on.
   virtual result<> walk(std::string_view from, const visitor& visit) = 0;
@@ -50,6 +57,7 @@ private:
     std::string note = {};
   };
 
+  static result<record_page> scan_table(const walker& table, shard_id shard, const key_range& range);
   result<lease_state*> find_lease(const std::string& name);
   result<> save_leases(std::span<const std::string> names);
   result<bool> is_current(const std::string& name, std::uint64_t epoch);

@@ -25,12 +25,30 @@ actor_store::result<> memory_store::write(std::span<const shard_commit* const> c
   if (used > quota_ && used > used_)
     return unexpected(store::store_errc::no_space);
   used_ = used;
+  const auto undo = undo_;
+  const auto lock = undo ? std::unique_lock{undo->guard} : std::unique_lock<std::mutex>{};
+  if (undo.use_count() == 2) { // its frozen_store is gone
+    undo_ = nullptr;
+  } else if (undo) {
+    for (const auto& [key, value] : all) {
+      const auto old = table_.find(key);
+      undo->replaced.try_emplace(key, old == table_.end() ? std::nullopt : std::optional{old->second});
+    }
+  }
   for (auto& [key, value] : all)
     if (value)
       table_[key] = *std::move(value);
     else
       table_.erase(key);
   return {};
+}
+
+expected<std::unique_ptr<frozen_store>, explained> memory_store::freeze() {
+  undo_ = std::make_shared<undo_log>();
+  return frozen([this, undo = undo_](std::string_view from, const visitor& visit) {
+    const std::scoped_lock lock{undo->guard};
+    return walk_changed(std::bind_front(&memory_store::walk, this), undo->replaced, from, visit);
+  });
 }
 
 } // namespace troupe::durable

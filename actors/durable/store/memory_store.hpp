@@ -4,6 +4,8 @@
 
 #include "actors/durable/store/local_store.hpp"
 
+#include <mutex>
+
 namespace troupe::durable {
 
 class memory_store final : public local_store {
@@ -14,13 +16,21 @@ public:
   explicit memory_store(std::shared_ptr<const node_clock> clock, std::size_t quota = usual_quota)
     : local_store(std::move(clock)), quota_(quota) {}
 
+  expected<std::unique_ptr<frozen_store>, explained> freeze() override;
+
 private:
+  struct undo_log {
+    std::mutex guard;        ///< also for changes of the table
+    record_changes replaced; ///< what the changed records were at freeze()
+  };
+
   result<> walk(std::string_view from, const visitor& visit) override;
   result<> write(std::span<const shard_commit* const> commits) override;
 
   std::map<std::string, std::string, std::less<>> table_;
   std::size_t quota_;
   std::size_t used_ = 0;
+  std::shared_ptr<undo_log> undo_; // shared with a frozen_store
 };
 
 } // namespace troupe::durable

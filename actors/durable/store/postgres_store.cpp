@@ -251,6 +251,8 @@ public:
     return outcomes;
   }
 
+  expected<std::unique_ptr<frozen_store>, explained> freeze() override;
+
 private:
   result<sql_rows> run(const char* sql, std::span<const std::string> parameters) {
     return judge(connection_.run(sql, parameters));
@@ -383,6 +385,40 @@ private:
   std::function<void(const std::string&)> warn_;
   std::string last_trouble_; // is not logged again
 };
+
+/// One transaction on a connection of its own. It locks no row, and ends with the connection.
+class frozen_postgres final : public frozen_store {
+public:
+  explicit frozen_postgres(postgres_connection connection) : unopened_(std::move(connection)) {}
+
+  expected<std::vector<record_page>, explained> scan(std::span<const shard_range> ranges) override {
+    if (!records_) {
+      if (const auto begun = unopened_.run_script("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"); !begun)
+        return unexpected(
+          explained{fmt::format("PostgreSQL at {}: {}", unopened_.name(), begun.error().text)});
+      records_.emplace(std::move(unopened_), [this](const std::string& line) { trouble_ = line; });
+    }
+    std::vector<shard_reads> reads;
+    for (const auto& range : ranges)
+      reads.push_back({range.shard, {}, {&range.keys, 1}});
+    std::vector<record_page> pages;
+    for (auto& found : records_->read(reads)) {
+      if (!found)
+        return unexpected(explained{trouble_});
+      pages.push_back(std::move(found->pages.front()));
+    }
+    return pages;
+  }
+
+private:
+  postgres_connection unopened_; // until the first scan, so that no commit waits while it connects
+  std::optional<postgres_store> records_;
+  std::string trouble_;
+};
+
+expected<std::unique_ptr<frozen_store>, explained> postgres_store::freeze() {
+  return std::make_unique<frozen_postgres>(connection_.twin());
+}
 
 /// Returns the warnings.
 expected<sql_rows, sql_error> prepare_database(postgres_connection& connection, bool may_create) {
