@@ -3,6 +3,7 @@
 #include "actors/durable/worker_interface.hpp"
 
 #include "actors/durable/catalog.hpp"
+#include "actors/durable/cut/cut_reader.hpp"
 #include "actors/durable/json/table_json.hpp"
 #include "actors/durable/limits.hpp"
 #include "actors/durable/message.hpp"
@@ -54,13 +55,6 @@ std::vector<std::string> segments_of(const http_request& request) {
     rest.remove_prefix(segment.size() + 1);
   }
   return segments;
-}
-
-/// A key may have any bytes, and JSON only text. So `path` has the key as it stands in a URL.
-json::object actor_json(const actor_name& actor) {
-  return {{"kind", actor.kind},
-          {"key", mended_utf8(actor.key)},
-          {"path", actor.kind + "/" + percent_encoded(actor.key)}};
 }
 
 /// Null, after an answer, if there is no such kind.
@@ -316,7 +310,7 @@ std::vector<api_route> durable_routes(const worker_pointer& service) {
       .path = path, .serve = std::bind_front(serve, service), .method = method, .takes_any_bytes = true};
   };
   const auto dead = fmt::format("/{}", dead_letters_segment);
-  return {
+  std::vector<api_route> routes{
     {"", overview},
     {.path = "/*", .serve = std::bind_front(serve_keys, service), .parameters = {"after", "limit"}},
     with_keys("/*/*", "GET", serve_actor),
@@ -325,6 +319,8 @@ std::vector<api_route> durable_routes(const worker_pointer& service) {
     {.path = dead, .serve = std::bind_front(serve_dead_letters, service), .parameters = {"after", "limit"}},
     {dead + "/*", std::bind_front(serve_dead_letter, service), "DELETE"},
     {dead + "/*/resend", std::bind_front(serve_dead_letter, service), "POST"}};
+  std::ranges::move(cut_routes(service), std::back_inserter(routes));
+  return routes;
 }
 
 } // namespace troupe::durable

@@ -10,4 +10,9 @@ std::vector<kind> kinds_running_on(const service_host& host) {
   return running == nullptr ? std::vector<kind>{} : (*running)->kinds;
 }
 
+bool runs_kinds_in_cluster(const service_host& host) {
+  const auto* const running = std::any_cast<worker_pointer>(host.handles_of(service_name));
+  return running != nullptr && (*running)->link && !(*running)->kinds.empty();
+}
+
 } // namespace troupe::durable

@@ -122,7 +122,7 @@ struct durable_counters {
 struct worker {
   service_links links;
   std::vector<kind> kinds = {};
-  std::shared_ptr<actor_store> records = nullptr; ///< only for the store's actor; null in a client
+  std::shared_ptr<actor_store> records = nullptr; ///< only under records_guard; null in a client
   std::optional<simulation> simulated = std::nullopt;
   member self;
   std::string owner = {}; ///< of the leases
@@ -184,5 +184,6 @@ child make_keeper(const worker_pointer& service);
 router_handle spawn_router(caf::actor_system& system, const node_context& context,
                            const worker_pointer& service);
 std::vector<api_route> durable_routes(const worker_pointer& service);
+std::vector<api_route> cut_routes(const worker_pointer& service);
 
 } // namespace troupe::durable

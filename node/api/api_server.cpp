@@ -209,6 +209,16 @@ void add_unless_taken(std::vector<guarded_route>& routes, const std::string& pre
   }
 }
 
+/// On a worker, a snapshot is one of the cluster's durable actors, and not of the worker's own node.
+void serve_cuts_as_snapshots(std::vector<guarded_route>& routes) {
+  const auto prefix = fmt::format("/api/v1/durable{}", durable::cut_path);
+  for (const auto& cut : routes)
+    for (auto& usual : routes)
+      if (cut.route.path.starts_with(prefix) && usual.route.method == cut.route.method &&
+          usual.route.path == "/api/v1/snapshot" + cut.route.path.substr(prefix.size()))
+        usual.route.serve = cut.route.serve;
+}
+
 } // namespace
 
 struct api_server::impl {
@@ -240,6 +250,8 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
       each.path = fmt::format("/api/v1/{}{}", one.name, each.path);
       routes.push_back({std::move(each)});
     }
+  if (durable::runs_kinds_in_cluster(*nodes.front()))
+    serve_cuts_as_snapshots(routes);
   const auto document = std::make_shared<std::string>();
   routes.push_back({{"/api/v1/openapi.json", [document](const http_request&, const http_reply& reply) {
                        reply(json_response(*document));

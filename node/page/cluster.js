@@ -50,7 +50,7 @@ function draw(now) {
     make("td", {}, make("code", {}, node.address)))));
   place("store-trouble").textContent = now.trouble ?? "";
   place("nodes-section").hidden = !now.nodes.length;
-  place("own-node").hidden = !now.shards;
+  place("own-node").hidden = place("cut-link").hidden = !now.shards;
   document.title = `${several(connected, "worker")} - troupe cluster`;
 }
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The view of durable actors. It has three parts: the overview (#/durable), a kind with one of its actors
-// (#/durable/KIND/KEY), and the dead letters (#/durable/dead-letters).
+// The view of durable actors. It has four parts: the overview (#/durable), a kind with one of its actors
+// (#/durable/KIND/KEY), the dead letters (#/durable/dead-letters), and a snapshot (#/durable/_snapshot).
 import {load_if_there} from "./api.js";
 import * as dead_letters from "./durable_dead_letters.js";
 import {at, release_selection} from "./durable_elements.js";
 import * as kind_part from "./durable_kind.js";
 import * as overview_part from "./durable_overview.js";
+import "./durable_snapshot.js";
 import {make, redraw} from "./elements.js";
 import {count_text} from "./text.js";
 
@@ -15,6 +16,8 @@ export const poll_ms = 1000;
 
 const ask_again_ms = 5000;
 const dead_letters_name = "dead-letters";
+/** The parts that are no kinds, by their names in the address. */
+const fixed_parts = new Map([[dead_letters_name, {part: "dead", title: "Dead letters"}], ["_snapshot", {part: "cut", title: "Snapshot"}]]);
 
 /** What the address names. The key is percent-encoded. */
 let chosen = {name: "", key: "", after: ""};
@@ -22,7 +25,11 @@ let chosen = {name: "", key: "", after: ""};
 /** Shows the link to this view if the node has durable actors. */
 export async function offer_tab() {
   try {
-    at("tab").hidden = !await load_if_there("durable");
+    /** @type {{shards: {worker?: string}[]} | undefined} */
+    const overview = await load_if_there("durable");
+    at("tab").hidden = !overview;
+    if (overview?.shards.some(each => each.worker)) // the snapshots of a worker are those of its cluster's actors
+      document.querySelector("a[data-view=snapshots]").setAttribute("href", "#/durable/_snapshot");
   } catch {
     setTimeout(offer_tab, ask_again_ms); // the open view tells of the trouble
   }
@@ -45,12 +52,12 @@ export function show([name = "", key], query) {
   chosen = {name, key: encoded_key(), after: query.get("after") ?? ""};
   release_selection();
   dead_letters.forget_outcome();
-  return name === dead_letters_name ? "Dead letters" : [name, key].filter(Boolean).join(" ") || "Durable actors";
+  return fixed_parts.get(name)?.title || [name, key].filter(Boolean).join(" ") || "Durable actors";
 }
 
 /** @param {import("./durable_overview.js").Overview} overview */
 function draw_links_to_parts({kinds, shards}) {
-  const parts = [["", "Overview"], ...kinds.map(({name}) => [name, name]), [dead_letters_name, "Dead letters"]];
+  const parts = [["", "Overview"], ...kinds.map(({name}) => [name, name]), ...[...fixed_parts].map(([name, {title}]) => [name, title])];
   redraw(at("parts"), [parts, chosen.name], () => parts.map(([name, title]) => make("li", {},
     make("a", {href: `#/durable${name && "/"}${name}`, "aria-current": name === chosen.name && "page"}, title,
       name === dead_letters_name && make("span", {id: "durable-dead-count", class: "bad"})))));
@@ -63,8 +70,8 @@ export async function refresh() {
   const overview = await load_if_there("durable");
   const {name, key, after} = chosen;
   const kind = overview?.kinds.find(each => each.name === name);
-  const part = !overview ? "" : !name ? "overview" : name === dead_letters_name ? "dead" : kind ? "kind" : "";
-  for (const each of ["overview", "kind", "dead"])
+  const part = !overview ? "" : !name ? "overview" : kind ? "kind" : fixed_parts.get(name)?.part;
+  for (const each of ["overview", "kind", "dead", "cut"])
     at(each).hidden = each !== part;
   at("tab").hidden = at("parts").hidden = !overview;
   at("absent").hidden = Boolean(part);

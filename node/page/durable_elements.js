@@ -15,7 +15,7 @@ export const at = name => document.getElementById(`durable-${name}`);
  * @param {unknown} value
  * @param {{source?: string}} [context] missing in older browsers, which can only admit that they have rounded
  */
-function keep_digits(_name, value, context) {
+export function keep_digits(_name, value, context) {
   if (!Number.isInteger(value) || Number.isSafeInteger(value))
     return value;
   return context ? /** @type {any} */ (JSON).rawJSON(context.source) : `about ${value}`;

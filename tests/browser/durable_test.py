@@ -238,6 +238,30 @@ class DurableView(PageTest):
         self.browser.run(click("#durable-dead [rel=next]"))
         self.browser.wait(count(".letter") + " === 3")
 
+    def test_snapshot_shows_its_verdict_sums_and_messages(self):
+        self.resize(360)
+        self.addCleanup(self.resize, 1280)
+        self.durable.states = {HOSTILE.encode(): {"total": 2**60}, b"\xff": {"total": 1}}
+        self.durable.states |= {b"k%d" % number: {"total": 0} for number in range(30)}
+        self.durable.shards[0]["worker"] = "worker-1"
+        self.open()
+        self.browser.wait(count("a[data-view=snapshots][href*=durable]") + " === 1")
+        self.browser.run(click("a[data-view=snapshots]"))
+        self.browser.wait(visible("#durable-cut-take"))
+        self.browser.run(click("#durable-cut-take"))
+        for part in ("Consistent", f"sum {2**60 + 1}", "amount 5", "Checked: no message", "Left out: the actors"):
+            self.wait_for_text("#durable-cut-summary", part)
+        self.wait_for_text("#durable-cut-messages", HOSTILE)
+        self.wait_for_text("#durable-cut-actors", "20 of 32")
+        self.assertEqual(0, self.browser.run(count("main script, main img")))
+        self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), 360)
+        self.durable.contradiction = "a record of shard 3 is damaged"
+        self.browser.run(click("#durable-cut-take"))
+        self.wait_for_text("#durable-cut-summary .bad", "Not consistent: a record of shard 3")
+        self.durable.errors["_snapshot"] = 503, "the store cannot be read"
+        self.browser.run(click("#durable-cut-take"))
+        self.wait_for_text("#durable-cut-told.bad", "No snapshot was taken: the store cannot be read")
+
     def test_texts_of_users_stay_text_and_fit_a_narrow_window(self):
         self.resize(360)
         self.addCleanup(self.resize, 1280)

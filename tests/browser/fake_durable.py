@@ -64,6 +64,7 @@ class FakeDurable:
         self.held = {}  # the answer about a key waits for this threading.Event
         self.changes = []  # the method and the path of each request that is not a GET
         self.overviews = 0
+        self.contradiction = ""  # of snapshots
 
     def hold(self, key):
         self.held[key] = threading.Event()
@@ -78,6 +79,8 @@ class FakeDurable:
         match method, path.split("/")[1:]:
             case "GET", []:
                 return 200, self.overview()
+            case "POST", ["_snapshot"]:
+                return self.error_or("_snapshot", self.snapshot(int(query["limit"])))
             case "GET", ["dead-letters"]:
                 return 200, page("dead_letters", {each["id"]: each for each in self.dead_letters}, query)
             case ("POST", ["dead-letters", letter, "resend"]) | ("DELETE", ["dead-letters", letter]):
@@ -100,6 +103,29 @@ class FakeDurable:
         for shard, turns in self.turns_per_overview.items():
             self.shards[shard]["turns"] += turns
         return {"kinds": KINDS, "shards": self.shards, "busiest": self.busiest}
+
+    def snapshot(self, limit):
+        """The first actor is paying the second one."""
+        actors = [actor_name(key) | {"state": state} for key, state in self.states.items()]
+        money = sum(state["total"] for state in self.states.values())
+        payment = {"from": actors[0]["path"], "to": actors[1]["path"], "type": "Deposit", "body": {"amount": 5}}
+        return {
+            "id": "worker-1-00af-1",
+            "state": "complete",
+            "consistent": not self.contradiction,
+            "why": self.contradiction,
+            "in_flight": 1,
+            "begun_unix_ms": DUE_MS,
+            "ms": 2.5,
+            "checked": ["no message was handled before it was sent"],
+            "left_out": [{"node": "", "why": "the actors of the kind limiter, which live in memory"}],
+            "actors": actors[:limit],
+            "messages": [payment],
+            "totals": [
+                {"list": "actors", "kind": "account", "type": "Account", "count": len(actors), "sums": {"sum": money}},
+                {"list": "messages", "kind": "account", "type": "Deposit", "count": 1, "sums": {"amount": 5}},
+            ],
+        }
 
     def actor(self, kind, key):
         if key in self.held:

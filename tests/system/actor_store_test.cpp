@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The contract of the stores of durable actors, and what only the embedded one does.
 #include "actors/durable/catalog.hpp"
+#include "actors/durable/cut/spooled_body.hpp"
 #include "actors/durable/records.hpp"
 #include "actors/durable/store/embedded_store.hpp"
 #include "actors/durable/store/journal.hpp"
@@ -517,6 +518,62 @@ TEST_CASE("embedded store: damage is found", "[system][durable]") {
     std::ofstream{now.folder / "format"} << "troupe durable actors 2\n";
     CHECK(now.refusal().find("use the newer one") != std::string::npos);
   }
+}
+
+TEST_CASE("actor store: a frozen store stays as it was while commits go on", "[system][durable]") {
+  const store_scene now{GENERATE("embedded", "shared", "memory", "postgres")};
+  using records = decltype(record_page::records);
+  const std::array ranges{shard_range{1, {"a", "e", 1'000}}};
+  const auto epoch = now.claim("a").epoch;
+  REQUIRE(now.commit(epoch, {{"a", "1"}, {"b", "1"}, {"d", "1"}}) == commit_outcome::done);
+  auto frozen = now.store->freeze().value();
+  const auto read = [&] { return frozen->scan(ranges).value().at(0).records; };
+  const records before{{"a", "1"}, {"b", "1"}, {"d", "1"}};
+  CHECK(read() == before);
+  for (int round = 0; round < 8; ++round) { // beyond the journal, and beyond the first map of LMDB
+    auto meanwhile = std::async(std::launch::async, read);
+    REQUIRE(
+      now.commit(epoch, {{"a", "2"}, {"b", std::nullopt}, {"c", "2"}, {"z", std::string(9U << 20U, 'z')}}) ==
+      commit_outcome::done);
+    CHECK(meanwhile.get() == before);
+  }
+  CHECK(now.renew(epoch));
+  CHECK(read() == before);
+  frozen = nullptr;
+  REQUIRE(now.commit(epoch, {{"d", std::nullopt}}) == commit_outcome::done);
+  frozen = now.store->freeze().value();
+  CHECK(read() == records{{"a", "2"}, {"c", "2"}});
+}
+
+TEST_CASE("actor store: a frozen store that has lost its moment fails", "[system][durable]") {
+  const store_scene now{GENERATE("shared", "postgres")};
+  const std::array ranges{shard_range{1, {"a", "e", 1'000}}};
+  const auto frozen = now.store->freeze().value();
+  REQUIRE(frozen->scan(ranges));
+  if (now.server)
+    REQUIRE(now.server->connect().run_script("SELECT pg_terminate_backend(pid, 4000) FROM pg_stat_activity "
+                                             "WHERE state = 'idle in transaction'"));
+  else
+    REQUIRE(now.store->freeze());
+  CHECK_FALSE(frozen->scan(ranges));
+  CHECK_FALSE(store_scene{"simulated"}.store->freeze());
+}
+
+TEST_CASE("spooled body: a slow reader gets all in order, up to the limit of the file", "[system][durable]") {
+  spooled_body body{2, 4};
+  std::string text;
+  const auto read = [&] { body.next([&](const auto& piece) { text += piece.value() + "|"; }); };
+  read();
+  CHECK((body.append("") && body.append("a") && body.append("bc") && body.append("de")));
+  read();
+  CHECK(body.append("fg"));
+  read();
+  CHECK((body.append("hi") && body.append("jklm")));
+  CHECK_FALSE(body.append("n"));
+  body.finish("end");
+  for (int piece = 0; piece < 4; ++piece)
+    read();
+  CHECK(text == "a|bc|defg|hi|jklm|end||");
 }
 
 } // namespace actor_store_test

@@ -2,6 +2,7 @@
 #include "tools/cli/cluster_flags.hpp"
 
 #include "tools/cli/cluster_api.hpp"
+#include "tools/cli/snapshot_command.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -69,6 +70,17 @@ void add_worker_flags(const cluster_command& to) {
   command->add_option("--kinds", options->kinds)->group("");
 }
 
+void add_snapshot_flags(const cluster_command& to, std::function<int()>& chosen) {
+  const auto token = std::make_shared<std::string>();
+  to.first->add_flag("--json", to.second->json, "print JSON only, with all states and messages");
+  to.first->add_option("--token", *token, "that of the workers' API")
+    ->type_name("TOKEN")
+    ->envname("TROUPE_NODE_API_TOKEN");
+  to.first->callback([&chosen, options = to.second, token] {
+    chosen = [options, token] { return run_cluster_snapshot(*options, *token); };
+  });
+}
+
 } // namespace
 
 void add_cluster(CLI::App& app, std::function<int()>& chosen) {
@@ -119,6 +131,7 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
 
   add_json(
     add_order("status", "show the workers, their shards, and where each node runs", run_cluster_status));
+  add_snapshot_flags(add_order("snapshot", "show all durable actors at one moment", nullptr), chosen);
   add_worker_name(add_order("drain", "move all shards and nodes of a worker to others", run_cluster_drain));
   add_worker_name(add_order("resume", "let a drained worker take work again", run_cluster_resume));
   add_order("balance", "move nodes from workers with many to those with few", run_cluster_balance);

@@ -2,6 +2,7 @@
 #include "tools/cli/durable_flags.hpp"
 
 #include "tools/cli/file_flags.hpp"
+#include "tools/cli/snapshot_command.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -59,6 +60,10 @@ void add_durable(CLI::App& app, std::function<int()>& chosen) {
     .with("--idempotency-key", &durable_options::idempotency_key, "TEXT",
           "for 24 hours, a call with the same text gets the first answer again", false);
 
+  durable_command{app, "snapshot", "take a consistent snapshot of a running network or cluster", run_snapshot,
+                  chosen}
+    .with_api();
+
   auto& durable =
     *app.add_subcommand("durable", "look after the durable actors of a node")->require_subcommand(1);
   durable_command{durable, "status", "list the kinds, what waits, and the busiest actors", run_durable_status,
@@ -71,6 +76,9 @@ void add_durable(CLI::App& app, std::function<int()>& chosen) {
   durable_command{durable, "delete", "delete the state and the timers of an actor", run_durable_delete,
                   chosen}
     .with_actor();
+  durable_command{durable, "snapshot", "show all actors at one moment, with the messages between them",
+                  run_durable_snapshot, chosen}
+    .with_api();
   durable_command{durable, "backup", "copy the store of a data directory, also while its node runs",
                   run_durable_backup, chosen}
     .with("--data", &durable_options::data, "DIR", "the data directory")

@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""snapshot_test.py PROGRAMS [CLASS[.TEST]]: snapshots of durable actors (docs/durable-actors.md, "Snapshots")."""
+
+import json
+import random
+import subprocess
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
+
+from cluster_test import LOOPBACK, ClusterCase
+from durable_node import Case, eventually, exchange, expect, run
+from workers import TOKEN, Worker, make_folder, wait_until_even
+
+ACCOUNTS = 40
+MONEY = ACCOUNTS * 1000
+
+
+def money_in(cut):
+    assert cut["consistent"], cut["why"]
+    expect(cut["in_flight"], len(cut["messages"]))
+    money = sum(each["state"]["total"] for each in cut["actors"])
+    money += sum(each["body"]["amount"] for each in cut["messages"])
+    expect(sum(sum(total["sums"].values()) for total in cut["totals"]), money)
+    return money
+
+
+@contextmanager
+def paying(node):
+    stop = threading.Event()
+
+    def pay(seed):
+        choose = random.Random(seed).randrange
+        with closing(node.connect()) as connection:
+            while not stop.is_set():
+                payment = {"to": f"a{choose(ACCOUNTS)}", "amount": choose(1, 50)}
+                answer = exchange(connection, "POST", f"account/a{choose(ACCOUNTS)}/Pay", payment)
+                assert answer[0] in (200, 409, 503), answer
+
+    for number in range(ACCOUNTS):
+        node.call(f"account/a{number}/Deposit", {"amount": 1000})
+    with ThreadPoolExecutor(6) as threads:
+        payers = [threads.submit(pay, seed) for seed in range(6)]
+        try:
+            yield
+        finally:
+            stop.set()
+        for payer in payers:
+            payer.result()
+
+
+def check_cuts(nodes, path="/api/v1/snapshot"):
+    """Goes on until ten have had messages in flight."""
+    with_messages = 0
+    for number in range(90):
+        cut = nodes[number % len(nodes)].call(path)
+        expect(money_in(cut), MONEY)
+        with_messages += cut["in_flight"] > 0
+        if with_messages == 10:
+            return
+    raise AssertionError(f"only {with_messages} snapshots had messages in flight")
+
+
+def open_accounts(node, count, digits):
+    def deposit(first):
+        with closing(node.connect()) as connection:
+            for number in range(first, count, 128):
+                expect(exchange(connection, "POST", f"account/{number:!>{digits}}/Deposit", {"amount": 1})[0], 200)
+
+    with ThreadPoolExecutor(128) as threads:
+        list(threads.map(deposit, range(128)))
+
+
+class BothStores(ClusterCase):
+    def start_local_workers(self):
+        folder = make_folder(self.bank, self.folder / "cluster")
+        workers = [Worker(folder, number, "embedded", *LOOPBACK) for number in (1, 2, 3)]
+        for worker in workers:
+            worker.folder = folder
+            self.addCleanup(worker.start(self.bank).kill)
+        wait_until_even([worker.wait_until_ready() for worker in workers])
+        return workers
+
+
+class Clusters(BothStores):
+    def check_across_a_kill(self, workers):
+        first, second, killed = workers
+        with paying(first):
+            check_cuts(workers)
+            self.assertIn("consistent, 3 participants", second.command("snapshot", "--token", TOKEN))
+            killed.kill()
+            for _ in range(300):  # until the others have its shards
+                cut = second.call("/api/v1/snapshot")
+                expect(money_in(cut), MONEY)
+                if len(cut["participants"]) == 2:
+                    break
+                time.sleep(0.1)
+            wait_until_even([first, second])
+            expect(second.get(f"/api/v1/snapshot/{cut['id']}"), cut)
+            check_cuts([first, second])
+            second.obey("drain", second.name)
+            expect(money_in(second.call("/api/v1/snapshot")), MONEY)
+            expect(money_in(json.loads(first.obey("snapshot", "--json", "--token", TOKEN))), MONEY)
+        self.assertIn("wants a token", first.failing_command("snapshot"))
+        self.assertIn("wants a token", first.order("snapshot").stderr)
+
+    def test_local_store(self):
+        self.check_across_a_kill(self.start_local_workers())
+
+    def test_postgres(self):
+        self.check_across_a_kill(self.start_workers())
+        self.server.kill()
+        self.assertIn("the store cannot be read", self.workers[0].failing_command("snapshot", "--token", TOKEN))
+        self.server.start()
+        expect(money_in(self.workers[0].call("/api/v1/snapshot")), MONEY)
+
+
+class OneNode(Case):
+    program_name = "bank"
+
+    def test_the_sum_is_right_while_payments_run(self):
+        with paying(self.node):
+            check_cuts([self.node], "_snapshot")
+        self.node.wait_for_messages()
+        self.assertRegex(self.node.command("durable", "snapshot"), f"actors +account +Account +40 +total {MONEY}")
+        self.assertIn("consistent, 1 participant,", self.node.command("snapshot"))
+        self.assertNotIn("actors", json.loads(self.node.command("snapshot", "--json")))
+        expect(len(self.node.call("_snapshot?limit=3")["actors"]), 3)
+        self.assert_error(self.node.post("_snapshot?limit=some"), 400, "limit")
+
+    def test_a_damaged_actor_gives_the_exit_code_3(self):
+        self.node.call("account/ada/Deposit", {"amount": int.from_bytes(b"findable", "little")})
+        self.node.process.terminate()
+        self.node.process.wait()
+        file = self.folder / "data/durable/data.mdb"
+        file.write_bytes(file.read_bytes().replace(b"findable", b"damaged!"))
+        command = [self.program, "durable", "snapshot", "--api", self.start().api]
+        for flags in ([], ["--json"]):
+            done = subprocess.run(command + flags, capture_output=True, text=True, check=False)
+            expect((done.returncode, "damaged actors: 1" in done.stdout), (3, True))
+
+    def test_the_rate_and_the_kept_snapshots_have_limits(self):
+        oldest = self.node.call("_snapshot")["id"]
+        answers = (self.node.post("_snapshot") for _ in range(2000))
+        self.assert_error(next(each for each in answers if each[0] != 200), 429, "just now")
+        expect(len(self.node.get("_snapshot")["snapshots"]), 8)
+        self.assert_error(self.node.request("GET", f"_snapshot/{oldest}"), 404)
+        self.assertIn("consistent", self.node.command("durable", "snapshot"))
+
+
+class Large(BothStores):
+    def check(self, workers):
+        count, worker = 100_000, workers[0]
+        open_accounts(worker, count, 40)
+        with paying(worker):
+            stalled = [worker.connect() for _ in range(4)]
+            for connection in stalled:
+                connection.request("POST", "/api/v1/snapshot")
+            response = stalled[0].getresponse()
+            eventually(lambda: expect(bool(worker.get("_snapshot")["snapshots"]), True))
+            status, answer = worker.post("_snapshot")
+            expect((status, "under way" in answer["error"]), (429, True))
+            cut = json.load(response)
+            expect(money_in(cut), MONEY + count)
+            kept = worker.get(f"_snapshot/{cut['id']}")
+            expect((kept["shortened"], kept["actors"], kept["totals"]), (True, [], cut["totals"]))
+            for connection in stalled:
+                connection.close()
+            cut = json.loads(run(self.bank, "snapshot", "--json", "--api", worker.api, "--token", TOKEN))
+            expect(money_in(cut), MONEY + count)
+            with closing(worker.connect()) as connection:
+                connection.request("POST", "/api/v1/snapshot")
+            eventually(lambda: expect(worker.get("_snapshot")["snapshots"][0]["why"], "its reader has left"))
+        expect([each.metric("failed_commits_total") for each in workers], [0, 0, 0])
+
+    def test_local_store(self):
+        self.check(self.start_local_workers())
+
+    def test_postgres(self):
+        self.check(self.start_workers())
+
+
+if __name__ == "__main__":
+    Case.main()
