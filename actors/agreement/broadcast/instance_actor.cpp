@@ -69,7 +69,8 @@ void instance_shell::feed(const peer_id& peer, const outbox::task& input) {
 
 instance_handle::behavior_type instance_actor(instance_self self, node_context context, options_ptr options,
                                               replica_links links, handle<takes<certified>> replica,
-                                              start_instance what) {
+                                              start_instance what, const trace_context& trace) {
+  const trace_scope scope{trace}; // only messages pass a trace on by themselves
   auto& shell = self->state.shell.emplace(self, std::move(context), std::move(options), std::move(links),
                                           std::move(replica), std::move(what));
   return {[&shell](const tell_instance& told) { shell.take(told); },
@@ -81,7 +82,7 @@ instance_handle::behavior_type instance_actor(instance_self self, node_context c
 instance_handle spawn_instance(caf::actor_system& system, node_context context, options_ptr options,
                                replica_links links, handle<takes<certified>> replica, start_instance what) {
   return spawn(system, std::move(context), instance_actor, std::move(options), std::move(links),
-               std::move(replica), std::move(what));
+               std::move(replica), std::move(what), current_trace().context);
 }
 
 } // namespace troupe::brb
