@@ -39,7 +39,8 @@ std::optional<deduplicator::drop_reason> deduplicator::fault_of(const arrived& c
 void deduplicator::drop(const arrived& copy, drop_reason why, reception result) {
   effects_.push(dropped{why});
   if (copy.question)
-    effects_.push(judged{*copy.question, result});
+    effects_.push(judged{*copy.question, result,
+                         result == reception::known ? trace_of(*copy.envelope) : trace_context{}});
 }
 
 void deduplicator::handle(arrived copy, time_point now) {
@@ -90,11 +91,12 @@ void deduplicator::handle(const verified& told, time_point now) {
 
 void deduplicator::end(const check& ended, reception result) {
   by_copy_key_.erase(ended.copy_key);
-  if (ended.first.question)
-    effects_.push(judged{*ended.first.question, result});
   const bool is_fresh = result == reception::fresh || result == reception::fresh_private;
+  const auto trace = is_fresh ? trace_of(*ended.first.envelope) : trace_context{};
+  if (ended.first.question)
+    effects_.push(judged{*ended.first.question, result, trace});
   for (const auto question : ended.later_questions)
-    effects_.push(judged{question, is_fresh ? reception::known : result});
+    effects_.push(judged{question, is_fresh ? reception::known : result, trace});
 }
 
 /// Forgets the work of crypto workers that have failed. Tickets are in the order of their deadlines.

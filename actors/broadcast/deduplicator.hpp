@@ -57,6 +57,7 @@ public:
   struct judged {
     std::uint64_t question;
     reception result;
+    trace_context trace = {}; ///< of a valid message, which the router then passes on
   };
   struct deliver {
     flat<wire::BroadcastEnvelope> envelope;

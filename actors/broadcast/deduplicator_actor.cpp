@@ -44,6 +44,7 @@ struct deduplicator_wiring {
   std::map<std::uint64_t, std::shared_ptr<receipt>> questions = {};
 
   void operator()(deduplicator::judged answer) {
+    const trace_scope scope{answer.trace};
     questions.extract(answer.question).mapped()->tell(answer.result);
   }
   void operator()(deduplicator::dropped copy) const { with.counts->drop(copy.why); }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/pubsub/topic.hpp"
 
+#include "actors/runtime/trace/active_trace.hpp"
 #include "messages/crypto/keys.hpp"
 #include "wire/topics_generated.h"
 
@@ -144,9 +145,14 @@ bool has_it(const member& peer, const message_cache::entry& accepted) {
 } // namespace
 
 void topic::spread(const message_cache::entry& accepted) {
+  // Only here are the receivers of one message known: an RPC has many. A trace names those that it lacks.
+  const bool is_traced = current_trace().context.valid();
   for (auto* peer : mesh_.receivers(accepted.senders.empty()))
-    if (!has_it(*peer, accepted))
+    if (!has_it(*peer, accepted)) {
       mesh_.write_to(*peer).publish(accepted.what->frame());
+      if (is_traced)
+        describe_step("peer", short_name(peer->peer));
+    }
 }
 
 /// A peer of the mesh gets no gossip, so it gets the last messages whole.
