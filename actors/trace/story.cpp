@@ -91,11 +91,14 @@ expected<spans_of_trace, explained> find_trace(std::vector<trace_span> all, std:
       found = std::move(each);
   if (fitting == 1)
     return found;
+  return unexpected(no_single_trace(prefix, fitting));
+}
+
+explained no_single_trace(std::string_view prefix, std::size_t fitting) {
   if (fitting > 1)
-    return unexpected(
-      explained{fmt::format("{} traces begin with '{}' (write more of the id)", fitting, prefix)});
-  return unexpected(explained{fmt::format(
-    "no trace begins with '{}': only recent ones are kept (list them, and copy the id from there)", prefix)});
+    return {fmt::format("{} traces begin with '{}' (write more of the id)", fitting, prefix)};
+  return {fmt::format(
+    "no trace begins with '{}': only recent ones are kept (list them, and copy the id from there)", prefix)};
 }
 
 std::string node_of(const trace_span& span) {

@@ -18,6 +18,8 @@ using spans_of_trace = std::vector<trace_span>;
 std::vector<spans_of_trace> traces_in(std::vector<trace_span> all);
 /// The trace whose id begins with these hexadecimal digits. The error says whether none or several fit.
 expected<spans_of_trace, explained> find_trace(std::vector<trace_span> all, std::string_view prefix);
+/// That error.
+explained no_single_trace(std::string_view prefix, std::size_t fitting);
 
 /// "i:8f4e12" of "i:8f4e12/services/echo/echo".
 std::string node_of(const trace_span& span);

@@ -2,6 +2,7 @@
 // The service itself. Work that takes long runs in a short-lived actor with a thread of its own.
 #include "actors/runtime/shell/spawn.hpp"
 #include "actors/runtime/trace/recorder.hpp"
+#include "actors/survey/survey_interface.hpp"
 #include "actors/trace/dump_file.hpp"
 #include "actors/trace/trace_interface.hpp"
 #include "actors/trace/trace_json.hpp"
@@ -10,6 +11,7 @@
 #include <fmt/format.h>
 
 #include <atomic>
+#include <mutex>
 
 namespace troupe::trace {
 namespace {
@@ -43,10 +45,83 @@ bool run_aside(const service_links& links, const work& what) {
   return true;
 }
 
+// ---- one trace from many processes
+
+/// Gets the trace, or else the status of HTTP and the reason.
+struct trace_taker {
+  std::function<void(const whole_trace&)> found;
+  std::function<void(unsigned status, const std::string& why)> failed;
+};
+
+/// Asks nodes and workers at the same time. Thread-safe.
+class trace_collector {
+public:
+  explicit trace_collector(service_links links) : links_(std::move(links)) {}
+
+  void set_workers(worker_source source) {
+    const std::scoped_lock lock{guard_};
+    workers_ = std::move(source);
+  }
+
+  void collect(const std::string& digits, bool is_local, const trace_taker& done) const {
+    const auto prefix = id_prefix::parse(digits);
+    if (!prefix)
+      return done.failed(404, no_single_trace(digits, 0).text);
+    std::unique_lock lock{guard_};
+    const auto source = workers_;
+    lock.unlock();
+    const auto collected = std::make_shared<trace_answers>(trace_answers{.is_local = is_local});
+    const work merge = [=, prefix = *prefix, recorder = links_.context.traces] {
+      collected->own = recorded_steps(*recorder, prefix); // last, so that it has the causes of all others
+      collected->own.rename_node(source.own_node, source.worker);
+      const auto trace = merge_answers(digits, std::move(*collected));
+      trace ? done.found(*trace) : done.failed(404, trace.error().text);
+    };
+    const auto awaited = std::make_shared<std::atomic<int>>(source.ask && !is_local ? 2 : 1);
+    const auto count_down = [awaited, merge, done, links = links_] {
+      if (--*awaited == 0 && !run_aside(links, merge))
+        done.failed(503, too_busy);
+    };
+    if (is_local)
+      return count_down();
+    survey::ask(links_, {"trace", to_bytes(as_bytes(digits))}, [collected, count_down](auto nodes) {
+      collected->nodes = std::move(nodes);
+      count_down();
+    });
+    if (source.ask)
+      source.ask(digits, [collected, count_down](worker_answers workers) {
+        collected->workers = std::move(workers);
+        count_down();
+      });
+  }
+
+private:
+  service_links links_;
+  mutable std::mutex guard_;
+  worker_source workers_;
+};
+
+/// Other nodes of the process may have other observers, so a node only tells of its own steps.
+survey_function answer_with_steps(const service_links& links) {
+  return [context = links.context, self = links.self](const peer_id& origin, const bytes& question,
+                                                      const survey_answer& done) {
+    const auto prefix = id_prefix::parse(as_text(question));
+    if (!prefix)
+      return done(unexpected(explained{"the question is not the id of a trace"}));
+    const auto name = context.name.substr(0, context.name.find('/'));
+    auto own = origin == self ? steps{} : recorded_steps(*context.traces, *prefix, name);
+    own.rename_node(name, short_name(self)); // simulated nodes have other names
+    done(encode(own));
+  };
+}
+
+// ---- dumps
+
 /// The service's service_parts::handles.
 struct running {
   std::function<void(const console_answer&)> dump;
   std::shared_ptr<const trace_recorder::crash_hook> on_crash; ///< registered as long as the node exists
+  std::shared_ptr<trace_collector> collector;
 };
 
 trace_options options_of(const section_values& with) {
@@ -63,6 +138,7 @@ expected<std::string, explained> dump(const node_context& context, const std::fi
 
 running make_running(const service_links& links, const std::filesystem::path& folder) {
   running made;
+  made.collector = std::make_shared<trace_collector>(links);
   made.dump = [links, folder](const console_answer& done) {
     if (!run_aside(links, [context = links.context, folder, done] { done(dump(context, folder)); }))
       done(unexpected(explained{too_busy}));
@@ -89,19 +165,15 @@ http_response list_of(const trace_recorder& from, const http_request& asked) {
                                  asked.parameter("search")));
 }
 
-http_response export_of(const trace_recorder& from, const http_request& asked) {
-  const auto format = typed::lower_case(typed::trimmed(asked.parameter("format")));
-  if (!format.empty() && format != "otlp" && format != "perfetto")
-    return http_error(400, "format must be otlp or perfetto");
-  auto spans = from.spans();
-  if (const auto id = asked.parameter("id"); !id.empty()) {
-    auto found = find_trace(std::move(spans), typed::trimmed(id));
-    if (!found)
-      return http_error(404, found.error().text);
-    spans = std::move(*found);
-  }
-  return json_response(format == "perfetto" ? perfetto_json(spans, from.anchor())
-                                            : otlp_json(spans, from.anchor()));
+void serve_trace(const trace_collector& collector, std::string_view digits, const http_request& asked,
+                 const http_reply& reply, const std::function<std::string(const whole_trace&)>& write) {
+  const auto local = asked.parameter("local");
+  const auto is_local = local.empty() ? false : typed::parse_switch(local);
+  if (!is_local)
+    return reply(http_error(400, "local must be true or false"));
+  collector.collect(std::string{digits}, *is_local,
+                    {[reply, write](const whole_trace& trace) { reply(json_response(write(trace))); },
+                     [reply](unsigned status, const std::string& why) { reply(http_error(status, why)); }});
 }
 
 std::vector<api_route> routes_of(const service_links& links, const running& parts) {
@@ -112,9 +184,23 @@ std::vector<api_route> routes_of(const service_links& links, const running& part
         reply(http_error(503, too_busy));
     };
   };
-  const auto show = [](const trace_recorder& from, const http_request& asked) {
-    const auto found = find_trace(from.spans(), asked.last_segment());
-    return found ? json_response(trace_json(*found, from.anchor())) : http_error(404, found.error().text);
+  const auto show = [collector = parts.collector](const http_request& asked, const http_reply& reply) {
+    serve_trace(*collector, asked.last_segment(), asked, reply,
+                [](const whole_trace& trace) { return trace_json(trace); });
+  };
+  const auto exported = [aside, collector = parts.collector](const http_request& asked,
+                                                             const http_reply& reply) {
+    const auto format = typed::lower_case(typed::trimmed(asked.parameter("format")));
+    if (!format.empty() && format != "otlp" && format != "perfetto")
+      return reply(http_error(400, "format must be otlp or perfetto"));
+    const auto write = format == "perfetto" ? perfetto_json : otlp_json;
+    if (const auto id = asked.parameter("id"); !id.empty())
+      return serve_trace(*collector, typed::trimmed(id), asked, reply, [write](const whole_trace& trace) {
+        return with_missing(write(trace.spans, {}), trace);
+      });
+    aside([write](const trace_recorder& from, const http_request&) {
+      return json_response(write(from.spans(), from.anchor()));
+    })(asked, reply);
   };
   const auto dump = [write = parts.dump](const http_request&, const http_reply& reply) {
     write([reply](const expected<std::string, explained>& file) {
@@ -123,38 +209,44 @@ std::vector<api_route> routes_of(const service_links& links, const running& part
   };
   // The first route that fits is used.
   return {{.path = "", .serve = aside(list_of), .parameters = {"limit", "search"}},
-          {.path = "/export", .serve = aside(export_of), .parameters = {"format", "id"}},
+          {.path = "/export", .serve = exported, .parameters = {"format", "id", "local"}},
           {"/dump", dump, "POST"},
-          {"/*", aside(show)}};
+          {.path = "/*", .serve = show, .parameters = {"local"}}};
 }
 
 // ---- console
 
-expected<std::string, explained> told(const trace_recorder& from, const std::vector<std::string>& arguments) {
+std::string listed(const trace_recorder& from) {
+  auto traces = traces_in(from.spans());
+  std::erase_if(traces, is_sample);
+  traces.resize(std::min(traces.size(), console_lines));
   std::string text;
-  const auto add = [&text](const std::string& line) { text += (text.empty() ? "" : "\n") + line; };
-  if (arguments.empty()) {
-    auto traces = traces_in(from.spans());
-    std::erase_if(traces, is_sample);
-    traces.resize(std::min(traces.size(), console_lines));
-    for (const auto& each : traces)
-      add(line_of(summary_of(each)));
-    return text.empty() ? "no traces yet" : text;
-  }
-  const auto found = find_trace(from.spans(), arguments[0]);
-  if (!found)
-    return unexpected(explained{"trace: " + found.error().text});
-  for (const auto& line : story_of(*found))
-    add(line);
+  for (const auto& each : traces)
+    text += (text.empty() ? "" : "\n") + line_of(summary_of(each));
+  return text.empty() ? "no traces yet" : text;
+}
+
+std::string told(const whole_trace& trace) {
+  std::string text;
+  for (const auto& lines : {story_of(trace.spans), notes_of(trace)})
+    for (const auto& line : lines)
+      text += (text.empty() ? "" : "\n") + line;
   return text;
 }
 
-console_command command(const service_links& links) {
+console_command command(const service_links& links, const running& parts) {
   console_command made{"trace", "help: trace, or trace 4bf92f",
                        "list recent traces, or tell what happened in the one whose id begins so"};
   made.arguments = {console_command::argument::text};
-  made.run = [links](const std::vector<std::string>& arguments, const console_answer& done) {
-    if (!run_aside(links, [=, from = links.context.traces] { done(told(*from, arguments)); }))
+  made.timeout = survey::surveyor::time_max + std::chrono::seconds{2};
+  made.run = [links, collector = parts.collector](const std::vector<std::string>& arguments,
+                                                  const console_answer& done) {
+    if (!arguments.empty())
+      collector->collect(
+        arguments[0], false,
+        {[done](const whole_trace& trace) { done(told(trace)); },
+         [done](unsigned, const std::string& why) { done(unexpected(explained{"trace: " + why})); }});
+    else if (!run_aside(links, [done, from = links.context.traces] { done(listed(*from)); }))
       done(unexpected(explained{too_busy}));
   };
   return made;
@@ -201,7 +293,8 @@ service trace_service() {
           counter("overwritten_total", "steps that made room for newer ones", recorder->overwritten())};
       };
       parts.routes = routes_of(links, parts_running);
-      parts.commands.push_back(command(links));
+      parts.commands.push_back(command(links, parts_running));
+      parts.answer_survey = answer_with_steps(links);
       parts.handles = parts_running;
       return parts;
     }};
@@ -212,6 +305,11 @@ void write_dump(const service_host& of, const console_answer& done) {
   if (!parts)
     return done(unexpected(explained{"this node records no traces"}));
   parts->dump(done);
+}
+
+void collect_from_workers(const service_host& node, worker_source source) {
+  if (const auto* parts = std::any_cast<running>(node.handles_of("trace")))
+    parts->collector->set_workers(std::move(source));
 }
 
 } // namespace troupe::trace

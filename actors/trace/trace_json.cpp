@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/trace/trace_json.hpp"
 
+#include "actors/trace/whole_trace.hpp"
 #include "messages/codec/traceparent.hpp"
 #include "messages/codec/utf8.hpp"
 
@@ -36,6 +37,40 @@ json::object attributes_of(const trace_span& span) {
 const char* name_of_kind(trace_span::kind what) {
   constexpr const char* names[] = {"internal", "server", "client", "producer", "consumer"};
   return names[static_cast<std::size_t>(what) - 1];
+}
+
+json::object trace_object(const spans_of_trace& trace, const time_anchor& times) {
+  const auto begun = trace.front().begun;
+  json::array spans;
+  for (const auto& span : trace) {
+    json::array links;
+    for (const auto& each : span.links)
+      links.push_back(json::string{span_id_text(each.span)});
+    spans.push_back({{"id", span_id_text(span.context.span)},
+                     {"parent", span.parent == 0 ? "" : span_id_text(span.parent)},
+                     {"name", span.name},
+                     {"kind", name_of_kind(span.what)},
+                     {"node", node_of(span)},
+                     {"actor", span.actor},
+                     {"begun_us", microseconds(span.begun - begun)},
+                     {"us", microseconds(span.ended - span.begun)},
+                     {"queue_us", microseconds(span.begun - span.queued)},
+                     {"failed", span.failed},
+                     {"why", span.why},
+                     {"attributes", attributes_of(span)},
+                     {"links", std::move(links)}});
+  }
+  return {{"id", trace_id_text(trace.front().context)},
+          {"begun_unix_ms", times.to_unix_ns(begun) / ns_in_ms},
+          {"spans", std::move(spans)},
+          {"story", json::value_from(story_of(trace))}};
+}
+
+json::array missing_of(const whole_trace& trace) {
+  json::array missing;
+  for (const auto& [node, why] : trace.missing)
+    missing.push_back({{"node", node}, {"why", why}});
+  return missing;
 }
 
 // ---- OpenTelemetry
@@ -97,30 +132,28 @@ std::string list_json(std::vector<trace_span> all, const time_anchor& times, std
 }
 
 std::string trace_json(const spans_of_trace& trace, const time_anchor& times) {
-  const auto begun = trace.front().begun;
-  json::array spans;
-  for (const auto& span : trace) {
-    json::array links;
-    for (const auto& each : span.links)
-      links.push_back(json::string{span_id_text(each.span)});
-    spans.push_back({{"id", span_id_text(span.context.span)},
-                     {"parent", span.parent == 0 ? "" : span_id_text(span.parent)},
-                     {"name", span.name},
-                     {"kind", name_of_kind(span.what)},
-                     {"node", node_of(span)},
-                     {"actor", span.actor},
-                     {"begun_us", microseconds(span.begun - begun)},
-                     {"us", microseconds(span.ended - span.begun)},
-                     {"queue_us", microseconds(span.begun - span.queued)},
-                     {"failed", span.failed},
-                     {"why", span.why},
-                     {"attributes", attributes_of(span)},
-                     {"links", std::move(links)}});
-  }
-  return text_of(json::object{{"id", trace_id_text(trace.front().context)},
-                              {"begun_unix_ms", times.to_unix_ns(begun) / ns_in_ms},
-                              {"spans", std::move(spans)},
-                              {"story", json::value_from(story_of(trace))}});
+  return text_of(trace_object(trace, times));
+}
+
+std::string trace_json(const whole_trace& trace) {
+  json::array nodes;
+  for (const auto& [name, node] : trace.nodes)
+    nodes.push_back({{"node", name},
+                     {"spans", node.spans},
+                     {"local", node.is_local},
+                     {"clock_ahead_us", microseconds(node.ahead)},
+                     {"clock_error_us", microseconds(node.error)}});
+  auto answer = trace_object(trace.spans, {});
+  answer["nodes"] = std::move(nodes);
+  answer["missing"] = missing_of(trace);
+  answer["notes"] = json::value_from(notes_of(trace));
+  return text_of(json::value(std::move(answer)));
+}
+
+std::string with_missing(std::string exported, const whole_trace& trace) {
+  if (!trace.missing.empty())
+    exported.insert(1, "\"missing\":" + text_of(missing_of(trace)) + ",");
+  return exported;
 }
 
 std::string file_json(const std::string& path) {

@@ -12,11 +12,17 @@
 
 namespace troupe::trace {
 
+struct whole_trace;
+
 /// The newest `limit` traces that have `search` in a name, actor or id. Without a search, samples are
 /// left out.
 std::string list_json(std::vector<trace_span> all, const time_anchor& times, std::size_t limit,
                       std::string_view search);
 std::string trace_json(const spans_of_trace& trace, const time_anchor& times);
+/// The same, with `nodes`, `missing` and `notes`.
+std::string trace_json(const whole_trace& trace);
+/// Adds `missing` to an export of the trace, if any node is. Readers of both formats skip unknown fields.
+std::string with_missing(std::string exported, const whole_trace& trace);
 /// {"file": "PATH"}
 std::string file_json(const std::string& path);
 

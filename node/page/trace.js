@@ -2,6 +2,7 @@
 // One trace: what happened to the message, its steps (waterfall.js), and the details of the selected step.
 import {load} from "./api.js";
 import {facts, make, redraw} from "./elements.js";
+import {refresh_now} from "./live.js";
 import * as path from "./path.js";
 import {story} from "./story.js";
 import {clock_text, colour_of, count_text, duration_text, several} from "./text.js";
@@ -11,6 +12,7 @@ export const topics = ["trace"];
 
 const nodes_max = 24; // in the legend
 const links_max = 50;
+const clock_precision_us = 1000; // a process reads the date in whole milliseconds
 const kinds = {
   internal: "works", producer: "sends a message", consumer: "handles a message", client: "asks another program",
   server: "answers another program",
@@ -20,6 +22,7 @@ const header = document.getElementById("trace-story"), details = document.getEle
 let id = "", span_id = "";
 let trace; // undefined until it is loaded
 let missing = false;
+let settled = false; // the last answer had no new steps
 
 export function show([new_id, new_span = ""]) {
   span_id = new_span;
@@ -36,7 +39,7 @@ export function show([new_id, new_span = ""]) {
 
 export async function refresh() {
   const wanted = id;
-  if (missing || trace && !await has_grown())
+  if (missing || trace && settled && !await has_grown())
     return;
   let loaded;
   try {
@@ -44,10 +47,13 @@ export async function refresh() {
   } catch (error) {
     if (error.status !== 404)
       throw error;
-    missing = true;
   }
   if (wanted !== id)
     return;
+  settled = !loaded?.nodes || trace?.spans.length >= loaded.spans.length;
+  if (trace && (!loaded || settled && outline(loaded) === outline(trace)))
+    return; // the user's zoom stays
+  missing = !loaded;
   if (missing || !loaded.spans.length)
     return redraw(header, "missing", () => [make("h1", {id: "trace-title"}, "This trace is gone"),
       make("p", {}, "A node keeps only the latest ones in memory. ", make("a", {href: "#/traces"}, "Show all traces"))]);
@@ -56,21 +62,58 @@ export async function refresh() {
   draw();
 }
 
-// Large traces are loaded again only if they have new steps.
+const outline = answer => JSON.stringify([answer.spans.length, answer.missing]);
+
+// Each load asks the whole network. So a trace that has settled is loaded again only if it has new steps in this process.
 async function has_grown() {
   const {traces} = await load(`trace?limit=1&search=${encodeURIComponent(id)}`);
-  return traces.length > 0 && traces[0].spans > trace.spans.length;
+  const known = trace?.nodes?.reduce((sum, node) => sum + (node.local ? node.spans : 0), 0) ?? trace?.spans.length;
+  return traces.length > 0 && traces[0].spans > known;
+}
+
+function ask_again() {
+  settled = false;
+  refresh_now();
+}
+
+const node_entry = name => trace.nodes?.find(entry => entry.node === name);
+
+function clock_of(name) {
+  const {local = true, clock_ahead_us, clock_error_us} = node_entry(name) ?? {};
+  const offset = `${duration_text(Math.abs(clock_ahead_us ?? 0))} ${clock_ahead_us > 0 ? "ahead" : "behind"}`;
+  return local ? "" : `${clock_ahead_us ? `${offset}, which is corrected` : "as this one"} (± ${duration_text(clock_error_us)})`;
+}
+
+// The view of actors has those of this process, under the names of their nodes.
+function actor_link({node, actor}) {
+  return node_entry(node)?.local === false || trace.nodes && node.startsWith("worker-") ? actor : make("a", {href: `#/actors/${actor}`}, actor);
+}
+
+function coverage() {
+  if (!trace.nodes)
+    return [];
+  const {nodes, missing: absent} = trace;
+  const corrected = nodes.filter(node => Math.abs(node.clock_ahead_us) > node.clock_error_us + clock_precision_us).length;
+  return [
+    absent.length > 0 && make("h2", {class: "bad"}, "Steps may be missing"),
+    absent.length > 0 && make("ul", {id: "trace-missing"},
+      absent.slice(0, nodes_max).map(({node, why}) => make("li", {}, make("strong", {}, node), `: ${why}`)),
+      absent.length > nodes_max && make("li", {}, `and ${count_text(absent.length - nodes_max)} more`)),
+    make("p", {class: "soft", id: "trace-coverage"}, `Collected from ${several(nodes.length, "node")}`,
+      corrected ? `, with ${several(corrected, "clock")} corrected. ` : ". ", make("button", {type: "button", click: ask_again}, "Ask again")),
+  ];
 }
 
 function draw() {
   const {spans} = trace, told = story(spans);
-  header.className = told.state;
-  redraw(header, [id, told], () => [
+  header.className = told.state === "passed" && trace.missing?.length ? "" : told.state;
+  redraw(header, [id, told, trace.nodes, trace.missing], () => [
     make("p", {class: "soft"}, make("a", {href: "#/traces"}, "Traces"), ` / ${clock_text(trace.begun_unix_ms)} / `, make("code", {}, id)),
     make("h1", {id: "trace-title"}, spans[0].name, " ", make("span", {class: "verdict"}, told.verdict)),
     make("p", {id: "trace-text"}, told.text),
     spans.length > 1 && make("p", {}, make("a", {href: `#/traces/${id}/${told.span}`, id: "trace-cause"},
       told.state === "passed" ? "Show the step that handled it" : "Show the step that failed")),
+    ...coverage(),
   ]);
   const nodes = [...new Set(spans.map(span => span.node))];
   redraw(document.getElementById("trace-legend"), nodes, () => [
@@ -101,9 +144,10 @@ function draw_details(span) {
       make("h2", {}, make("span", {class: `swatch ${colour_of(span.node)}`}), span.name),
       span.failed && make("p", {class: "bad"}, `Failed: ${span.why || "no reason given"}`),
       facts([
-        ["Actor", make("a", {href: `#/actors/${span.actor}`}, span.actor)],
+        ["Actor", actor_link(span)],
         ["What it does", kinds[span.kind] ?? span.kind],
         ["Begun after", duration_text(span.begun_us)],
+        ["Clock of its node", clock_of(span.node)],
         ["Waited in the mailbox", duration_text(span.queue_us)],
         ["Took", duration_text(span.us)],
         ["Caused by", span.parent && step_link(span.parent)],

@@ -191,7 +191,7 @@ export function open(spans, with_function) {
   on_select = with_function;
   nest(spans);
   const last = spans.reduce((end, span) => Math.max(end, span.begun_us + span.us), 1);
-  whole = [spans.reduce((begin, span) => Math.min(begin, queued(span)), 0), last];
+  whole = [spans.reduce((begin, span) => Math.min(begin, queued(span)), 0), last * 1.01]; // so that the last step is in sight
   selected = undefined;
   grid.scrollTop = 0;
   list_rows();

@@ -53,6 +53,7 @@ struct trace_command_options : api_options {
   std::uint64_t limit = 20;        ///< for list
   std::string format = "perfetto"; ///< for export: perfetto or otlp
   std::string output;              ///< file for export; empty: standard output
+  bool local = false;              ///< for show and export: ask no other process
 };
 int run_trace_list(const trace_command_options& options);
 int run_trace_show(const trace_command_options& options);

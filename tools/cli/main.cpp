@@ -252,6 +252,8 @@ void add_trace(CLI::App& app, action& chosen) {
     ->check(CLI::IsMember(std::vector<std::string>{"perfetto", "otlp"}))
     ->capture_default_str();
   exported.first->add_option("--id", exported.second->id, "only this trace")->type_name("ID");
+  for (const auto& [command, options] : {show, exported})
+    command->add_flag("--local", options->local, "only the steps of this process: ask no other node");
   exported.first->add_option("-o,--output", exported.second->output, "write to this file")->type_name("FILE");
 }
 

@@ -35,11 +35,17 @@ int run_trace_list(const trace_command_options& options) {
 }
 
 int run_trace_show(const trace_command_options& options) {
-  return print_answer("trace", ask_node(options, "GET", "/trace/" + options.id), options.json,
-                      [](const json::object& answer) {
-                        for (const auto& line : answer.at("story").as_array())
-                          std::cout << printable({line.as_string().data(), line.as_string().size()}) << "\n";
-                      });
+  const auto body =
+    ask_node(options, "GET", "/trace/" + options.id, {{"local", options.local ? "true" : "false"}});
+  return print_answer("trace", body, options.json, [](const json::object& answer) {
+    const auto print = [](const json::value& lines) {
+      for (const auto& line : lines.as_array())
+        std::cout << printable({line.as_string().data(), line.as_string().size()}) << "\n";
+    };
+    print(answer.at("story"));
+    if (const auto* notes = answer.if_contains("notes")) // older nodes have none
+      print(*notes);
+  });
 }
 
 int run_trace_dump(const trace_command_options& options) {
@@ -49,7 +55,16 @@ int run_trace_dump(const trace_command_options& options) {
 
 int run_trace_export(const trace_command_options& options) {
   const auto body =
-    ask_node(options, "GET", "/trace/export", {{"format", options.format}, {"id", options.id}});
+    ask_node(options, "GET", "/trace/export",
+             {{"format", options.format}, {"id", options.id}, {"local", options.local ? "true" : "false"}});
+  const auto warn = [](const json::object& answer) {
+    if (const auto* missing = answer.if_contains("missing"))
+      for (const auto& entry : missing->as_array())
+        complain(fmt::format("trace: missing: {}: {}", text_in(entry.as_object(), "node"),
+                             text_in(entry.as_object(), "why")));
+  };
+  if (body && !options.id.empty() && print_answer("trace", body, false, warn) != exit_ok)
+    return exit_failed;
   if (options.output.empty() || !body)
     return print_answer("trace", body, true, [](const json::object&) {});
   errno = 0;

@@ -78,16 +78,22 @@ std::vector<trace_span> trace_recorder::spans(std::uint64_t after, std::uint64_t
   // Spans that are added while the rings are read would be found in some rings and missed in others. The next
   // call returns them.
   const auto upto = number_.load();
+  if (last)
+    *last = upto;
+  return copy_if([after, upto](const entry& each) { return each.number > after && each.number <= upto; });
+}
+
+std::vector<trace_span> trace_recorder::spans_if(const std::function<bool(const trace_span&)>& wanted) const {
+  return copy_if([&wanted](const entry& recorded) { return wanted(recorded.span); });
+}
+
+std::vector<trace_span> trace_recorder::copy_if(const std::function<bool(const entry&)>& wanted) const {
   std::vector<entry> found;
   for (const auto& one : rings_) {
     const std::scoped_lock lock{one.guard};
-    std::ranges::copy_if(one.entries, std::back_inserter(found), [after, upto](const entry& each) {
-      return each.number > after && each.number <= upto;
-    });
+    std::ranges::copy_if(one.entries, std::back_inserter(found), wanted);
   }
   std::ranges::sort(found, {}, [](const entry& each) { return std::pair{each.span.begun, each.number}; });
-  if (last)
-    *last = upto;
   std::vector<trace_span> all;
   all.reserve(found.size());
   for (auto& each : found)

@@ -42,6 +42,8 @@ public:
   /// All spans with a number above `after`, in the order in which they begun. Numbers count the recorded
   /// spans from 1. Sets `last`, unless it is null, so that the next call with it continues without a gap.
   std::vector<trace_span> spans(std::uint64_t after = 0, std::uint64_t* last = nullptr) const;
+  /// The spans that are `wanted`, in the same order. It is called with a lock held, so it must be quick.
+  std::vector<trace_span> spans_if(const std::function<bool(const trace_span&)>& wanted) const;
   std::uint64_t recorded() const { return number_.load(std::memory_order_relaxed); }
   std::uint64_t overwritten() const { return overwritten_.load(std::memory_order_relaxed); }
 
@@ -77,6 +79,7 @@ private:
   };
 
   std::uint64_t new_id();
+  std::vector<trace_span> copy_if(const std::function<bool(const entry&)>& wanted) const;
 
   const std::uint64_t seed_;
   const time_anchor anchor_;
