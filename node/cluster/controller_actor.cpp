@@ -5,6 +5,7 @@
 #include "actors/runtime/shell/shell.hpp"
 #include "node/cluster/cluster_status.hpp"
 #include "node/cluster/node_calls.hpp"
+#include "node/cluster/worker_traces.hpp"
 
 #include <caf/typed_response_promise.hpp>
 #include <fmt/format.h>
@@ -77,7 +78,9 @@ void controller_wiring::operator()(const placement::orders& what) const {
   const auto peers = b.CreateVectorOfStrings(what.peers);
   const auto identities = b.CreateVectorOfStrings(what.identities);
   const auto probes = b.CreateVectorOfStrings(what.probes);
-  send(self, to->second.at, finished(b, wire::CreateClusterOrders(b, nodes, peers, identities, probes)));
+  const auto colleagues = b.CreateVectorOfStrings(what.colleagues);
+  send(self, to->second.at,
+       finished(b, wire::CreateClusterOrders(b, nodes, peers, identities, probes, colleagues)));
 }
 
 flat<wire::ClusterWelcome> controller_state::welcome(self_pointer self, const wire::ClusterJoin& who) {
@@ -255,12 +258,16 @@ void controller_state::lost(const std::string& worker) {
   core->feed(placement::left{worker, "its connection has ended"});
 }
 
-/// Passes the call on to the worker that runs the node.
+/// Passes the call on to the worker that runs the node, or that is asked for a trace.
 reply<flat<wire::ClusterAnswer>> controller_state::call(self_pointer self,
                                                         const flat<wire::ClusterCall>& what) {
-  if (const auto* order = what->request_as_ClusterAdminister())
+  const bool is_for_worker = asks_for_trace(*what);
+  if (const auto* order = what->request_as_ClusterAdminister(); order && !is_for_worker)
     return administer(self, order->order()->str(), what->node()->str());
-  const auto to = workers.find(core->machine().worker_of(what->node()->str()));
+  const auto to =
+    workers.find(is_for_worker ? what->node()->str() : core->machine().worker_of(what->node()->str()));
+  if (to == workers.end() && is_for_worker)
+    return call_failed("it is not connected to the controller");
   if (to == workers.end())
     return core->machine().has_node(what->node()->str())
              ? not_running(what->node()->str())

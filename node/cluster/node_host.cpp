@@ -105,6 +105,11 @@ void node_host::want(std::vector<std::string> nodes, std::vector<std::string> pe
   wake_.notify_one();
 }
 
+void node_host::set_colleagues(const std::vector<std::string>& ids) {
+  const std::lock_guard hold{colleagues_->guard};
+  colleagues_->ids = {ids.begin(), ids.end()};
+}
+
 /// Connects the node to the others that it was not told about before.
 void node_host::introduce(place& one) const {
   if (one.now.state != node_state::running)
@@ -158,6 +163,8 @@ bool node_host::start_one(std::unique_lock<std::mutex>& hold) {
   const auto identity = one.identity;
   hold.unlock();
   auto made = or_error([&] { return launch(name, identity, one.data); });
+  if (made)
+    with_.started(**made);
   hold.lock();
   one.started = steady_clock::now();
   if (made) {
@@ -189,10 +196,15 @@ node_host::launch(const std::string& name, const std::string& identity, std::fil
   if (const auto same = check_identity(data, identity); !same)
     return unexpected(same.error());
   auto log = std::make_shared<node_log>(name, parse_log_level(config->log), with_.log);
+  const auto is_colleague = [colleagues = colleagues_](const peer_id& peer) {
+    const std::lock_guard hold{colleagues->guard};
+    return colleagues->ids.contains(to_base58(peer));
+  };
   return node::start(runtime_, {.config = *std::move(config),
                                 .log = std::move(log),
                                 .gave_up = [this, name](const std::string& why) { give_up(name, why); },
-                                .services = with_.services});
+                                .services = with_.services,
+                                .may_look = is_colleague});
 }
 
 void node_host::give_up(const std::string& name, const std::string& why) {

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <functional>
 #include <mutex>
+#include <set>
 #include <thread>
 
 namespace troupe::cluster {
@@ -24,6 +25,7 @@ public:
     std::shared_ptr<log_sink> log;
     std::function<void()> changed; ///< something in report() is new. On any thread.
     std::vector<service> services = {}; ///< as in node::options
+    std::function<void(node&)> started = [](node&) {}; ///< before the node gets calls
   };
 
   node_host(runtime& on, options with);
@@ -35,6 +37,8 @@ public:
   /// A node with an identity only starts with the data of that peer id.
   void want(std::vector<std::string> nodes, std::vector<std::string> peers,
             const std::vector<std::string>& identities = {});
+  /// The peers that may look into the nodes, in base58.
+  void set_colleagues(const std::vector<std::string>& ids);
   /// Stops all nodes for good. Blocks.
   void stop();
   std::vector<node_status> report() const;
@@ -59,6 +63,12 @@ private:
     std::chrono::steady_clock::time_point due = {}; ///< not started before
   };
 
+  /// Actors of a node that has stopped may still read it.
+  struct colleague_list {
+    std::mutex guard;
+    std::set<std::string> ids;
+  };
+
   void introduce(place& one) const;
   void run(const std::stop_token& ended);
   bool start_one(std::unique_lock<std::mutex>& hold);
@@ -73,6 +83,7 @@ private:
   runtime& runtime_;
   const options with_;
   random_stream rng_;
+  std::shared_ptr<colleague_list> colleagues_ = std::make_shared<colleague_list>();
   mutable std::mutex guard_;
   std::condition_variable_any wake_;
   bool news_ = false; ///< the thread should look again

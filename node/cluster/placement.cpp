@@ -339,6 +339,8 @@ void placement::give_orders(const std::string& to, bool again) {
       next.nodes.push_back(name);
       next.identities.push_back(place.now.peer);
     }
+    if (!place.is_removed && !place.now.peer.empty())
+      next.colleagues.push_back(place.now.peer);
     if (place.now.state == node_state::running && next.peers.size() < peers_told &&
         (!is_loopback_multiaddr(place.now.address) || workers_.at(place.worker).machine == one.machine))
       next.peers.push_back(place.now.address);
@@ -349,7 +351,8 @@ void placement::give_orders(const std::string& to, bool again) {
         next.probes.push_back(other.probe);
   const auto& last = one.ordered;
   if (!again && next.nodes == last.nodes && next.identities == last.identities &&
-      next.probes == last.probes && next.peers.size() <= last.peers.size())
+      next.probes == last.probes && next.colleagues == last.colleagues &&
+      next.peers.size() <= last.peers.size())
     return;
   one.ordered = next;
   effects_.push(std::move(next));

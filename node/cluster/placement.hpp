@@ -102,6 +102,7 @@ public:
     std::vector<std::string> identities =
       {};                                 ///< for each node: the id that its data must have, if it has run
     std::vector<std::string> probes = {}; ///< to look for
+    std::vector<std::string> colleagues = {}; ///< the ids of all nodes of the cluster
   };
   using effect = std::variant<orders, arm, cancel, note>;
 

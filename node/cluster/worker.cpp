@@ -9,6 +9,7 @@
 #include "node/cluster/cluster_file.hpp"
 #include "node/cluster/folder_probe.hpp"
 #include "node/cluster/role_actor.hpp"
+#include "node/cluster/worker_traces.hpp"
 #include "node/config/config_loader.hpp"
 #include "node/program.hpp"
 
@@ -176,12 +177,20 @@ void worker::impl::start_actors(runtime& on, const node_context& context) {
     const std::scoped_lock lock{to->guard};
     post(to->worker, nodes_changed{});
   };
+  const auto traces =
+    std::make_shared<worker_traces>(context, on.traces(), own ? own->links().context.name : "");
+  const auto connect_traces = [traces, to = news](const node& started) {
+    const std::scoped_lock lock{to->guard};
+    traces->serve(started, to->worker);
+  };
   nodes = std::make_unique<node_host>(
-    on, node_host::options{[this](const std::string& name) { return config_of(with, name); }, with.log,
-                           changed, member ? std::vector{member->lend()} : std::vector<service>{}});
+    on,
+    node_host::options{[this](const std::string& name) { return config_of(with, name); }, with.log, changed,
+                       member ? std::vector{member->lend()} : std::vector<service>{}, connect_traces});
   worker_setup setup{with.folder, with.name, probe->name(), through.get(), nodes.get()};
   setup.ended = with.ended;
   setup.is_joined = &is_joined;
+  setup.traces = traces;
   if (member) {
     setup.controller_address = [seat = *member] {
       const auto place = seat.place();
@@ -201,6 +210,8 @@ void worker::impl::start_actors(runtime& on, const node_context& context) {
   }
   const std::scoped_lock lock{news->guard};
   news->worker = spawn_worker(on.actors(), context, setup);
+  if (own)
+    traces->serve(*own, news->worker);
   if (!member)
     return;
   door->set_relay(news->worker);

@@ -8,6 +8,7 @@
 #include "node/cluster/controller_actor.hpp"
 #include "node/cluster/folder_probe.hpp"
 #include "node/cluster/node_calls.hpp"
+#include "node/cluster/worker_traces.hpp"
 #include "node/version.hpp"
 
 #include <caf/typed_response_promise.hpp>
@@ -206,6 +207,7 @@ void worker_state::watch_separation() {
 void worker_state::obey(const wire::ClusterOrders& orders) {
   if (controller && !is_from_controller()) // the first orders come before the welcome
     return;
+  setup->nodes->set_colleagues(texts_of(orders.colleagues()));
   setup->nodes->want(texts_of(orders.nodes()), texts_of(orders.peers()), texts_of(orders.identities()));
   const auto earlier = std::exchange(probes, {});
   for (const auto& probe : texts_of(orders.probes()))
@@ -228,6 +230,8 @@ void worker_state::report() const {
 reply<flat<wire::ClusterAnswer>> worker_state::call(const flat<wire::ClusterCall>& request) {
   // A controller that has just been replaced counts as any other caller.
   const bool is_relayed = !is_from_controller();
+  if (setup->traces && asks_for_trace(*request) && request->node()->str() == setup->name)
+    return setup->traces->answer(*request);
   const auto now = std::chrono::steady_clock::now();
   while (!calls.empty() && calls.begin()->second.since + 2 * call_limit < now)
     calls.erase(calls.begin()); // its node has ended, and the controller has given it up

@@ -14,6 +14,8 @@ namespace troupe::cluster {
 /// Without a connection to a controller that runs, a worker stops its nodes after this time.
 constexpr std::chrono::seconds nodes_given_up_after{10};
 
+class worker_traces;
+
 struct nodes_changed {};
 /// Another process has become the controller.
 struct controller_moved {};
@@ -43,6 +45,7 @@ struct worker_setup {
   std::function<bool()> may_have_controller = [] { return true; };
   std::function<void(const std::string& refused)> ended = nullptr; ///< as in worker::options
   std::atomic<bool>* is_joined = nullptr;
+  std::shared_ptr<worker_traces> traces = nullptr;
 };
 
 worker_address spawn_worker(caf::actor_system& system, const node_context& context,

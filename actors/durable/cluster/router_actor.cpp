@@ -31,7 +31,7 @@ public:
 
   void start(router_inside::pointer self, const node_context& context, worker_pointer service) {
     self_ = self;
-    clock_ = context.clock;
+    context_ = context;
     service_ = std::move(service);
     run_ = ++service_->router_runs;
     service_->calls->set_closed(false);
@@ -50,7 +50,7 @@ public:
     if (next_look_ && *next_look_ <= at)
       return;
     next_look_ = at;
-    after(std::max(at - clock_->now(), deadline_precision), [this, at] {
+    after(std::max(at - context_.clock->now(), deadline_precision), [this, at] {
       if (next_look_ == at)
         end_late_calls();
     });
@@ -106,8 +106,11 @@ public:
       add_to(channel, shard, ended);
     // What cannot be sent is repeated by its shard.
     for (auto& messages : mail.transfers)
-      if (const auto channel = routes_[messages.to])
+      if (const auto channel = routes_[messages.to]) {
+        for (const auto& [serial, content] : messages.letters)
+          record_forwarding(content->trace, messages.to);
         add_to(channel, messages);
+      }
     for (const auto& received : mail.receipts)
       if (const auto channel = routes_[received.to])
         add_to(channel, received);
@@ -124,7 +127,7 @@ public:
   void take(const packet_arrived& arrived) {
     const auto& content = *arrived.content;
     take_header(arrived.channel, content);
-    const auto now = clock_->now();
+    const auto now = context_.clock->now();
     for_each_in(content.calls(), [&](const wire::WorkerCall& call) {
       auto asked = read_call(call, content.session(), now);
       if (is_own(call.shard()))
@@ -180,7 +183,7 @@ private:
 
   void end_late_calls() {
     next_look_.reset();
-    if (const auto next = service_->calls->expire(clock_->now()))
+    if (const auto next = service_->calls->expire(context_.clock->now()))
       look_at_deadlines(*next);
   }
 
@@ -199,7 +202,7 @@ private:
 
   /// Tells the keeper which workers have had no channel for some time.
   void check_links() {
-    const auto now = clock_->now();
+    const auto now = context_.clock->now();
     std::map<std::uint64_t, time_point> missing;
     links_broken broken;
     for (const auto& each : plan_->members)
@@ -251,10 +254,20 @@ private:
     if (channel == 0 || paused_.contains(shard))
       return;
     service_->calls->hand_over(shard, channel, calls_);
-    const auto now = clock_->now();
-    for (const auto& call : calls_)
+    const auto now = context_.clock->now();
+    for (const auto& call : calls_) {
+      record_forwarding(call.request->message.trace, shard);
       add_to(channel, shard, call, now);
+    }
     calls_.clear();
+  }
+
+  /// So that a trace can name the owner when that is gone.
+  void record_forwarding(const trace_context& cause, shard_id shard) const {
+    if (const auto* const owner = cause.valid() ? plan_->owner_of(shard) : nullptr) {
+      const trace_step step{context_, "forwarded", cause};
+      describe_step("peer", owner->name);
+    }
   }
 
   void add_to(channel_id channel, const auto&... part) {
@@ -271,7 +284,7 @@ private:
   }
 
   router_inside::pointer self_ = nullptr;
-  std::shared_ptr<const node_clock> clock_;
+  node_context context_{nullptr, nullptr, random_stream{0}, {}};
   worker_pointer service_;
   std::uint64_t run_ = 0;
   std::optional<time_point> next_look_;

@@ -21,6 +21,7 @@ struct scene {
   placement machine;
   time_point now{seconds{100}};
   std::map<std::string, names> ordered;
+  std::map<std::string, names> colleagues;
 
   explicit scene(const names& nodes, bool settled = true, const std::set<std::string>& drained = {})
     : machine({nodes, 0, drained}) {
@@ -35,8 +36,10 @@ struct scene {
   }
   void take() {
     while (const auto next = machine.poll())
-      if (const auto* order = std::get_if<placement::orders>(&*next))
+      if (const auto* order = std::get_if<placement::orders>(&*next)) {
         ordered[order->worker] = order->nodes;
+        colleagues[order->worker] = order->colleagues;
+      }
   }
   std::string join(const std::string& worker, const names& running = {}) {
     std::vector<node_status> all;
@@ -90,6 +93,21 @@ TEST_CASE("cluster: nodes are spread over the workers", "[unit][cluster]") {
   on.settle();
   REQUIRE(on.ordered["w1"].size() == 2);
   REQUIRE(on.ordered["w2"].size() == 2);
+}
+
+TEST_CASE("cluster: all workers hear which nodes belong to the cluster", "[unit][cluster]") {
+  scene on{{"a", "b"}, false};
+  on.join("w1");
+  on.join("w2");
+  on.settle();
+  for (const auto* worker : {"w1", "w2"})
+    on.report(worker, {"", node_state::running});
+  for (const auto* worker : {"w1", "w2"})
+    CHECK(on.colleagues[worker] == names{"id of a", "id of b"});
+  REQUIRE(on.machine.handle(placement::remove{"a"}, on.now).empty());
+  on.take();
+  for (const auto* worker : {"w1", "w2"})
+    CHECK(on.colleagues[worker] == names{"id of b"});
 }
 
 TEST_CASE("cluster: the nodes of a lost worker go to the others, with the reason", "[unit][cluster]") {
