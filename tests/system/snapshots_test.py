@@ -15,6 +15,7 @@ from namespaces import add_machine, address, run_again_in_namespace
 from programs import Node, eventually, expect, join, run
 from storage_nodes import MIB, NO_OTHER_PEERS, NO_SYNC, TROUPE, WithNodes, kill, metric, noise
 
+CLOCK_STEP_US = 1_000  # a process reads the time of day in whole milliseconds
 SERVICES = {"agreement", "echo", "pubsub", "broadcast", "overlay", "blocks", "chunks", "trace"}
 PUBLIC_STATE = {name: {} for name in SERVICES} | {
     "agreement": {"type": "orswot", "generation": 0, "voters": [], "operations_delivered": 0}
@@ -61,12 +62,13 @@ class Line(Network):
         self.assertIn("reliable", " ".join(snapshot["checked"]))
         expect(len(snapshot["markers"]), 8)
         self.assertAlmostEqual(snapshot["begun_unix_ms"] / 1_000, time.time(), delta=60)
+        end_us = 1_000 * snapshot["ms"] + CLOCK_STEP_US
         for member in snapshot["participants"]:
             expect({name for name, state in member["state"].items() if state}, SERVICES)
-            self.assertTrue(0 <= member["recorded_us"] <= member["done_us"] <= 1_000 * snapshot["ms"], member)
+            self.assertTrue(-CLOCK_STEP_US <= member["recorded_us"] <= member["done_us"] <= end_us, member)
         frames = [message for message in snapshot["messages"] if message["lane"] == "/troupe/broadcast/1"]
         for frame in frames:
-            self.assertTrue(0 <= frame["sent_us"] <= frame["received_us"] <= 1_000 * snapshot["ms"], frame)
+            self.assertTrue(-CLOCK_STEP_US <= frame["sent_us"] <= frame["received_us"] <= end_us, frame)
             expect((frame["service"], frame["text"]), ("broadcast", "BackgroundMessage"))
             expect(len(bytes.fromhex(frame["payload"])), min(frame["bytes"], 256))
         # The others are between two actors of one node.
