@@ -15,6 +15,9 @@ set_tests_properties("browser: insurance" PROPERTIES LABELS browser TIMEOUT 600 
 add_test(NAME "browser: snapshots" COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/snapshots_test.py)
 set_tests_properties("browser: snapshots" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)
 
+add_test(NAME "browser: a trace of many processes" COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/trace_test.py)
+set_tests_properties("browser: a trace of many processes" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)
+
 add_test(NAME "browser: a skip is a failure in CI"
   COMMAND ${CMAKE_COMMAND} -DPYTHON=${Python3_EXECUTABLE} -P ${CMAKE_CURRENT_SOURCE_DIR}/without_chromium.cmake)
 set_tests_properties("browser: a skip is a failure in CI" PROPERTIES LABELS browser TIMEOUT 60)

@@ -26,6 +26,8 @@ durable_test("a cluster is operated" cluster_test.py $<TARGET_FILE_DIR:bank> Ope
 durable_test("snapshots of a cluster and of a node" snapshot_test.py $<TARGET_FILE_DIR:bank> Clusters.test_local_store OneNode)
 durable_test("snapshots of 100,000 actors, and in PostgreSQL" snapshot_test.py $<TARGET_FILE_DIR:bank> Large Clusters.test_postgres)
 set_tests_properties("durable: snapshots of 100,000 actors, and in PostgreSQL" PROPERTIES LABELS full)
+durable_test("one trace from all workers" traces_test.py $<TARGET_FILE_DIR:bank>)
+durable_test("the nodes of a cluster may look into each other" colleagues_test.py $<TARGET_FILE:troupe>)
 durable_test("three machines survive each fault" machines_test.py $<TARGET_FILE:bank> 0)
 durable_test("three machines survive ten minutes of faults" machines_test.py $<TARGET_FILE:bank> 600)
 set_tests_properties("durable: a bank survives 500 kills" "durable: three machines survive ten minutes of faults"
