@@ -162,12 +162,14 @@ public:
   std::string story() const;
 
 private:
+  friend class guided_test;
   std::unique_ptr<parts> parts_;
 };
 
 /// Calls `test` for each seed from `first` to `last`. If it throws, prints story() and replay() on standard
 /// error, and throws the same again. With the environment variable TROUPE_SIM_SEED, only that seed runs; with
 /// TROUPE_SIM_LOG, all lines of the log are printed. Throws std::invalid_argument if `first` is above `last`.
+/// TROUPE_SIM_EXPLAIN, TROUPE_SIM_EXPLORE and TROUPE_SIM_BRANCH play branches: docs/lab/explain.md.
 void for_seeds(std::uint64_t first, std::uint64_t last, const std::function<void(simulation& world)>& test);
 
 } // namespace troupe::test

@@ -2,6 +2,7 @@
 #include "messages/types/random_stream.hpp"
 
 #include "messages/types/assert.hpp"
+#include "messages/types/branching.hpp"
 
 namespace troupe {
 namespace {
@@ -15,7 +16,8 @@ std::uint64_t mixed(std::uint64_t z) {
 } // namespace
 
 std::uint64_t random_stream::next() {
-  return mixed(state_ += 0x9e3779b97f4a7c15ull);
+  state_ += 0x9e3779b97f4a7c15ull;
+  return mixed(state_ ^ this_branch.salt);
 }
 
 std::uint64_t random_stream::below(std::uint64_t bound) {

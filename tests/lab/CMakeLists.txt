@@ -34,3 +34,15 @@ foreach(scenario ${long_process_scenarios})
   list(APPEND long_runs COMMAND troupe lab run ${scenario} --mode cluster --out ${CMAKE_BINARY_DIR}/cluster-sweep)
 endforeach()
 add_custom_target(cluster_sweep ${long_runs} USES_TERMINAL)
+
+# Branches (docs/lab/explain.md), in a user's program with planted bugs.
+add_executable(planted planted/planted.cpp)
+troupe_schema(planted planted/planted.fbs)
+target_link_libraries(planted PRIVATE troupe::main)
+target_compile_options(planted PRIVATE -O0)
+foreach(part Causes Commands Soundness Exploring Targets)
+  add_test(NAME "lab: branches: ${part}"
+    COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/branches_test.py $<TARGET_FILE_DIR:planted> ${part})
+  set_tests_properties("lab: branches: ${part}" PROPERTIES LABELS lab TIMEOUT 300 PROCESSORS ${whole_core})
+endforeach()
+set_tests_properties("lab: branches: Targets" PROPERTIES LABELS "lab;full" TIMEOUT 3600 RUN_SERIAL ON)

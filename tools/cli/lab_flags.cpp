@@ -2,6 +2,7 @@
 // The flags of `troupe lab`.
 #include "tools/cli/lab_flags.hpp"
 
+#include "tools/lab/branch/jump_search.hpp"
 #include "tools/lab/command/lab_commands.hpp"
 #include "tools/lab/gossip/gossip_command.hpp"
 
@@ -32,6 +33,25 @@ void add_out(CLI::App& to, std::string& folder) {
   to.add_option("--out", folder, "where the result folder goes")->type_name("DIR")->capture_default_str();
 }
 
+void add_branch(CLI::App& to, lab::branch_path& path) {
+  to.add_option_function<std::string>(
+      "--branch",
+      [&path](const std::string& text) {
+        const auto parsed = lab::parse_branch(text);
+        if (!parsed)
+          throw CLI::ValidationError{"--branch", parsed.error().text};
+        path = *parsed;
+      },
+      "go on with another seed after an event, as lab explain and lab sweep --explore print it")
+    ->type_name("EVENT:SEED,..");
+}
+
+CLI::Option* add_run_limit(CLI::App& to, unsigned& seconds) {
+  return to.add_option("--run-limit", seconds, "seconds of CPU time after which a run counts as hanging")
+    ->check(CLI::Range(1u, 86'400u))
+    ->capture_default_str();
+}
+
 void add_run(CLI::App& lab, std::function<int()>& chosen) {
   auto options = std::make_shared<lab::run_command>();
   auto* run = lab.add_subcommand(
@@ -46,6 +66,7 @@ void add_run(CLI::App& lab, std::function<int()>& chosen) {
   run->add_option("--seed", options->seed, "what everything random is drawn from")
     ->check(wrong_seed)
     ->capture_default_str();
+  add_branch(*run, options->branch);
   add_out(*run, options->out);
   run->add_flag("--json", options->json, "print JSON only");
   run->add_flag("--paranoid", options->paranoid, "compare all nodes after every event");
@@ -66,6 +87,10 @@ void add_sweep(CLI::App& lab, std::function<int()>& chosen) {
   add_out(*sweep, options->out);
   sweep->add_flag("--json", options->json, "print JSON only");
   sweep->add_flag("--marks", options->marks, "print all rare-branch marks that no run has hit");
+  auto* explore =
+    sweep->add_flag("--explore", options->explore,
+                    "find rare failures: also go on with other seeds from where a run first hits a mark");
+  add_run_limit(*sweep, options->run_limit_s)->needs(explore);
   sweep->callback([&chosen, options] { chosen = [options] { return lab::run(*options); }; });
 }
 
@@ -77,10 +102,41 @@ void add_replay(CLI::App& lab, std::function<int()>& chosen) {
     ->required()
     ->type_name("RESULT_DIR|FILE.toml");
   replay->add_option("--seed", options->seed, "of the run, if a scenario is given")->check(wrong_seed);
+  add_branch(*replay, options->branch);
   add_out(*replay, options->out);
   replay->add_flag("--json", options->json, "print JSON only");
   replay->add_flag("--log", options->log, "print the nodes' logs on standard error");
   replay->callback([&chosen, options] { chosen = [options] { return lab::run(*options); }; });
+}
+
+void add_explain(CLI::App& lab, std::function<int()>& chosen) {
+  auto options = std::make_shared<lab::explain_command>();
+  auto* explain = lab.add_subcommand(
+    "explain",
+    "find where a failure became likely: go on from many moments of a simulated run with other seeds");
+  explain->add_option("what", options->target, "a scenario with --seed, or a result folder")
+    ->required()
+    ->type_name("RESULT_DIR|FILE.toml");
+  explain->add_option("--seed", options->seed, "with which the scenario fails")->check(wrong_seed);
+  add_branch(*explain, options->branch);
+  explain
+    ->add_option("--runs", options->runs,
+                 "branches at most; more find smaller jumps (default: by the length of the run)")
+    ->check(CLI::Range(lab::explain_runs_min, std::uint64_t{100'000}));
+  add_jobs(*explain, options->jobs);
+  add_run_limit(*explain, options->run_limit_s);
+  add_out(*explain, options->out);
+  explain->add_flag("--json", options->json, "print JSON only");
+  explain->callback([&chosen, options] { chosen = [options] { return lab::run(*options); }; });
+}
+
+void add_lab_show(CLI::App& lab, std::function<int()>& chosen) {
+  auto options = std::make_shared<lab::show_command>();
+  auto* show = lab.add_subcommand("show", "serve the web page with a result on this machine, until Ctrl-C");
+  show->add_option("folder", options->folder, "a result folder")->required()->type_name("DIR");
+  show->add_option("--port", options->port, "on 127.0.0.1 (default: a free one)")
+    ->check(CLI::Range(0, 65'535));
+  show->callback([&chosen, options] { chosen = [options] { return lab::run(*options); }; });
 }
 
 void add_shrink(CLI::App& lab, std::function<int()>& chosen) {
@@ -97,6 +153,12 @@ void add_shrink(CLI::App& lab, std::function<int()>& chosen) {
   shrink->add_option("--tries", options->tries, "candidates to try at most")
     ->check(CLI::Range(1u, 1'000'000u))
     ->capture_default_str();
+  shrink->add_option("--branch", "refused: a smaller scenario has other events")
+    ->type_name("EVENT:SEED,..")
+    ->check([](const std::string&) {
+      return std::string{
+        "a branch cannot be shrunk, as a smaller scenario has other events: use lab explain"};
+    });
   shrink->callback([&chosen, options] { chosen = [options] { return lab::run(*options); }; });
 }
 
@@ -173,8 +235,8 @@ void add_gossip(CLI::App& lab, std::function<int()>& chosen) {
 void add_lab(CLI::App& app, std::function<int()>& chosen) {
   auto* lab =
     app.add_subcommand("lab", "experiments: break it on purpose, replay it exactly")->require_subcommand(1);
-  for (const auto add :
-       {add_run, add_sweep, add_replay, add_shrink, add_compare, add_list, add_audit, add_gossip})
+  for (const auto add : {add_run, add_sweep, add_replay, add_explain, add_lab_show, add_shrink, add_compare,
+                         add_list, add_audit, add_gossip})
     add(*lab, chosen);
 }
 

@@ -214,14 +214,11 @@ random_stream& simulation::rng() {
 }
 
 std::string simulation::story() const {
-  auto faults = parts_->mended;
-  const auto& now = parts_->nemesis->faults();
-  faults.insert(faults.end(), now.begin(), now.end());
   std::string all;
   std::size_t index = 0;
   for (const auto& each : nodes())
     all += fmt::format("{} is nodes()[{}], with the id {}\n", each.name(), index++, short_name(each.self()));
-  for (const auto& each : faults)
+  for (const auto& each : parts_->all_faults())
     all += fmt::format("{:.6f} s: fault: {} {}\n", in_seconds(each.from), each.kind, each.subject);
   for (const auto& line : *parts_->lines)
     all += line + "\n";

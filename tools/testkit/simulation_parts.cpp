@@ -52,7 +52,7 @@ simulation::parts::parts(std::uint64_t with)
              .tuned = tuned,
              .owners = owners,
              .tell = trouble,
-             .marks = std::make_shared<lab::mark_set>(),
+             .marks = marks,
              .print_log = std::getenv("TROUPE_SIM_LOG") != nullptr,
              .prepare = [this](lab::life_options& of) { prepare(of); }}) {
   venue.world()->set_detection(nothing.network.detection);
@@ -65,6 +65,12 @@ void simulation::parts::renew_faults() {
     mended.insert(mended.end(), nemesis->faults().begin(), nemesis->faults().end());
   nemesis.emplace(lab::nemesis_options{&nothing, &cluster, &wire, &venue, &plan,
                                        root.split("faults " + std::to_string(++rounds))});
+}
+
+std::vector<lab::fault_record> simulation::parts::all_faults() const {
+  auto faults = mended;
+  faults.insert(faults.end(), nemesis->faults().begin(), nemesis->faults().end());
+  return faults;
 }
 
 void simulation::parts::prepare(lab::life_options& of) {
@@ -110,7 +116,7 @@ void simulation::parts::pass(duration span) {
   for (const auto end = venue.now() + span; venue.now() < end;) {
     const auto until = std::min(plan.next().value_or(end), end);
     if (until > venue.now())
-      venue.pass(until - venue.now());
+      guide ? guide->pass(until - venue.now()) : venue.pass(until - venue.now());
     while (const auto due = plan.take(venue.now()))
       (*due)();
   }

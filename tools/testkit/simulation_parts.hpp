@@ -3,6 +3,7 @@
 // scenarios. Single-threaded.
 #pragma once
 
+#include "tools/lab/branch/run_guide.hpp"
 #include "tools/lab/nemesis/nemesis.hpp"
 #include "tools/lab/venue/sim_venue.hpp"
 #include "tools/lab/venue/sim_wire_faults.hpp"
@@ -17,9 +18,16 @@ public:
   void saw(const lab::observation& what) override {
     if (const auto* bad = std::get_if<lab::misfortune>(&what.what); bad && first_.empty())
       first_ = bad->what;
+    if (listener)
+      listener->saw(what);
   }
-  void passed(const lab::frame_seen&) override {}
+  void passed(const lab::frame_seen& frame) override {
+    if (listener)
+      listener->passed(frame);
+  }
   const std::string& first() const { return first_; } ///< or empty
+
+  lab::witness* listener = nullptr; ///< hears everything, too
 
 private:
   std::string first_;
@@ -41,6 +49,7 @@ struct simulation::parts {
   void start(lab::node_index which);
   /// For the faults after a heal().
   void renew_faults();
+  std::vector<lab::fault_record> all_faults() const;
 
   std::uint64_t seed;
   random_stream root{seed};
@@ -51,6 +60,7 @@ struct simulation::parts {
   std::shared_ptr<lab::census> owners = std::make_shared<lab::census>();
   std::shared_ptr<trouble_witness> trouble = std::make_shared<trouble_witness>();
   std::shared_ptr<log_lines> lines = std::make_shared<log_lines>();
+  std::shared_ptr<lab::mark_set> marks = std::make_shared<lab::mark_set>();
   std::deque<member> members;
   std::vector<lab::fault_record> mended; ///< faults before the last heal()
   std::size_t rounds = 0;                ///< how often renew_faults() was called
@@ -60,6 +70,8 @@ struct simulation::parts {
   lab::cluster cluster;
   std::optional<lab::nemesis> nemesis;
   std::deque<node> nodes;
+  lab::branch_path branch;
+  std::optional<lab::run_guide> guide; ///< within for_seeds
 
 private:
   void prepare(lab::life_options& of);

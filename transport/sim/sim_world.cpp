@@ -107,6 +107,17 @@ void sim_world::for_each_link(const std::function<void(sim_link&)>& task) {
       task(*end);
 }
 
+std::vector<std::pair<peer_id, peer_id>> sim_world::working_links() {
+  std::vector<std::pair<peer_id, peer_id>> links;
+  for_each_link([&](sim_link& end) {
+    if (end.dialled() == direction::outbound && end.other() && !end.closing() &&
+        !faults_.blocked_since(end.local(), end.remote()) &&
+        !faults_.blocked_since(end.remote(), end.local()))
+      links.emplace_back(end.local(), end.remote());
+  });
+  return links;
+}
+
 void sim_world::release_held() {
   for_each_link([](sim_link& end) { end.release_held(); });
 }

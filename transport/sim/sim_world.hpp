@@ -94,6 +94,9 @@ public:
   /// Closes every link between the two at once. An arbitrary tail of each lane is lost.
   void break_links(const peer_id& a, const peer_id& b);
 
+  /// The nodes that have a link which nothing blocks; the one that has dialled comes first.
+  std::vector<std::pair<peer_id, peer_id>> working_links();
+
   // ---- trace
   /// `data` belongs to the record and is valid only during the call.
   using trace_hook = std::function<void(const trace_record& record, byte_view data)>;

@@ -49,8 +49,10 @@ std::optional<time_point> sim_scheduler::next_due() const {
 
 bool sim_scheduler::fire_due_timeouts() {
   bool fired = false;
-  for (auto next = next_timeout(); next && *next <= now(); next = next_timeout())
+  for (auto next = next_timeout(); next && *next <= now(); next = next_timeout()) {
     fired |= coordinator_.trigger_timeout();
+    ++timers_fired_;
+  }
   return fired;
 }
 
@@ -73,6 +75,8 @@ bool sim_scheduler::run_one_job() {
   ++jobs_run_;
   auto* job = jobs.front();
   jobs.pop_front();
+  if (before_job_)
+    before_job_(*job);
   const auto burst = options_.burst_max > 1 ? 1 + order_.below(options_.burst_max) : 1;
   const auto outcome = job->resume(&unit_, static_cast<std::size_t>(burst));
   if (outcome == caf::resumable::resume_later)

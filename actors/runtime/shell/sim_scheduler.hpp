@@ -64,6 +64,8 @@ public:
   /// takes longer than `limit`.
   bool run_until(const std::function<bool()>& reached, duration limit);
 
+  /// `hook` is called before every run of an actor.
+  void before_each_job(std::function<void(caf::resumable&)> hook) { before_job_ = std::move(hook); }
   /// `hook` is called after every run of an actor.
   void after_each_job(std::function<void()> hook) { after_job_ = std::move(hook); }
   /// Ready actors for which `held` returns true do not run until it returns false. Used to pause
@@ -75,6 +77,7 @@ public:
   void shut_down();
 
   std::uint64_t jobs_run() const { return jobs_run_; }
+  std::uint64_t timers_fired() const { return timers_fired_; }
 
 private:
   /// Adds actors that become ready to the end of the list.
@@ -103,6 +106,8 @@ private:
   std::shared_ptr<const node_clock> clock_;
   caf::actor_clock::time_point origin_;
   std::uint64_t jobs_run_ = 0;
+  std::uint64_t timers_fired_ = 0;
+  std::function<void(caf::resumable&)> before_job_;
   std::function<void()> after_job_;
   std::function<bool(caf::resumable&)> held_;
   std::vector<caf::resumable*> aside_; ///< ready, but held

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/cluster/directory.hpp"
 
+#include "messages/types/branching.hpp"
+
 namespace troupe::lab {
 
 directory::directory(std::size_t nodes, const random_stream& rng) : keys_(rng.split("key")) {
@@ -11,6 +13,7 @@ directory::directory(std::size_t nodes, const random_stream& rng) : keys_(rng.sp
 node_index directory::add() {
   const auto i = static_cast<node_index>(size());
   std::array<std::uint8_t, 32> seed;
+  const same_in_all_branches identity;
   keys_.split(node_name(i)).fill(seed);
   auto key = key_pair::from_seed(seed);
   const auto id = key.id();

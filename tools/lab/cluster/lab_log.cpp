@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/cluster/lab_log.hpp"
 
+#include "messages/codec/utf8.hpp"
 #include "tools/lab/cluster/node_life.hpp"
 
 #include <cstdio>
@@ -21,7 +22,10 @@ std::string first_word(std::string_view text) {
 
 void mark_set::hit(std::string name) {
   const std::scoped_lock lock{guard_};
-  names_.insert(std::move(name));
+  name = printable(name, name_bytes_max);
+  const bool is_first = names_.size() < marks_max && names_.insert(name).second;
+  if (hook_)
+    hook_(name, is_first);
 }
 
 std::set<std::string> mark_set::all() const {

@@ -18,12 +18,18 @@ namespace troupe::lab {
 /// Rare branches that were taken, by their names in the log.
 class mark_set {
 public:
+  /// Users choose names, too. Further ones are ignored, and longer ones cut.
+  static constexpr std::size_t marks_max = 1'000, name_bytes_max = 100;
+
   void hit(std::string name);
+  /// Only for simulations. Null: none.
+  void on_hit(std::function<void(const std::string& name, bool is_first)> hook) { hook_ = std::move(hook); }
   std::set<std::string> all() const;
 
 private:
   mutable std::mutex guard_;
   std::set<std::string> names_;
+  std::function<void(const std::string&, bool)> hook_;
 };
 
 class lab_log final : public log_sink {

@@ -5,6 +5,7 @@
 // scenarios expect, otherwise 1. For all: 2 usage, 3 partial.
 #pragma once
 
+#include "tools/lab/branch/branch_pool.hpp"
 #include "tools/lab/scenario/scenario.hpp"
 
 #include <optional>
@@ -21,6 +22,7 @@ struct run_command {
   bool json = false;
   bool paranoid = false;
   bool log = false; ///< print the nodes' logs on standard error
+  branch_path branch = {};
 };
 int run(const run_command& options);
 
@@ -32,6 +34,8 @@ struct sweep_command {
   std::string out = "results"; ///< where the result folder of a failure goes
   bool json = false;
   bool marks = false; ///< print all marks that were never hit, even after few runs
+  bool explore = false; ///< also play branches
+  unsigned run_limit_s = run_limit_default_s;
 };
 int run(const sweep_command& options);
 
@@ -43,8 +47,29 @@ struct replay_command {
   std::string out = "results";
   bool json = false;
   bool log = false;
+  branch_path branch = {}; ///< only with a scenario file
 };
 int run(const replay_command& options);
+
+/// Exits with 0 if the run fails and was examined, whether there is a jump or not.
+struct explain_command {
+  std::string target; ///< a scenario file or a result folder
+  std::optional<std::uint64_t> seed;
+  branch_path branch;
+  std::uint64_t runs = 0; ///< of branches at most; 0: by the length of the run
+  unsigned jobs = 2;
+  unsigned run_limit_s = run_limit_default_s;
+  std::string out = "results";
+  bool json = false;
+};
+int run(const explain_command& options);
+
+/// Serves the web page with a result on loopback, until Ctrl-C.
+struct show_command {
+  std::string folder;
+  std::uint16_t port = 0; ///< 0: a free one
+};
+int run(const show_command& options);
 
 struct shrink_command {
   std::string file;

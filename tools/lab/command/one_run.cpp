@@ -5,7 +5,9 @@
 #include "tools/cli/commands.hpp"
 #include "tools/lab/command/interrupt.hpp"
 #include "tools/lab/command/progress_line.hpp"
+#include "tools/lab/result/json_text.hpp"
 #include "tools/lab/result/number_text.hpp"
+#include "tools/lab/result/page_json.hpp"
 #include "tools/lab/result/replay_line.hpp"
 #include "tools/lab/result/results_folder.hpp"
 #include "tools/lab/scenario/scenario_text.hpp"
@@ -50,7 +52,7 @@ void print(const run_record& run, const fs::path& folder) {
   for (const auto& line : run.notes)
     fmt::print(std::cout, "note: {}\n", line);
   fmt::print(std::cout, "report: {}\n", (folder / "report.html").string());
-  if (run.outcome == verdict::failed)
+  if (run.outcome == verdict::failed || !run.branch.empty())
     fmt::print(std::cout, "replay: {}\n", replay_line(run));
 }
 
@@ -70,6 +72,7 @@ lone_run played_alone(const scenario& what, experiment_options how) {
   how.trace = std::make_shared<trace_recorder>();
   how.tell = [&](const progress& now) { line.show(what, now); };
   lone_run run;
+  run.film = how.film = std::make_shared<run_film>();
   run.record = play(what, how);
   run.record.scenario_file = what.file;
   const auto hash = std::strtoull(run.record.trace_hash.c_str(), nullptr, 16);
@@ -87,7 +90,8 @@ expected<fs::path, explained> keep_result(const lone_run& run, const scenario& w
     return unexpected(explained{fmt::format("{}: cannot be written", (folder / "scenario.toml").string())});
   if (const auto written = write_trace(run.trace, folder / "trace"); !written)
     return unexpected(written.error());
-  return folder;
+  const auto page = json_line(page_object(run.record, *run.film, run.explained_as));
+  return write_result_file(folder / "page.json", page).map([&] { return folder; });
 }
 
 int shown_result(const lone_run& run, const scenario& what, const showing& how) {

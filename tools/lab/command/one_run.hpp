@@ -5,6 +5,8 @@
 
 #include "tools/lab/run/experiment.hpp"
 
+#include <boost/json/value.hpp>
+
 #include <filesystem>
 
 namespace troupe::lab {
@@ -12,6 +14,8 @@ namespace troupe::lab {
 struct lone_run {
   run_record record;
   lab::trace trace;
+  std::shared_ptr<run_film> film;
+  boost::json::value explained_as; ///< for the web page; may be null
 };
 
 /// Plays until the end or Ctrl-C. Sets the revision, the interrupt function and the trace recorder.

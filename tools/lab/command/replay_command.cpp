@@ -96,6 +96,7 @@ int replay_folder(const replay_command& options) {
                   before->run.revision, source_revision()));
   experiment_options how;
   how.seed = before->run.seed;
+  how.branch = before->run.branch;
   how.print_log = options.log;
   if (before->run.interrupted)
     how.stop_at = before->run.virtual_time;
@@ -114,6 +115,8 @@ int run(const replay_command& options) {
   if (fs::is_directory(options.target, failed)) {
     if (options.seed)
       return cli::usage_error("lab replay", "--seed is for scenario files: a result folder knows its own");
+    if (!options.branch.empty())
+      return cli::usage_error("lab replay", "--branch is for scenario files: a result folder knows its own");
     return replay_folder(options);
   }
   if (!options.seed && fs::exists(options.target, failed))
@@ -123,6 +126,7 @@ int run(const replay_command& options) {
   run_command again;
   again.file = options.target;
   again.seed = options.seed.value_or(again.seed);
+  again.branch = options.branch;
   again.out = options.out;
   again.json = options.json;
   again.log = options.log;

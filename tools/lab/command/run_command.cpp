@@ -30,6 +30,9 @@ int run(const run_command& options) {
       how.mode = each;
   if (const auto why = refused_by_workers(*what); how.mode == run_mode::cluster && !why.empty())
     return cli::usage_error("lab run", fmt::format("{}: {} (use --mode sim)", options.file, why));
+  if (!options.branch.empty() && how.mode != run_mode::sim)
+    return cli::usage_error("lab run", "--branch needs --mode sim: a run in real time never repeats");
+  how.branch = options.branch;
   how.paranoid = options.paranoid;
   how.print_log = options.log;
   return shown_result(played_alone(*what, std::move(how)), *what, {options.out, options.json});

@@ -19,16 +19,17 @@ namespace troupe::lab {
 namespace {
 
 /// Plays the failing run again and stores it with a report. Returns the folder.
-std::string kept_folder(const scenario& what, std::uint64_t seed, const std::string& out) {
+std::string kept_folder(const scenario& what, const unexpected_run& failure, const std::string& out) {
   experiment_options how;
-  how.seed = seed;
+  how.seed = failure.seed;
+  how.branch = failure.branch;
   const auto again = played_alone(what, std::move(how));
   if (again.record.outcome == verdict::partial)
     return {};
   if (again.record.outcome != verdict::failed)
     cli::complain(fmt::format("lab sweep: {} with seed {} failed and did not when it was repeated: a defect "
                               "of the laboratory",
-                              what.file, seed));
+                              what.file, failure.seed));
   const auto folder = keep_result(again, what, out);
   if (folder)
     return folder->string();
@@ -36,16 +37,18 @@ std::string kept_folder(const scenario& what, std::uint64_t seed, const std::str
   return {};
 }
 
-kept_failure kept(const scenario& what, std::uint64_t seed, const std::string& out) {
+kept_failure kept(const scenario& what, const unexpected_run& failure, const std::string& out) {
   kept_failure result;
   try {
-    result.folder = kept_folder(what, seed, out);
+    if (!failure.may_crash)
+      result.folder = kept_folder(what, failure, out);
   } catch (const std::exception& error) { // it failed with the same exception in the sweep
     cli::complain(fmt::format("lab sweep: the run breaks off, so there is no report: {}", error.what()));
   }
   run_record named;
   named.scenario_file = what.file;
-  named.seed = seed;
+  named.seed = failure.seed;
+  named.branch = failure.branch;
   named.revision = source_revision();
   result.replay = replay_line(named);
   return result;
@@ -64,10 +67,10 @@ int run(const sweep_command& options) {
   if (!plan)
     return cli::exit_usage;
   plan->jobs = options.jobs;
-  const auto outcome = swept(*plan);
+  const auto outcome = options.explore ? explored(*plan, options.run_limit_s) : swept(*plan);
   kept_failure failure;
   if (outcome.failure)
-    failure = kept(plan->scenarios[outcome.failure->scenario], outcome.failure->seed, options.out);
+    failure = kept(plan->scenarios[outcome.failure->scenario], *outcome.failure, options.out);
   if (options.json && !failure.folder.empty())
     failure.folder = std::filesystem::absolute(failure.folder).string();
   if (options.json)

@@ -53,8 +53,8 @@ void nemesis::plan_next(const fault_spec& spec, std::uint32_t done, duration fro
     return;
   if (spec.at && done > 0)
     return;
-  const auto when = from + (spec.at ? *spec.at : drawn_exponential(rng(), *spec.every));
-  options_.plan->at(when, [this, &spec, done, when] {
+  const auto due = spec.at ? due_time{from + *spec.at} : drawn_after(from, rng(), *spec.every);
+  options_.plan->at(due, [this, &spec, done](duration when) {
     if (over_)
       return;
     strike(spec);
@@ -73,8 +73,8 @@ void nemesis::strike(const fault_spec& spec) {
   if (!done)
     return;
   const auto index = faults_.size();
-  const auto lasts =
-    spec.lasts > duration{0} && spec.every ? drawn_exponential(rng(), spec.lasts) : spec.lasts;
+  const auto end = spec.lasts > duration{0} && spec.every ? drawn_after(now(), rng(), spec.lasts)
+                                                          : due_time{now() + spec.lasts};
   faults_.push_back({std::string{name_of(spec.kind)}, std::move(done->subject), now(), now()});
   if (!done->undo)
     return;
@@ -82,7 +82,7 @@ void nemesis::strike(const fault_spec& spec) {
     faults_[index].until = now();
     undo();
   });
-  options_.plan->at(now() + lasts, [this, index] {
+  options_.plan->at(end, [this, index](duration) {
     if (auto mending = to_mend_.extract(index))
       mending.mapped()();
   });

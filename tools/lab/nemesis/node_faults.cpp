@@ -104,7 +104,7 @@ void nemesis::begin_churn(const fault_spec& spec) {
 }
 
 void nemesis::live_and_leave(const fault_spec& spec, node_index who) {
-  options_.plan->at(now() + drawn_exponential(rng(), spec.lasts), [this, &spec, who] {
+  options_.plan->at(drawn_after(now(), rng(), spec.lasts), [this, &spec, who](duration) {
     if (over_)
       return;
     if (afflicted_.contains(who))
@@ -119,7 +119,7 @@ void nemesis::live_and_leave(const fault_spec& spec, node_index who) {
       options_.nodes->start(who);
     };
     to_mend_.emplace(index, back);
-    options_.plan->at(now() + drawn_exponential(rng(), spec.away), [this, index, &spec, who] {
+    options_.plan->at(drawn_after(now(), rng(), spec.away), [this, index, &spec, who](duration) {
       if (auto mending = to_mend_.extract(index)) {
         mending.mapped()();
         live_and_leave(spec, who);

@@ -22,7 +22,8 @@ std::string replay_line(const run_record& run) {
   if (run.mode != run_mode::sim)
     return fmt::format("{} lab run {} --mode {} --seed {}{}", command, file, mode_name(run.mode), run.seed,
                        suffix);
-  return fmt::format("{} lab replay {} --seed {}{}", command, file, run.seed, suffix);
+  return fmt::format("{} lab replay {} --seed {}{}{}", command, file, run.seed, branch_flag(run.branch),
+                     suffix);
 }
 
 } // namespace troupe::lab

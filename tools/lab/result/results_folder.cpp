@@ -18,7 +18,13 @@ namespace {
 namespace json = boost::json;
 namespace fs = std::filesystem;
 
-expected<void, explained> write(const fs::path& file, std::string_view text) {
+explained about(const fs::path& file, std::string_view what) {
+  return {fmt::format("{}: {}", file.string(), what)};
+}
+
+} // namespace
+
+expected<void, explained> write_result_file(const fs::path& file, std::string_view text) {
   errno = 0;
   std::ofstream out(file, std::ios::binary | std::ios::trunc);
   out.write(text.data(), static_cast<std::streamsize>(text.size()));
@@ -29,12 +35,6 @@ expected<void, explained> write(const fs::path& file, std::string_view text) {
   return {};
 }
 
-explained about(const fs::path& file, std::string_view what) {
-  return {fmt::format("{}: {}", file.string(), what)};
-}
-
-} // namespace
-
 expected<void, explained> write_results(const run_record& run, const fs::path& folder) {
   std::error_code failed;
   fs::create_directories(folder, failed);
@@ -44,9 +44,9 @@ expected<void, explained> write_results(const run_record& run, const fs::path& f
   const auto figures = figures_of(run, over);
   auto object = results_object(run, figures, fs::absolute(folder).string());
   object["scenario_text"] = run.scenario_text;
-  return write(folder / "history.jsonl", history_lines(run))
-    .and_then([&] { return write(folder / "report.html", report_page(run, figures, over)); })
-    .and_then([&] { return write(folder / "results.json", json_text(object)); });
+  return write_result_file(folder / "history.jsonl", history_lines(run))
+    .and_then([&] { return write_result_file(folder / "report.html", report_page(run, figures, over)); })
+    .and_then([&] { return write_result_file(folder / "results.json", json_text(object)); });
 }
 
 expected<stored_results, explained> read_results(const fs::path& folder) {

@@ -130,7 +130,8 @@ json::object results_object(const run_record& run, const run_figures& figures, s
           {"faults", faults_array(run)},
           {"faults_left_out", left_out},
           {"marks", texts_array(run.marks)},
-          {"notes", texts_array(run.notes)}};
+          {"notes", texts_array(run.notes)},
+          {"branch", branch_text(run.branch)}};
 }
 
 } // namespace troupe::lab

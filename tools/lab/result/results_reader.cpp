@@ -165,6 +165,8 @@ run_record run_from(const json::object& object, std::string& complaint) {
   run.scenario_text = object.contains("scenario_text") ? in.text("scenario_text") : "";
   run.algorithm = in.text("algorithm");
   run.seed = in.whole("seed");
+  const auto branch = parse_branch(object.contains("branch") ? in.text("branch") : "");
+  run.branch = branch ? *branch : in.complain<branch_path>("branch", "a text such as 1200:7");
   run.mode = mode_from(in);
   run.revision = in.text("revision");
   run.outcome = verdict_from(in);

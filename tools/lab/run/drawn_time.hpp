@@ -11,4 +11,15 @@ namespace troupe::lab {
 /// a uniform rest. At least a microsecond, at most 16 half-lives.
 duration drawn_exponential(random_stream& rng, duration mean);
 
+/// A time, and how it was drawn, so that a branch can draw it again.
+struct due_time {
+  duration when{};
+  duration from{};
+  duration mean{}; ///< 0: the time is fixed
+};
+
+inline due_time drawn_after(duration from, random_stream& rng, duration mean) {
+  return {from + drawn_exponential(rng, mean), from, mean};
+}
+
 } // namespace troupe::lab

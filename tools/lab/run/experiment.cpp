@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/run/experiment.hpp"
 
+#include "tools/lab/branch/run_guide.hpp"
 #include "tools/lab/nemesis/nemesis.hpp"
 #include "tools/lab/processes/process_player.hpp"
 #include "tools/lab/run/quiet_phase.hpp"
 #include "tools/lab/run/recorder.hpp"
 #include "tools/lab/run/relayed_witness.hpp"
+#include "tools/lab/run/run_film.hpp"
 #include "tools/lab/scenario/scenario_names.hpp"
 #include "tools/lab/scenario/scenario_text.hpp"
 #include "tools/lab/venue/local_venue.hpp"
@@ -42,10 +44,10 @@ public:
   };
 
   experiment(const scenario& what, const experiment_options& how, place where,
-             std::shared_ptr<recorder> heard, cluster_options parts)
+             std::shared_ptr<recorder> heard, const cluster_options& parts)
     : what_(what), how_(how), at_(*where.at), virtual_(where.virtually), heard_(std::move(heard)),
-      nodes_(std::move(parts)), nemesis_({&what, &nodes_, where.wire, where.virtually, &plan_,
-                                          random_stream{how.seed}.split("nemesis"), warm_up}) {
+      nodes_(parts), nemesis_({&what, &nodes_, where.wire, where.virtually, &plan_,
+                               random_stream{how.seed}.split("nemesis"), warm_up}) {
     std::size_t number = 0;
     for (const auto& spec : what.workloads)
       workloads_.push_back(make_workload(
@@ -56,7 +58,14 @@ public:
         if (how_.paranoid || ++count % events_between_looks == 0)
           heard_->look(nodes_, at_.now());
       });
+    if (virtual_)
+      guide_.emplace(*virtual_, plan_, *parts.marks, how.branch, how.journal);
+    if (guide_ && how.journal && how.journal->tell)
+      heard_->pass_on_to(&*guide_);
+    else
+      heard_->pass_on_to(how.film.get());
   }
+  ~experiment() { heard_->pass_on_to(nullptr); }
 
   run_record go() {
     rough_network();
@@ -71,6 +80,8 @@ public:
     plan_.clear();
     nemesis_.mend_all();
     settle();
+    if (how_.film)
+      how_.film->list_actors(at_.now());
     judge();
     return std::move(record_);
   }
@@ -100,9 +111,11 @@ private:
       const auto next = plan_.next();
       const auto until = next ? std::min(*next, end) : end;
       if (until > at_.now())
-        at_.pass(until - at_.now());
+        guide_ ? guide_->pass(until - at_.now()) : at_.pass(until - at_.now());
       while (const auto due = plan_.take(at_.now()))
         (*due)();
+      if (how_.film)
+        how_.film->look(nodes_, nemesis_.caused());
       if (how_.stop_at && at_.now() >= *how_.stop_at)
         stopped_ = true;
       if (how_.tell)
@@ -162,6 +175,8 @@ private:
     record_.outcome = heard_->violated() ? verdict::failed : stopped_ ? verdict::partial : verdict::passed;
     for (const auto kind : nemesis_.left_out())
       record_.notes.push_back(fmt::format("{} is left out: it needs simulation", name_of(kind)));
+    if (guide_ && !guide_->has_taken_all())
+      record_.notes.push_back("the run ended before the last event that its branch names");
     if (stopped_)
       record_.notes.push_back("stopped before its end: checks that need the end were not made");
   }
@@ -181,6 +196,7 @@ private:
   bool can_agree_ = true;
   bool stopped_ = false;
   run_record record_;
+  std::optional<run_guide> guide_; // in simulation
 };
 
 /// Makes a venue and plays a run in it.
@@ -207,8 +223,12 @@ private:
   }
 
   cluster_options parts(venue& at, std::shared_ptr<witness> tell) const {
-    return {&what_,  rng_.split("cluster"), &at,    nodes_,        tuned_,
-            owners_, std::move(tell),       marks_, how_.print_log};
+    const auto count_actors = [film = how_.film](life_options& life) {
+      if (film)
+        life.context.actors = film->live_actors;
+    };
+    return {&what_,  rng_.split("cluster"), &at,    nodes_,         tuned_,
+            owners_, std::move(tell),       marks_, how_.print_log, count_actors};
   }
 
   run_record play_virtually() {
@@ -257,6 +277,7 @@ run_record play(const scenario& what, const experiment_options& how) {
   record.scenario_text = to_toml(what);
   record.algorithm = std::string{name_of(what.algorithm)};
   record.seed = how.seed;
+  record.branch = how.branch;
   record.mode = how.mode;
   record.revision = how.revision;
   record.expected_to_fail = what.expected_to_fail;

@@ -4,6 +4,7 @@
 // only the requests and faults.
 #pragma once
 
+#include "tools/lab/branch/run_journal.hpp"
 #include "tools/lab/scenario/scenario.hpp"
 #include "tools/lab/trace/trace_file.hpp"
 
@@ -12,6 +13,8 @@
 #include <optional>
 
 namespace troupe::lab {
+
+class run_film;
 
 struct progress {
   std::string phase; ///< "load", "quiet", ...
@@ -34,6 +37,9 @@ struct experiment_options {
   /// Ends the run at this time, like the interrupt of an earlier run that had this `virtual_time`.
   std::optional<duration> stop_at;
   std::function<void(const progress&)> tell; ///< called now and then with the progress; may be null
+  branch_path branch = {};                   ///< only in simulation
+  run_journal* journal = nullptr;            ///< only in simulation, and not together with a film
+  std::shared_ptr<run_film> film = nullptr;
 };
 
 run_record play(const scenario& what, const experiment_options& how);

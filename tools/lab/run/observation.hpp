@@ -62,6 +62,9 @@ struct observation {
   std::variant<injected, misfortune, started, stopped, std::shared_ptr<const service_event>> what;
 };
 
+/// For people, such as "is down". Empty if it is not worth showing.
+std::string observation_text(const observation& seen);
+
 /// A frame between two nodes that arrived or was lost.
 struct frame_seen {
   node_index from = 0;

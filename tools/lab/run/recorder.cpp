@@ -27,14 +27,6 @@ struct to_number {
   std::uint64_t operator()(const stopped&) const { return 8; }
 };
 
-struct to_text {
-  std::string operator()(const event_ptr& one) const { return one->text(); }
-  std::string operator()(const injected& one) const { return one.what; }
-  std::string operator()(const misfortune& one) const { return one.what; }
-  std::string operator()(const started&) const { return "starts"; }
-  std::string operator()(const stopped&) const { return "is down"; }
-};
-
 } // namespace
 
 recorder::recorder(options with) : with_(std::move(with)) {
@@ -44,12 +36,14 @@ recorder::recorder(options with) : with_(std::move(with)) {
 }
 
 void recorder::saw(const observation& what) {
+  if (listener_)
+    listener_->saw(what);
   if (with_.fold)
     with_.fold(std::visit(to_number{}, what.what) * 1024 + what.node);
   if (with_.trace)
     trace(what);
   if (keeps_on())
-    if (auto line = std::visit(to_text{}, what.what); !line.empty())
+    if (auto line = observation_text(what); !line.empty())
       keep(event_window_, event_record{what.node, what.at, std::move(line)}, events_kept);
   if (with_.liars.contains(what.node))
     return;
@@ -68,10 +62,13 @@ void recorder::passed(const frame_seen& what) {
       each->heard(what);
     note_violation();
   }
-  if (!keeps_on())
-    return;
   const auto sent = sent_.find({what.from, what.to});
   const auto left = sent == sent_.end() ? what.sent : sent->second;
+  if (listener_)
+    listener_->passed(
+      {what.from, what.to, what.name, what.bytes, what.lost ? what.sent : left, what.received, what.lost});
+  if (!keeps_on())
+    return;
   keep(message_window_,
        message_record{what.from, what.to, std::string{what.name}, left, what.received, what.lost},
        messages_kept);
@@ -91,7 +88,7 @@ void recorder::trace(const observation& what) {
 }
 
 void recorder::traced(const transport::trace_record& record, byte_view data) {
-  if (!keeps_on() && !with_.trace)
+  if (!keeps_on() && !with_.trace && !listener_)
     return;
   const auto from = with_.nodes->find(record.from);
   const auto to = with_.nodes->find(record.to);

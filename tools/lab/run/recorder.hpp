@@ -43,6 +43,9 @@ public:
   void look(const cluster& nodes, duration at);
   void judge(const final_state& end, duration at);
 
+  /// It hears all observations and frames, too. Null: nobody.
+  void pass_on_to(witness* listener) { listener_ = listener; }
+
   bool violated() const { return violated_; }
   std::uint64_t messages() const { return messages_; } ///< number of messages that arrived
   void fill(run_record& to) const;
@@ -53,6 +56,7 @@ private:
   bool keeps_on() const { return with_.keeps_windows && after_left_ > 0; }
 
   options with_;
+  witness* listener_ = nullptr;
   std::vector<check*> hear_frames_; ///< those that ask for frames
   std::uint64_t messages_ = 0;
   std::uint64_t bytes_ = 0;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "messages/types/time.hpp"
+#include "tools/lab/branch/branch_path.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -114,6 +115,7 @@ struct run_record {
   std::vector<event_record> event_window;     ///< from the same period
   std::vector<std::string> marks;             ///< rare branches that were taken, sorted
   std::vector<std::string> notes;             ///< additional information, such as faults that were left out
+  branch_path branch = {};
 };
 
 struct operation_counts {

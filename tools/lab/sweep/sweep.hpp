@@ -31,6 +31,8 @@ struct unexpected_run {
   std::size_t scenario = 0; ///< index in the plan
   std::uint64_t seed = 0;
   std::string what; ///< the failed check and its message, or why nothing could be played
+  branch_path branch = {};
+  bool may_crash = false; ///< or hang, so it must not be played in this process
 };
 
 constexpr std::size_t seeds_listed_max = 20; ///< failed seeds listed for each scenario
@@ -39,6 +41,7 @@ struct scenario_tally {
   std::uint64_t passed = 0;
   std::uint64_t failed = 0;
   std::set<std::uint64_t> failed_seeds; ///< the lowest ones, at most seeds_listed_max
+  std::vector<std::string> failed_branches = {}; ///< the first ones, as flags of `lab run`; as many at most
 };
 
 struct sweep_totals {
@@ -48,6 +51,7 @@ struct sweep_totals {
   std::uint64_t checks = 0; ///< results of checks
   operation_counts operations;
   std::set<std::string> marks; ///< rare branches taken by any run
+  std::uint64_t branches = 0;  ///< runs in addition to `schedules`
 };
 
 struct sweep_outcome {
@@ -56,6 +60,7 @@ struct sweep_outcome {
   std::optional<unexpected_run> failure;
   bool interrupted = false;
   duration wall{};
+  bool is_explored = false;
 };
 
 struct sweep_hooks {

@@ -36,7 +36,8 @@ json::array scenarios_array(const sweep_plan& plan, const sweep_outcome& outcome
                                   {"passed", outcome.tallies[i].passed},
                                   {"failed", outcome.tallies[i].failed},
                                   {"failed_seeds", json::array(outcome.tallies[i].failed_seeds.begin(),
-                                                               outcome.tallies[i].failed_seeds.end())}});
+                                                               outcome.tallies[i].failed_seeds.end())},
+                                  {"failed_branches", array_of(outcome.tallies[i].failed_branches)}});
   return out;
 }
 
@@ -47,12 +48,13 @@ json::value failure_value(const sweep_plan& plan, const sweep_outcome& outcome, 
                       {"seed", outcome.failure->seed},
                       {"what", outcome.failure->what},
                       {"replay", kept.replay},
-                      {"results_dir", kept.folder}};
+                      {"results_dir", kept.folder},
+                      {"branch", branch_text(outcome.failure->branch)}};
 }
 
 /// The seeds of expected failures. There is only one unexpected failure, which is printed separately.
 std::string seeds_text(const scenario_tally& tally) {
-  if (tally.failed == 0)
+  if (tally.failed_seeds.empty())
     return "";
   const auto left_out = tally.failed - tally.failed_seeds.size();
   return fmt::format(" (seed{} {}{})", tally.failed == 1 ? "" : "s", fmt::join(tally.failed_seeds, " "),
@@ -65,6 +67,8 @@ void write_scenarios(std::string& out, const sweep_plan& plan, const sweep_outco
     fmt::format_to(std::back_inserter(out), "{}: {} passed, {} failed{}\n", plan.scenarios[i].name,
                    tally.passed, tally.failed,
                    plan.scenarios[i].expected_to_fail ? " as expected" + seeds_text(tally) : "");
+    if (plan.scenarios[i].expected_to_fail && !tally.failed_branches.empty())
+      out += fmt::format("  the first branch that failed: {}\n", tally.failed_branches.front());
   }
 }
 
@@ -115,6 +119,10 @@ std::string sweep_text(const sweep_plan& plan, const sweep_outcome& outcome, con
   fmt::format_to(to, "{} of {} schedules in {:.1f} s, {:.0f} schedules/min{}\n", totals.schedules,
                  plan.size(), in_seconds(outcome.wall), schedules_per_minute(outcome),
                  outcome.interrupted ? "; partial" : "");
+  if (outcome.is_explored)
+    fmt::format_to(to, "explored: {} branches; marks hit: {}\n", totals.branches,
+                   totals.marks.empty() ? "none, so nothing to go on from (set some with troupe::hit_mark)"
+                                        : std::to_string(totals.marks.size()));
   if (any) {
     write_totals(out, totals);
     write_marks(out, plan, outcome, all_marks);
@@ -122,8 +130,8 @@ std::string sweep_text(const sweep_plan& plan, const sweep_outcome& outcome, con
   for (const auto place : never_failed(plan, outcome))
     fmt::format_to(to, "FAIL {}: expected to fail, and never did\n", plan.scenarios[place].name);
   if (outcome.failure) {
-    fmt::format_to(to, "FAIL {} with seed {}: {}\n", plan.scenarios[outcome.failure->scenario].name,
-                   outcome.failure->seed, outcome.failure->what);
+    fmt::format_to(to, "FAIL {} with seed {}{}: {}\n", plan.scenarios[outcome.failure->scenario].name,
+                   outcome.failure->seed, branch_flag(outcome.failure->branch), outcome.failure->what);
     if (!kept.folder.empty())
       fmt::format_to(to, "report: {}/report.html\n", kept.folder);
     fmt::format_to(to, "replay: {}\n", kept.replay);
@@ -152,7 +160,8 @@ json::object sweep_object(const sweep_plan& plan, const sweep_outcome& outcome, 
           {"failure", failure_value(plan, outcome, kept)},
           {"never_failed", std::move(never)},
           {"marks", array_of(totals.marks)},
-          {"marks_never_hit", array_of(marks_never_hit(plan, outcome))}};
+          {"marks_never_hit", array_of(marks_never_hit(plan, outcome))},
+          {"branches", totals.branches}};
 }
 
 } // namespace troupe::lab

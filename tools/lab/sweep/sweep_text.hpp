@@ -27,9 +27,9 @@ constexpr std::uint64_t telling_schedules = 1000;
 std::string sweep_text(const sweep_plan& plan, const sweep_outcome& outcome, const kept_failure& kept,
                        bool all_marks = false);
 /// {"schedules","planned","partial","schedules_min","wall_s","messages","events","checks","operations":{..},
-/// "scenarios":[{"name","file","expect","passed","failed","failed_seeds":[the least 20]}],
+/// "scenarios":[{"name","file","expect","passed","failed","failed_seeds":[the least 20],"failed_branches"}],
 /// "failure":{..} or null,"never_failed":[names],
-/// "marks":[..],"marks_never_hit":[..]}
+/// "marks":[..],"marks_never_hit":[..],"branches"}
 boost::json::object sweep_object(const sweep_plan& plan, const sweep_outcome& outcome,
                                  const kept_failure& kept);
 

@@ -46,6 +46,8 @@ void sim_venue::end_event() {
   if (after_event_)
     after_event_();
   std::erase_if(hunts_, [](const auto& each) { return each.second(); });
+  if (between_events_)
+    between_events_();
 }
 
 void sim_venue::hunt(node_index on, std::function<bool()> strike) {

@@ -37,6 +37,9 @@ public:
   sim_scheduler& scheduler() { return scheduler_; }
   /// `hook` is called after every run of an actor. Null: none.
   void after_each_event(std::function<void()> hook) { after_event_ = std::move(hook); }
+  /// The same for the branches of a run. It is called last.
+  void between_events(std::function<void()> hook) { between_events_ = std::move(hook); }
+  const census& owners() const { return *owners_; }
   /// `strike` is called after every run of an actor until it returns true. There is only
   /// one; a later one replaces it.
   void hunt(node_index on, std::function<bool()> strike);
@@ -76,6 +79,7 @@ private:
   std::set<node_index> paused_;
   std::set<std::uint64_t> blocked_; ///< actors
   std::function<void()> after_event_;
+  std::function<void()> between_events_;
   std::map<node_index, std::function<bool()>> hunts_;
   bool one_hunt_ = true;
   configured config_;

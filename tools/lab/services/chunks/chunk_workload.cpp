@@ -42,8 +42,7 @@ private:
     options_.plan->at(now() + puts_pursued_every, [this] { pursue_again(); });
   }
   void plan_next(duration from) {
-    const auto when = from + drawn_exponential(options_.rng, spec_.every);
-    options_.plan->at(when, [this, when] {
+    options_.plan->at(drawn_after(from, options_.rng, spec_.every), [this](duration when) {
       add();
       if (!done())
         plan_next(when);

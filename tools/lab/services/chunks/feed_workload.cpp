@@ -36,7 +36,7 @@ public:
   feed_workload(const feeds_spec& spec, workload_options options)
     : workload(std::move(options)), spec_(spec) {}
 
-  void start() override { plan_update(options_.load_from + spec_.first); }
+  void start() override { plan_update({options_.load_from + spec_.first}); }
   bool done() const override { return rounds_ == spec_.count; }
   std::string missing(const std::map<node_index, node_status>&) override;
   void add_operations(std::vector<operation_record>& to) const override {
@@ -68,7 +68,7 @@ private:
     tell(who, 0, fmt::format("in the feed of {}, {} {}", node_name(owner), node_name(who), what));
   }
 
-  void plan_update(duration when);
+  void plan_update(const due_time& due);
   void put(node_index owner);
   void renew_followers();
   void listen(node_index owner, node_index who);
@@ -82,13 +82,13 @@ private:
   bool has_told_ = false;
 };
 
-void feed_workload::plan_update(duration when) {
-  options_.plan->at(when, [this, when] {
+void feed_workload::plan_update(const due_time& due) {
+  options_.plan->at(due, [this](duration when) {
     if (const auto owner = somebody(spec_.from))
       put(*owner);
     renew_followers();
     if (++rounds_ < spec_.count)
-      plan_update(when + drawn_exponential(options_.rng, spec_.every));
+      plan_update(drawn_after(when, options_.rng, spec_.every));
   });
 }
 

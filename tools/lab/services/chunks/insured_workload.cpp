@@ -27,7 +27,7 @@ public:
       book_(nodes(), *options_.what, options_.rng.split("verdicts")) {}
 
   void start() override {
-    plan_file(options_.load_from + spec_.first);
+    plan_file({options_.load_from + spec_.first});
     repeat(spec_.delete_every, &insured_workload::delete_somewhere);
     repeat(spec_.challenge_every, &insured_workload::challenge_any);
   }
@@ -69,7 +69,7 @@ private:
   }
 
   void repeat(duration mean, task what);
-  void plan_file(duration when);
+  void plan_file(const due_time& due);
   bytes content_for(node_index insurer);
   void put(std::optional<node_index> by, node_index meant_for);
   void finish(file& one, const expected<chunks::custody::policy, chunks::chunk_problem>& policy);
@@ -117,18 +117,18 @@ std::vector<node_index> insured_workload::stores() const {
 
 void insured_workload::repeat(duration mean, task what) {
   if (mean > 0s)
-    options_.plan->at(now() + drawn_exponential(options_.rng, mean), [this, mean, what] {
+    options_.plan->at(drawn_after(now(), options_.rng, mean), [this, mean, what](duration) {
       (this->*what)();
       repeat(mean, what);
     });
 }
 
-void insured_workload::plan_file(duration when) {
-  options_.plan->at(when, [this, when] {
+void insured_workload::plan_file(const due_time& due) {
+  options_.plan->at(due, [this](duration when) {
     put(spec_.from.empty() ? somebody({}) : spec_.from[options_.rng.below(spec_.from.size())],
         insurers_[rounds_ % insurers_.size()]);
     if (++rounds_ < spec_.count)
-      plan_file(when + drawn_exponential(options_.rng, spec_.every));
+      plan_file(drawn_after(when, options_.rng, spec_.every));
   });
 }
 

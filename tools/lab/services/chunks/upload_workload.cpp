@@ -28,7 +28,7 @@ public:
     : workload(std::move(options)), spec_(spec) {}
 
   void start() override {
-    plan_round(options_.load_from + spec_.first);
+    plan_round({options_.load_from + spec_.first});
     if (spec_.leave)
       repeat(leavers_looked_for_every, &upload_workload::dismiss_finished);
     if (spec_.check_every > 0s)
@@ -60,7 +60,7 @@ private:
   }
 
   void repeat(duration pause, void (upload_workload::*task)());
-  void plan_round(duration when);
+  void plan_round(const due_time& due);
   void put(node_index by);
   void await_copies(std::size_t index, const expected<digest, chunks::chunk_problem>& stored);
   void finish(std::size_t index, const std::string& error);
@@ -86,8 +86,8 @@ void upload_workload::repeat(duration pause, void (upload_workload::*task)()) {
   });
 }
 
-void upload_workload::plan_round(duration when) {
-  options_.plan->at(when, [this, when] {
+void upload_workload::plan_round(const due_time& due) {
+  options_.plan->at(due, [this](duration when) {
     if (spec_.together) {
       for (node_index i = 0; i < nodes().size(); ++i)
         if (is_correct(i) && (spec_.from.empty() || std::ranges::count(spec_.from, i) > 0))
@@ -96,7 +96,7 @@ void upload_workload::plan_round(duration when) {
       put(*by);
     }
     if (++rounds_ < spec_.rounds)
-      plan_round(when + drawn_exponential(options_.rng, spec_.every));
+      plan_round(drawn_after(when, options_.rng, spec_.every));
   });
 }
 

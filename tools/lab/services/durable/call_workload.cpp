@@ -89,8 +89,7 @@ public:
 
 private:
   void plan_step(duration from) {
-    const auto when = from + drawn_exponential(options_.rng, spec_.every);
-    options_.plan->at(when, [this, when] {
+    options_.plan->at(drawn_after(from, options_.rng, spec_.every), [this](duration when) {
       for (auto& call : draw_calls(spec_, options_.rng)) {
         call.begun = now();
         const auto index = database_->calls.size();

@@ -142,8 +142,7 @@ taker message_workload::taker_of(node_index who) const {
 // ---- messages
 
 void message_workload::plan_next(duration from) {
-  const auto when = from + drawn_exponential(options_.rng, spec_.every);
-  options_.plan->at(when, [this, when] {
+  options_.plan->at(drawn_after(from, options_.rng, spec_.every), [this](duration when) {
     send();
     if (!done())
       plan_next(when);

@@ -45,8 +45,7 @@ private:
 };
 
 void operations_workload::plan_next(duration from) {
-  const auto when = from + drawn_exponential(options_.rng, spec_.every);
-  options_.plan->at(when, [this, when] {
+  options_.plan->at(drawn_after(from, options_.rng, spec_.every), [this](duration when) {
     ask();
     if (!done())
       plan_next(when);
