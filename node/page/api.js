@@ -51,8 +51,18 @@ export async function request(path, options = {}, send = fetch) {
   }
 }
 
+let recorded; // answers in place of the node
+export const is_recorded = () => recorded !== undefined;
+
+/** From now on `load` returns what this function makes of the path. */
+export function answer_from(source) {
+  recorded = source;
+}
+
 /** The JSON that the node answers. Throws its error text. `reviver` is that of JSON.parse. */
 export async function load(path, method = "GET", reviver = undefined) {
+  if (recorded)
+    return recorded(path);
   const answer = await request(path, {method});
   let content;
   try {

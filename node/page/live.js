@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Says when the open view should load again: when the node has something new, but at most once a second, and not while
 // the page is hidden. Without the node's events it asks every few seconds.
-import {no_answer, request} from "./api.js";
+import {is_recorded, no_answer, request} from "./api.js";
 
 const pause_ms = 1000; // between two refreshes
 const pause_factor = 4; // a node that answers slowly is asked less often
@@ -24,7 +24,9 @@ function show(state, text) {
 }
 
 function show_state() {
-  if (failures)
+  if (is_recorded())
+    show("recorded", "recorded");
+  else if (failures)
     show("lost", "no answer");
   else
     show(stream?.open ? "live" : "polling", stream?.open ? "live" : `every ${(view.poll_ms ?? poll_ms) / 1000} s`);
@@ -39,7 +41,7 @@ function show_trouble(text) {
 
 function run_in(ms) {
   const due = Math.max(Date.now() + ms, next_allowed);
-  if (document.hidden || busy || due >= timer_due)
+  if (!view || document.hidden || busy || due >= timer_due)
     return;
   clearTimeout(timer);
   timer_due = due;

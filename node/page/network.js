@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The nodes and their connections, and what is known about the selected node. Recent messages travel along the
 // connections (replay.js).
-import {load} from "./api.js";
+import {is_recorded, load} from "./api.js";
 import {facts, make, redraw} from "./elements.js";
 import {arrange, move, place_of} from "./layout.js";
 import * as mesh from "./mesh.js";
@@ -131,7 +131,7 @@ function draw_actors(own) {
     own.length
       ? make("p", {}, `${several(restarts, "restart")}, ${several(waiting, "message")} waiting. `,
         make("a", {href: `#/actors/${shown_node()}`}, "Show them"))
-      : make("p", {class: "soft"}, "They run in another process. Its own page shows them."),
+      : make("p", {class: "soft"}, is_recorded() ? "The result has none." : "They run in another process. Its own page shows them."),
     bad.length > 0 && make("ul", {class: "plain"}, bad.map(each => make("li", {class: each.running ? "doubt" : "bad"},
       `${path_of(each.name)}: ${each.running ? several(each.restarts, "restart") : "stopped"}`))),
   ];
@@ -145,8 +145,8 @@ function draw_details() {
       return make("p", {class: "soft"}, name ? `${name} is not here, or no longer.` : "No node yet.");
     return [
       make("h2", {}, make("span", {class: `swatch ${colour_of(name)}`}), name),
-      make("p", {class: "soft"}, node.local ? "Runs in this process." : node.connected ? "Is connected." : "Is not connected."),
-      facts([["Address", node.address], ["Program", node.agent], ["Peer id", make("code", {}, node.peer ?? "")]]),
+      make("p", {class: "soft"}, node.state ?? (node.local ? "Runs in this process." : node.connected ? "Is connected." : "Is not connected.")),
+      facts([["Address", node.address], ["Program", node.agent], ["Peer id", node.peer && make("code", {}, node.peer)]]),
       make("h3", {}, peers.length ? several(peers.length, "peer") : "No peers"),
       make("ul", {class: "marks"}, peers.map(peer => make("li", {}, make("a", {href: `#/network/${peer}`}, peer)))),
       ...draw_actors(own),

@@ -21,7 +21,7 @@ export function hops(spans) {
   const found = [];
   for (const span of spans) {
     const parent = by_id.get(span.parent), arrives = span.begun_us - span.queue_us;
-    if (parent && parent.node !== span.node) {
+    if (parent && !parent.story && parent.node !== span.node) {
       const done = parent.begun_us + parent.us;
       found.push({name: span.name, from: parent.node, to: span.node, leaves: done < arrives ? done : parent.begun_us, arrives});
     } else if (span.failed && span.attributes.peer)

@@ -53,6 +53,8 @@ function delivery_text(first, delivery, nodes) {
  */
 export function story(spans) {
   const first = spans[0], cause = cause_of(spans);
+  if (first.story) // from a result of the laboratory
+    return first.story;
   const delivery = delivery_of(spans);
   const nodes = new Set(spans.map(span => span.node)).size;
   const resent = spans.reduce((sum, span) => sum + (Number(span.attributes.resent) || 0), 0);

@@ -41,8 +41,10 @@ export function several(value, what) {
   return `${count_text(value)} ${what}${value === 1 ? "" : "s"}`;
 }
 
-/** The time of day, with the date if it was not today. */
+/** The time of day, with the date if it was not today. The times of the laboratory count from the start of a run. */
 export function clock_text(unix_ms) {
+  if (unix_ms >= 0 && unix_ms < 1e10)
+    return `${(unix_ms / 1000).toFixed(3)} s`;
   const at = new Date(unix_ms);
   const time = at.toLocaleTimeString("en-GB") + "." + String(at.getMilliseconds()).padStart(3, "0");
   return at.toDateString() === new Date().toDateString() ? time : `${at.toLocaleDateString("en-CA")} ${time}`;

@@ -6,6 +6,9 @@ set_tests_properties("browser: the page of a node" PROPERTIES LABELS browser TIM
 add_test(NAME "browser: durable actors" COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/durable_test.py)
 set_tests_properties("browser: durable actors" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)
 
+add_test(NAME "browser: results of the laboratory"
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lab_test.py $<TARGET_FILE_DIR:planted>)
+set_tests_properties("browser: results of the laboratory" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)
 add_test(NAME "browser: folders" COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/folders_test.py)
 set_tests_properties("browser: folders" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)
 
