@@ -15,6 +15,14 @@
 
 namespace troupe::peer {
 
+/// The frame of a marker, on any lane. Its payload is the token of the snapshot, little endian.
+constexpr std::uint16_t lane_marker_type = 0x0606;
+
+/// No FlatBuffer is as short as a marker.
+inline bool is_lane_marker(const frame_run::item& frame) {
+  return frame.type == lane_marker_type && frame.length == sizeof(std::uint64_t);
+}
+
 using lane_records = expected<std::vector<snapshot::lane_record>, explained>;
 
 /// One snapshot on one node. Its functions are called inside the actors of the peers.
@@ -42,6 +50,7 @@ struct cut_order {
   cut_step step = cut_step::begin;
   std::string service = {};
   std::shared_ptr<const void> latch = nullptr; ///< its last copy is gone when all peers have carried it out
+  bool is_blurred = false;                     ///< for `mark`: the service may have lost frames
 };
 
 } // namespace troupe::peer

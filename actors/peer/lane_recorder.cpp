@@ -15,15 +15,21 @@ namespace {
 
 constexpr duration recorder_look_every = std::chrono::milliseconds{100};
 
-// No FlatBuffer is as short as a marker.
-bool is_lane_marker(const frame_run::item& frame) {
-  return frame.type == lane_marker_type && frame.length == sizeof(std::uint64_t);
+bool is_snapshot_greeting(const frame_run::item& frame) {
+  return frame.type == frame_type_v<wire::SnapshotGreeting>;
 }
 
 } // namespace
 
-bool lane_recorder::has_marker(const frame_run& run) {
-  return std::ranges::any_of(run.items, [](const auto& frame) { return is_lane_marker(frame); });
+lane_recorder::~lane_recorder() {
+  for (const auto& [lane, waiting] : held_)
+    for (const auto& frames : waiting.runs)
+      *held_bytes_ -= frames.run.owner->capacity();
+}
+
+bool lane_recorder::wants(const frame_run& run) {
+  return std::ranges::any_of(
+    run.items, [](const auto& frame) { return is_lane_marker(frame) || is_snapshot_greeting(frame); });
 }
 
 // ---- this node's cut
@@ -42,6 +48,7 @@ void lane_recorder::handle(const cut_order& order, time_point now) {
     } else {
       state.out = outgoing::marker_due;
       state.record.sent = session_.out(lane).last_number();
+      state.record.is_blurred |= order.is_blurred;
     }
   }
 }
@@ -98,18 +105,17 @@ void lane_recorder::send_markers(slot lane, time_point now) {
 // ---- the peer's frames
 
 void lane_recorder::receive(slot lane, run_came frames, time_point now) {
-  auto& waiting = held_[lane];
-  waiting.has_own_marker |=
-    std::ranges::count(frames.run.items, frame_type_v<wire::SnapshotMarker>, &frame_run::item::type) > 0;
-  held_bytes_ += frames.run.owner->capacity();
-  waiting.runs.push_back(std::move(frames));
-  if (held_bytes_ > held_bytes_max)
-    abandon("too many frames of " + short_name(remote_) + " had to wait", now);
+  if (std::ranges::any_of(frames.run.items, is_snapshot_greeting))
+    participants_.set(lane.value());
+  *held_bytes_ += frames.run.owner->capacity();
+  held_.try_emplace(lane, backlog{now}).first->second.runs.push_back(std::move(frames));
+  if (*held_bytes_ > held_bytes_max)
+    abandon("too many frames had to wait", now);
 }
 
-bool lane_recorder::is_held(slot lane, const backlog& waiting) const {
-  if (waiting.has_own_marker)
-    return false; // a snapshot::participant cannot finish saving without it
+bool lane_recorder::is_held(slot lane) const {
+  if (participants_[lane.value()])
+    return false; // it needs its own markers to finish saving
   return std::ranges::any_of(recordings_, [lane](const auto& entry) {
     const auto state = entry.second.channels.find(lane);
     return state != entry.second.channels.end() && state->second.is_held;
@@ -134,7 +140,7 @@ void lane_recorder::pass_on(slot lane, backlog& waiting, time_point now) {
       effects_.push(pass{lane, {link, protocol, std::move(part), credit}});
     }
     if (waiting.next == run.items.size()) {
-      held_bytes_ -= run.owner->capacity();
+      *held_bytes_ -= run.owner->capacity();
       waiting.runs.pop_front();
       waiting.next = 0;
     }
@@ -198,14 +204,18 @@ void lane_recorder::advance(time_point now) {
     for (auto& [lane, state] : running.channels) {
       if (is_cut && state.out == outgoing::marker_due)
         send_markers(lane, now);
-      if (state.is_held && now - running.begun >= hold_max) {
+      if (!state.is_held)
+        continue;
+      // Frames may have waited for an earlier snapshot already.
+      const auto since = held_.contains(lane) ? std::min(held_.at(lane).since, running.begun) : running.begun;
+      if (now - since >= hold_max) {
         state.is_held = false;
         state.record.is_blurred = true;
       }
     }
   }
   for (auto& [lane, waiting] : held_)
-    if (!is_held(lane, waiting))
+    if (!is_held(lane))
       pass_on(lane, waiting, now);
   std::erase_if(held_, [](const auto& entry) { return entry.second.runs.empty(); });
   for (auto entry = recordings_.begin(); entry != recordings_.end();)
@@ -222,7 +232,7 @@ bool lane_recorder::finish(recording& running, time_point now) {
   const auto unfinished = std::ranges::find_if(running.channels, [is_late](const auto& entry) {
     const auto& state = entry.second;
     // An ephemeral lane may lose its marker, or have megabytes before it on a slow link. The cut is
-    // consistent without it, and only the list of messages in flight is short.
+    // consistent without it, and only its messages in flight are missing.
     if (is_late && !state.record.is_reliable)
       return state.out == outgoing::uncut;
     return state.is_open || state.is_held || state.out != outgoing::marker_sent;
@@ -232,8 +242,15 @@ bool lane_recorder::finish(recording& running, time_point now) {
       close(running.cut->token);
     std::vector<snapshot::lane_record> records;
     records.reserve(running.channels.size());
-    for (auto& [lane, state] : running.channels)
-      records.push_back(std::move(state.record));
+    for (auto& [lane, state] : running.channels) {
+      auto& finished = records.emplace_back(std::move(state.record));
+      finished.has_participant = participants_[lane.value()];
+      finished.is_blurred |= finished.has_participant; // it was not held
+      if (state.is_open) {                             // so it is not known which of them were in flight
+        finished.in_flight.clear();
+        finished.unlisted = finished.markers = 0;
+      }
+    }
     effects_.push(ended{running.cut, std::move(records)});
     return true;
   }

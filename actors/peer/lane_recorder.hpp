@@ -9,16 +9,16 @@
 #include "actors/peer/link_port.hpp"
 #include "actors/peer/session.hpp"
 
-namespace troupe::peer {
+#include <bitset>
 
-/// The frame of a marker, on any lane. Its payload is the token of the snapshot, little endian.
-constexpr std::uint16_t lane_marker_type = 0x0606;
+namespace troupe::peer {
 
 class lane_recorder {
 public:
-  static constexpr duration hold_max = std::chrono::seconds{2}; ///< frames wait for one snapshot
+  static constexpr duration hold_max =
+    std::chrono::seconds{2}; ///< the longest that frames wait for services, or for a plan
   static constexpr duration time_max = std::chrono::seconds{4}; ///< until the peer's markers have come
-  static constexpr std::size_t held_bytes_max = 64U << 20U;     ///< beyond it, all recordings fail
+  static constexpr std::size_t held_bytes_max = 64U << 20U;     ///< of a node; beyond it, recordings fail
   static constexpr std::size_t recordings_max = 32;
   static constexpr std::size_t closed_max = 64; ///< failed snapshots whose late markers are recognised
   static constexpr timer_id timer{31};
@@ -34,11 +34,16 @@ public:
   };
   using effect = std::variant<pass, ended, arm>;
 
-  lane_recorder(session& lanes, const peer_id& remote) : session_(lanes), remote_(remote) {}
+  /// The recorders of a node share `held_bytes`.
+  lane_recorder(session& lanes, const peer_id& remote, std::shared_ptr<std::atomic<std::size_t>> held_bytes)
+    : session_(lanes), remote_(remote), held_bytes_(std::move(held_bytes)) {}
+  lane_recorder(const lane_recorder&) = delete;
+  lane_recorder& operator=(const lane_recorder&) = delete;
+  ~lane_recorder();
 
-  /// While it is true, only frames with a marker and orders need to come here.
+  /// While it is true, only orders and the runs that it wants need to come here.
   bool is_idle() const { return recordings_.empty() && held_.empty() && effects_.empty(); }
-  static bool has_marker(const frame_run& run);
+  static bool wants(const frame_run& run);
 
   void handle(const cut_order& order, time_point now);
   /// Frames that the session has accepted; at least one.
@@ -66,15 +71,15 @@ private:
     std::size_t listed_bytes = 0;
   };
   struct backlog {
-    fifo<run_came> runs;
+    time_point since;
+    fifo<run_came> runs = {};
     std::size_t next = 0;                   // in the first run
     std::optional<time_point> blocked = {}; // since when a marker of an unknown snapshot is next
-    bool has_own_marker = false;            // of a service that records by itself
   };
 
   void begin(const std::shared_ptr<const lane_cut>& cut, time_point now);
   void send_markers(slot lane, time_point now);
-  bool is_held(slot lane, const backlog& waiting) const;
+  bool is_held(slot lane) const;
   void pass_on(slot lane, backlog& waiting, time_point now);
   bool take_marker(slot lane, std::uint64_t token, backlog& waiting, time_point now);
   void record(slot lane, const frame_run& run, time_point now);
@@ -84,9 +89,10 @@ private:
 
   session& session_;
   peer_id remote_;
+  std::shared_ptr<std::atomic<std::size_t>> held_bytes_;
   std::map<std::uint64_t, recording> recordings_; // by token
   std::map<slot, backlog> held_;
-  std::size_t held_bytes_ = 0;
+  std::bitset<session_lanes_max> participants_; // lanes on which a snapshot::participant has greeted
   fifo<std::uint64_t> closed_;
   bool is_abandoning_ = false;
   time_point next_look_ = time_point::min();

@@ -246,7 +246,7 @@ private:
     came.run.first += part.skip;
     if (items.empty())
       return;
-    if (recorder_.is_idle() && !lane_recorder::has_marker(came.run))
+    if (recorder_.is_idle() && !lane_recorder::wants(came.run))
       deliver(*lane, came);
     else
       recorder_.receive(*lane, std::move(came), now());
@@ -322,6 +322,8 @@ private:
   void serve(const note& line) { context_.line(static_cast<log_level>(line.severity), line.text); }
 
   void serve(const link_set::bind& order) {
+    recorder_.abandon("the connection to " + short_name(remote_) + " was replaced", now());
+    advance_recorder();
     streams_.end();
     session_.link_up(now());
     tell(kept_link{order.link});
@@ -409,7 +411,7 @@ private:
   link_set links_;
   session_streams streams_;
   frame_log log_;
-  lane_recorder recorder_{session_, remote_};
+  lane_recorder recorder_{session_, remote_, setup_.held_bytes};
   timer_table timers_;
   std::map<link_id, open_link> open_;
   std::vector<std::shared_ptr<const lane_spec>> specs_;     // by slot

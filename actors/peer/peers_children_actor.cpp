@@ -108,6 +108,7 @@ peer_setup peers_shell::setup_for(const peer_id& who) {
   setup.retained = options_.retained;
   setup.address_of = options_.address_of;
   setup.counters = options_.counters;
+  setup.held_bytes = held_bytes_;
   return setup;
 }
 

@@ -202,6 +202,7 @@ private:
   std::map<link_id, peer_id> links_;
   waiting_streams streams_;
   timer_table timers_;
+  std::shared_ptr<std::atomic<std::size_t>> held_bytes_ = std::make_shared<std::atomic<std::size_t>>();
   supervisor children_;
   dial_desk desk_;
   introductions introductions_;

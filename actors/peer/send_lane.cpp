@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/peer/send_lane.hpp"
 
+#include "actors/peer/lane_cut.hpp"
 #include "messages/types/assert.hpp"
 #include "messages/types/frame.hpp"
 
@@ -193,6 +194,12 @@ void send_lane::restart() {
   go_back();
   recovering_ = false;
   timeout_ = timeout_min;
+  // The peer has forgotten its snapshots, and may now be a version that knows no markers.
+  for (auto& kept : std::exchange(entries_, {}))
+    if (kept.count == 1 && std::ranges::any_of(frames_in(kept.frames).items, is_lane_marker))
+      let_go(cost_of(kept));
+    else
+      entries_.push_back(std::move(kept));
   for (auto& kept : entries_) {
     // The old link may still have to write this chunk, so its numbers must not change.
     if (kept.first != next_ && !kept.frames.unique()) {

@@ -93,22 +93,30 @@ void coordinator::handle(const network_cut& reports, time_point now) {
   std::ranges::move(unplanned_links(*running->second.plan, *reports.nodes),
                     std::back_inserter(collected.left_out));
   saved_nodes states;
+  std::set<std::string> recorded_twice; // protocols
   for (const auto& [node, reply] : *reports.nodes) {
     auto report = decode_report(reply.body);
     if (!report)
       return abort(id, short_name(node) + ": its report is malformed", now);
+    for (const auto& lane : report->lanes)
+      if (lane.has_participant)
+        recorded_twice.insert(lane.protocol);
     collected.lanes[node] = std::move(report->lanes);
     states[node] = std::move(report->services);
   }
-  // Otherwise their messages would count twice.
-  for (const auto& service : self_recording(states))
-    for (auto& [node, records] : collected.lanes)
-      std::erase_if(records, [&](const lane_record& lane) { return lane.service == service; });
+  const auto participants = self_recording(states);
+  for (auto& [node, records] : collected.lanes)
+    std::erase_if(records, [&](const lane_record& lane) {
+      return recorded_twice.contains(lane.protocol) && participants.contains(lane.service);
+    });
   for (auto& [node, services] : states)
     add(id, node, std::move(services), now);
 }
 
-std::vector<peer_id> coordinator::peers_in(const cut_plan& plan) const {
+expected<std::vector<peer_id>, explained> coordinator::peers_in(const cut_plan& plan, time_point now) const {
+  // Each member has the signed plan, and could send it again to make lanes wait.
+  if (anchor_.to_unix_ns(now) - plan.called_ns(self_) > static_cast<std::uint64_t>((2 * time_max).count()))
+    return unexpected(explained{"the plan does not follow a recent roll call"});
   std::vector<peer_id> linked;
   for (const auto& [peer, state] : peers_)
     if (plan.are_linked(self_, peer))
@@ -201,7 +209,7 @@ void coordinator::add(const snapshot_id& id, const peer_id& from, std::vector<sa
   done.collected.why = find_flaw(nodes).value_or(find_lane_flaw(lanes).value_or(""));
   if (done.collected.consistent())
     done.collected.checked = checks_of(nodes, lanes);
-  std::ranges::move(gaps_of(lanes), std::back_inserter(done.collected.left_out));
+  std::ranges::move(gaps_of(nodes, lanes), std::back_inserter(done.collected.left_out));
   end(std::move(done), now);
 }
 

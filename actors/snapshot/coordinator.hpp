@@ -48,10 +48,7 @@ struct network_cut {
   snapshot_id id;
   expected<survey::findings, explained> nodes;
 };
-/// Follows joined_session if the peer is on this machine.
-struct joined_locally {
-  peer_id peer;
-};
+
 struct told_by_peer {
   peer_id from;
   message what;
@@ -90,8 +87,7 @@ public:
   /// Returns the members to send the plan to; nothing if the snapshot has ended.
   std::optional<membership> handle(const roll_called& roll, time_point now);
   void handle(const network_cut& reports, time_point now);
-  void handle(const joined_session& who, time_point) { peers_.try_emplace(who.peer); }
-  void handle(const joined_locally& who, time_point) { peers_[who.peer].is_local = true; }
+  void handle(const joined_session& who, time_point) { peers_[who.peer].is_local = who.is_local; }
   void handle(const left_session& who, time_point now);
   void handle(told_by_peer what, time_point now);
   void handle(services_saved what, time_point now);
@@ -100,8 +96,8 @@ public:
 
   /// Recent results, the newest first. Those in progress lack some nodes.
   std::vector<result_ptr> snapshot() const;
-  /// The peers whose lanes this node records, without those that have left.
-  std::vector<peer_id> peers_in(const cut_plan& plan) const;
+  /// The peers whose lanes this node records, without those that have left. Fails if the plan is old.
+  expected<std::vector<peer_id>, explained> peers_in(const cut_plan& plan, time_point now) const;
 
 private:
   struct running_snapshot {

@@ -28,7 +28,7 @@ std::vector<omission> unplanned_links(const cut_plan& plan, const survey::findin
 
 /// One sentence for each check that find_flaw and find_lane_flaw had something to do for.
 std::vector<std::string> checks_of(const saved_nodes& nodes, const recorded_lanes& lanes);
-/// What the records of the lanes do not show.
-std::vector<omission> gaps_of(const recorded_lanes& lanes);
+/// What the states and the records of the lanes do not show.
+std::vector<omission> gaps_of(const saved_nodes& nodes, const recorded_lanes& lanes);
 
 } // namespace troupe::snapshot

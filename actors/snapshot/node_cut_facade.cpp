@@ -50,6 +50,7 @@ struct cut_job {
   marker members;
   std::shared_ptr<report_parts> report;
   std::shared_ptr<const peer::lane_cut> lanes = nullptr; ///< null: only the public state is saved
+  bool has_missed_actor = false;                         ///< a receiver of the service's frames was down
 
   void tell_peers(peer::cut_order order) const {
     post(caf::actor_cast<handle<takes<peer::cut_order>>>(node->links.peers), std::move(order));
@@ -72,7 +73,10 @@ void save_service(const cut_job& job, const saved_service& service) {
   const auto done = std::make_shared<sure_answer<expected<saved, explained>>>(
     finish, unexpected(explained{"it gave no answer"}));
   if (has_lanes)
-    job.tell_peers({job.lanes, peer::cut_step::mark, service.name});
+    job.tell_peers({.cut = job.lanes,
+                    .step = peer::cut_step::mark,
+                    .service = service.name,
+                    .is_blurred = job.has_missed_actor});
   try {
     const auto& save = job.lanes ? service.save_for_observers : service.save;
     save(job.members, [done](expected<saved, explained> state) { done->end(std::move(state)); });
@@ -81,18 +85,26 @@ void save_service(const cut_job& job, const saved_service& service) {
   }
 }
 
-/// Calls `next` at `end(true)`. If the last copy is dropped before, the node's caller does.
-std::shared_ptr<sure_answer<bool>> surely(const caller_handle& caller, const std::function<void()>& next) {
+/// Calls `next(true)` at `end(true)`. If the last copy is dropped before, the node's caller calls
+/// `next(false)`.
+std::shared_ptr<sure_answer<bool>> surely(const caller_handle& caller,
+                                          const std::function<void(bool)>& next) {
   return std::make_shared<sure_answer<bool>>(
-    [caller, next](bool is_called) { is_called ? next() : post(caller, resume{next}); }, false);
+    [caller, next](bool is_called) {
+      is_called ? next(true) : post(caller, resume{[next] { next(false); }});
+    },
+    false);
 }
 
 /// Passes through the mailboxes of the first `count` receivers, backwards, and saves inside the first one.
 void save_behind_frames(const cut_job& job, const saved_service& service, std::size_t count) {
   if (count == 0)
     return save_service(job, service);
-  auto next =
-    surely(job.node->links.caller, [job, &service, count] { save_behind_frames(job, service, count - 1); });
+  auto next = surely(job.node->links.caller, [job, &service, count](bool is_inside) {
+    auto rest = job;
+    rest.has_missed_actor |= !is_inside;
+    save_behind_frames(rest, service, count - 1);
+  });
   post(service.receivers[count - 1], resume{[next = std::move(next)] { next->end(true); }});
 }
 
@@ -125,7 +137,8 @@ peer::lane_cut lanes_of(const cut_job& job, std::vector<peer_id> peers) {
           return describe_frame(lane, run, frame);
     return describe_frame({}, run, frame);
   };
-  cut.done = [parts = job.report](const peer_id& /*peer*/, peer::lane_records records) {
+  cut.done = [parts = job.report, in_use = job.node->in_use](const peer_id& /*peer*/,
+                                                             peer::lane_records records) {
     parts->add(std::move(records).map([](auto lanes) { return cut_report{.lanes = std::move(lanes)}; }));
   };
   return cut;
@@ -158,10 +171,12 @@ void save_public_state(std::shared_ptr<const saved_node> node, const marker& mem
 
 void cut_node(std::shared_ptr<const saved_node> node, const marker& members, std::vector<peer_id> peers,
               report_taker done) {
+  if (node->in_use.use_count() > cuts_max)
+    return done(unexpected(explained{"it takes part in too many snapshots"}));
   auto parts = std::make_shared<report_parts>(node->services.size() + peers.size(), std::move(done));
   cut_job job{std::move(node), members, std::move(parts)};
   job.lanes = std::make_shared<const peer::lane_cut>(lanes_of(job, std::move(peers)));
-  job.tell_peers({.cut = job.lanes, .latch = surely(job.node->links.caller, [job] {
+  job.tell_peers({.cut = job.lanes, .latch = surely(job.node->links.caller, [job](bool /*is_called*/) {
                                       for (const auto& service : job.node->services)
                                         save_behind_frames(job, service, service.receivers.size());
                                     })});

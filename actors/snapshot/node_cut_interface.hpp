@@ -12,6 +12,9 @@ constexpr const char* lane_protocol = "/troupe/snapshot/1";
 /// Of the frames in flight that a node lists. Each of its peers gets an equal share.
 constexpr std::size_t listed_bytes_max = 512U << 10U;
 
+/// Cuts under way. They would pile up before an actor that hangs.
+constexpr long cuts_max = 32;
+
 struct saved_service {
   explicit saved_service(const running_service& service);
 
@@ -26,6 +29,7 @@ struct saved_node {
   service_links links;
   time_anchor anchor;
   std::vector<saved_service> services;
+  std::shared_ptr<const void> in_use = std::make_shared<char>(); ///< each cut under way has a copy
 };
 
 /// Called once, from any thread. The error is the first one that happened.

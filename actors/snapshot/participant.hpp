@@ -19,6 +19,7 @@ namespace troupe::snapshot {
 /// A peer is there: a troupe session with it is up.
 struct joined_session {
   peer_id peer;
+  bool is_local = false; ///< it is on this machine
 };
 struct left_session {
   peer_id peer;

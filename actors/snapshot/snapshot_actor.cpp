@@ -17,8 +17,8 @@ namespace troupe::snapshot {
 namespace {
 
 constexpr duration answer_within = 2 * coordinator::time_max + std::chrono::seconds{1};
-// Longer than a node waits for markers and shorter than the coordinator waits, as they know less and less
-// about the cause.
+// Longer than a node waits for markers and shorter than the coordinator waits, so that the most precise error
+// comes first.
 constexpr duration report_within = std::chrono::milliseconds{4'500};
 
 /// The plan of a snapshot has come.
@@ -142,11 +142,7 @@ inside::behavior_type snapshot_actor(self_pointer self, node_context context, pe
       return ended{std::move(refused)};
     },
     [&core](const recent&) { return recent_results{core.snapshot()}; },
-    [&core](const peer::joined& who) {
-      core.feed(joined_session{who.peer});
-      if (who.is_local)
-        core.feed(joined_locally{who.peer});
-    },
+    [&core](const peer::joined& who) { core.feed(joined_session{who.peer, who.is_local}); },
     [&core](const peer::left& who) { core.feed(left_session{who.peer}); },
     [told](const peer::received& how, const flat<wire::SnapshotMarker>& frame) { told(how, frame); },
     [told](const peer::received& how, const flat<wire::SnapshotReport>& frame) { told(how, frame); },
@@ -160,7 +156,12 @@ inside::behavior_type snapshot_actor(self_pointer self, node_context context, pe
           {std::string{service_name}, members->plan.encode(), report_within, members->observed});
     },
     [&core](const network_cut& reports) { core.feed(reports); },
-    [&core, with](const cut_wanted& order) { cut(*with, order, core.machine().peers_in(order.plan)); },
+    [&core, with](const cut_wanted& order) {
+      if (auto peers = core.machine().peers_in(order.plan, core.now()))
+        cut(*with, order, *std::move(peers));
+      else
+        order.done(unexpected(peers.error()));
+    },
     [&core](timer_fired fired) { core.wake(fired); }};
 }
 

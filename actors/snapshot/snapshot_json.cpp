@@ -128,16 +128,18 @@ private:
       for (const auto& frame : lane.in_flight) {
         // Frames carry no time. This one was sent before the sender's cut, and before it came.
         const auto received_us = since_begin(node, frame.received_us);
-        messages_.push_back({{"from", short_name(sender)},
-                             {"to", short_name(node)},
-                             {"service", lane.service},
-                             {"sent_us", std::min(since_begin(sender, cut_at(sender)), received_us)},
-                             {"received_us", received_us},
-                             {"text", frame.text},
-                             {"lane", lane.protocol},
-                             {"type", frame.type},
-                             {"bytes", frame.size},
-                             {"payload", to_hex(frame.payload)}});
+        messages_.push_back(
+          {{"from", short_name(sender)},
+           {"to", short_name(node)},
+           {"service", lane.service},
+           {"sent_us", std::min(since_begin(sender, std::max(cut_at(sender), saved_at(sender, lane.service))),
+                                received_us)},
+           {"received_us", received_us},
+           {"text", frame.text},
+           {"lane", lane.protocol},
+           {"type", frame.type},
+           {"bytes", frame.size},
+           {"payload", to_hex(frame.payload)}});
       }
     }
     return last_markers;
@@ -178,7 +180,7 @@ std::string result_json(const result& one) {
 }
 
 std::string coverage_lines(const result& taken) {
-  std::string lines;
+  std::string lines = taken.checked.empty() ? "\nchecked: nothing, as no lanes were recorded" : "";
   for (const auto& check : taken.checked)
     lines += "\nchecked: " + printable(check);
   for (const auto& [node, why] : taken.left_out)

@@ -49,9 +49,8 @@ void surveyor::begin_waiting(time_point now) {
     question message{encode(asked), {}, {snapshot::member_key(self_)}, true};
     message.signature = to_bytes(key_.sign(signing_digest(signing_purpose, network_, message.signed_terms)));
     running_.emplace(number, own_survey{{self_, request.only, anchor_.to_unix_ns(now)},
-                                        spread(std::move(message), std::move(asked), now),
-                                        request.patience,
-                                        now + time_max});
+                                        spread(self_, std::move(message), std::move(asked), now),
+                                        request.patience});
     effects_.push(arm{timer_id{number}, std::min(request.patience, time_max)});
     waiting_.erase(waiting_.begin());
   }
@@ -85,7 +84,7 @@ void surveyor::handle(received<question> input, time_point now) {
     const bool is_served = from == id.origin && allowed_->serves_strangers();
     return decline(id, from, is_served ? outcome::stranger : outcome::refused, now);
   }
-  routes_.emplace(id, route{from, spread(std::move(message), *std::move(asked), now)});
+  routes_.emplace(id, spread(from, std::move(message), *std::move(asked), now));
   routes_by_age_.push_back(id);
   if (routes_by_age_.size() > routes_max) {
     routes_.erase(routes_by_age_.front());
@@ -93,9 +92,8 @@ void surveyor::handle(received<question> input, time_point now) {
   }
 }
 
-/// Passes the question to the peers that nobody on its way has asked, and to this node's service. Returns the
-/// reply, as far as it is known now.
-node_reply surveyor::spread(question message, terms asked, time_point now) {
+/// Passes the question to the peers that nobody on its way has asked, and to this node's service.
+surveyor::route surveyor::spread(const peer_id& parent, question message, terms asked, time_point now) {
   node_reply reply{.node = self_, .number = asked.id.number, .asked_ns = anchor_.to_unix_ns(now)};
   std::vector<peer_id> children;
   for (const auto& [peer, session] : neighbours_) {
@@ -109,10 +107,13 @@ node_reply surveyor::spread(question message, terms asked, time_point now) {
     message.asked.insert(std::ranges::lower_bound(message.asked, key), key);
     children.push_back(peer);
   }
-  for (const auto& child : children)
+  route begun{parent, now + time_max, !asked.only.empty(), std::move(reply)};
+  for (const auto& child : children) {
+    begun.children.emplace(snapshot::member_key(child), 0);
     effects_.push(send_message{child, message});
+  }
   effects_.push(consult{std::move(asked)});
-  return reply;
+  return begun;
 }
 
 // ---- answers
@@ -128,21 +129,27 @@ void surveyor::decline(const survey_id& id, const peer_id& parent, outcome reaso
 void surveyor::handle(consulted input, time_point now) {
   if (input.body && input.body->size() > answer_bytes_max)
     input.body = unexpected(explained{"its answer is too large"});
-  const auto completed = [&](node_reply reply) {
-    reply.result = input.body ? outcome::answered : outcome::failed;
-    reply.body = input.body ? *std::move(input.body)
-                            : to_bytes(as_bytes(input.body.error().text.substr(0, snapshot::why_max)));
-    reply.answered_ns = anchor_.to_unix_ns(now);
-    return reply;
-  };
-  if (input.id.origin == self_) {
-    if (const auto own = running_.find(input.id.number);
-        own != running_.end() && own->second.replies.wants(self_))
-      count(completed(own->second.reply), now);
-  } else if (const auto back = routes_.find(input.id); back != routes_.end()) {
-    if (auto reply = std::exchange(back->second.reply, std::nullopt))
-      send_reply(input.id, back->second.parent, completed(*std::move(reply)));
-  }
+  route* back = nullptr;
+  if (routes_.contains(input.id))
+    back = &routes_.at(input.id);
+  else if (input.id.origin == self_ && running_.contains(input.id.number))
+    back = &running_.at(input.id.number).root;
+  auto reply = back != nullptr ? std::exchange(back->reply, std::nullopt) : std::nullopt;
+  if (!reply)
+    return;
+  reply->result = input.body ? outcome::answered : outcome::failed;
+  reply->body = input.body ? *std::move(input.body)
+                           : to_bytes(as_bytes(input.body.error().text.substr(0, snapshot::why_max)));
+  reply->answered_ns = anchor_.to_unix_ns(now);
+  // Peers that have come since the question. In an open survey, the origin would wait for them in vain.
+  for (const auto& [peer, session] : neighbours_)
+    if (auto& named = reply->neighbours; back->is_closed && !session.is_outdated &&
+                                         named.size() < nodes_max && std::ranges::count(named, peer) == 0)
+      named.push_back(peer);
+  if (back->parent == self_)
+    count(*std::move(reply), now);
+  else
+    send_reply(input.id, back->parent, *reply);
 }
 
 void surveyor::send_reply(const survey_id& id, const peer_id& parent, const node_reply& reply) {
@@ -156,8 +163,11 @@ void surveyor::handle(received<answer> input, time_point now) {
   if (message.node == self_)
     return; // passed on, it would count as this node's own, which needs no box
   if (const auto back = routes_.find(message.id); back != routes_.end()) {
-    back->second.bytes_passed += std::max(message.content.size(), answer_cost_min);
-    if (from != back->second.parent && back->second.bytes_passed <= survey_bytes_max)
+    const auto child = back->second.children.find(snapshot::member_key(from));
+    if (child == back->second.children.end() || now > back->second.deadline)
+      return;
+    child->second += std::max(message.content.size(), answer_cost_min);
+    if (child->second <= survey_bytes_max)
       effects_.push(send_message{back->second.parent, std::move(message)});
     return;
   }
@@ -179,7 +189,7 @@ void surveyor::count(node_reply reply, time_point now) {
   if (own.replies.is_complete())
     end(number);
   else
-    effects_.push(arm{timer_id{number}, std::min(own.patience, own.deadline - now)});
+    effects_.push(arm{timer_id{number}, std::min(own.patience, own.root.deadline - now)});
 }
 
 void surveyor::expire(timer_id timer, time_point now) {

@@ -95,21 +95,22 @@ private:
     bool is_outdated = false;
     peer_rate questions = {};
   };
-  /// The way back to the origin of a question.
+  /// What this node does for a question, its own or another's.
   struct route {
     peer_id parent;
-    std::optional<node_reply> reply; // this node's, until its service has answered
-    std::size_t bytes_passed = 0;
+    time_point deadline;
+    bool is_closed;                  // the question names its nodes
+    std::optional<node_reply> reply; // until this node's service has answered
+    boost::container::flat_map<std::uint64_t, std::size_t> children = {}; // by key: bytes of their answers
   };
   struct own_survey {
     tally replies;
-    node_reply reply; // this node's
+    route root;
     duration patience;
-    time_point deadline;
   };
 
   void begin_waiting(time_point now);
-  node_reply spread(question message, terms asked, time_point now);
+  route spread(const peer_id& parent, question message, terms asked, time_point now);
   void decline(const survey_id& id, const peer_id& parent, outcome reason, time_point now);
   void send_reply(const survey_id& id, const peer_id& parent, const node_reply& reply);
   void count(node_reply reply, time_point now);

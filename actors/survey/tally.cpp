@@ -61,12 +61,12 @@ bool tally::wants(const peer_id& node) const {
 void tally::add(node_reply reply, std::uint64_t received_ns) {
   expect(reply.node, outcome::silent);
   --missing_;
-  if (bytes_ + reply.body.size() > survey_bytes_max) {
-    reply.result = outcome::failed;
-    reply.body = to_bytes(as_bytes("the answers of all nodes together are too large"));
-  } else {
-    bytes_ += reply.body.size();
-  }
+  const auto size = reply.body.size() + ((reply.neighbours.size() + reply.outdated.size()) * sizeof(peer_id));
+  if (bytes_ + size > survey_bytes_max)
+    reply = {reply.node, reply.number, outcome::failed,
+             to_bytes(as_bytes("the answers of all nodes together are too large"))};
+  else
+    bytes_ += size;
   is_spoiled_ = is_spoiled_ || (is_closed_ && reply.result != outcome::answered);
   const auto ahead = clock_offset::measure(sent_ns_, reply.asked_ns, reply.answered_ns, received_ns);
   auto& added = findings_.at(reply.node);

@@ -23,13 +23,22 @@ flatbuffers::Offset<wire::CutLane> add_lane(flatbuffers::FlatBufferBuilder& buil
   const auto service = builder.CreateSharedString(lane.service);
   return wire::CreateCutLane(builder, lane.peer, protocol, service, lane.is_reliable, lane.sent,
                              lane.received, lane.unlisted, lane.markers, lane.marker_us, lane.is_blurred,
-                             frames.empty() ? 0 : builder.CreateVector(frames));
+                             frames.empty() ? 0 : builder.CreateVector(frames), lane.has_participant);
 }
 
 std::optional<lane_record> read_lane(const wire::CutLane& table) {
-  lane_record lane{table.peer(),      table.protocol()->str(), table.service()->str(), table.is_reliable(),
-                   table.sent(),      table.received(),        table.unlisted(),       table.markers(),
-                   table.marker_us(), table.is_blurred()};
+  lane_record lane{table.peer(),
+                   table.protocol()->str(),
+                   table.service()->str(),
+                   table.is_reliable(),
+                   table.sent(),
+                   table.received(),
+                   table.unlisted(),
+                   table.markers(),
+                   table.marker_us(),
+                   table.is_blurred(),
+                   {},
+                   table.has_participant()};
   if (lane.service.size() > service_name_max || lane.protocol.size() > recorded_frame::payload_max)
     return std::nullopt;
   if (table.messages() == nullptr)
@@ -45,7 +54,13 @@ std::optional<lane_record> read_lane(const wire::CutLane& table) {
 
 } // namespace
 
-cut_plan::cut_plan(marker members) : members_(std::move(members)), links_((size() * size() + 7) / 8) {}
+cut_plan::cut_plan(marker members)
+  : members_(std::move(members)), links_((size() * size() + 7) / 8), called_ns_(size()) {}
+
+std::uint64_t cut_plan::called_ns(const peer_id& node) const {
+  const auto place = place_of(node);
+  return place < size() ? called_ns_[place] : 0;
+}
 
 std::size_t cut_plan::place_of(const peer_id& node) const {
   const auto& keys = members_.members;
@@ -78,8 +93,8 @@ std::size_t cut_plan::links_of(const peer_id& member) const {
 
 bytes cut_plan::encode() const {
   flatbuffers::FlatBufferBuilder builder;
-  return nested_bytes(builder,
-                      wire::CreateCutPlanDirect(builder, members_.id.number, &members_.members, &links_));
+  return nested_bytes(
+    builder, wire::CreateCutPlanDirect(builder, members_.id.number, &members_.members, &links_, &called_ns_));
 }
 
 std::optional<cut_plan> cut_plan::decode(const peer_id& initiator, byte_view encoded) {
@@ -87,9 +102,11 @@ std::optional<cut_plan> cut_plan::decode(const peer_id& initiator, byte_view enc
   if (!table || table->members()->size() > members_max)
     return std::nullopt;
   cut_plan plan{marker{{initiator, table->number()}, numbers_of(*table->members())}};
-  if (!std::ranges::is_sorted(plan.members_.members) || table->links()->size() != plan.links_.size())
+  if (!std::ranges::is_sorted(plan.members_.members) || table->links()->size() != plan.links_.size() ||
+      table->called_ns()->size() != plan.size())
     return std::nullopt;
   plan.links_ = numbers_of(*table->links());
+  plan.called_ns_ = numbers_of(*table->called_ns());
   return plan;
 }
 

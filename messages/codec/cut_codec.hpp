@@ -18,6 +18,9 @@ public:
   void link(const peer_id& first, const peer_id& second);
   bool are_linked(const peer_id& first, const peer_id& second) const;
   std::size_t links_of(const peer_id& member) const;
+  /// When a member answered the roll call, by its own clock. So it can tell an old plan. 0 for other nodes.
+  std::uint64_t called_ns(const peer_id& node) const;
+  void set_called_ns(const peer_id& member, std::uint64_t time) { called_ns_.at(place_of(member)) = time; }
 
   bytes encode() const;
   /// Nothing if it is malformed.
@@ -30,6 +33,7 @@ private:
 
   marker members_;
   bytes links_; // a bit for each pair
+  std::vector<std::uint64_t> called_ns_;
 };
 
 /// What one node has saved and recorded.

@@ -31,6 +31,7 @@ struct lane_record {
   std::uint64_t marker_us = 0; ///< when the peer's marker came, since 1970
   bool is_blurred = false;     ///< frames passed while the service saved its state
   std::vector<recorded_frame> in_flight = {};
+  bool has_participant = false; ///< its service records it, too
 };
 
 } // namespace troupe::snapshot

@@ -158,4 +158,17 @@ TEST_CASE("lane snapshots: a service that cannot save is named, and goes on", "[
   CHECK(money_in(*next) == 0);
 }
 
+TEST_CASE("lane snapshots: they do not pile up before a service that hangs", "[sim][snapshot]") {
+  test::simulation world{1};
+  std::vector<saved_answer> waiting;
+  const auto make = [&](const auto&, const auto&, auto&) {
+    return service_parts{.save = [&](const auto&, const saved_answer& done) { waiting.push_back(done); }};
+  };
+  world.add_node({.services = {{"hanging", {}, make}}});
+  for (int i = 0; i < 32; ++i)
+    REQUIRE(take_snapshot(world)->why.ends_with("did not answer in time"));
+  CHECK(take_snapshot(world)->why.ends_with("too many snapshots"));
+  CHECK(waiting.size() == 32);
+}
+
 } // namespace lane_snapshot_test

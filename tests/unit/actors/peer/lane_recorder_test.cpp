@@ -19,7 +19,7 @@ namespace {
 struct recorded_side {
   session_pair pair{1};
   slot lane = pair.join();
-  lane_recorder recorder{*pair.sides[0].machine, {}};
+  lane_recorder recorder{*pair.sides[0].machine, {}, std::make_shared<std::atomic<std::size_t>>()};
   std::map<std::uint64_t, std::shared_ptr<const lane_cut>> cuts;
   std::map<std::uint64_t, lane_records> ended;
   std::string passed;
@@ -129,6 +129,11 @@ TEST_CASE("lane recorder: a state that is not exact is named", "[unit][peer]") {
     side.send(100);
     side.order(cut_step::release);
   }
+  SECTION("the waits for two snapshots do not add up") {
+    side.wait(1s);
+    side.order(cut_step::begin, 2);
+    side.wait(1s);
+  }
   SECTION("it takes too long") {
     side.wait(lane_recorder::hold_max);
   }
@@ -184,10 +189,30 @@ TEST_CASE("lane recorder: a lane that may lose frames may lose its marker", "[un
   side.wait(10ms);
   side.cut();
   side.receive("1");
+  side.lane = side.lane.next();
+  side.receive("a"); // perhaps from behind the lost marker
   CHECK(side.ended.empty());
   side.wait(lane_recorder::time_max);
   CHECK(side.record().marker_us > 0);
   CHECK(side.ended.at(1).value().at(1).marker_us == 0);
+  CHECK(side.ended.at(1).value().at(1).in_flight.empty());
+}
+
+TEST_CASE("lane recorder: a peer that has restarted gets no old markers", "[unit][peer]") {
+  recorded_side side;
+  side.pair.silent = true;
+  side.send(100);
+  side.cut();
+  side.send(200);
+  side.pair.disconnect();
+  auto restarted = session_pair::options(1);
+  restarted.boot = incarnation{77};
+  side.pair.start(1, restarted);
+  side.pair.mount(1, brb_lane);
+  side.pair.silent = false;
+  side.pair.connect();
+  side.wait(1s);
+  CHECK(side.pair.sides[1].delivered[brb_lane] == std::vector<std::uint32_t>{100, 200});
 }
 
 TEST_CASE("lane recorder: running and failed snapshots have limits", "[unit][peer]") {

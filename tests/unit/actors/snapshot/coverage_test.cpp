@@ -78,7 +78,7 @@ TEST_CASE("snapshot: the nearest nodes are its members, and the others are named
   CHECK_FALSE(plan.are_linked(node(0), node(2)));
   CHECK(plan.links_of(node(members_max - 1)) == 1);
   roll.erase(node(members_max));
-  CHECK(unplanned_links(plan, roll).empty());
+  CHECK(unplanned_links(plan, roll).size() == 1);
   roll[node(2)].neighbours.push_back(node(0));
   CHECK(unplanned_links(plan, roll).size() == 1);
 }
@@ -105,6 +105,12 @@ TEST_CASE("snapshot: reports are checked, and their times corrected", "[unit][sn
     lanes[node(0)][0].sent = 6;
     CHECK_THAT(result_text(), Contains(R"("consistent":false)") && Contains(R"("checked":[])"));
   }
+  SECTION("parts of the state are missing") {
+    lanes[node(1)][0].is_blurred = true;
+    replies[node(0)].body = encode_report({{{"bank", R"({"unavailable":"busy"})"}}, lanes[node(0)]}).value();
+    CHECK_THAT(result_text(), Contains("state of bank: busy") && Contains("the exact state") &&
+                                Contains("on 1 lanes") && Contains("behind /bank"));
+  }
   SECTION("the report is damaged") {
     replies[node(1)].body = {1, 2, 3};
     CHECK_THAT(result_text(), Contains("its report is malformed") && Contains(R"("participants":[])"));
@@ -116,12 +122,24 @@ TEST_CASE("snapshot: reports are checked, and their times corrected", "[unit][sn
   }
 }
 
+TEST_CASE("snapshot: a plan only counts shortly after its roll call", "[unit][snapshot]") {
+  const time_point called{1h};
+  auto roll = roll_of_line(2);
+  roll[node(1)].answered_ns = time_anchor{}.to_unix_ns(called);
+  const auto plan = cut_plan::decode(node(0), choose_members({node(0), 1}, roll).plan.encode()).value();
+  const coordinator member{node(1), {}};
+  CHECK(member.peers_in(plan, called + 10s));
+  CHECK_FALSE(member.peers_in(plan, called + 11s));
+  CHECK_FALSE(member.peers_in(plan, called - 1s));
+  CHECK_FALSE(coordinator{node(2), {}}.peers_in(plan, called));
+}
+
 TEST_CASE("snapshot: strangers get the public state at a limited rate, or nothing", "[unit][snapshot]") {
   const auto allowed = std::make_shared<survey::observers>();
   coordinator core{node(0), {}, allowed};
   std::uint64_t number = 0;
   const auto is_served = [&](const peer_id& peer) {
-    core.handle(joined_session{peer}, {});
+    core.handle(joined_session{peer, peer == node(4)}, {});
     core.handle(told_by_peer{peer, marker{{peer, ++number}, {}}}, {});
     core.handle(told_by_peer{peer, acknowledgement{{peer, number}}}, {});
     bool saves = false;
@@ -136,8 +154,7 @@ TEST_CASE("snapshot: strangers get the public state at a limited rate, or nothin
   allowed->set_listed(std::set{node(3)});
   CHECK_FALSE(is_served(node(2)));
   CHECK(is_served(node(3)));
-  core.handle(joined_locally{node(2)}, {});
-  CHECK(is_served(node(2)));
+  CHECK(is_served(node(4))); // on this machine
 }
 
 } // namespace coverage_test

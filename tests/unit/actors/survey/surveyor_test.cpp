@@ -255,13 +255,33 @@ TEST_CASE("survey: a question may overtake the news of its session", "[unit][sur
   CHECK(crowd.nodes[1].consulted == surveyor::early_max);
 }
 
+TEST_CASE("survey: a node passes on a limited amount from each peer that it has asked", "[unit][survey]") {
+  network star{5};
+  for (const auto leaf : {0U, 2U, 3U})
+    star.link(1, leaf);
+  star.hand_over(star.fresh_question());
+  const auto is_passed = [&](std::size_t leaf) {
+    star.under_way.clear();
+    const auto sender = star.nodes[leaf].id;
+    star.nodes[1].machine.handle(
+      surveyor::received<answer>{sender, {{star.nodes[0].id, 1}, sender, bytes(answer_bytes_max)}}, star.now);
+    star.drain(1);
+    return !star.under_way.empty();
+  };
+  for (int i = 0; i < 32; ++i)
+    REQUIRE(is_passed(2));
+  CHECK_FALSE(is_passed(2));
+  CHECK(is_passed(3));
+  CHECK_FALSE(is_passed(4));
+  star.now += surveyor::time_max + 1ms;
+  CHECK_FALSE(is_passed(3));
+}
+
 TEST_CASE("survey: answers and nodes have limits", "[unit][survey]") {
   network pair{2};
   pair.line();
   pair.padding = answer_bytes_max;
   CHECK(pair.ask() == "FF");
-  pair.hand_over(pair.fresh_question());
-  pair.under_way.clear();
 
   const auto origin = pair.nodes[0].id;
   std::vector<peer_id> others;
@@ -269,18 +289,13 @@ TEST_CASE("survey: answers and nodes have limits", "[unit][survey]") {
     others.push_back(key_number(i).id());
   tally replies{origin, {}, 0};
   replies.add({.node = origin, .result = outcome::answered, .neighbours = others}, 0);
-  for (std::size_t i = 0; i <= 32; ++i) {
+  for (std::size_t i = 0; i < 32; ++i)
     replies.add({.node = others[i], .result = outcome::answered, .body = bytes(answer_bytes_max)}, 0);
-    pair.nodes[1].machine.handle(
-      surveyor::received<answer>{others[i], {{origin, 1}, others[i], bytes(answer_bytes_max)}}, pair.now);
-  }
-  pair.drain(1);
-  CHECK(pair.under_way.size() == 32);
   CHECK_FALSE(replies.wants(others.back()));
   const auto found = std::move(replies).take();
   CHECK(found.size() == nodes_max + 1);
-  CHECK(found.at(others[31]).why().empty());
-  CHECK(found.at(others[32]).why() == "the answers of all nodes together are too large");
+  CHECK(found.at(others[30]).why().empty());
+  CHECK(found.at(others[31]).why() == "the answers of all nodes together are too large");
   CHECK(found.at(others[nodes_max - 1]).result == outcome::surplus);
 }
 
