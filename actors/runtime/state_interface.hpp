@@ -25,7 +25,8 @@ save_function save_parts(const service_links& links, std::vector<state_part> par
 save_function save_gauges(std::function<std::vector<metric>()> metrics);
 
 /// Calls `read(self)` inside the actor at `address`, whose pointer has the type `Self`. That happens at once
-/// if the snapshot is there already, which makes the state exact.
+/// if the snapshot is there already, which makes the state exact. No other actor of the service may have that
+/// type, and it must not handle `resume` itself.
 template <class Self>
 state_part state_inside(const auto& address, std::function<boost::json::object(Self)> read) {
   return [actor = caf::actor_cast<caf::actor>(address), read = std::move(read)](const state_taker& done) {

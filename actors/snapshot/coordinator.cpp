@@ -36,6 +36,9 @@ expected<snapshot_id, explained> coordinator::handle(const take_network&, time_p
   last_number_ = std::max(last_number_ + 1, unix_us(now));
   const snapshot_id id{self_, last_number_};
   running_[id] = {{.id = id, .begun_us = unix_us(now)}, {self_}, now};
+  for (const auto& [peer, state] : peers_) // until the roll call tells better
+    if (!state.is_outdated)
+      running_[id].missing.insert(peer);
   set_timer(now);
   return id;
 }
@@ -68,7 +71,8 @@ std::optional<membership> coordinator::handle(const roll_called& roll, time_poin
   running.begun = now;
   running.plan = members.plan;
   running.collected.left_out = members.left_out;
-  running.missing.insert(members.observed.begin(), members.observed.end());
+  running.missing = {members.observed.begin(), members.observed.end()};
+  running.collected.nodes.clear(); // nobody has been asked for a report yet
   running.missing.insert(members.strangers.begin(), members.strangers.end());
   for (const auto& member : running.missing)
     running.collected.clocks_ahead[member] = roll.nodes->at(member).ahead.likely();

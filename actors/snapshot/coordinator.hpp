@@ -87,7 +87,9 @@ public:
   /// Returns the members to send the plan to; nothing if the snapshot has ended.
   std::optional<membership> handle(const roll_called& roll, time_point now);
   void handle(const network_cut& reports, time_point now);
-  void handle(const joined_session& who, time_point) { peers_[who.peer].is_local = who.is_local; }
+  void handle(const joined_session& who, time_point) {
+    peers_.try_emplace(who.peer, session{who.is_local, who.is_outdated});
+  }
   void handle(const left_session& who, time_point now);
   void handle(told_by_peer what, time_point now);
   void handle(services_saved what, time_point now);
@@ -108,6 +110,7 @@ private:
   };
   struct session {
     bool is_local = false;
+    bool is_outdated = false;
     peer_rate markers = {};
   };
   struct helping {

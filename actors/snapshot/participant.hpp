@@ -20,6 +20,7 @@ namespace troupe::snapshot {
 struct joined_session {
   peer_id peer;
   bool is_local = false; ///< it is on this machine
+  bool is_outdated = false; ///< it does not know surveys
 };
 struct left_session {
   peer_id peer;

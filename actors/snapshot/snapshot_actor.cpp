@@ -142,7 +142,9 @@ inside::behavior_type snapshot_actor(self_pointer self, node_context context, pe
       return ended{std::move(refused)};
     },
     [&core](const recent&) { return recent_results{core.snapshot()}; },
-    [&core](const peer::joined& who) { core.feed(joined_session{who.peer, who.is_local}); },
+    [&core](const peer::joined& who) {
+      core.feed(joined_session{who.peer, who.is_local, (who.features & survey::session_feature) == 0});
+    },
     [&core](const peer::left& who) { core.feed(left_session{who.peer}); },
     [told](const peer::received& how, const flat<wire::SnapshotMarker>& frame) { told(how, frame); },
     [told](const peer::received& how, const flat<wire::SnapshotReport>& frame) { told(how, frame); },
