@@ -8,8 +8,8 @@ namespace troupe::lab {
 std::vector<branch_order> explorer::next_round() {
   const auto seeds = std::min<std::uint64_t>(seeds_per_round, seeds_ - seeds_played_);
   std::vector<branch_order> round;
-  while (round.size() < seeds_per_round && branches_ < seeds_played_) {
-    auto* const next = least_visited();
+  while (round.size() < branches_per_round && branches_ < seeds_played_) {
+    auto* const next = most_promising();
     if (!next)
       break;
     round.push_back(next->starts[next->branches++ % next->starts.size()]);
@@ -20,21 +20,27 @@ std::vector<branch_order> explorer::next_round() {
   return round;
 }
 
-explorer::goal* explorer::least_visited() {
-  // Most seeds get to a common mark by themselves, so branches from there add little.
-  constexpr std::uint64_t seeds_per_common_branch = 8;
-  const bool takes_common = branches_ * seeds_per_common_branch < seeds_played_;
-  goal* least = nullptr;
-  for (auto& [marks, each] : goals_)
-    if ((!least || each.arrivals + each.branches < least->arrivals + least->branches) &&
-        (takes_common || std::ranges::all_of(marks, [this](const auto& mark) { return is_rare(mark); })))
-      least = &each;
-  return least;
+explorer::goal* explorer::most_promising() {
+  // The more seeds get to a goal by themselves, the less a branch from there adds.
+  constexpr double seeds_per_common_branch = 32;
+  goal* best = nullptr;
+  auto least_effort = static_cast<double>(seeds_played_) / seeds_per_common_branch;
+  for (auto& [marks, candidate] : goals_) {
+    double rarest = 1;
+    for (const auto& mark : marks)
+      rarest = std::min(rarest, share_with(mark));
+    if (const auto effort = static_cast<double>(candidate.branches) * rarest; effort < least_effort) {
+      least_effort = effort;
+      best = &candidate;
+    }
+  }
+  return best;
 }
 
-bool explorer::is_rare(const std::string& mark) const {
+double explorer::share_with(const std::string& mark) const {
   const auto counted = seeds_with_.find(mark);
-  return counted == seeds_with_.end() || 4 * counted->second <= seeds_played_;
+  return static_cast<double>(counted == seeds_with_.end() ? 1 : counted->second) /
+         static_cast<double>(std::max<std::uint64_t>(seeds_played_, 1));
 }
 
 void explorer::learn(const std::vector<branch_order>& round, const std::vector<branch_outcome>& outcomes) {
@@ -48,7 +54,7 @@ void explorer::learn(const std::vector<branch_order>& round, const std::vector<b
     const auto& [seed, path] = round[i];
     mark_names rare;
     for (const auto& [name, event] : outcomes[i].marks) {
-      if (is_rare(name))
+      if (share_with(name) <= rare_share)
         rare.insert(name);
       else if (!rare.empty())
         continue;
@@ -62,7 +68,6 @@ void explorer::arrive(const mark_names& marks, branch_order start) {
   if (goals_.size() == goals_max && !goals_.contains(marks))
     return;
   auto& reached = goals_[marks];
-  ++reached.arrivals;
   if (reached.starts.size() == starts_max)
     reached.starts.erase(reached.starts.begin());
   reached.starts.push_back(std::move(start));

@@ -13,7 +13,9 @@ namespace troupe::lab {
 class explorer {
 public:
   static constexpr std::size_t seeds_per_round =
-    16;                                           ///< fixed, so the runs do not depend on the number of jobs
+    16; ///< fixed, so the runs do not depend on the number of jobs
+  static constexpr std::size_t branches_per_round = 48; ///< more, to spend what earlier rounds have left
+  static constexpr double rare_share = 0.25;
   static constexpr std::size_t goals_max = 4'096; ///< further ones are ignored
   static constexpr std::size_t starts_max = 8;    ///< of a goal; the latest are kept
 
@@ -29,12 +31,12 @@ private:
   /// A set of marks that some run has hit together.
   struct goal {
     std::vector<branch_order> starts; ///< the last point of each lacks its seed
-    std::uint64_t arrivals = 0;
     std::uint64_t branches = 0;
   };
 
-  bool is_rare(const std::string& mark) const;
-  goal* least_visited();
+  /// Of the seeds so far. A mark that only branches have hit counts as hit by one.
+  double share_with(const std::string& mark) const;
+  goal* most_promising();
   void arrive(const mark_names& marks, branch_order start);
 
   std::uint64_t first_seed_;
