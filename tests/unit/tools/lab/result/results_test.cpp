@@ -163,7 +163,7 @@ TEST_CASE("results: each missing or wrong field is named", "[unit][lab]") {
       continue;
     auto object = whole;
     object.erase(name);
-    if (name == "interrupted") // older results do not have it
+    if (name == "interrupted" || name == "branch") // older results do not have them
       REQUIRE(results_from(object));
     else
       CHECK_THAT(complaint(object), Contains("\"" + name + "\""));
