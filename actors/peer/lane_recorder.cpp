@@ -199,8 +199,11 @@ void lane_recorder::record(slot lane, const frame_run& run, time_point now) {
 void lane_recorder::advance(time_point now) {
   for (auto& [token, running] : recordings_) {
     // Markers that no frame has pushed out wait for the last service, so that they share one packet.
-    const bool is_cut = std::ranges::none_of(
-      running.channels, [](const auto& entry) { return entry.second.out == outgoing::uncut; });
+    // Not for long, or the peer could not tell which service hangs.
+    const bool is_cut = now - running.begun >= recorder_look_every ||
+                        std::ranges::none_of(running.channels, [](const auto& entry) {
+                          return entry.second.out == outgoing::uncut;
+                        });
     for (auto& [lane, state] : running.channels) {
       if (is_cut && state.out == outgoing::marker_due)
         send_markers(lane, now);

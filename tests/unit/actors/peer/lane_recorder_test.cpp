@@ -215,6 +215,18 @@ TEST_CASE("lane recorder: a peer that has restarted gets no old markers", "[unit
   CHECK(side.pair.sides[1].delivered[brb_lane] == std::vector<std::uint32_t>{100, 200});
 }
 
+TEST_CASE("lane recorder: a service that hangs does not keep the markers of others", "[unit][peer]") {
+  recorded_side side;
+  for (const int who : {0, 1})
+    side.pair.mount(who, "/other");
+  side.wait(10ms);
+  side.order(cut_step::begin);
+  side.wait(100ms);
+  side.wait(10ms);
+  CHECK(side.pair.sides[1].delivered["/other"] == std::vector<std::uint32_t>{1});
+  CHECK(side.pair.sides[1].delivered[brb_lane].empty());
+}
+
 TEST_CASE("lane recorder: running and failed snapshots have limits", "[unit][peer]") {
   recorded_side side;
   for (std::uint64_t token = 0; token < lane_recorder::recordings_max; ++token)
