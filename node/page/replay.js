@@ -67,7 +67,7 @@ export async function play_latest(layer, place_of) {
   const next = fresh.find(each => each.name !== last.name) ?? fresh[0];
   if (!next)
     return;
-  const ways = hops((await load(`trace/${next.id}`)).spans);
+  const ways = hops((await load(`trace/${next.id}?local=true`)).spans);
   last = next;
   if (!ways.length)
     return;
