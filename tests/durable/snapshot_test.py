@@ -3,6 +3,8 @@
 
 import json
 import random
+import signal
+import socket
 import subprocess
 import threading
 import time
@@ -108,6 +110,14 @@ class Clusters(BothStores):
     def test_local_store(self):
         self.check_across_a_kill(self.start_local_workers())
 
+    def test_a_frozen_worker_is_passed_over(self):
+        workers = {worker.name: worker for worker in self.start_local_workers()}
+        listed = [workers[entry["name"]] for entry in workers["worker-1"].status()["workers"]]
+        listed[-1].signal_all(signal.SIGSTOP)  # it is asked first
+        begun = time.monotonic()
+        self.assertIn(": consistent", listed[0].obey("snapshot", "--token", TOKEN))
+        self.assertLess(time.monotonic() - begun, 30)
+
     def test_postgres(self):
         self.check_across_a_kill(self.start_workers())
         self.server.kill()
@@ -139,6 +149,23 @@ class OneNode(Case):
         for flags in ([], ["--json"]):
             done = subprocess.run(command + flags, capture_output=True, text=True, check=False)
             expect((done.returncode, "damaged actors: 1" in done.stdout), (3, True))
+        self.assertRegex(done.stderr, "not consistent .*damaged")
+
+    def test_a_full_disk_is_one_error(self):
+        command = [self.program, "durable", "snapshot", "--json", "--api", self.node.api]
+        with open("/dev/full", "wb") as full:
+            done = subprocess.run(command, stdout=full, stderr=subprocess.PIPE, text=True, check=False)
+        expect((done.returncode, done.stderr.count("\n"), "No space" in done.stderr), (1, 1, True))
+
+    def test_half_an_answer_names_the_limit_for_readers(self):
+        with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor() as threads:
+            server.settimeout(30)
+            command = [self.program, "snapshot", "--json", "--api", f"127.0.0.1:{server.getsockname()[1]}"]
+            done = threads.submit(subprocess.run, command, capture_output=True, text=True, timeout=30)
+            with server.accept()[0] as connection:
+                connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 9000000\r\n\r\n" + b"{\n" * 500_000)
+                connection.shutdown(socket.SHUT_WR)
+                self.assertIn("not read for 10 s", done.result().stderr)
 
     def test_the_rate_and_the_kept_snapshots_have_limits(self):
         oldest = self.node.call("_snapshot")["id"]
@@ -172,6 +199,8 @@ class Large(BothStores):
             with closing(worker.connect()) as connection:
                 connection.request("POST", "/api/v1/snapshot")
             eventually(lambda: expect(worker.get("_snapshot")["snapshots"][0]["why"], "its reader has left"))
+            aborted = worker.get("_snapshot")["snapshots"][0]
+            expect((aborted["shortened"], worker.get(f"_snapshot/{aborted['id']}")["actors"]), (True, []))
         expect([each.metric("failed_commits_total") for each in workers], [0, 0, 0])
 
     def test_local_store(self):

@@ -9,6 +9,9 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
 #include <iostream>
 
 namespace troupe::cli {
@@ -18,6 +21,7 @@ namespace json = boost::json;
 
 constexpr auto durable_snapshot_path = "/durable/_snapshot";
 constexpr std::chrono::minutes snapshot_silence_max{2}; // records that are only counted give no text
+constexpr std::chrono::seconds worker_probe_max{2};
 
 /// Older nodes lack some lists.
 json::array snapshot_list(const json::object& snapshot, std::string_view name) {
@@ -38,12 +42,15 @@ void print_snapshot_totals(const json::array& totals) {
   }
 }
 
+std::string snapshot_verdict(const json::object& snapshot) {
+  if (snapshot.at("consistent").as_bool())
+    return "consistent";
+  return fmt::format("{} ({})", text_in(snapshot, "state") == "aborted" ? "aborted" : "not consistent",
+                     text_in(snapshot, "why"));
+}
+
 void print_snapshot_summary(const json::object& snapshot) {
-  const auto verdict =
-    snapshot.at("consistent").as_bool()
-      ? "consistent"
-      : fmt::format("{} ({})", text_in(snapshot, "state") == "aborted" ? "aborted" : "not consistent",
-                    text_in(snapshot, "why"));
+  const auto verdict = snapshot_verdict(snapshot);
   const auto participants = snapshot_list(snapshot, "participants").size();
   const auto in_flight = number_in(snapshot, "in_flight").value();
   std::cout << fmt::format("{}: {}, {} participant{}, {} message{} in flight, {:.1f} ms\n",
@@ -76,14 +83,21 @@ expected<int, snapshot_failure> take_and_print_snapshot(const api_options& optio
   const auto take = [&](const http_response&, std::string_view piece) -> expected<void, explained> {
     line += piece;
     line.erase(0, std::string_view{line}.substr(0, line.size() - 1).rfind('\n') + 1);
-    if (options.json && !(std::cout << piece << std::flush))
-      return unexpected(explained{"the output cannot be written"});
+    if (options.json && !(std::cout << piece << std::flush)) {
+      const std::string why = std::strerror(errno);
+      std::clearerr(stdout); // or main reports it again
+      return unexpected(explained{"the output cannot be written: " + why});
+    }
     return {};
   };
   const auto answer = transfer_patiently(options, request, snapshot_silence_max, take);
   progress.end();
-  if (!answer)
-    return unexpected(snapshot_failure{answer.error(), options.json && !line.empty()});
+  if (!answer) {
+    snapshot_failure failure{answer.error(), options.json && !line.empty()};
+    if (failure.has_printed && std::cout)
+      failure.text += " (a node also hangs up if the output is not read for 10 s: write it to a file)";
+    return unexpected(std::move(failure));
+  }
   if (answer->status == 404 && path == durable_snapshot_path)
     return unexpected(snapshot_failure{{"the node runs without durable actors"}});
   if (answer->status != 200)
@@ -96,15 +110,19 @@ expected<int, snapshot_failure> take_and_print_snapshot(const api_options& optio
       print_snapshot_summary(snapshot);
     else if (!line.ends_with('\n'))
       std::cout << '\n';
-    return snapshot.at("consistent").as_bool() ? exit_ok : exit_partial;
+    if (snapshot.at("consistent").as_bool())
+      return exit_ok;
+    if (options.json)
+      complain("snapshot: " + snapshot_verdict(snapshot));
+    return exit_partial;
   } catch (const std::exception&) { // a field is missing or of another type
     return unexpected(snapshot_failure{unreadable_answer(), true});
   }
 }
 
 /// The addresses that this machine can reach, with its own first.
-std::vector<std::string> apis_of_workers(const json::object& status) {
-  std::vector<std::string> apis;
+std::vector<transport::http_address> apis_of_workers(const json::object& status) {
+  std::vector<transport::http_address> apis;
   for (const auto& each : status.at("workers").as_array()) {
     const auto& entry = each.as_object();
     const auto url = entry.contains("api") ? text_in(entry, "api") : "";
@@ -112,7 +130,7 @@ std::vector<std::string> apis_of_workers(const json::object& status) {
     if (!address || text_in(entry, "state") == "lost")
       continue;
     if (const bool is_here = text_in(entry, "host") == cluster::host_name(); is_here || !address->loopback())
-      apis.insert(is_here ? apis.begin() : apis.end(), address->text());
+      apis.insert(is_here ? apis.begin() : apis.end(), *address);
   }
   return apis;
 }
@@ -137,7 +155,12 @@ int run_cluster_snapshot(const cluster_options& options, const std::string& toke
     return cluster_failed("it has no durable actors (for whole nodes: troupe cluster call NODE snapshot)");
   std::string why = "no worker has an API that this machine can reach (see troupe cluster status)";
   for (const auto& api : apis_of_workers(*status)) {
-    const auto code = take_and_print_snapshot({api, token, options.json}, durable_snapshot_path);
+    // A frozen worker still accepts connections, and a snapshot may be silent for long.
+    if (const auto alive = transport::http_fetch(api, {"GET", "/livez"}, worker_probe_max); !alive) {
+      why = alive.error().text;
+      continue;
+    }
+    const auto code = take_and_print_snapshot({api.text(), token, options.json}, durable_snapshot_path);
     if (code)
       return *code;
     why = code.error().text;

@@ -33,7 +33,7 @@ constexpr std::array<cut_pass, 7> cut_passes{{{head_prefix, nullptr},
                                               {head_prefix, nullptr}}};
 
 std::string path_of_actor(const actor_name& actor) {
-  return actor.kind.empty() ? "" : actor.kind + "/" + percent_encoded(actor.key);
+  return actor.kind + "/" + percent_encoded(actor.key);
 }
 
 void add_integers(json::object& sums, const json::object& fields) {
@@ -52,9 +52,7 @@ void add_integers(json::object& sums, const json::object& fields) {
 } // namespace
 
 json::object actor_json(const actor_name& actor) {
-  return {{"kind", actor.kind},
-          {"key", mended_utf8(actor.key)},
-          {"path", actor.kind + "/" + percent_encoded(actor.key)}};
+  return {{"kind", actor.kind}, {"key", mended_utf8(actor.key)}, {"path", path_of_actor(actor)}};
 }
 
 cut_reader::cut_reader(std::unique_ptr<frozen_store> records, options settings)
@@ -83,7 +81,7 @@ void cut_reader::end_pass() {
     records_ = nullptr;
 }
 
-bool cut_reader::step() {
+bool cut_reader::step() try {
   if (!records_)
     return false;
   const auto pages = records_->scan(std::span{unread_}.first(std::min(unread_.size(), cut_pages_at_once)));
@@ -100,6 +98,9 @@ bool cut_reader::step() {
   if (unread_.empty())
     end_pass();
   return records_ != nullptr;
+} catch (const std::exception& failure) { // the store may be that of a user
+  abort(fmt::format("the store cannot be read: {}", printable(failure.what())));
+  return false;
 }
 
 void cut_reader::abort(std::string why) {
@@ -160,8 +161,8 @@ void cut_reader::add_letter(shard_id shard, const std::string& key, const std::s
     ++left_out_[fmt::format("bodies of {}, which this program cannot read", printable(stored->table))];
   if (!count(stored->to.kind, stored->table, body))
     return;
-  json::object entry{{"from", path_of_actor(stored->from)},
-                     {"to", path_of_actor(stored->to)},
+  json::object entry{{"from", stored->from.kind.empty() ? "" : path_of_actor(stored->from)},
+                     {"to", stored->to.kind.empty() ? "" : path_of_actor(stored->to)},
                      {"type", type},
                      {"body", std::move(body)},
                      {"tag", mended_utf8(stored->tag)},

@@ -97,7 +97,7 @@ public:
 private:
   struct order {
     std::uint64_t listed_max;
-    http_reply reply;
+    http_reply reply; // null once the body is under way
     std::shared_ptr<spooled_body> body;
   };
   struct kept_cut {
@@ -121,20 +121,22 @@ private:
       changed_.wait(lock, [this] { return is_closed_ || !waiting_.empty(); });
       if (is_closed_)
         return;
-      const auto next = std::move(waiting_.front());
+      auto next = std::move(waiting_.front());
       waiting_.pop_front();
       lock.unlock();
       try {
         read(next);
       } catch (const std::exception& failure) { // the store may be that of a user
-        service_->links.context.line(log_level::error,
-                                     fmt::format("a snapshot has failed: {}", failure.what()));
+        const auto why = fmt::format("a snapshot has failed: {}", failure.what());
+        service_->links.context.line(log_level::error, why);
+        if (next.reply)
+          next.reply(http_error(503, why));
         next.body->finish({});
       }
     }
   }
 
-  void read(const order& wanted) {
+  void read(order& wanted) {
     const auto& clock = *service_->links.context.clock;
     const auto begun = clock.now();
     std::unique_lock store_lock{service_->records_guard};
@@ -147,7 +149,7 @@ private:
     auto participants = participants_of_cut(*service_);
     if (!reader.step())
       return wanted.reply(http_error(503, reader.failure()));
-    wanted.reply({.stream = wanted.body});
+    std::exchange(wanted.reply, nullptr)({.stream = wanted.body});
 
     kept_cut cut{
       fmt::format("{}-{:04x}-{}", service_->self.name, service_->self.process & 0xffffU, ++taken_)};
@@ -174,7 +176,7 @@ private:
   }
 
   void keep(kept_cut cut) {
-    if (cut.lists.size() > kept_lists_max) {
+    if (cut.lists.size() > kept_lists_max || cut.summary.at("state") == "aborted") {
       cut.lists = R"({"actors":[],"messages":[],"timers":[],"tasks":[],"dead_letters":[],)"
                   "\n";
       cut.lists.shrink_to_fit();

@@ -136,6 +136,13 @@ TEST_CASE("cut: a store that fails at any page gives whole JSON that says so", "
   CHECK_FALSE(cut.at("consistent").as_bool());
 }
 
+TEST_CASE("cut: a store that throws gives whole JSON that says so", "[unit][durable]") {
+  const int last = GENERATE(0, 7, 17);
+  const auto cut =
+    cut_of([=](int page) { return page < last ? payment(1) : throw std::runtime_error{"broken"}; });
+  CHECK((says(cut.at("state"), "aborted") && says(cut.at("why"), "broken")));
+}
+
 TEST_CASE("cut: all else is listed, or named as left out", "[unit][durable]") {
   const letter waiting{.to = actor_in(0), .table = "probe.Note", .body = note_with(1), .reason = "no"};
   all_records records;
