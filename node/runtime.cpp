@@ -14,6 +14,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 
+#include <chrono>
 #include <csignal>
 
 namespace troupe {
@@ -52,7 +53,9 @@ void protect_process() {
 struct runtime::impl {
   impl(std::unique_ptr<own_system> mine, caf::actor_system& on) : own(std::move(mine)), system(on) {
     const auto clock = make_system_clock(system);
-    const time_anchor anchor{clock->now(), clock->wall_ms() * 1'000'000};
+    // Not wall_ms(): the steps of two processes are often less than a millisecond apart.
+    const std::chrono::nanoseconds date = std::chrono::system_clock::now().time_since_epoch();
+    const time_anchor anchor{clock->now(), static_cast<std::uint64_t>(date.count())};
     traces = std::make_shared<trace_recorder>(seed_from_system(), anchor);
   }
 

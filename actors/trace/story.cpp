@@ -130,8 +130,10 @@ trace_summary summary_of(const spans_of_trace& trace) {
 }
 
 std::string line_of(const trace_summary& one) {
-  return fmt::format("{:.12} {} on {}: {} step{} in {} us{}", one.id, one.name, one.node, one.spans,
-                     one.spans == 1 ? "" : "s", in_us(one.took), one.failed ? ", failed" : "");
+  const bool is_padded = one.id.starts_with("000000000000"); // as are all ids of 64 bits
+  return fmt::format("{} {} on {}: {} step{} in {} us{}", is_padded ? one.id : one.id.substr(0, 12), one.name,
+                     one.node, one.spans, one.spans == 1 ? "" : "s", in_us(one.took),
+                     one.failed ? ", failed" : "");
 }
 
 std::vector<std::string> story_of(const spans_of_trace& trace) {

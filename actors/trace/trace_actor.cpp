@@ -38,7 +38,12 @@ bool run_aside(const service_links& links, const work& what) {
     return false;
   }
   const work counted = [what] {
-    what();
+    try {
+      what();
+    } catch (...) {
+      --helpers;
+      throw;
+    }
     --helpers;
   };
   spawn_at<caf::detached>(*links.system, nullptr, links.context.named("trace-helper"), helper_actor, counted);

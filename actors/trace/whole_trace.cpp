@@ -8,13 +8,35 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace troupe::trace {
 namespace {
 
-constexpr const char* has_no_step =
-  "it has no step of this trace: it has forgotten it, or the message has not arrived or carried no trace";
 constexpr const char* further_nodes = "other nodes";
+
+std::string why_no_step(duration ahead) {
+  std::string why =
+    "it has no step of this trace: it has forgotten it, or the message has not arrived or carried no trace";
+  if (const auto minutes = std::chrono::round<std::chrono::minutes>(ahead).count(); std::abs(minutes) > 1)
+    why += fmt::format("; its clock is {} minutes {}, so it may have dropped the message", std::abs(minutes),
+                       minutes > 0 ? "ahead" : "behind");
+  return why;
+}
+
+std::string with_hint_if_late(const std::string& why) {
+  return why == "it did not answer in time" ? why + " (if its link is slow, ask it with --local)" : why;
+}
+
+/// Names the nodes at which trace_recorder::admit has left its mark.
+void miss_steps_beyond_limit(whole_trace& trace) {
+  for (const auto& span : trace.spans)
+    if (span.name == "trace limit")
+      trace.missing.try_emplace(
+        node_of(span),
+        fmt::format("its process follows only {} messages of a trace, so later ones may look lost",
+                    trace_recorder::trace_spans_max));
+}
 
 class trace_merger {
 public:
@@ -29,7 +51,7 @@ public:
       return fail("other workers", workers.error());
     for (const auto& answer : *workers) {
       if (!answer.body) {
-        (answer.is_silent ? missing_ : absent_)[answer.worker] = answer.body.error().text;
+        (answer.is_silent ? missing_ : absent_)[answer.worker] = with_hint_if_late(answer.body.error().text);
         absent_workers_.push_back(answer.worker);
       } else if (auto content = read(answer.worker, *answer.body)) {
         trust(*content);
@@ -123,7 +145,8 @@ private:
     if (finding.result != answered) {
       const bool is_unwilling =
         finding.result == stranger || finding.result == refused || finding.result == outdated;
-      (is_unwilling && name == shown_name ? absent_ : missing_)[shown_name] = finding.why();
+      (is_unwilling && name == shown_name ? absent_ : missing_)[shown_name] =
+        with_hint_if_late(finding.why());
       return;
     }
     auto content = read(shown_name, finding.body);
@@ -169,7 +192,7 @@ private:
     if (content.left_out > 0)
       missing_[name] =
         fmt::format("there is no room for its last {} steps (ask it with --local)", content.left_out);
-    absent_[name] = has_no_step;
+    absent_[name] = why_no_step(range.likely());
     span_count_ += content.spans.size();
     clocks_.push_back({std::move(content.spans), range});
   }
@@ -211,6 +234,7 @@ expected<whole_trace, explained> merge_answers(std::string_view digits, trace_an
     merger.miss_beginning(first_step(trace.spans), collected.nodes);
     trace.missing = merger.missing();
   }
+  miss_steps_beyond_limit(trace);
   return trace;
 }
 
@@ -218,7 +242,7 @@ std::vector<std::string> notes_of(const whole_trace& trace) {
   using milliseconds = std::chrono::duration<double, std::milli>;
   std::vector<std::string> lines;
   for (const auto& [name, node] : trace.nodes)
-    // A process reads the date in whole milliseconds.
+    // Older releases read the date in whole milliseconds.
     if (const milliseconds offset = std::chrono::abs(node.ahead); offset - node.error > milliseconds{1})
       lines.push_back(fmt::format("corrected: the clock of {} is {:.1f} ms {}, give or take {:.1f} ms", name,
                                   offset.count(), node.ahead > duration{} ? "ahead" : "behind",

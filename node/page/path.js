@@ -21,7 +21,9 @@ function tree_of(steps) {
 }
 
 export function draw(spans) {
-  const steps = spans.filter(each => each.name === "deliver" && each.attributes.origin && each.attributes.route !== "direct");
+  const deliveries = spans.filter(each => each.name === "deliver" && each.attributes.origin && each.attributes.route !== "direct");
+  // A trace may have several broadcasts. The first delivery of each node is drawn.
+  const steps = [...new Map(deliveries.reverse().map(each => [each.node, each])).values()].sort((a, b) => a.begun_us - b.begun_us);
   place.hidden = !steps.length;
   if (!steps.length)
     return;

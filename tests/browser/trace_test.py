@@ -47,6 +47,15 @@ class WholeTrace(PageTest):
         self.assertIn("from 2 nodes, with 1 clock corrected", self.browser.run(text("#trace-coverage")))
         self.assertRegex(self.browser.run(text("#span-details")), r"2[.0]*\ss behind, which is corrected")
 
+    def test_the_path_counts_each_node_once(self):
+        attributes = {"origin": "a", "from": "a", "route": "tree"}
+        steps = [{"name": "deliver", "node": node, "begun_us": 1, "attributes": attributes} for node in "bcbc"]
+        self.browser.run(
+            f"void import('/page/path.js').then(path => {{ path.draw({steps}); window.told = {text('#path-text')} }})"
+        )
+        self.browser.wait("window.told")
+        self.assertRegex(self.browser.run("window.told"), r"reached 2\snodes .* 2 over the tree, 0 by")
+
     def test_a_settled_trace_is_collected_again_only_on_demand(self):
         script = "import('/page/trace.js').then(async view => { for (let i = 0; i < 9; i++) await view.refresh() })"
         self.browser.run(f"void {script}.then(() => window.refreshed = true)")

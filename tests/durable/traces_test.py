@@ -34,7 +34,8 @@ class Traces(ClusterCase):
             expect((turns, len(trace["nodes"]), trace["missing"]), (["account Pay", "account Deposit"], 3, []))
             expect(nodes_in(worker.get(f"{path}?local=true")), {worker.name})
         victim.signal_all(signal.SIGSTOP)
-        expect(asked.get(path)["missing"], [{"node": victim.name, "why": "it did not answer in time"}])
+        why = "it did not answer in time (if its link is slow, ask it with --local)"
+        expect(asked.get(path)["missing"], [{"node": victim.name, "why": why}])
         victim.kill()
         lost = {"node": victim.name, "why": "the cluster has lost this worker"}
         eventually(lambda: expect(asked.get(path)["missing"], [lost]))

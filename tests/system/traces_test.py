@@ -128,6 +128,12 @@ class Gaps(WithLine):
         for unknown in ("b" * 20, "xyz", "a" * 33):
             self.assertIn("no trace begins with", refusal(nodes[0], "trace", "show", unknown))
 
+    def test_an_id_of_64_bits_is_listed_in_full(self):
+        node = self.node("n0")
+        trace_id = traced(node, "blocks", "a file", "0" * 16 + "c" * 16)
+        eventually(lambda: self.assertIn(trace_id, output(node, "trace", "list")))
+        self.assertIn(trace_id, node.ask("trace"))
+
     def test_a_node_that_is_silent_or_gone_or_has_forgotten_is_named(self):
         nodes, names = self.line(3)
         nodes[1].ask(f"echo {nodes[2].id} hello")

@@ -23,7 +23,9 @@ int run_trace_list(const trace_command_options& options) {
     for (const auto& each : traces) {
       const auto& one = each.as_object();
       const auto steps = one.at("spans").to_number<std::int64_t>();
-      std::cout << fmt::format("{:.12}  {:>9} us  {:>5} {}  {}  {}{}\n", text_in(one, "id"),
+      const auto id = text_in(one, "id");
+      const bool is_padded = id.starts_with("000000000000"); // as are all ids of 64 bits
+      std::cout << fmt::format("{}  {:>9} us  {:>5} {}  {}  {}{}\n", is_padded ? id : id.substr(0, 12),
                                one.at("us").to_number<std::int64_t>(), steps, steps == 1 ? "step " : "steps",
                                text_in(one, "node"), text_in(one, "name"),
                                one.at("failed").as_bool() ? "  failed" : "");

@@ -15,6 +15,28 @@ std::uint64_t spread(std::uint64_t x) {
   return x ^ (x >> 31);
 }
 
+/// The mark is repeated after so many refused messages, as later steps may overwrite it.
+constexpr std::uint32_t limit_mark_every = 2'000;
+
+/// Adds the step "trace limit" behind the latest one of the trace. actors/trace/whole_trace.cpp looks for it.
+void mark_trace_limit(trace_recorder& recorder, const trace_context& trace) {
+  trace_span mark;
+  recorder.spans_if([&](const trace_span& span) {
+    if (span.context.trace_low == trace.trace_low && span.context.trace_high == trace.trace_high &&
+        span.ended >= mark.ended) {
+      mark.parent = span.context.span;
+      mark.actor = span.actor;
+      mark.queued = mark.begun = mark.ended = span.ended;
+    }
+    return false; // none is copied
+  });
+  if (mark.parent == 0)
+    return;
+  mark.context = recorder.child_of(trace);
+  mark.name = "trace limit";
+  recorder.add(std::move(mark));
+}
+
 } // namespace
 
 trace_recorder::trace_recorder(std::uint64_t seed, time_anchor anchor, trace_options options)
@@ -58,7 +80,12 @@ bool trace_recorder::admit(const trace_context& of) {
   auto& counted = budgets_[of.trace_low % budgets_.size()];
   if (counted.trace.exchange(of.trace_low, std::memory_order_relaxed) != of.trace_low)
     counted.spans.store(0, std::memory_order_relaxed);
-  return counted.spans.fetch_add(1, std::memory_order_relaxed) < trace_spans_max;
+  const auto earlier = counted.spans.fetch_add(1, std::memory_order_relaxed);
+  if (earlier < trace_spans_max)
+    return true;
+  if ((earlier - trace_spans_max) % limit_mark_every == 0)
+    mark_trace_limit(*this, of);
+  return false;
 }
 
 void trace_recorder::add(trace_span done) {

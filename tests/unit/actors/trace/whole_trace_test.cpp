@@ -4,6 +4,7 @@
 #include "actors/trace/trace_json.hpp"
 #include "messages/codec/nested_table.hpp"
 #include "messages/codec/peer_id_text.hpp"
+#include "node/runtime.hpp"
 #include "wire/trace_generated.h"
 
 #include <catch2/catch.hpp>
@@ -105,7 +106,8 @@ TEST_CASE("whole trace: names the silent nodes, and others only if it leads to t
   network.answer(peer_at(4)).result = outcome::outdated;
   network.answer(peer_at(5));
   CHECK(notes_of(network.merge()) ==
-        std::vector<std::string>{"missing: i:020202: it did not answer in time"});
+        std::vector<std::string>{
+          "missing: i:020202: it did not answer in time (if its link is slow, ask it with --local)"});
   SECTION("by a message") {
     for (std::uint8_t number = 3; number <= 6; ++number)
       network.send_to(name_at(number));
@@ -126,6 +128,31 @@ TEST_CASE("whole trace: names the silent nodes, and others only if it leads to t
       network.send_to(std::to_string(i));
     CHECK(network.merge().missing.size() == whole_trace::missing_max + 1);
   }
+}
+
+TEST_CASE("whole trace: tells of a wrong clock of a node without steps", "[unit][trace]") {
+  scene network;
+  network.send_to(name_at(2));
+  network.answer(peer_at(2)).ahead = {1s, 2s};
+  CHECK_THAT(network.merge().missing.at(name_at(2)), !Catch::Contains("clock"));
+  network.answer(peer_at(2)).ahead = {-601s, -599s};
+  CHECK_THAT(network.merge().missing.at(name_at(2)), Catch::Contains("its clock is 10 minutes behind"));
+}
+
+TEST_CASE("whole trace: tells that a process no longer follows it", "[unit][trace]") {
+  trace_recorder recorder{1, {}};
+  const auto first = step(1, 1, 0);
+  const auto missing_after = [&](std::uint32_t messages) {
+    for (std::uint32_t i = 0; i < messages; ++i) {
+      recorder.add(first);
+      recorder.admit(first.context);
+    }
+    const auto own = recorded_steps(recorder, id_prefix::parse("ab").value());
+    return merge_answers("ab", {.own = own, .is_local = true}).value().missing;
+  };
+  CHECK(missing_after(trace_recorder::trace_spans_max).empty());
+  CHECK(missing_after(1).at(name_at(1)).starts_with("its process follows only 10000 messages"));
+  CHECK(missing_after(9'000).size() == 1); // the first mark is overwritten
 }
 
 TEST_CASE("whole trace: without a survey it has the own steps, and says so", "[unit][trace]") {
@@ -171,6 +198,11 @@ TEST_CASE("whole trace: causes choose among the measured offsets of clocks", "[u
   CHECK(std::chrono::abs(whole.nodes.at(name_at(2)).ahead - 1h) <= whole.nodes.at(name_at(2)).error);
   CHECK(notes_of(whole).back() ==
         "corrected: the clock of i:030303 is 4999.5 ms behind, give or take 1.5 ms");
+}
+
+TEST_CASE("whole trace: a process dates its steps finer than in milliseconds", "[unit][trace]") {
+  const auto fraction_ns = [] { return runtime{1}.traces()->anchor().unix_ns % 1'000'000; };
+  CHECK(fraction_ns() + fraction_ns() > 0);
 }
 
 TEST_CASE("whole trace: absurd times stay in range, and do not move this clock", "[unit][trace]") {
