@@ -250,7 +250,7 @@ class Observers(Network):
         near, _ = self.remote("near", "--observer", self.asker.id)
         far, _ = self.remote("far", "--observer", listed, "--peer", near.address)
         near.wait_until("peers 2")
-        self.assertRegex(near.ask("snapshot"), r"consistent, 1 nodes.*\nleft out: .*node.observers")
+        self.assertRegex(near.ask("snapshot"), r"consistent, 1 nodes.*\nchecked: nothing.*\nleft out: .*node.observers")
         self.connect(near)
         self.expect_view(real=[near, far])
 
