@@ -53,9 +53,11 @@ function draw() {
   at("story").className = verdict;
   at("story").replaceChildren(
     make("h1", {}, title, " ", make("span", {class: "verdict"}, verdict, verdict === "failed" && result.expect === "fail" && " as expected")),
+    make("div", {}, result.checks.filter(check => check.passed === false).slice(0, 1)
+      .map(check => make("p", {}, `${check.name}: ${check.detail}`))),
     make("dl", {class: "tiles"}, tile("nodes", count_text(result.nodes)), tile("messages", count_text(result.messages)),
       tile("faults", count_text(result.faults.length + (result.faults_left_out ?? 0))), tile("requests ok", count_text(operations.ok)),
-      tile("failed", count_text(operations.failed)), tile("without answer", count_text(operations.unknown))),
+      tile("requests failed", count_text(operations.failed)), tile("without answer", count_text(operations.unknown))),
     make("ul", {class: "marks", "aria-label": "Marks"}, result.marks.map(mark => make("li", {}, mark))),
     make("div", {}, notes.map(note => make("p", {class: "doubt"}, `Note: ${note}.`))),
     make("p", {}, make("a", {href: `#/traces/${opened}-run`}, "Show the timeline of the whole run")),

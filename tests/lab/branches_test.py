@@ -104,6 +104,15 @@ class Commands(Lab):
         for seed in range(1, point["runs"] + 1):
             self.lab("run", *run, "--branch", f"{point['event']}:{seed}", code=int(seed in point["failed_seeds"]))
 
+    def test_a_folder_that_was_changed_is_noticed(self):
+        run = (INPUT, "--seed", self.failing_seed(INPUT))
+        folder = pathlib.Path(self.json("run", *run, code=1)["results_dir"])
+        results = folder / "results.json"
+        results.write_text(json.dumps(json.loads(results.read_text()) | {"verdict": "passed"}))
+        self.assertNotIn("same as recorded", self.lab("replay", folder, code=3))
+        (folder / "scenario.toml").write_text(RARE.read_text())
+        self.assertIn("has been changed", self.lab("explain", folder, code=2))
+
     def test_refusals(self):
         local = self.json("run", RARE, "--mode", "local")["results_dir"]
         for words, error in [

@@ -25,6 +25,8 @@ namespace troupe::lab {
 namespace {
 
 constexpr int interrupt_noticed_ms = 100;
+/// A run that blocks uses no CPU time. It is ended after so many times its limit.
+constexpr int blocked_after_limits = 10;
 
 /// One line from a child to its parent.
 std::string outcome_line(const branch_player& player, const branch_order& order) {
@@ -129,12 +131,14 @@ private:
     const rlimit no_core{};
     ::setrlimit(RLIMIT_CORE, &no_core);
     std::signal(SIGPROF, SIG_DFL);
+    std::signal(SIGALRM, SIG_DFL);
     const int nowhere = ::open("/dev/null", O_WRONLY);
     ::dup2(nowhere, STDOUT_FILENO);
     ::dup2(nowhere, STDERR_FILENO);
     for (auto index = next_; index < orders_.size(); index += pool_.jobs) {
       const itimerval limit{{}, {pool_.run_limit.count(), 0}};
       ::setitimer(ITIMER_PROF, &limit, nullptr);
+      ::alarm(static_cast<unsigned>(blocked_after_limits * pool_.run_limit.count()));
       if (::dprintf(parent, "%s\n", outcome_line(pool_.player, orders_[index]).c_str()) < 0)
         ::_exit(1);
     }
@@ -156,6 +160,11 @@ private:
       return fmt::format("its process exited with {}", WEXITSTATUS(status));
     if (WTERMSIG(status) == SIGPROF)
       return fmt::format("it did not end within {} s of CPU time", pool_.run_limit.count());
+    if (WTERMSIG(status) == SIGALRM)
+      return fmt::format("it was blocked, and did not end within {} s",
+                         blocked_after_limits * pool_.run_limit.count());
+    if (WTERMSIG(status) == SIGKILL)
+      return "its process was killed, perhaps for lack of memory";
     return fmt::format("its process crashed ({})", ::strsignal(WTERMSIG(status)));
   }
 

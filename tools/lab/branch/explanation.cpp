@@ -24,7 +24,10 @@ public:
       return;
     lines_.emplace(kind, text);
     if (lines_.size() > happenings_told_max) {
-      lines_.erase(std::prev(lines_.end()));
+      // Of the kind that has the most lines, so that one kind does not hide all others.
+      const auto fullest = std::ranges::max_element(
+        lines_, {}, [this](const auto& line) { return std::pair{lines_.count(line.first), line.first}; });
+      lines_.erase(std::prev(lines_.upper_bound(fullest->first)));
       ++left_out_;
     }
   }
@@ -82,8 +85,9 @@ public:
       runs_max = std::clamp(usual_events / (original.events + 1), explain_runs_min, usual_runs_max);
     take(find_jumps(std::min(before_failure, moments.size() - 1), runs_max,
                     [this](std::size_t moment, std::uint64_t runs) { return sample(moment, runs); }));
-    if (const auto again = tell_stories();
-        again.trace_hash != original.trace_hash || again.events != original.events)
+    if (const auto again = tell_stories(); again.trace_hash != original.trace_hash ||
+                                           again.events != original.events ||
+                                           again.outcome != original.outcome)
       return unexpected(
         explained{"the same seed gave two different runs: the program must use no clock, random "
                   "numbers or global variables of its own"});

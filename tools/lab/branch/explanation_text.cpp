@@ -25,6 +25,8 @@ std::string share_plot(const explanation& found) {
   for (const auto& point : found.points)
     std::fill(levels.begin() + static_cast<std::ptrdiff_t>(column_of(point.moment.at)), levels.end(),
               point.level);
+  if (found.is_partial && !found.points.empty()) // the rest was not measured
+    levels.resize(column_of(found.points.back().moment.at) + 1);
   std::string text = "share of the branches from each moment that fail in the same way\n";
   for (int row = share_rows; row > 0; --row) {
     std::string bars;
@@ -67,6 +69,8 @@ std::string explanation_text(const explanation& found, const branch_command& rep
     text += fmt::format("\njump {}: from {} to {} at {:.6f} s, between events {} and {}\n", ++number,
                         percent_of(jump.before), percent_of(jump.after), in_seconds(jump.until.at),
                         jump.from.event, jump.until.event);
+    if (jump.until.event - jump.from.event > 1 && jump.from.at != jump.until.at)
+      text += fmt::format("  the rise begins after {:.6f} s\n", in_seconds(jump.from.at));
     for (const auto& line : jump.happened)
       text += fmt::format("  - {}\n", line);
     if (!jump.passing.empty())

@@ -31,7 +31,7 @@ class jump_search {
 public:
   jump_search(std::uint64_t runs_max, const share_sampler& sampler)
     : sampler_(sampler), runs_left_(runs_max), runs_to_confirm_(runs_max / 3),
-      batch_(std::clamp<std::uint64_t>(runs_max / 100, 4, 64)) {}
+      batch_(std::max<std::uint64_t>(runs_max / 100, 4)) {}
 
   share_curve run(std::size_t last) {
     for (std::size_t i = 0; i <= first_intervals; ++i)

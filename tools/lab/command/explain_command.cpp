@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe lab explain`: finds where a failure became likely, and keeps that with the results of the run.
 #include "node/program.hpp"
+#include "node/version.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/lab/command/interrupt.hpp"
 #include "tools/lab/command/lab_commands.hpp"
@@ -12,6 +13,7 @@
 #include "tools/lab/result/page_json.hpp"
 #include "tools/lab/result/replay_line.hpp"
 #include "tools/lab/result/results_folder.hpp"
+#include "tools/lab/scenario/scenario_text.hpp"
 #include "tools/testkit/shell_word.hpp"
 
 #include <fmt/format.h>
@@ -21,10 +23,12 @@
 namespace troupe::lab {
 namespace {
 
-/// The same command with a scenario file and a seed, also if it names a result folder.
-expected<explain_command, explained> with_scenario_file(explain_command options) {
+/// The same command with a scenario file and a seed, also if it names a result folder. Then it sets
+/// `recorded`.
+expected<explain_command, explained> with_scenario_file(explain_command options,
+                                                        std::optional<run_record>& recorded) {
   if (std::error_code ignored; !std::filesystem::is_directory(options.target, ignored)) {
-    if (!options.seed)
+    if (!options.seed && std::filesystem::exists(options.target, ignored))
       return unexpected(
         explained{options.target + " is no result folder: give the seed that fails, as in --seed 7"});
     return options;
@@ -40,6 +44,7 @@ expected<explain_command, explained> with_scenario_file(explain_command options)
   options.target = (std::filesystem::path{options.target} / "scenario.toml").string();
   options.seed = results->run.seed;
   options.branch = results->run.branch;
+  recorded = results->run;
   return options;
 }
 
@@ -100,12 +105,19 @@ expected<void, explained> present_explanation(const explanation& found, const sc
 } // namespace
 
 int run(const explain_command& options) {
-  const auto resolved = with_scenario_file(options);
+  std::optional<run_record> recorded;
+  const auto resolved = with_scenario_file(options, recorded);
   if (!resolved)
     return cli::usage_error("lab explain", resolved.error().text);
   const auto played = loaded_scenario(resolved->target);
-  if (!played)
+  if (!played || !resolved->seed)
     return cli::exit_usage;
+  if (recorded && recorded->scenario_text != to_toml(*played))
+    cli::complain("lab explain: warning: scenario.toml has been changed since it was recorded");
+  if (recorded && recorded->revision != source_revision())
+    cli::complain(
+      fmt::format("lab explain: warning: recorded at rev {}, this is rev {}: it may run differently",
+                  recorded->revision, source_revision()));
   const auto found = explain_with_progress(*played, *resolved);
   if (!found) {
     cli::complain("lab explain: " + found.error().text);

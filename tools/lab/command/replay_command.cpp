@@ -72,8 +72,13 @@ likeness compare_runs(const recorded& before, const lone_run& now) {
     return likeness::unknown;
   }
   const auto& hash = now.record.trace_hash;
-  if (before.run.trace_hash == hash)
-    return likeness::same;
+  if (before.run.trace_hash == hash) { // which only covers the network
+    if (before.run.interrupted || before.run.outcome == now.record.outcome)
+      return likeness::same;
+    cli::complain(fmt::format("lab replay: this is another run: it has {}, the recorded one has {}",
+                              verdict_name(now.record.outcome), verdict_name(before.run.outcome)));
+    return likeness::other;
+  }
   cli::complain(fmt::format("lab replay: this is another run: its trace is {}, the recorded one is {}", hash,
                             before.run.trace_hash));
   if (before.run.scenario_text != to_toml(before.what))

@@ -10,6 +10,7 @@
 #include <catch2/catch.hpp>
 #include <troupe/marks.hpp>
 #include <troupe/test.hpp>
+#include <unistd.h>
 
 #include <atomic>
 #include <csignal>
@@ -91,12 +92,20 @@ TEST_CASE("branches: one that crashes, hangs or throws ends no other", "[branch]
     return run_record{};
   };
   const auto outcomes = branch_pool{player, 2, 1s}.play({{1, {}}, {2, {}}, {3, {}}, {4, {}}}).value();
-  CHECK(has(outcomes[0].failure, "crashed"));
+  CHECK(has(outcomes[0].failure, "was killed"));
   CHECK(has(outcomes[1].failure, "within 1 s"));
   CHECK(has(outcomes[2].failure, "lines"));
   CHECK(outcomes[3].failure.empty());
   CHECK(outcomes[3].marks.at(0).name == "a \"mark\"");
   CHECK_FALSE(branch_pool{player, 2, 1h, [] { return true; }}.play({{2, {}}}));
+}
+
+TEST_CASE("branches: one that blocks is ended", "[.blocked]") {
+  const auto player = [](std::uint64_t, const branch_path&, run_journal&) {
+    ::pause();
+    return run_record{};
+  };
+  CHECK(has(branch_pool{player, 1, 1s}.play({{1, {}}}).value().at(0).failure, "blocked"));
 }
 
 TEST_CASE("branches: what an explanation counts, tells and refuses", "[branch]") {
