@@ -199,7 +199,7 @@ void lane_recorder::record(slot lane, const frame_run& run, time_point now) {
 void lane_recorder::advance(time_point now) {
   for (auto& [token, running] : recordings_) {
     // Markers that no frame has pushed out wait for the last service, so that they share one packet.
-    // Not for long, or the peer could not tell which service hangs.
+    // They wait at most 100 ms, so that the peer only misses the markers of a service that hangs.
     const bool is_cut = now - running.begun >= recorder_look_every ||
                         std::ranges::none_of(running.channels, [](const auto& entry) {
                           return entry.second.out == outgoing::uncut;

@@ -80,7 +80,7 @@ struct peer_setup {
   std::shared_ptr<retained_budget> retained;
   std::shared_ptr<peer_counters> counters;
   std::function<std::string(const peer_id&)> address_of = nullptr; ///< see peers_options
-  /// Of the frames that wait for snapshots, from all peers.
+  /// The bytes that all peer actors of the node hold back for snapshots.
   std::shared_ptr<std::atomic<std::size_t>> held_bytes = std::make_shared<std::atomic<std::size_t>>();
 };
 

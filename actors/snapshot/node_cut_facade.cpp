@@ -85,8 +85,8 @@ void save_service(const cut_job& job, const saved_service& service) {
   }
 }
 
-/// Calls `next(true)` at `end(true)`. If the last copy is dropped before, the node's caller calls
-/// `next(false)`.
+/// Makes sure that `next` runs once. Calling end(true) on the result runs `next(true)` at once. If the
+/// result is destroyed without that, `next(false)` runs inside the actor `caller`.
 std::shared_ptr<sure_answer<bool>> surely(const caller_handle& caller,
                                           const std::function<void(bool)>& next) {
   return std::make_shared<sure_answer<bool>>(
