@@ -8,6 +8,7 @@
 #include "actors/store/memory_record_store.hpp"
 #include "actors/store/memory_storage.hpp"
 #include "actors/survey/survey_interface.hpp"
+#include "messages/codec/peer_id_text.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/api/event_feed.hpp"
 #include "node/config/check_config.hpp"
