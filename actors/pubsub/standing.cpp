@@ -40,9 +40,13 @@ bool standing::record(const std::string& topic, const topic_scoring& with, condu
       tally.deliveries = std::min(tally.deliveries + 1, with.delivery_cap);
     return false;
   }
-  case conduct::left_mesh:
-    open_record().leave(now);
+  case conduct::left_mesh: {
+    auto& record = open_record();
+    if (!record.tally.mesh_time) // after disconnect(), each topic would add up all topics once more
+      return true;
+    record.leave(now);
     break;
+  }
   case conduct::invalid:
     ++open_record().tally.invalid;
     break;

@@ -55,6 +55,11 @@ public:
       known = std::make_shared<topic_users>();
     return known;
   }
+  /// An upper bound for the number of topics that have users. used() lowers it.
+  std::size_t size() const {
+    const std::lock_guard hold{guard_};
+    return all_.size();
+  }
   /// The topics that have users.
   std::vector<std::string> used() {
     const std::lock_guard hold{guard_};

@@ -137,6 +137,8 @@ bool topics::has_unsent() const {
 bool topics::has_room_for(const std::string& topic) const {
   if (!parts_.at)
     return false;
+  if (parts_.users->size() < topics_max)
+    return true;
   const auto used = parts_.users->used();
   return used.size() < topics_max || std::ranges::binary_search(used, topic);
 }
