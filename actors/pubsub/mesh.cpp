@@ -32,7 +32,9 @@ void mesh::add(const member& who, time_point now) {
   one.subscribed = who.subscribed;
   one.signed_record = who.signed_record;
   one.score = one.record->score_in(topic_);
-  if (!one.subscribed) {
+  if (one.subscribed) {
+    one.record->unwanted.keep_for(with_.idontwant_heartbeats);
+  } else {
     drop(one, now);
     one.in_fanout = false;
   }
@@ -272,8 +274,6 @@ void mesh::heartbeat(time_point now) {
     one.score = one.record->score_in(topic_);
     one.was_welcomed = false;
     one.in_fanout &= fanout_until_ && one.score >= scoring_.publish_threshold;
-    for (auto id = one.unwanted.begin(); id != one.unwanted.end();)
-      id = --id->second == 0 ? one.unwanted.erase(id) : std::next(id);
   }
   if (joined_)
     maintain(now);

@@ -33,8 +33,6 @@ struct member {
   time_point asked_until = {}; ///< it may still answer an IWANT
   bool is_one_sided = false;
   bool was_welcomed = false; ///< since the last heartbeat
-  /// Keys of messages that it does not want, and for how many more heartbeats.
-  std::map<std::uint64_t, std::size_t> unwanted = {};
   rpc_writer out = {}; ///< use mesh::write_to
 };
 

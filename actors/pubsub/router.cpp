@@ -24,8 +24,11 @@ router::router(options chosen, random_stream rng)
 // ---- peers and streams
 
 void router::handle(const connected& who, time_point now) {
-  peers_.try_emplace(who.peer, peer_state{who, backoff{retry_wait, rng_.split(short_name(who.peer))},
-                                          scores_.connect(who.peer, who.address, now)});
+  const auto record = scores_.connect(who.peer, who.address, now);
+  if (!peers_.contains(who.peer))
+    record->unwanted.reset(rng_.split("unwanted"));
+  peers_.try_emplace(who.peer,
+                     peer_state{who, backoff{retry_wait, rng_.split(short_name(who.peer))}, record});
   if (!std::exchange(is_beating_, true))
     effects_.push(arm{router_heartbeat_timer, options_.with.heartbeat});
 }
@@ -44,8 +47,11 @@ void router::handle(const identified& who, time_point now) {
 }
 
 void router::handle(const disconnected& who, time_point now) {
-  if (const auto known = peers_.extract(who.peer))
+  if (const auto known = peers_.extract(who.peer)) {
     tell_went(known.mapped());
+    known.mapped().record->unwanted.reset(
+      rng_.split("unwanted")); // the scoreboard may keep the record for long
+  }
   announcer_.forget(who.peer);
   scores_.disconnect(who.peer, now);
 }
@@ -125,6 +131,7 @@ void router::heartbeat(time_point now) {
   suggestions_tried_ = 0;
   for (auto& [peer, one] : peers_) {
     one.used = {};
+    one.record->unwanted.shift();
     one.record->ids_requested.store(0, std::memory_order_relaxed);
     one.record->bytes_requested.store(0, std::memory_order_relaxed);
   }
@@ -243,6 +250,8 @@ void router::handle(const received& came, time_point now) {
       form != message_ids::automatic)
     from.record->ids.used = form;
   split_by_topic(from, *what, now);
+  if (!what->idontwant.empty())
+    from.record->unwanted.add(what->idontwant);
 }
 
 /// Removes the control messages for which the peer has no budget left in this heartbeat.
@@ -295,11 +304,6 @@ void router::split_by_topic(peer_state& from, rpc& what, time_point now) {
   };
   for (const auto& [name, part] : parts)
     tell(name, encode(part));
-  if (!what.idontwant.empty())
-    for (const auto part = encode(topic_rpc{.idontwant = std::move(what.idontwant)});
-         const auto& [name, how] : topics_)
-      if (from.topics.contains(name))
-        tell(name, part);
   if (!what.iwant.empty())
     for (const auto part = encode(topic_rpc{.iwant = std::move(what.iwant)});
          const auto& [name, how] : topics_)

@@ -5,6 +5,7 @@
 
 #include "actors/pubsub/message_ids.hpp"
 #include "actors/pubsub/score.hpp"
+#include "actors/pubsub/unwanted_ids.hpp"
 #include "messages/types/peer_id.hpp"
 
 #include <atomic>
@@ -55,6 +56,7 @@ public:
   bool is_clean() const;
 
   id_habits ids;
+  unwanted_ids unwanted;
   // Since the last heartbeat of the router:
   std::atomic<std::size_t> ids_requested{0};   ///< from the peer
   std::atomic<std::size_t> bytes_requested{0}; ///< by it

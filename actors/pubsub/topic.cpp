@@ -137,9 +137,9 @@ void topic::handle(flush, time_point) {
 
 namespace {
 
-bool has_it(const member& peer, const message_cache::entry& accepted) {
-  return peer.peer == accepted.what->author() || peer.unwanted.contains(accepted.what->key()) ||
-         std::ranges::count(accepted.senders, peer.peer) > 0;
+bool has_it(const member& peer, const message_cache::entry& accepted, const parameters& with) {
+  return peer.peer == accepted.what->author() || std::ranges::count(accepted.senders, peer.peer) > 0 ||
+         peer.record->unwanted.contains(accepted.what->id(), with.idontwant_heartbeats);
 }
 
 } // namespace
@@ -148,7 +148,7 @@ void topic::spread(const message_cache::entry& accepted) {
   // Only here are the receivers of one message known: an RPC has many. A trace names those that it lacks.
   const bool is_traced = current_trace().context.valid();
   for (auto* peer : mesh_.receivers(accepted.senders.empty()))
-    if (!has_it(*peer, accepted)) {
+    if (!has_it(*peer, accepted, is_.with)) {
       mesh_.write_to(*peer).publish(accepted.what->frame());
       if (is_traced)
         describe_step("peer", short_name(peer->peer));
@@ -162,7 +162,7 @@ void topic::welcome_newcomers() {
     std::erase_if(missed, [&](const auto* entry) {
       const bool was_flooded =
         entry->senders.empty() && is_.with.flood_publish && entry->since > peer->subscribed_since;
-      return was_flooded || has_it(*peer, *entry) || entry->requested.contains(peer->peer);
+      return was_flooded || has_it(*peer, *entry, is_.with) || entry->requested.contains(peer->peer);
     });
     auto first = missed.end();
     for (std::size_t size = 0; first != missed.begin(); --first) {
@@ -189,9 +189,6 @@ void topic::handle(const received& came, time_point now) {
   auto* from = mesh_.find(came.from->peer());
   if (!from)
     return; // there is no way to answer it
-  if (rpc.idontwant() && (from->in_mesh || from->in_fanout || from->direct))
-    for (const auto* id : *rpc.idontwant())
-      from->unwanted[key_of(*id)] = is_.with.idontwant_heartbeats;
   if (rpc.ihave() && mesh_.may_gossip(*from))
     take_ihave(*from, *rpc.ihave(), now);
   if (rpc.iwant() && mesh_.may_gossip(*from))
@@ -389,9 +386,8 @@ void topic::take_iwant(member& from, const id_list& ids, time_point now) {
   if (cache_.size() == 0)
     return;
   for (const auto* id : ids) {
-    const auto key = key_of(*id);
-    auto* known = cache_.find(key);
-    if (!known || from.unwanted.contains(key))
+    auto* known = cache_.find(key_of(*id));
+    if (!known || from.record->unwanted.contains(known->what->id(), is_.with.idontwant_heartbeats))
       continue;
     if (++known->requested[from.peer] > 1 + is_.with.iwant_repeats_max) {
       mesh_.observe(*from.record, conduct::excess, now);

@@ -30,7 +30,7 @@ std::size_t size_for(const topic_rpc& part) {
   auto size = table_overhead;
   for (const auto message : part.messages)
     size += message.size() + entry_overhead;
-  for (const auto* ids : {&part.ihave, &part.iwant, &part.idontwant})
+  for (const auto* ids : {&part.ihave, &part.iwant})
     for (const auto id : *ids)
       size += 2 * id.size() + entry_overhead;
   return padded(size);
@@ -64,10 +64,8 @@ flat<wire::TopicRpc> encode(const topic_rpc& part) {
   const auto ihave = add_tables(
     builder, part.ihave, [&](byte_view raw) { return wire::CreateTopicMessageId(builder, add_bytes(raw)); });
   const auto iwant = add_tables(builder, part.iwant, add_id);
-  const auto idontwant = add_tables(builder, part.idontwant, add_id);
   builder.Align(alignof(std::uint64_t)); // as each flat<T> is
-  builder.Finish(wire::CreateTopicRpc(builder, messages, ihave, iwant, idontwant, part.graft,
-                                      part.prune.has_value(),
+  builder.Finish(wire::CreateTopicRpc(builder, messages, ihave, iwant, part.graft, part.prune.has_value(),
                                       part.prune ? part.prune->backoff_s : std::nullopt));
   return flat<wire::TopicRpc>::trusted(chunks.current(), builder.GetBufferPointer(), builder.GetSize());
 }

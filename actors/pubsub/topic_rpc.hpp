@@ -17,7 +17,6 @@ struct topic_rpc {
   std::vector<byte_view> messages = {}; ///< encoded and well-formed
   std::vector<byte_view> ihave = {};
   std::vector<byte_view> iwant = {};
-  std::vector<byte_view> idontwant = {};
   bool graft = false;
   std::optional<pruned> prune = {};
 };

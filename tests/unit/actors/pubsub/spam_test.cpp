@@ -560,4 +560,50 @@ TEST_CASE("pubsub: AttackSpamIDONTWANT, HandleIDontwantSpam, IDontWantUnwantedCl
   REQUIRE(refuse(100) == 10);
 }
 
+TEST_CASE("pubsub: the memory for IDONTWANT does not grow with the topics", "[unit][pubsub]") {
+  scene on;
+  for (int i = 0; i < 100; ++i) {
+    on.world.subscribe(0, std::to_string(i));
+    on.tell_with([&](auto& out) { out.subscribe(std::to_string(i), true); });
+  }
+  on.world.run(seconds{2});
+  REQUIRE(on.hear().grafts == 100);
+  std::vector<digest> ids;
+  for (int i = 0; i < 1'000; ++i)
+    ids.push_back(sha256(as_bytes(std::to_string(i))));
+  const auto before = mallinfo2().uordblks;
+  on.tell_with([&](auto& out) { out.idontwant({ids.begin(), ids.end()}); });
+  on.world.run(milliseconds{200});
+  CHECK(mallinfo2().uordblks < before + 100 * ids.size());
+  on.world.publish(0, "0", "0");
+  on.world.publish(0, "999", "99");
+  on.world.publish(0, "wanted", "99");
+  on.world.run(milliseconds{200});
+  CHECK(on.hear().messages == 1);
+}
+
+TEST_CASE("pubsub: an unwanted id is known in each form, for its heartbeats only", "[unit][pubsub]") {
+  const auto encoded = encode_message("t", as_bytes("a"), key_pair::from_seed({1}).id(), 7);
+  const auto fields = decode_message(encoded).value();
+  const auto sent = id_of(fields, GENERATE(message_ids::standard, message_ids::rust, message_ids::js));
+  const auto own = id_of(fields, GENERATE(message_ids::standard, message_ids::rust, message_ids::js));
+  unwanted_ids unwanted;
+  unwanted.add(std::array{byte_view{sent}});
+  CHECK(!unwanted.contains(own, 3));
+  unwanted.keep_for(3);
+  unwanted.keep_for(2);
+  unwanted.add(std::array{byte_view{sent}});
+  unwanted.shift();
+  unwanted.shift();
+  CHECK(unwanted.contains(own, 3));
+  CHECK(!unwanted.contains(own, 2));
+  CHECK(!unwanted.contains(as_bytes("later"), 3));
+  unwanted.add(std::array{as_bytes("later")});
+  unwanted.shift();
+  CHECK(!unwanted.contains(own, 9));
+  CHECK(unwanted.contains(as_bytes("later"), 3));
+  unwanted.reset(random_stream{1});
+  CHECK(!unwanted.contains(as_bytes("later"), 3));
+}
+
 } // namespace spam_test
