@@ -151,9 +151,10 @@ void tree::expire(timer_id, time_point now) {
   wait(now);
 }
 
+/// All hand-overs have the same timeout, so the one with the lowest id is due first.
 void tree::wait(time_point now) {
-  if (const auto next = open_.next_timeout(now))
-    effects_.push(arm{ack_timer, *next});
+  if (const auto& open = open_.all(); !open.empty())
+    effects_.push(arm{ack_timer, std::max(open.begin()->second.deadline - now, duration::zero())});
 }
 
 std::vector<peer_id> tree::receivers() const {
