@@ -19,17 +19,23 @@ void providers::handle(const offer& what, time_point now) {
   if (what.all) {
     const std::set<digest> here{what.files.begin(), what.files.end()};
     std::erase_if(own_, [&](const auto& one) { return !here.contains(one.first); });
+    std::erase_if(agenda_, [&](const auto& entry) { return !here.contains(entry.second); });
   }
   for (const auto& file : what.files)
-    if (own_.size() < own_files_max)
-      own_.try_emplace(file, now);
+    if (own_.size() < own_files_max && own_.try_emplace(file, now).second)
+      agenda_.emplace(now, file);
   announce_at(now + pace, now);
 }
 
 void providers::handle(const resized&, time_point now) {
-  for (auto& [file, due] : own_)
-    due = std::min(due, now + settled_after);
+  while (!agenda_.empty() && agenda_.rbegin()->first > now + settled_after)
+    reschedule(agenda_.rbegin()->second, now + settled_after);
   announce_at(now + settled_after, now);
+}
+
+void providers::reschedule(digest file, time_point due) {
+  agenda_.erase({std::exchange(own_.at(file), due), file});
+  agenda_.emplace(due, file);
 }
 
 void providers::announce_at(time_point when, time_point now) {
@@ -43,17 +49,14 @@ void providers::announce(time_point now) {
   announces_at_ = time_point::max();
   for (auto& [who, files] : std::exchange(outbox_, {}))
     effects_.push(send{who, encode(provide_message{std::move(files)})});
-  auto next = time_point::max();
-  for (auto& [file, due] : own_) {
-    if (due <= now && now >= paused_until_ && looking_ < lookups_max) {
-      due = now + announced_every;
-      ++looking_;
-      effects_.push(look_up{file, true});
-    }
-    next = std::min(next, due);
+  if (agenda_.empty())
+    return;
+  for (; agenda_.begin()->first <= now && now >= paused_until_ && looking_ < lookups_max; ++looking_) {
+    const auto file = agenda_.begin()->second;
+    reschedule(file, now + announced_every);
+    effects_.push(look_up{file, true});
   }
-  if (!own_.empty())
-    announce_at(std::max({next, now + pace, paused_until_}), now);
+  announce_at(std::max({agenda_.begin()->first, now + pace, paused_until_}), now);
 }
 
 void providers::handle(const closest& what, time_point now) {
@@ -67,13 +70,12 @@ void providers::handle(const closest& what, time_point now) {
     return wait_for_answers(now);
   }
   --looking_;
-  const auto own = own_.find(what.file);
-  if (own == own_.end())
+  if (!own_.contains(what.file))
     return; // it was deleted
   for (const auto& node : what.nodes)
     outbox_[node].push_back(what.file);
   if (what.nodes.empty()) {
-    own->second = now;
+    reschedule(what.file, now);
     paused_until_ = now + retried_after;
   }
   announce_at(now + pace, now);

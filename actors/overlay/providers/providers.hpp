@@ -124,6 +124,7 @@ private:
     std::size_t waiting = 1; ///< for the lookup, and then for answers
   };
 
+  void reschedule(digest file, time_point due);
   void announce(time_point now);
   void announce_at(time_point when, time_point now);
   void reach(const digest& file, const std::vector<bytes>& records, const peer_id& from, time_point now);
@@ -136,6 +137,7 @@ private:
   options with_;
 
   std::map<digest, time_point> own_; // with the time when each is announced next
+  std::set<std::pair<time_point, digest>> agenda_; // the same in the order of these times
   std::size_t looking_ = 0;          // lookups for own files
   time_point paused_until_{};        // as no other node was found
   time_point announces_at_ = time_point::max();

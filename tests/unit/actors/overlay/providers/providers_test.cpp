@@ -140,6 +140,19 @@ TEST_CASE("providers: a node with many files announces them bit by bit", "[unit]
   CHECK(on.tellings < providers::messages_per_minute / 2);
 }
 
+TEST_CASE("providers: files are announced in the order of their offers, up to the limit", "[unit][overlay]") {
+  fixture on;
+  on.closest = {peer(1)};
+  std::vector<digest> offered;
+  for (std::size_t i = 0; i <= providers::own_files_max; ++i) {
+    on.give(providers::offer{{offered.emplace_back(file(i))}, false});
+    on.wait(1us);
+  }
+  on.wait(1h);
+  offered.pop_back();
+  CHECK((on.told[peer(1)] == offered));
+}
+
 TEST_CASE("providers: files are announced as soon as there are other nodes", "[unit][overlay]") {
   fixture on;
   on.give(providers::offer{{file(1)}, false});
