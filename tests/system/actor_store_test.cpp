@@ -423,7 +423,8 @@ TEST_CASE("embedded store: it has what a map has, through checkpoints and kills"
   CHECK(std::filesystem::file_size(now.folder / "journal") <= journal::size_max);
 }
 
-TEST_CASE("embedded store: a large table gets a checkpoint before the journal is full", "[system][durable]") {
+TEST_CASE("embedded store: only a large table gets a checkpoint before the journal is full",
+          "[system][durable]") {
   store_scene now;
   const auto epoch = now.claim("a").epoch;
   const auto fill = [&](std::size_t count, std::size_t size) {
@@ -432,9 +433,10 @@ TEST_CASE("embedded store: a large table gets a checkpoint before the journal is
       changes[std::to_string(i)] = std::string(size, 'x');
     REQUIRE(now.commit(epoch, changes) == commit_outcome::done);
   };
-  fill(20'000, 1'000);
+  const bool is_large = GENERATE(false, true);
+  fill(is_large ? 40'000 : 10'000, 1'000);
   fill(GENERATE(2'047U, 2'048U), 1);
-  const bool is_at_limit = now.load("2047") == "x";
+  const bool is_at_limit = is_large && now.load("2047") == "x";
   REQUIRE(now.commit(epoch, {{"k", "the needle"}}) == commit_outcome::done);
   const auto table = store::read_file(now.folder / "data.mdb", SIZE_MAX).value();
   CHECK((as_text(table).find("the needle") != std::string_view::npos) == is_at_limit);

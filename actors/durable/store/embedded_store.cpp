@@ -32,6 +32,9 @@ constexpr auto store_journal_file = "journal";
 constexpr std::string_view salt_key = "\xff\xfdsalt";
 /// A checkpoint holds each page that it changes in memory, and commits wait until all are written.
 constexpr std::size_t checkpoint_pages_max = 2'048;
+/// A table with fewer pages may be rewritten whole. It waits for a full journal, so many changes share a
+/// page.
+constexpr std::size_t small_table_pages = 8'192;
 
 bool is_on_network(const fs::path& folder) {
   // NFS, SMB, SMB 2, CIFS, Ceph, 9P, AFS and Lustre.
@@ -124,7 +127,7 @@ private:
   result<> write(std::span<const shard_commit* const> commits) override {
     journal::entry entry;
     for_each_change(commits, [&](const std::string& key, const auto& value) { entry.add(key, value); });
-    const bool has_room = std::min(recent_.size(), table_.pages()) < checkpoint_pages_max;
+    const bool has_room = table_.pages() < small_table_pages || recent_.size() < checkpoint_pages_max;
     const bool is_logged = has_room && !is_in_doubt_ && journal_.append(entry);
     record_changes unlogged;
     for_each_change(commits, [&](std::string key, const auto& value) {
