@@ -174,6 +174,14 @@ if(TROUPE_TESTS)
       COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/system/networks_test.py $<TARGET_FILE:troupe> ${part})
     set_tests_properties("system: networks: ${part}" PROPERTIES LABELS system TIMEOUT ${case_seconds} SKIP_RETURN_CODE 77)
   endforeach()
+  foreach(part Quick Commands Scripts)
+    add_test(NAME "system: benchmarks: ${part}"
+      COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/system/benchmarks_test.py $<TARGET_FILE:troupe> ${go_peer} ${part})
+  endforeach()
+  set_tests_properties("system: benchmarks: Quick" PROPERTIES LABELS system TIMEOUT ${case_seconds})
+  set_tests_properties("system: benchmarks: Commands" "system: benchmarks: Scripts" PROPERTIES LABELS full TIMEOUT 3600
+    RUN_SERIAL ON)
+  set_tests_properties("system: benchmarks: Scripts" PROPERTIES FIXTURES_REQUIRED interop_peers)
   # It builds its peers itself, so that an ordinary run needs no Rust.
   set(gossip_test "interop: gossipsub with rust, go and js loses nothing")
   add_test(NAME ${gossip_test} COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/interop/gossip_test.py
