@@ -13,7 +13,7 @@
 namespace troupe::transport {
 
 /// Owned by the I/O thread. All calls but feed() may append to `outgoing`, even read(), which
-/// answers key updates. The caller must send or clear `outgoing` after each call. Otherwise the data
+/// may send an alert. The caller must send or clear `outgoing` after each call. Otherwise the data
 /// would be sent to the next peer.
 struct io_buffers {
   bytes outgoing;

@@ -2,6 +2,7 @@
 #include "transport/tls/certificate.hpp"
 
 #include "messages/types/assert.hpp"
+#include "transport/tls/handshake_library.hpp"
 #include "transport/tls/signed_key.hpp"
 
 #include <algorithm>
@@ -154,7 +155,8 @@ expected<peer_id, explained> verify_certificate(byte_view der, std::uint64_t wal
   if (der.empty() || der.size() > certificate_size_max)
     return refused("its length is not between 1 byte and 16 KiB");
   const auto* at = der.data();
-  const x509_ptr certificate{d2i_X509(nullptr, &at, static_cast<long>(der.size()))};
+  X509* empty = X509_new_ex(handshake_library(), nullptr); // If d2i_X509 fails, it frees this.
+  const x509_ptr certificate{d2i_X509(&empty, &at, static_cast<long>(der.size()))};
   if (!certificate || at != der.data() + der.size())
     return refused("not exactly one DER certificate");
   return verify_certificate(*certificate, wall_ms);

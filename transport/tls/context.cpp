@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/tls/context.hpp"
 
+#include "transport/tls/handshake_library.hpp"
 #include "transport/tls/peer_check.hpp"
 
 #include <openssl/err.h>
@@ -16,10 +17,9 @@ bool configure(SSL_CTX* made) {
   SSL_CTX_set_session_cache_mode(made, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_options(made, SSL_OP_NO_TICKET | SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_NO_COMPRESSION |
                               SSL_OP_NO_RENEGOTIATION);
-  SSL_CTX_set_mode(made, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
-                           SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SSL_CTX_set_mode(made, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(made, static_cast<long>(certificate_size_max));
-  SSL_CTX_set_quiet_shutdown(made, 0);
+  SSL_CTX_set_keylog_callback(made, take_secret);
   SSL_CTX_set_verify(made, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   // Replaces OpenSSL's chain building. A normal verify callback would have to accept the errors about
   // self-signed certificates.
@@ -32,7 +32,7 @@ bool configure(SSL_CTX* made) {
 }
 
 bool install_certificate(SSL_CTX* made, const key_pair& host) {
-  EVP_PKEY* key = EVP_EC_gen("P-256");
+  EVP_PKEY* key = EVP_PKEY_Q_keygen(handshake_library(), nullptr, "EC", "P-256");
   X509* certificate = key ? make_certificate(key, host) : nullptr;
   const bool good =
     certificate && SSL_CTX_use_certificate(made, certificate) == 1 && SSL_CTX_use_PrivateKey(made, key) == 1;
@@ -69,7 +69,8 @@ bytes context::key_der() const {
 
 expected<std::unique_ptr<context>, explained> context::make(const key_pair& host, wall_clock wall_ms) {
   ERR_clear_error();
-  std::unique_ptr<context> made{new context(SSL_CTX_new(TLS_method()), std::move(wall_ms))};
+  std::unique_ptr<context> made{
+    new context(SSL_CTX_new_ex(handshake_library(), nullptr, TLS_method()), std::move(wall_ms))};
   if (made->native_ && configure(made->native_) && install_certificate(made->native_, host))
     return made;
   const auto* reason = ERR_reason_error_string(ERR_peek_last_error());

@@ -4,6 +4,7 @@
 #include "messages/types/assert.hpp"
 #include "transport/tls/context.hpp"
 #include "transport/tls/peer_check.hpp"
+#include "transport/tls/record_layer.hpp"
 
 #include <openssl/bio.h>
 #include <openssl/err.h>
@@ -23,14 +24,18 @@ struct engine::impl {
   /// Handles the failure of an OpenSSL call. Returns true if it only needs more input.
   bool wants_input(int result);
   void fail(transport_errc code, std::string detail);
+  /// The first call frees the state of the handshake. A dialler has sent its last message by then, so the
+  /// listener does not wait for that.
+  record_layer& records();
+  void check_records();
 
   bytes& out;
   unread_input input;
-  SSL* ssl = nullptr;
+  SSL* ssl = nullptr; ///< null once `layer` has taken over
+  std::optional<record_layer> layer;
   std::size_t handshake_input = 0;
   bool done = false;
   bool closed = false;
-  bool shut = false;
   transport_errc error = transport_errc::none;
   std::string detail;
   std::string negotiated;
@@ -52,8 +57,7 @@ int read_span(BIO* bio, char* to, int size) {
   const auto n = std::min(static_cast<std::size_t>(size), self.input.rest.size());
   std::memcpy(to, self.input.rest.data(), n);
   self.input.rest = self.input.rest.subspan(n);
-  if (!self.done)
-    self.handshake_input += n;
+  self.handshake_input += n;
   return static_cast<int>(n);
 }
 
@@ -121,8 +125,7 @@ bool engine::impl::wants_input(int result) {
     return true;
   if (kind == SSL_ERROR_ZERO_RETURN) {
     closed = true;
-    if (!done)
-      fail(transport_errc::tls_failed, "TLS failed: the peer closed the session during the handshake");
+    fail(transport_errc::tls_failed, "TLS failed: the peer closed the session during the handshake");
     return false;
   }
   const auto [reason, text] = take_reason();
@@ -141,6 +144,27 @@ void engine::impl::fail(transport_errc code, std::string why) {
   error = code;
   detail = std::move(why);
   input = {};
+}
+
+record_layer& engine::impl::records() {
+  if (layer)
+    return *layer;
+  const auto& suite = *SSL_get_current_cipher(ssl);
+  const bool is_client = SSL_is_server(ssl) == 0;
+  const auto code = SSL_SESSION_get_max_fragment_length(SSL_get_session(ssl));
+  const bool is_limited = code >= TLSEXT_max_fragment_length_512 && code <= TLSEXT_max_fragment_length_4096;
+  auto& started = layer.emplace(traffic_key{suite, is_client ? check.client_secret : check.server_secret},
+                                traffic_key{suite, is_client ? check.server_secret : check.client_secret},
+                                is_client, is_limited ? std::size_t{256} << code : record_content_max, out);
+  check.client_secret = check.server_secret = {};
+  SSL_free(std::exchange(ssl, nullptr));
+  return started;
+}
+
+void engine::impl::check_records() {
+  closed = records().closed();
+  if (!records().failure().empty())
+    fail(transport_errc::tls_failed, "TLS failed: " + records().failure());
 }
 
 engine::engine(context& with, role as, std::optional<peer_id> wanted, std::vector<std::string> muxers,
@@ -203,49 +227,27 @@ handshake_state engine::handshake() {
 std::size_t engine::read(std::span<std::uint8_t> out) {
   auto& self = *impl_;
   TROUPE_ASSERT(self.done || self.error != transport_errc::none);
-  std::size_t filled = 0;
-  while (filled < out.size() && self.error == transport_errc::none && !self.closed) {
-    // Read-ahead is off, so OpenSSL holds at most the rest of the current record.
-    if (self.input.rest.empty() && SSL_pending(self.ssl) == 0)
-      break;
-    ERR_clear_error();
-    std::size_t got = 0;
-    const int result = SSL_read_ex(self.ssl, out.data() + filled, out.size() - filled, &got);
-    filled += got;
-    if (result <= 0 && (!self.wants_input(result) || self.input.rest.empty()))
-      break;
-  }
+  if (self.error != transport_errc::none)
+    return 0;
+  const auto filled = self.records().read(self.input.rest, out);
+  self.check_records();
   return filled;
 }
 
 bool engine::write(byte_view plaintext) {
   auto& self = *impl_;
   TROUPE_ASSERT(self.done || self.error != transport_errc::none);
-  if (self.error != transport_errc::none || self.shut)
+  if (self.error != transport_errc::none)
     return false;
-  ERR_clear_error();
-  while (!plaintext.empty()) {
-    std::size_t put = 0;
-    const int result = SSL_write_ex(self.ssl, plaintext.data(), plaintext.size(), &put);
-    if (result <= 0) {
-      // The BIO accepts everything, so waiting for input here is an error.
-      if (self.wants_input(result))
-        self.fail(transport_errc::tls_failed, "TLS failed: the session cannot send");
-      return false;
-    }
-    plaintext = plaintext.subspan(put);
-  }
-  return true;
+  const bool is_written = self.records().write(plaintext);
+  self.check_records();
+  return is_written;
 }
 
 void engine::shutdown() {
   auto& self = *impl_;
-  if (!self.done || self.shut || self.error != transport_errc::none)
-    return;
-  self.shut = true;
-  ERR_clear_error();
-  SSL_shutdown(self.ssl);
-  ERR_clear_error();
+  if (self.done && self.error == transport_errc::none)
+    self.records().shutdown();
 }
 
 bool engine::closed() const {

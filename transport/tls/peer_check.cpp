@@ -58,4 +58,16 @@ int select_alpn(ssl_st* ssl, const unsigned char** chosen, unsigned char* chosen
   return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
+void take_secret(const ssl_st* ssl, const char* line) {
+  auto& check = *static_cast<peer_check*>(SSL_get_app_data(ssl));
+  const std::string_view text = line;
+  const bool is_of_client = text.starts_with("CLIENT_TRAFFIC_SECRET_0 ");
+  if (!is_of_client && !text.starts_with("SERVER_TRAFFIC_SECRET_0 "))
+    return;
+  auto& taken = is_of_client ? check.client_secret : check.server_secret;
+  const auto* digits = line + text.rfind(' ') + 1;
+  if (OPENSSL_hexstr2buf_ex(taken.value.data(), taken.value.size(), &taken.size, digits, '\0') != 1)
+    taken = {}; // No key is made of an empty secret, so the first record fails.
+}
+
 } // namespace troupe::transport::tls
