@@ -69,7 +69,8 @@ void frame_reader::move_tail(std::size_t room) {
 std::span<std::uint8_t> frame_reader::prepare(std::size_t expected) {
   // Never offers more than one pooled chunk at a time; callers with more bytes call again.
   const std::size_t wanted = std::clamp<std::size_t>(expected, 1, bulk_size);
-  const bool frame_fits = chunk_ && at_ + needed_ <= chunk_->capacity();
+  // Between frames, a new chunk costs no copy. So it is taken if the bytes that follow may not fit.
+  const bool frame_fits = tail() > 0 && at_ + needed_ <= chunk_->capacity();
   if (!chunk_ || chunk_->room() < std::min<std::size_t>(wanted, 4000) ||
       (!frame_fits && chunk_->room() < wanted))
     move_tail(wanted);

@@ -30,7 +30,7 @@ void send_queue::advance(std::size_t n) {
 void send_queue::clear() {
   // Keep the memory of small queues. Otherwise a lane that sends single chunks would allocate for each.
   if (chunks_.capacity() > 16)
-    chunks_ = {};
+    chunks_ = std::vector<chunk_ptr>{};
   else
     chunks_.clear();
   next_ = offset_ = 0;

@@ -13,10 +13,10 @@
 namespace troupe::transport {
 namespace {
 
-// Larger pieces would leave the CPU cache before they are decrypted.
+// This holds any datagram. A busy TCP connection makes the buffer larger.
 constexpr std::size_t read_size = 64 * 1024;
 constexpr std::size_t staging_size = 32 * 1024;
-constexpr std::size_t outgoing_size = 320 * 1024;
+constexpr std::size_t outgoing_size = 384 * 1024;
 constexpr int rounds_per_turn = 4; // then other sockets are polled
 
 } // namespace

@@ -14,10 +14,11 @@
 namespace troupe::transport {
 namespace {
 
-constexpr int reads_per_turn = 4; // then other connections get their turn
-constexpr int writes_per_turn = 4;
+constexpr int reads_per_turn = 2; // then other connections get their turn
+// The buffer for reading grows to this size when a read fills it.
+constexpr std::size_t bulk_read_size = 256 * 1024;
 // Encrypted data collected for one write; one more frame may be added.
-constexpr std::size_t write_size = 64 * 1024;
+constexpr std::size_t write_size = 256 * 1024;
 // No new frames are encrypted while the socket is blocked. So only a peer that makes TLS itself send
 // data can reach this limit.
 constexpr std::size_t unsent_max = 1u << 20;
@@ -68,8 +69,10 @@ void tcp_connection::begin_upgrade() {
     return fail(transport_errc::connection_lost, failed.message());
   upgrade_->start();
   send_outgoing();
-  if (alive())
-    arm_read();
+  if (!alive())
+    return;
+  upgrade_->work_ahead();
+  arm_read();
 }
 
 // ---- reading
@@ -114,7 +117,10 @@ bool tcp_connection::receive_once() {
   live_counters::add(setup_.counters->reads);
   live_counters::add(setup_.counters->bytes_received, size);
   feed(byte_view{room}.first(size));
-  return size == room.size();
+  if (size < room.size())
+    return false;
+  room.resize(bulk_read_size);
+  return true;
 }
 
 void tcp_connection::ended_by_peer(bool is_orderly) {
@@ -197,7 +203,7 @@ void tcp_connection::send() {
   }
   if (input_ended_)
     return;
-  for (int i = 0; i < writes_per_turn && !blocked_ && muxer_->wants_to_send(); ++i) {
+  if (!blocked_ && muxer_->wants_to_send()) {
     if (!produce(write_size))
       return fail(channel_->error(), channel_->error_detail());
     send_outgoing();
@@ -281,7 +287,7 @@ bool tcp_connection::send_unsent() {
     moved_ = io_loop::now();
     sending_since_ = sending_since_.value_or(moved_);
   }
-  unsent_ = {}; // an idle connection owns no buffer
+  unsent_ = bytes{}; // an idle connection owns no buffer
   unsent_from_ = 0;
   if (is_lingering())
     ::shutdown(socket_.native_handle(), SHUT_WR);

@@ -64,10 +64,19 @@ upgrade_phase upgrade::feed(byte_view data) {
   return phase_;
 }
 
-void upgrade::begin_handshake() {
+void upgrade::work_ahead() {
+  if (options_.side == direction::inbound || options_.security.front() != security_protocol::tls)
+    return;
+  make_engine(tls_protocol);
+  engine_->handshake(); // A failure is reported again by the next call.
+  hello_ = options_.shared->outgoing;
+  options_.shared->outgoing.clear();
+}
+
+void upgrade::make_engine(std::string_view protocol) {
   const bool is_dialler = options_.side == direction::outbound;
   auto muxers = options_.early_muxers ? ids_of(options_.muxers) : std::vector<std::string>{};
-  if (talking().protocol() == tls_protocol)
+  if (protocol == tls_protocol)
     engine_ = std::make_unique<tls::engine>(
       *options_.identity, is_dialler ? tls::engine::role::client : tls::engine::role::server, options_.wanted,
       std::move(muxers), *options_.shared);
@@ -75,6 +84,14 @@ void upgrade::begin_handshake() {
     engine_ = std::make_unique<noise::noise_channel>(
       *options_.noise, is_dialler ? noise::role::initiator : noise::role::responder, options_.wanted,
       std::move(muxers), *options_.shared);
+}
+
+void upgrade::begin_handshake() {
+  auto& out = options_.shared->outgoing;
+  if (engine_ && talking().protocol() == tls_protocol)
+    out.insert(out.end(), hello_.begin(), hello_.end());
+  else
+    make_engine(talking().protocol());
   phase_ = upgrade_phase::handshake;
 }
 

@@ -36,6 +36,9 @@ public:
 
   /// Produces the multistream header and, for the dialer, its proposal.
   void start();
+  /// A dialler that has proposed TLS makes its first message while it waits for the answer. Optional; call it
+  /// when the output of start() has been sent.
+  void work_ahead();
   /// Takes all of `data`. Bytes after the upgrade stay in the secure channel. The view must be valid
   /// until the channel is read.
   upgrade_phase feed(byte_view data);
@@ -51,6 +54,7 @@ private:
   using side_of_multistream = std::variant<multistream::dialer, multistream::listener>;
   side_of_multistream negotiator_for(std::vector<std::string> ids) const;
   multistream::negotiator& talking();
+  void make_engine(std::string_view protocol);
   void begin_handshake();
   void handshake();
   void negotiate_muxer();
@@ -62,6 +66,7 @@ private:
   upgrade_phase phase_ = upgrade_phase::security;
   side_of_multistream negotiator_;
   std::unique_ptr<secure_channel> engine_;
+  bytes hello_; ///< from work_ahead()
   muxer_protocol muxer_ = muxer_protocol::yamux;
   transport_error error_{transport_errc::none, {}};
 };

@@ -91,6 +91,19 @@ TEST_CASE("upgrade: both sides agree on yamux and authenticate each other", "[un
       }
 }
 
+TEST_CASE("upgrade: a hello that was made ahead is sent only if TLS is agreed", "[unit][tcp]") {
+  const auto spoken = GENERATE(security_protocol::tls, security_protocol::noise);
+  fixture f;
+  side dialer{f.ours, direction::outbound, {}, true, {security_protocol::tls, security_protocol::noise}};
+  side listener{f.theirs, direction::inbound, {}, true, {spoken}};
+  listener.hear(dialer.said());
+  dialer.machine.work_ahead();
+  REQUIRE(dialer.said().empty());
+  run(dialer, listener);
+  REQUIRE(dialer.machine.phase() == upgrade_phase::done);
+  REQUIRE(listener.machine.phase() == upgrade_phase::done);
+}
+
 TEST_CASE("upgrade: the dialer refuses another peer than the wanted one", "[unit][tcp]") {
   fixture f;
   side dialer{f.ours, direction::outbound, test::tls_host(9).id()};
