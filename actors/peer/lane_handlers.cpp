@@ -12,13 +12,18 @@ void frame_lane_in::opened(const transport::lane_ptr& self, std::string_view pro
 }
 
 std::span<std::uint8_t> frame_lane_in::prepare(std::size_t expected) {
-  return refused_ ? std::span<std::uint8_t>{scratch_} : reader_.prepare(expected);
+  if (refused_)
+    return scratch_;
+  if (!reader_)
+    reader_ = std::make_unique<frame_reader>(rules_);
+  return reader_->prepare(expected);
 }
 
 void frame_lane_in::commit(std::size_t n) {
   if (refused_)
     return;
-  if (const auto parsed = reader_.commit(n); !parsed) {
+  turn_bytes_ += n;
+  if (const auto parsed = reader_->commit(n); !parsed) {
     refused_ = true;
     port_->post({bytes_refused{on_, protocol_, parsed.error()}});
     const auto lane = lane_; // `reset` may clear lane_
@@ -27,17 +32,20 @@ void frame_lane_in::commit(std::size_t n) {
 }
 
 void frame_lane_in::turn_end() {
-  if (refused_)
+  if (refused_ || !reader_)
     return;
-  reader_.turn_end();
-  if (const auto early = reader_.early_credit(); early > 0)
+  reader_->turn_end();
+  if (const auto early = reader_->early_credit(); early > 0)
     lane_->grant(early);
-  while (auto run = reader_.poll()) {
+  while (auto run = reader_->poll()) {
     auto credit = std::make_shared<const credit_lease>(lane_, run->wire_size);
     port_->post({run_came{on_, protocol_, std::move(*run), std::move(credit)}});
     if (serves_)
       port_->use.used.store(true, std::memory_order_relaxed);
   }
+  // The reader of a busy lane stays, as it has learnt which buffers the lane needs.
+  if (std::exchange(turn_bytes_, 0) < frame_reader::busy_size / 2 && reader_->held() == 0)
+    reader_.reset();
 }
 
 void frame_lane_out::opened(const transport::lane_ptr& self, std::string_view) {

@@ -15,7 +15,7 @@ namespace troupe::peer {
 class frame_lane_in final : public transport::lane_handler {
 public:
   frame_lane_in(link_id on, std::shared_ptr<link_port> port, frame_rules rules)
-    : on_(on), port_(std::move(port)), reader_(rules) {}
+    : on_(on), port_(std::move(port)), rules_(rules) {}
 
   void opened(const transport::lane_ptr& self, std::string_view protocol) override;
   std::span<std::uint8_t> prepare(std::size_t expected) override;
@@ -28,12 +28,14 @@ public:
 private:
   link_id on_;
   std::shared_ptr<link_port> port_;
-  frame_reader reader_;
+  frame_rules rules_;
+  std::unique_ptr<frame_reader> reader_; // null while the lane is quiet
+  std::size_t turn_bytes_ = 0;
   std::string protocol_;
   transport::lane_ptr lane_;
   bool refused_ = false;
   bool serves_ = false;                  // the lane belongs to a service, so its frames count as use
-  std::array<std::uint8_t, 64> scratch_; // takes the received bytes after an error
+  std::array<std::uint8_t, 16> scratch_; // takes the received bytes after an error
 };
 
 /// An outbound stream: only this side writes on it. `is_awaited`: its senders get credit when data has left

@@ -14,9 +14,8 @@ void link_port::post(link_event event) {
 void link_port::bind(target to) {
   const std::lock_guard guard{mutex_};
   to_ = std::move(to);
-  for (auto& event : waiting_)
+  for (auto& event : std::exchange(waiting_, {}))
     to_(std::move(event));
-  waiting_.clear();
 }
 
 } // namespace troupe::peer

@@ -40,7 +40,9 @@ public:
   }
 
   void start() {
-    for (const auto& spec : setup_.lanes)
+    session_.reserve(setup_.lanes.size());
+    specs_.reserve(setup_.lanes.size());
+    for (const auto& spec : std::exchange(setup_.lanes, {}))
       take(mount_lane{spec});
     if (setup_.banned_until)
       dialler_.hold(*setup_.banned_until, now());
@@ -140,7 +142,6 @@ private:
       return context_.line(log_level::error, "cannot mount " + spec.protocol +
                                                ": 32 lanes are mounted, or its name is too long");
     specs_.resize(std::max<std::size_t>(specs_.size(), made->value() + 1));
-    refused_.resize(specs_.size());
     specs_[made->value()] = order.spec;
   }
   void take(unmount& gone) {
@@ -237,7 +238,7 @@ private:
     const auto lane = session_.find(came.protocol);
     if (!lane)
       return;
-    if (came.credit->lane() == refused_[lane->value()].lock())
+    if (refused_.contains(*lane) && came.credit->lane() == refused_[*lane].lock())
       return; // this stream was reset; the peer repeats the rest on the next one
     const auto part = session_.receive(*lane, came.run, now());
     auto& items = came.run.items;
@@ -257,7 +258,7 @@ private:
     if (!sunk(specs_[lane.value()]->sink, came)) {
       context_.line(log_level::debug, "ended a stream of " + came.protocol + " from " + short_name(remote_) +
                                         ": " + std::string{name_of(session_errc::message_refused)});
-      refused_[lane.value()] = came.credit->lane();
+      refused_[lane] = came.credit->lane();
       came.credit->lane()->reset();
       complain(session_errc::message_refused);
     }
@@ -415,7 +416,7 @@ private:
   timer_table timers_;
   std::map<link_id, open_link> open_;
   std::vector<std::shared_ptr<const lane_spec>> specs_;     // by slot
-  std::vector<std::weak_ptr<transport::lane>> refused_;     // by slot: the last stream with a bad message
+  std::map<slot, std::weak_ptr<transport::lane>> refused_;  // the last stream with a bad message
   std::map<slot, decltype(send_frames::receipt)> receipts_; // the last one of each unacknowledged lane
   bool draining_ = false;
 };

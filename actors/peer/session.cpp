@@ -19,10 +19,6 @@ session::lane* session::named(std::string_view protocol) {
   return nullptr;
 }
 
-bool session::remote_named(std::string_view protocol) const {
-  return std::find(remote_lanes_.begin(), remote_lanes_.end(), protocol) != remote_lanes_.end();
-}
-
 std::optional<slot> session::find(std::string_view protocol) const {
   for (std::size_t i = 0; i < lanes_.size(); ++i)
     if (lanes_[i].mounted && lanes_[i].options.protocol == protocol)
@@ -42,9 +38,10 @@ std::optional<slot> session::mount(session_lane_options options, time_point now)
     lanes_.reserve(lanes_.size() + 1); // do not double the capacity: there is a session for each peer
     lanes_.push_back({std::move(options), out, in});
     known = &lanes_.back();
+    known->remote_named = std::erase(remote_lanes_, known->options.protocol) > 0;
   }
   known->mounted = true;
-  known->remote_takes = phase_ == phase::up && remote_named(known->options.protocol);
+  known->remote_takes = phase_ == phase::up && known->remote_named;
   begin_again(*known);
   known->out.reclaim_credit();
   give_credit(*known);
@@ -164,12 +161,15 @@ void session::on_hello(const session_hello& hello, time_point now) {
 
 void session::take_progress(const std::vector<lane_progress>& progress, bool ours, time_point now) {
   remote_lanes_.clear();
+  for (auto& l : lanes_)
+    l.remote_named = false;
   for (const auto& told : progress) {
-    remote_lanes_.push_back(told.protocol);
     auto* l = named(told.protocol);
-    if (!l)
+    if (!l) {
+      remote_lanes_.push_back(told.protocol);
       continue;
-    l->remote_takes = true;
+    }
+    l->remote_named = l->remote_takes = true;
     if (ours && !progress_of(*l, told, now))
       return;
   }
@@ -340,7 +340,7 @@ bool session::send_marker(slot which, chunk_ptr frame, time_point now) {
 
 bool session::is_shared(slot which) const {
   const auto& known = lanes_[which.value()];
-  return known.mounted && remote_named(known.options.protocol);
+  return known.mounted && known.remote_named;
 }
 
 accepted session::receive(slot which, const frame_run& run, time_point now) {

@@ -120,6 +120,8 @@ public:
   /// Its user has restarted, so it gets new credit, or a new stream if the lane ends on a loss. If a link is
   /// up, the peer is told.
   std::optional<slot> mount(session_lane_options lane, time_point now);
+  /// Makes room for so many lanes at once.
+  void reserve(std::size_t lanes) { lanes_.reserve(lanes); }
   void unmount(slot lane, time_point now);
   std::optional<slot> find(std::string_view protocol) const;
 
@@ -166,6 +168,7 @@ private:
     send_lane out;
     receive_lane in;
     bool mounted = true;
+    bool remote_named = false; ///< in the peer's last hello
     bool remote_takes = false;
     bool asked_to_open = false;
     bool early = false;
@@ -178,7 +181,6 @@ private:
   lane& at(slot which);
   slot slot_of(const lane& l) const { return slot{static_cast<std::uint32_t>(&l - lanes_.data())}; }
   lane* named(std::string_view protocol);
-  bool remote_named(std::string_view protocol) const;
   static constexpr timer_id hello_timer{1};
   static constexpr timer_id ack_timer{2};
   static constexpr timer_id repair_timer{3};
@@ -217,7 +219,7 @@ private:
   incarnation remote_boot_;         // 0: never met
   std::vector<incarnation> former_; // of the peer, met with our present boot before remote_boot_
   std::string remote_network_;      // in its last hello, as are the lanes
-  std::vector<std::string> remote_lanes_;
+  std::vector<std::string> remote_lanes_; // only those that are not in lanes_
   std::uint16_t version_ = 0;
   time_point hello_at_{};
   std::uint32_t hellos_ = 0;

@@ -12,6 +12,7 @@ void session_streams::open(which one, const std::string& protocol, transport::li
   const auto place = place_of(one);
   if (place == 0)
     held_.clear();
+  streams_.reserve(place + 1); // The capacity must not double, as there is such a list for each peer.
   streams_.resize(std::max(streams_.size(), place + 1));
   if (const auto& before = streams_[place].lane)
     before->finish();
@@ -61,7 +62,7 @@ std::optional<session_streams::which> session_streams::opened(const lane_opened&
   one.lane = event.lane;
   if (*known) {
     ++counters_->lanes_open;
-    one.counted = {nullptr, [counters = counters_](void*) { --counters->lanes_open; }};
+    one.counted.reset(counters_.get());
   } else {
     for (auto& frame : std::exchange(held_, {}))
       one.lane->write(std::move(frame));

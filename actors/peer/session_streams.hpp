@@ -46,10 +46,13 @@ public:
   }
 
 private:
+  struct uncount {
+    void operator()(peer_counters* counters) const { --counters->lanes_open; }
+  };
   struct stream {
     drain_counter drained;         ///< null if the stream was not requested
     transport::lane_ptr lane;      ///< null until it is open
-    std::shared_ptr<void> counted; ///< counts the stream in lanes_open
+    std::unique_ptr<peer_counters, uncount> counted; ///< counts the stream in lanes_open
   };
   static std::size_t place_of(which one) { return one ? one->value() + std::size_t{1} : 0; }
   std::optional<which> find(const drain_counter& known_by) const;

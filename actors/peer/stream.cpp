@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/peer/stream.hpp"
 
+#include <algorithm>
+
 namespace troupe::peer {
 
 void stream::write(byte_view message) const {
@@ -19,10 +21,17 @@ void stream_handler::opened(const transport::lane_ptr& self, std::string_view pr
     events_.opened(stream{self, rules_.prefixed}, protocol);
 }
 
+std::span<std::uint8_t> stream_handler::prepare(std::size_t expected) {
+  constexpr std::size_t piece_max = 16 * 1024;
+  piece_ = chunk::make(std::clamp<std::size_t>(expected, 1, piece_max));
+  return {piece_->data(), piece_->capacity()};
+}
+
 void stream_handler::commit(std::size_t n) {
+  const auto piece = std::move(piece_);
   if (broken_)
     return;
-  pending_.insert(pending_.end(), piece_.data(), piece_.data() + n);
+  pending_.insert(pending_.end(), piece->data(), piece->data() + n);
   broken_ = !measure();
   if (!broken_)
     return;

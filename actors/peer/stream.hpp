@@ -75,7 +75,7 @@ public:
   stream_handler(stream_events events, stream_rules rules) : events_(std::move(events)), rules_(rules) {}
 
   void opened(const transport::lane_ptr& self, std::string_view protocol) override;
-  std::span<std::uint8_t> prepare(std::size_t) override { return piece_; }
+  std::span<std::uint8_t> prepare(std::size_t expected) override;
   void commit(std::size_t n) override;
   void turn_end() override { hand_on(); }
   void drained(std::size_t n) override;
@@ -94,7 +94,7 @@ private:
   std::size_t whole_ = 0;            // how many of them are complete messages
   std::size_t early_ = 0;            // how many of them are already credited
   std::weak_ptr<credit_lease> held_; // credit of the previous run
-  std::array<std::uint8_t, 4096> piece_;
+  chunk_ptr piece_;                  // exists only from prepare() to commit()
 };
 
 /// For open_stream::handler. If the order is dropped, as the actor `peers` is down, the handler is closed on

@@ -96,8 +96,11 @@ void identify_service::core::heard(link_id from, identify_message message, bool 
   // In a push, a missing field means "unchanged". Protobuf cannot tell an empty list from a missing one.
   if (!addresses.empty() || !push)
     told.listen_addresses = std::move(addresses);
-  if (!message.protocols.empty() || !push)
-    told.protocols = std::move(message.protocols);
+  if (!message.protocols.empty() || !push || !peer.protocols) {
+    if (!last_protocols || *last_protocols != message.protocols)
+      last_protocols = std::make_shared<const std::vector<std::string>>(std::move(message.protocols));
+    peer.protocols = last_protocols;
+  }
   told.agent_version = message.agent_version.value_or(told.agent_version);
   told.protocol_version = message.protocol_version.value_or(told.protocol_version);
   if (message.observed_address && message.observed_address->known()) {
@@ -107,9 +110,9 @@ void identify_service::core::heard(link_id from, identify_message message, bool 
     if (seen && peer.on->dialled() == direction::inbound)
       observed.tell(from, host_of(peer.on->remote_address()), *seen);
   }
-  peer.identified = true;
   const auto on = peer.on;
-  const auto known = told;
+  auto known = told;
+  known.protocols = *peer.protocols;
   seams.identified(on, known);
   push_later();
 }
@@ -136,9 +139,8 @@ void identify_service::core::push_later() {
 void identify_service::core::push_changes() {
   const auto version = current().version;
   for (auto& [id, peer] : peers) {
-    const auto& ids = peer.told.protocols;
-    const bool listens = peer.identified && std::find(ids.begin(), ids.end(), identify_push_id) != ids.end();
-    if (!listens || peer.pushing || peer.version_sent >= version)
+    if (peer.pushing || peer.version_sent >= version || !peer.protocols ||
+        std::ranges::count(*peer.protocols, identify_push_id) == 0)
       continue;
     peer.pushing = true;
     waiting.push_back(id);

@@ -23,12 +23,14 @@ struct identify_service::core : std::enable_shared_from_this<core> {
     bytes signed_record;
   };
 
+  using shared_protocols = std::shared_ptr<const std::vector<std::string>>;
+
   struct peer_state {
     link_ptr on;
-    identity told;
+    identity told;                  ///< without the protocols
+    shared_protocols protocols;     ///< null until the peer is identified
     std::uint64_t record_seq = 0;   ///< number of the newest signed record
     std::uint64_t version_sent = 0; ///< last version sent to the peer, or 0
-    bool identified = false;
     bool pushing = false; ///< a push stream is open or about to be opened
   };
 
@@ -63,6 +65,7 @@ struct identify_service::core : std::enable_shared_from_this<core> {
   announcement now;
   std::uint64_t record_seq = 0;
   std::map<link_id, peer_state> peers;
+  shared_protocols last_protocols; ///< Most peers tell the same ones, and share this list.
   std::deque<link_id> waiting; ///< links that need a push, each at most once
   std::set<link_id> pushing;   ///< links with an open push stream
   bool push_armed = false;

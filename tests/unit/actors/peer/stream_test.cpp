@@ -104,6 +104,25 @@ TEST_CASE("stream: writes a prefix unless it is raw", "[unit][peer]") {
   REQUIRE(as_text(lane->written) == "\x02hiraw");
 }
 
+TEST_CASE("frame lane: a quiet lane keeps the start of a frame for later turns", "[unit][peer]") {
+  auto port = std::make_shared<link_port>();
+  std::vector<bytes> payloads;
+  port->bind([&](link_event&& event) {
+    const auto& run = std::get<run_came>(event.what).run;
+    payloads.push_back(to_bytes(run.payload(run.items.at(0))));
+  });
+  frame_lane_in handler{link_id{1}, port, {100, true}};
+  handler.opened(std::make_shared<fake_lane>(), "/troupe/a/1");
+  const bytes payload{1, 2, 3};
+  const auto frame = single_frame(7, payload);
+  for (std::size_t cut = 0; cut < frame->size(); ++cut) {
+    deliver(handler, frame->view().first(cut));
+    handler.turn_end();
+    deliver(handler, frame->view().subspan(cut));
+  }
+  REQUIRE(payloads == std::vector<bytes>(frame->size(), payload));
+}
+
 TEST_CASE("frame lane: passes on one run per turn and returns credit when its last reference is gone",
           "[unit][peer]") {
   auto port = std::make_shared<link_port>();
