@@ -3,6 +3,7 @@
 
 #include "messages/codec/utf8.hpp"
 #include "messages/coding/block_tree.hpp"
+#include "messages/crypto/sha256_pair.hpp"
 
 #include <algorithm>
 
@@ -24,6 +25,9 @@ expected<T, blocks_errc> checked(expected<T, store::store_errc> from) {
 
 std::vector<digest> hashes_in(byte_view data) {
   std::vector<digest> made;
+  for (; data.size() >= 2 * block_size; data = data.subspan(2 * block_size))
+    for (const auto& hash : sha256_pair(data.first(block_size), data.subspan(block_size, block_size)))
+      made.push_back(hash);
   for (; !data.empty(); data = data.subspan(std::min(data.size(), block_size)))
     made.push_back(hash_block(data.first(std::min(data.size(), block_size))));
   return made;
