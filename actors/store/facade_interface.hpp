@@ -84,7 +84,7 @@ template <class Handle, class Result, class Problem>
 class upload : public std::enable_shared_from_this<upload<Handle, Result, Problem>> {
 public:
   using outcome = expected<Result, Problem>;
-  static constexpr std::size_t orders_max = 4; ///< while so many wait, the body is not read
+  static constexpr std::size_t orders_max = 8; ///< while so many wait, the body is not read
 
   upload(Handle store, asker on, std::shared_ptr<http_body> body, reply_promise<outcome> done)
     : body_(std::move(body)), store_(std::move(store)), on_(std::move(on)), done_(std::move(done)) {}
@@ -132,8 +132,11 @@ protected:
         return;
       if (!piece)
         return end(unexpected(unreadable(piece.error())));
+      const bool reads_ahead = !piece->empty() && orders_ + 1 < orders_max;
+      if (reads_ahead) // the next piece arrives while this one is hashed
+        read();
       take(as_bytes(*piece));
-      if (!piece->empty())
+      if (!piece->empty() && !reads_ahead)
         read();
     };
     body_->next(reply_promise<expected<std::string, explained>>{on_, came});

@@ -13,6 +13,8 @@
 namespace troupe::store {
 namespace {
 
+constexpr std::size_t synced_early_after = 4U << 20U; // bytes; each sync has a fixed cost, too
+
 expected<void, store_errc> outcome(int code) {
   if (code == 0)
     return {};
@@ -93,15 +95,9 @@ expected<void, store_errc> folder_storage::append(const std::string& name, byte_
   if (const int failed = keep_open(name))
     return outcome(failed);
   const auto done = outcome(write_all(open_file_.get(), data));
-  if ((written_ += data.size()) >= write_behind)
-    start_writing();
+  if ((written_ += data.size()) >= synced_early_after && early_.start(name, open_file_.get()))
+    written_ = 0;
   return done;
-}
-
-/// The disk begins to write the open file, so that a later sync takes less time.
-void folder_storage::start_writing() {
-  written_ = 0;
-  static_cast<void>(::sync_file_range(open_file_.get(), 0, 0, SYNC_FILE_RANGE_WRITE));
 }
 
 expected<void, store_errc> folder_storage::truncate(const std::string& name, std::size_t size) {
@@ -112,14 +108,16 @@ expected<void, store_errc> folder_storage::truncate(const std::string& name, std
     return outcome(errno);
   if (::ftruncate(open_file_.get(), static_cast<off_t>(size)) != 0 || ::fsync(open_file_.get()) != 0)
     return outcome(errno);
-  return {};
+  return outcome(early_.finish(name));
 }
 
 expected<void, store_errc> folder_storage::sync(const std::string& name) {
   if (const int failed = keep_open(name))
     return outcome(failed);
-  if (::fdatasync(open_file_.get()) != 0)
-    return outcome(errno);
+  written_ = 0;
+  const int own = ::fdatasync(open_file_.get()) == 0 ? 0 : errno;
+  if (const int earlier = early_.finish(name); own != 0 || earlier != 0)
+    return outcome(own != 0 ? own : earlier);
   if (!listed_.contains(name))
     if (const int failed = sync_folder(folder_))
       return outcome(failed);
@@ -137,6 +135,7 @@ expected<void, store_errc> folder_storage::remove(const std::string& name) {
   if (read_name_ == name)
     read_file_ = {};
   listed_.erase(name);
+  early_.finish(name); // the disk gets the space only when the file is closed
   if (::unlink((folder_ / name).c_str()) != 0)
     return outcome(errno);
   return outcome(sync_folder(folder_));
@@ -151,8 +150,6 @@ int folder_storage::keep_open(const std::string& name) {
   auto file = open_file(folder_ / name, O_WRONLY | O_APPEND);
   if (!file)
     return file.error();
-  if (open_file_)
-    start_writing();
   open_file_ = *std::move(file);
   open_name_ = name;
   return 0;

@@ -2,6 +2,7 @@
 // Storage in a folder on disk. Blocking; owned by a promise_log, one thread at a time.
 #pragma once
 
+#include "actors/store/early_sync.hpp"
 #include "actors/store/posix_file.hpp"
 #include "actors/store/storage.hpp"
 
@@ -32,10 +33,7 @@ public:
   expected<void, store_errc> remove(const std::string& name) override;
 
 private:
-  static constexpr std::size_t write_behind = 8u << 20; ///< bytes
-
   int keep_open(const std::string& name);
-  void start_writing();
 
   std::filesystem::path folder_;
   std::filesystem::path locked_;
@@ -45,6 +43,7 @@ private:
   std::size_t written_ = 0; // bytes that the disk was not told to write
   std::string read_name_;   // and so does the last one of which a part was read
   unique_fd read_file_;
+  early_sync early_;
 };
 
 } // namespace troupe::store

@@ -173,6 +173,7 @@ void http_connection::read_header() {
   parser_.emplace();
   parser_->header_limit(core_->limits.header_bytes);
   parser_->body_limit(boost::none); // see read_piece()
+  parser_->on_chunk_header(parser_->get().body());
   asked_ = {};
   head_ = expects_ = false;
   http::async_read_header(socket_, buffer_, *parser_, done([this](error_code failed, std::size_t) {
@@ -270,7 +271,7 @@ void http_connection::read_some(std::size_t filled) {
     std::min<std::uint64_t>(piece_bytes, parser_->content_length_remaining().value_or(piece_bytes));
   piece_.resize(filled + room);
   buffer_.reserve(room); // otherwise Beast reads small pieces
-  parser_->get().body() = {piece_.data() + filled, room, true};
+  parser_->get().body().room = {piece_.data() + filled, room};
   http::async_read_some(socket_, buffer_, *parser_,
                         done([this](error_code failed, std::size_t) { piece_read(failed); }));
 }
@@ -290,9 +291,11 @@ void http_connection::piece_read(error_code failed) {
     return; // the request was answered meanwhile
   if (failed)
     return complain(failed);
-  piece_.resize(piece_.size() - parser_->get().body().size);
+  piece_.resize(piece_.size() - parser_->get().body().room.size());
   if (piece_.empty() && !parser_->is_done())
     return read_some();
+  if (piece_time_ == any_time && !parser_->is_done() && buffer_.size() == 0)
+    receive_in_place();
   if (piece_.size() > body_left_)
     return refuse(413, "the request's body is too large");
   if (error_code ignored; piece_time_ == any_time && !parser_->is_done() &&
@@ -305,6 +308,23 @@ void http_connection::piece_read(error_code failed) {
   body_time_left_ -= std::chrono::steady_clock::now() - asked_at_;
   step(phase::answering, piece_time_);
   give_piece(std::move(piece_));
+}
+
+/// Adds content that has arrived to the piece, without the copy through `buffer_`.
+void http_connection::receive_in_place() {
+  auto& body = parser_->get().body();
+  const auto filled = piece_.size();
+  error_code ignored; // the next read fails, too
+  const auto size = std::min<std::uint64_t>({parser_->content_length_remaining().value_or(body.chunk_left),
+                                             upload_piece_bytes - filled, socket_.available(ignored)});
+  if (size == 0)
+    return;
+  piece_.reserve(upload_piece_bytes);
+  piece_.resize(filled + size);
+  piece_.resize(filled + socket_.read_some(boost::asio::buffer(piece_) + filled, ignored));
+  body.room = boost::asio::buffer(piece_) + filled;
+  if (body.room.size() > 0) // the parser only counts these bytes
+    parser_->put(boost::asio::const_buffer{body.room}, ignored);
 }
 
 void http_connection::give_piece(expected<std::string, explained> piece) {

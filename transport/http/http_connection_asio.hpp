@@ -5,9 +5,9 @@
 #pragma once
 
 #include "transport/http/http_answer_asio.hpp"
+#include "transport/http/placed_body_asio.hpp"
 
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/parser.hpp>
 
 namespace troupe::transport {
@@ -63,6 +63,7 @@ private:
   /// Keeps the first `filled` bytes of the piece.
   void read_some(std::size_t filled = 0);
   void piece_read(error_code failed);
+  void receive_in_place();
   void give_piece(expected<std::string, explained> piece);
 
   /// Answers an invalid request, or closes if the client is gone.
@@ -83,7 +84,7 @@ private:
   bool is_timer_set_ = false;
 
   boost::beast::flat_buffer buffer_;
-  std::optional<boost::beast::http::request_parser<boost::beast::http::buffer_body>> parser_;
+  std::optional<boost::beast::http::request_parser<placed_body>> parser_;
   std::uint64_t number_ = 0; ///< of the request; changes when it is answered, so that late calls do not count
   http_request asked_;
   bool head_ = false;    ///< the method is HEAD

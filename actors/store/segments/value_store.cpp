@@ -458,7 +458,6 @@ expected<bytes, store_errc> value_store::read_all(std::span<const digest> keys, 
     all.push_back(**known);
   }
   bytes made;
-  made.reserve(keys.size() * spacing);
   for (std::size_t i = 0; i < all.size();) {
     // Neighbours are read together.
     const auto first = i;
@@ -475,6 +474,7 @@ expected<bytes, store_errc> value_store::read_all(std::span<const digest> keys, 
         return unexpected(store_errc::record_damaged);
     if (i - first == all.size())
       return std::move(*read);
+    made.reserve(keys.size() * spacing);
     made.resize(first * spacing);
     made.insert(made.end(), read->begin(), read->end());
   }

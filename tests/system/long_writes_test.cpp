@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What only long uploads reach: the server receives them in place, and the storage syncs them early.
+#include "actors/store/folder_storage.hpp"
+#include "messages/types/random_stream.hpp"
+#include "tests/support/scratch_folder.hpp"
+#include "tests/system/http_client.hpp"
+#include "transport/http/http_server.hpp"
+
+#include <catch2/catch.hpp>
+#include <fmt/format.h>
+
+namespace long_writes_test {
+
+using namespace troupe;
+namespace fs = std::filesystem;
+
+namespace {
+
+bytes long_content() {
+  bytes content(5U << 20U);
+  random_stream{1}.fill(content);
+  return content;
+}
+
+std::string in_chunks(std::string_view content) {
+  constexpr std::array<std::size_t, 5> sizes{700'000, 1, 65'536, 70'000, 9};
+  std::string sent = "Transfer-Encoding: chunked\r\n\r\n";
+  for (std::size_t i = 0; !content.empty(); ++i) {
+    const auto next = content.substr(0, sizes.at(i % sizes.size()));
+    sent += fmt::format("{:x}\r\n{}\r\n", next.size(), next);
+    content.remove_prefix(next.size());
+  }
+  return sent + "0\r\n\r\n";
+}
+
+} // namespace
+
+TEST_CASE("long writes: an upload arrives unchanged, and ends where the next request begins",
+          "[system][http]") {
+  const std::string content{as_text(long_content())};
+  const auto compare = [&](const http_request& request, const http_reply& reply) {
+    request.body->allow(content.size());
+    const auto answer = [&content, reply,
+                         path = request.path](const expected<std::string, http_response>& body) {
+      reply(body ? http_response{200, "text/plain", path + (*body == content ? " same" : " differs")}
+                 : body.error());
+    };
+    read_whole(request, answer, 2 * content.size());
+  };
+  const auto server = transport::http_server::listen("127.0.0.1", 0, compare).value();
+  test::http_client client{server->port()};
+  const auto head = [](std::string_view path) {
+    return fmt::format("POST {} HTTP/1.1\r\nHost: a\r\n", path);
+  };
+  client.send(head("/length") + fmt::format("Content-Length: {}\r\n\r\n", content.size()) + content +
+              head("/chunks") + in_chunks(content) + head("/longer") + in_chunks(content + "x"));
+  CHECK_THAT(client.receive(), Catch::Contains("/length same") && Catch::Contains("/chunks same") &&
+                                 Catch::Contains("HTTP/1.1 413"));
+}
+
+TEST_CASE("long writes: the failure of an early sync is reported once, for its file", "[system][store]") {
+  const test::scratch_folder folder;
+  store::folder_storage disk{folder.path()};
+  const auto content = long_content();
+  fs::create_symlink("/dev/null", folder.path() / "failing"); // it takes writes, but no sync
+  REQUIRE(disk.append("failing", content));
+  REQUIRE(disk.begin("other"));
+  REQUIRE(disk.append("other", content));
+  CHECK(disk.sync("other"));
+  fs::remove(folder.path() / "failing");
+  REQUIRE(disk.begin("failing")); // from now on, the system reports success
+  SECTION("by a sync") {
+    CHECK_FALSE(disk.sync("failing"));
+  }
+  SECTION("by a cut") {
+    CHECK_FALSE(disk.truncate("failing", 0));
+  }
+  SECTION("but not for a new file of that name") {
+    REQUIRE(disk.remove("failing"));
+    REQUIRE(disk.begin("failing"));
+  }
+  CHECK(disk.sync("failing"));
+}
+
+TEST_CASE("long writes: a removed file is closed, so a full disk gets its space", "[system][store]") {
+  const test::scratch_folder folder;
+  store::folder_storage disk{folder.path()};
+  REQUIRE(disk.begin("long"));
+  REQUIRE(disk.append("long", long_content()));
+  REQUIRE(disk.remove("long"));
+  std::error_code ignored;
+  for (const auto& descriptor : fs::directory_iterator{"/proc/self/fd"})
+    CHECK(fs::read_symlink(descriptor, ignored).parent_path() != folder.path());
+}
+
+} // namespace long_writes_test
