@@ -22,6 +22,7 @@
 #include <future>
 #include <optional>
 
+#include <malloc.h>
 #include <unistd.h>
 
 namespace troupe::cli {
@@ -177,12 +178,22 @@ expected<int, explained> run(const config_options& options, const node_config& c
   return unexpected(explained{fmt::format("the node gave up: {} (start it again)", gave_up.get())});
 }
 
+/// Files pass through buffers of 1 MiB. By default glibc gives their pages back at once, and has to get them
+/// again for the next ones.
+void keep_freed_memory() {
+#ifdef __GLIBC__
+  ::mallopt(M_MMAP_THRESHOLD, 4 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 32 << 20);
+#endif
+}
+
 } // namespace
 
 int run_node(const config_options& options) {
   const auto loaded = load_settings(options);
   if (!loaded)
     return refuse(loaded.error());
+  keep_freed_memory();
   const auto code = run(options, loaded->config);
   if (code)
     return *code;
