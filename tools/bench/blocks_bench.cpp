@@ -23,8 +23,6 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::uint64_t file_bytes = 1u << 30;
-constexpr std::uint64_t swarm_file_bytes = 256u << 20;
 constexpr std::size_t swarm_leechers = 10;
 
 class blocks_bench {
@@ -33,8 +31,8 @@ public:
     : options_(options), large_(folder_.path() + "/large"), small_(folder_.path() + "/small") {}
 
   json::object run() {
-    bench::make_file(large_, file_bytes);
-    bench::make_file(small_, swarm_file_bytes);
+    bench::make_file(large_, file_bytes_);
+    bench::make_file(small_, file_bytes_ / 4);
     json::object made;
     json::array runs;
     for (const auto& [leechers, file] : {std::pair{std::size_t{1}, large_}, {swarm_leechers, small_}}) {
@@ -46,7 +44,7 @@ public:
     disk(made);
     bench::samples raw;
     for (unsigned i = 0; i < options_.samples; ++i)
-      if (const auto rate = bench::raw_tls_stream_mb_s(file_bytes))
+      if (const auto rate = bench::raw_tls_stream_mb_s(file_bytes_))
         raw.push_back(*rate);
     made["raw_tls_mb_s"] = raw.empty() ? json::value(nullptr) : json::value(bench::median(raw));
     return made;
@@ -99,10 +97,10 @@ private:
   void disk(json::object& to) const {
     bench::samples put, dd, get;
     for (unsigned i = 0; i < options_.samples; ++i) {
-      dd.push_back(bench::mb_s(file_bytes, bench::dd_seconds(large_)));
+      dd.push_back(bench::mb_s(file_bytes_, bench::dd_seconds(large_)));
       const auto one = bench::put_and_read(large_);
-      put.push_back(bench::mb_s(file_bytes, one.put_seconds));
-      get.push_back(bench::mb_s(file_bytes, one.read_seconds));
+      put.push_back(bench::mb_s(file_bytes_, one.put_seconds));
+      get.push_back(bench::mb_s(file_bytes_, one.read_seconds));
     }
     to["put_mb_s"] = bench::median(put);
     to["dd_mb_s"] = bench::median(dd);
@@ -110,6 +108,7 @@ private:
   }
 
   const blocks_bench_options& options_;
+  const std::uint64_t file_bytes_ = std::uint64_t{options_.megabytes} << 20;
   const temporary_directory folder_;
   const std::string large_;
   const std::string small_;

@@ -38,11 +38,14 @@ void add_gossip_bench(CLI::App& bench, action& chosen) {
 
 void add_blocks_bench(CLI::App& bench, action& chosen) {
   auto files = std::make_shared<blocks_bench_options>();
-  auto* blocks = bench.add_subcommand("blocks", "files of 1 GiB between nodes, and to and from the disk");
+  auto* blocks = bench.add_subcommand("blocks", "large files between nodes, and to and from the disk");
   blocks->add_flag("--json", files->json, "print JSON only");
   blocks->add_flag("--rivals", files->rivals, "let libtorrent transfer the same files");
   blocks->add_option("--samples", files->samples, "how often each run is repeated; the median counts")
     ->check(CLI::Range(1, 25))
+    ->capture_default_str();
+  blocks->add_option("--mb", files->megabytes, "MiB of the file; ten nodes get a quarter of that")
+    ->check(CLI::Range(std::size_t{4}, std::size_t{16'384}))
     ->capture_default_str();
   blocks->callback([&chosen, files] { chosen = [files] { return run_bench_blocks(*files); }; });
 }

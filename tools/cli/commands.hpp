@@ -207,6 +207,7 @@ struct blocks_bench_options {
   bool json = false;
   bool rivals = false; ///< also measure libtorrent
   unsigned samples = 3;
+  std::size_t megabytes = 1'024; ///< of the file; ten nodes get a quarter of that
 };
 int run_bench_blocks(const blocks_bench_options& options);
 struct overlay_bench_options {
