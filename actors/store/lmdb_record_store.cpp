@@ -101,11 +101,13 @@ struct lmdb_record_store::environment {
   MDB_env* env = nullptr;
   MDB_dbi about = 0; ///< database with the format and identity
   MDB_dbi records = 0;
+  std::optional<transaction> reading; ///< It lasts until the next commit, as it costs more than a lookup.
 
   environment() = default;
   environment(const environment&) = delete;
   environment& operator=(const environment&) = delete;
   ~environment() {
+    reading.reset();
     if (env)
       ::mdb_env_close(env);
   }
@@ -158,19 +160,26 @@ struct lmdb_record_store::environment {
     ::unlink(name.c_str());
     return failed;
   }
-  int apply(const sealed_changes& changes) {
-    transaction txn{env, 0};
-    if (txn.begun())
-      return txn.begun();
+  /// The keys are in order, so one cursor finds most places without a search from the root.
+  int change(MDB_txn* txn, const sealed_changes& changes) const {
+    MDB_cursor* opened = nullptr;
+    if (const int failed = ::mdb_cursor_open(txn, records, &opened))
+      return failed;
+    const cursor place{opened};
     for (const auto& [key, sealed] : changes) {
       auto at = value_of(key);
       auto what = sealed ? value_of(*sealed) : MDB_val{};
       const int failed =
-        sealed ? ::mdb_put(txn.get(), records, &at, &what, 0) : ::mdb_del(txn.get(), records, &at, nullptr);
+        sealed ? ::mdb_cursor_put(opened, &at, &what, 0) : ::mdb_del(txn, records, &at, nullptr);
       if (failed && !(failed == MDB_NOTFOUND && !sealed))
         return failed;
     }
-    return txn.commit();
+    return 0;
+  }
+  int apply(const sealed_changes& changes) {
+    transaction txn{env, 0};
+    const int failed = txn.begun() ? txn.begun() : change(txn.get(), changes);
+    return failed ? failed : txn.commit();
   }
   /// Reads an entry of the database `about`. Nothing if it is missing or damaged.
   std::optional<bytes> fact(MDB_txn* txn, std::string_view name) {
@@ -280,7 +289,8 @@ lmdb_record_store::~lmdb_record_store() = default;
 expected<std::optional<bytes>, store_errc> lmdb_record_store::load(byte_view key) {
   if (key.empty() || key.size() > record_key_max)
     return std::nullopt;
-  const transaction txn{in_->env, MDB_RDONLY};
+  const auto& txn =
+    in_->reading && !in_->reading->begun() ? *in_->reading : in_->reading.emplace(in_->env, MDB_RDONLY);
   if (txn.begun())
     return unexpected(meaning(txn.begun()));
   auto at = value_of(key);
@@ -288,8 +298,10 @@ expected<std::optional<bytes>, store_errc> lmdb_record_store::load(byte_view key
   const int code = ::mdb_get(txn.get(), in_->records, &at, &found);
   if (code == MDB_NOTFOUND)
     return std::nullopt;
-  if (code)
+  if (code) {
+    in_->reading.reset(); // After an error, LMDB refuses the transaction for all other keys.
     return unexpected(meaning(code));
+  }
   return to_bytes(view_of(found));
 }
 
@@ -314,6 +326,7 @@ expected<void, store_errc> lmdb_record_store::walk(byte_view from, const visitor
 expected<void, store_errc> lmdb_record_store::commit(const sealed_changes& changes) {
   if (!may_write_in(locked_))
     return unexpected(store_errc::io_failed);
+  in_->reading.reset();
   for (;;) {
     const int code = in_->apply(changes);
     if (code == 0)

@@ -8,6 +8,7 @@
 namespace troupe {
 
 void packer::little_endian(std::uint64_t value, unsigned width) {
+  out_.reserve(24); // Growing from one byte to that would take six allocations.
   for (unsigned i = 0; i < width; ++i)
     out_.push_back(static_cast<std::uint8_t>(value >> (8 * i)));
 }

@@ -21,8 +21,8 @@ constexpr std::size_t record_overhead = 64;
 constexpr std::size_t changed_at_once = 10'000; // records
 
 bytes key_of(std::uint8_t kind, byte_view id = {}) {
-  bytes made{kind};
-  made.insert(made.end(), id.begin(), id.end());
+  bytes made(1 + id.size(), kind);
+  std::ranges::copy(id, made.begin() + 1);
   return made;
 }
 
@@ -157,6 +157,7 @@ void value_index::lose_part(const digest& collection, std::uint32_t number) {
 
 expected<void, store_errc> value_index::commit() {
   std::vector<record_change> all;
+  all.reserve(changes_.size());
   for (auto& [key, content] : std::exchange(changes_, {})) {
     unsynced_ += key.size() + (content ? content->size() : 0) + record_overhead;
     all.push_back({key, std::move(content)});
