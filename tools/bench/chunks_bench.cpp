@@ -144,7 +144,9 @@ void add_waits(bench::chunk_waits& to, const bench::chunk_waits& more) {
   to.failed += more.failed;
 }
 
-json::array sync_json(const std::vector<bench::sync_figures>& from) {
+json::array sync_json(const std::vector<bench::sync_figures>& from, const json::array& hashing_runs) {
+  const auto& fastest = hashing_runs.at(static_cast<std::size_t>(chunks::fastest()));
+  const auto hashed_s = 1e6 / fastest.at("us_per_chunk").to_number<double>();
   json::array made;
   for (std::size_t i = 0; i < from.front().runs.size(); ++i) {
     bench::samples rates, deliveries;
@@ -152,8 +154,10 @@ json::array sync_json(const std::vector<bench::sync_figures>& from) {
       rates.push_back(one.runs[i].chunks_s);
       deliveries.push_back(one.runs[i].deliveries);
     }
-    made.push_back(
-      {{"sources", i + 1}, {"chunks_s", bench::median(rates)}, {"deliveries", bench::median(deliveries)}});
+    made.push_back({{"sources", i + 1},
+                    {"chunks_s", bench::median(rates)},
+                    {"deliveries", bench::median(deliveries)},
+                    {"share_of_hashing", bench::median(rates) / hashed_s}});
   }
   return made;
 }
@@ -186,7 +190,7 @@ json::object measure_chunks(const chunks_bench_options& options) {
   }
   made["store_mb_s"] = bench::median(store);
   made["dd_mb_s"] = bench::median(dd);
-  made["synchronisation"] = sync_json(synced);
+  made["synchronisation"] = sync_json(synced, made.at("hashing").as_array());
   made["user_waits"] = json::object{{"idle", waits_json(idle)}, {"synchronising", waits_json(busy)}};
   made["retrieval"] = retrieval(options.nodes);
   return made;
@@ -213,9 +217,10 @@ void print_chunks(const json::object& all) {
     std::cout << fmt::format("{:<33}{:8.0f} MB/s\n", label, all.at(name).to_number<double>());
   for (const auto& each : all.at("synchronisation").as_array())
     std::cout << fmt::format(
-      "{:<33}{:8.0f} chunks/s, each sent {:.3f} times\n",
+      "{:<33}{:8.0f} chunks/s, each sent {:.3f} times, {:.2f} of what a core hashes\n",
       fmt::format("synchronisation, {} source(s)", each.at("sources").to_number<int>()),
-      each.at("chunks_s").to_number<double>(), each.at("deliveries").to_number<double>());
+      each.at("chunks_s").to_number<double>(), each.at("deliveries").to_number<double>(),
+      each.at("share_of_hashing").to_number<double>());
   for (const auto& [name, of] : all.at("user_waits").as_object())
     if (of.at("p50_ms").is_number())
       std::cout << fmt::format("{:<33}{:8.1f} ms, p99 {:.1f} ms, at most {:.1f} ms, {} failed\n",

@@ -30,6 +30,7 @@ TEST_CASE("bench chunks: the JSON has all figures, and every request finds its c
   REQUIRE(report.at("synchronisation").as_array().size() == 2);
   for (const auto& one : report.at("synchronisation").as_array()) {
     REQUIRE(one.at("chunks_s").to_number<double>() > 0);
+    REQUIRE(one.at("share_of_hashing").to_number<double>() > 0);
     REQUIRE(one.at("deliveries").to_number<double>() > 0);
   }
   for (const auto* when : {"idle", "synchronising"})
