@@ -2,6 +2,7 @@
 // The class for embedders. Readers and the callbacks of users run on the node's caller, and files are cut on
 // the actor `uploads`. So neither of them can stop the store.
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/chunks/files/opened_file_interface.hpp"
 #include "actors/runtime/job_interface.hpp"
 #include "actors/store/facade_interface.hpp"
 
@@ -28,9 +29,12 @@ public:
       post(service_->retrieval, retrieval::leave{rest_.reader});
   }
 
+  chunk_source source(bool is_probe, duration within) const {
+    return is_probe ? service_->probe(within, rest_.reader)
+                    : service_->source(service_->links.caller, within, rest_.reader);
+  }
   /// From now on, it uses no stream.
-  const file_reader& read_by_chunks(bool is_probe = false, duration within = file_chunk_limit) {
-    const auto& caller = service_->links.caller;
+  const file_reader& read_by_chunks(chunk_source from) {
     request_control control;
     // The root gets more time. Otherwise a short stall makes each small file of a folder ask for 8 copies,
     // which stalls the next ones.
@@ -42,9 +46,8 @@ public:
     control.cancel = [others = service_->retrieval, reader = rest_.reader](std::vector<digest> chunks) {
       post(others, retrieval::leave{reader, std::move(chunks)});
     };
-    reader_ = std::make_shared<file_reader>(is_probe ? service_->probe(within, rest_.reader)
-                                                     : service_->source(caller, within, rest_.reader),
-                                            rest_.file, rest_.first, rest_.end, std::move(control));
+    reader_ =
+      std::make_shared<file_reader>(std::move(from), rest_.file, rest_.first, rest_.end, std::move(control));
     return *reader_;
   }
 
@@ -71,7 +74,7 @@ private:
       return take(std::move(streamed));
     }
     if (!reader_)
-      read_by_chunks();
+      read_by_chunks(source(false, file_chunk_limit));
     reader_->next(take);
   }
 
@@ -154,16 +157,15 @@ folders::file_source file_source_of(const service_pointer& service, bool is_prob
     constexpr std::uint64_t streamed_min = 16 * chunk_size; // a stream needs two more round trips
     const auto content = std::make_shared<file_content>(service, file, first, first + std::min(size, ~first));
     if (is_probe || size < streamed_min)
-      content->read_by_chunks(is_probe);
+      content->read_by_chunks(content->source(is_probe, file_chunk_limit));
     return content;
   };
   return {folders::store_kind::overlay, open, store::runner(service->links.caller)};
 }
 
-void find_shape(const service_pointer& service, const digest& file, bool is_probe,
-                const files::answer<tree_shape>& done) {
-  const auto content = std::make_shared<file_content>(service, file, 0, 0);
-  const auto& reader = content->read_by_chunks(is_probe, file_find_limit);
+static void read_shape(const std::shared_ptr<file_content>& content, chunk_source from,
+                       const files::answer<tree_shape>& done) {
+  const auto& reader = content->read_by_chunks(std::move(from));
   content->next([content, &reader, done](const expected<std::string, explained>& root) {
     if (root)
       return done(*reader.shape());
@@ -174,6 +176,35 @@ void find_shape(const service_pointer& service, const digest& file, bool is_prob
     done(unexpected(reader.cause() || root.error().text == job_was_lost
                       ? chunk_problem{503, root.error().text}
                       : chunk_problem{404, "this is the address of a chunk that is no file"}));
+  });
+}
+
+void find_shape(const service_pointer& service, const digest& file, bool is_probe,
+                const files::answer<tree_shape>& done) {
+  const auto content = std::make_shared<file_content>(service, file, 0, 0);
+  read_shape(content, content->source(is_probe, file_find_limit), done);
+}
+
+void open_file(const service_pointer& service, const digest& file, const files::answer<opened_file>& done) {
+  const auto content = std::make_shared<file_content>(service, file, 0, 0);
+  const auto root = std::make_shared<bytes>(); // It stays empty if a copy of the root comes first.
+  const auto keep_root = [from = content->source(false, file_find_limit), root,
+                          file](const std::vector<digest>& chunks, const auto& each) {
+    from(chunks, [=](std::size_t place, const found_chunk& chunk) {
+      if (chunk && chunks[place] == file)
+        *root = *chunk;
+      each(place, chunk);
+    });
+  };
+  read_shape(content, keep_root, [=](const expected<tree_shape, chunk_problem>& shape) {
+    if (!shape)
+      return done(unexpected(shape.error()));
+    const auto open = [service, file, whole = shape->is_data() ? *root : bytes{}](std::uint64_t first,
+                                                                                  std::uint64_t size) {
+      return whole.empty() ? files{service}.read(file, first, size)
+                           : whole_body(std::string{as_text(whole).substr(span_size + first, size)});
+    };
+    done(opened_file{*shape, {shape->size, open}});
   });
 }
 

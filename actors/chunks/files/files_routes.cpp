@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What users see of the chunks: HTTP routes and console commands.
 #include "actors/chunks/exchange_interface.hpp"
+#include "actors/chunks/files/opened_file_interface.hpp"
 #include "actors/store/facade_interface.hpp"
 #include "actors/store/upkeep_interface.hpp"
 #include "messages/codec/hex.hpp"
@@ -148,16 +149,16 @@ void check_file(const files& of, const digest& file, const http_request& asked, 
 }
 
 void get_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
-  files::answer<tree_shape> found = or_refuse(reply, [of, file, reply](const tree_shape& shape) {
-    auto answer = served_file(
-      to_hex(file), {shape.size, [of, file](auto first, auto count) { return of.read(file, first, count); }});
+  files::answer<opened_file> found = or_refuse(reply, [file, reply](const opened_file& opened) {
+    const auto& [shape, content] = opened;
+    auto answer = served_file(to_hex(file), content);
     answer.headers.emplace_back("Content-Disposition", "attachment");
     if (shape.parity > 0) // a client needs it to compute the address
       answer.headers.emplace_back("Troupe-Parity", std::to_string(shape.parity));
     reply(std::move(answer));
   });
   if (store::admit(of.service(), found))
-    find_shape(of.service(), file, false, found);
+    open_file(of.service(), file, found);
 }
 
 /// Without `wait`, it answers when the file is found.

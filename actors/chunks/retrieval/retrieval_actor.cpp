@@ -7,6 +7,8 @@ namespace troupe::chunks {
 namespace {
 
 constexpr std::size_t unpaid_max = 4u << 20;
+/// Chunks are stored together, as each order adds groups to the store. Until then they are read from memory.
+constexpr std::size_t unstored_max = 256;
 constexpr supervision_options fetch_restarts{.intensity = 100};
 
 // ---- a fetch
@@ -77,6 +79,7 @@ struct retrieval_state {
   std::optional<supervisor> fetches;
   std::map<std::uint64_t, reply_promise<found_chunk>> users; ///< by id
   std::uint64_t last_user = 0;
+  std::vector<retrieval::retrieved> unstored;
   std::shared_ptr<const peer::credit_lease> credit; ///< of the message that is being handled
   std::optional<shell<retrieval, retrieval_inside, std::reference_wrapper<retrieval_state>>> core;
   static inline const char* name = "retrieval";
@@ -96,6 +99,7 @@ struct retrieval_state {
   }
   void operator()(const retrieval::stop_fetch& order) {
     static_cast<void>(fetches->remove(order.key));
+    store_if_due();
     service->counters.fetching = core->snapshot();
   }
   void operator()(const retrieval::tell_fetch& order) const { post(find(order.key), order); }
@@ -117,15 +121,23 @@ struct retrieval_state {
       ? store::ask<&chunk_store::read>(service->store, {{address}}, asker{self}, was_read, true)
       : was_read(std::vector<bytes>(1));
   }
-  void operator()(retrieval::retrieved order) const {
+  void operator()(retrieval::retrieved order) {
     if (++service->counters.retrieved % 8 == 0) // it takes a while to compute
       service->patience = core->machine().patience();
-    if (!order.belongs_here)
+    if (order.belongs_here)
+      unstored.push_back(std::move(order));
+    store_if_due();
+  }
+  void store_if_due() {
+    const bool more_are_coming = core->snapshot() > 0;
+    if (unstored.size() < (more_are_coming ? unstored_max : 1))
       return;
-    const auto chunk = std::make_shared<const bytes>(std::move(order.chunk));
-    // If there is no room, others have the chunk. Streams report a disk that has failed.
-    store::ask<&chunk_store::put>(service->store, {{{{order.address, *chunk}}, chunk}}, asker{self},
-                                  [](const auto&) {});
+    const auto chunks = std::make_shared<const decltype(unstored)>(std::exchange(unstored, {}));
+    chunk_batch batch{{}, chunks};
+    for (const auto& found : *chunks)
+      batch.chunks.push_back({found.address, found.chunk});
+    // If there is no room, others have the chunks. Streams report a disk that has failed.
+    store::ask<&chunk_store::put>(service->store, {std::move(batch)}, asker{self}, [](const auto&) {});
   }
 
   void take(const auto& request) { core->feed(request); }

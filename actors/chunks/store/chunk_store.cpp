@@ -23,6 +23,23 @@ store_result<> for_all(const auto& items, const auto& work) {
   return {};
 }
 
+/// Reads whole data chunks, with one call to the system for neighbours on the disk. All others stay empty,
+/// as do all after an error, and have to be read one by one.
+std::vector<bytes> read_together(store::value_store& values, std::span<const digest> addresses,
+                                 const auto& may_be_read) {
+  constexpr std::size_t together = 16;
+  constexpr auto whole = span_size + chunk_size;
+  std::vector<bytes> chunks(addresses.size());
+  for (std::size_t first = 0; first + together <= addresses.size(); first += together) {
+    const auto some = addresses.subspan(first, together);
+    const auto all = std::ranges::all_of(some, may_be_read) ? values.read_all(some, whole) : bytes{};
+    for (std::size_t i = 0; all && i < all->size() / whole; ++i)
+      if (const auto chunk = byte_view{*all}.subspan(i * whole, whole); unpacker{chunk}.u64() == chunk_size)
+        chunks[first + i] = to_bytes(chunk);
+  }
+  return chunks;
+}
+
 } // namespace
 
 // ---- opening
@@ -67,16 +84,20 @@ store_result<> chunk_store::load(std::uint64_t random) {
 // ---- reading
 
 store_result<std::vector<bytes>> chunk_store::read(const std::vector<digest>& addresses) {
-  std::vector<bytes> chunks;
-  for (const auto& address : addresses) {
-    auto chunk = filter_->may_have(address) && !unsynced_updates_.contains(address)
-                   ? values_->read_all({&address, 1}, chunk_data_max)
-                   : bytes{};
+  const auto may_be_read = [this](const digest& address) {
+    return filter_->may_have(address) && !unsynced_updates_.contains(address);
+  };
+  auto chunks = read_together(*values_, addresses, may_be_read);
+  for (std::size_t i = 0; i < addresses.size(); ++i) {
+    const auto& address = addresses[i];
+    if (!chunks[i].empty() || !may_be_read(address))
+      continue;
+    auto chunk = values_->read_all({&address, 1}, chunk_data_max);
     if (!chunk && chunk.error() == store_errc::record_damaged)
       chunk = values_->forget(address).map([] { return bytes{}; });
     if (!chunk)
       return unexpected(chunk.error());
-    chunks.push_back(*std::move(chunk));
+    chunks[i] = *std::move(chunk);
   }
   return chunks;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/chunks/sync/stream_server.hpp"
 
+#include "actors/chunks/sync/sync_bins.hpp"
 #include "actors/peer/send_lane.hpp"
 #include "messages/coding/chunk_kinds.hpp"
 
@@ -173,6 +174,16 @@ stream_server::entry stream_server::next_of(bool is_live) {
     return one.is_live == is_live && one.sending && one.requested < one.sending->hashes.size();
   };
   const auto end = subscriptions_.end();
+  // The longest bin sends its whole batch in one turn. Otherwise it would be left alone in the end, and no
+  // other one would fill the pauses between its batches.
+  const auto left = [](const auto& item) {
+    const auto& [key, of] = item;
+    return of.sending && bin_of(of.stream) && of.last > of.first ? of.last - of.first : 0;
+  };
+  const auto latest = subscriptions_.find(turns_[is_live]);
+  if (latest != end && has_chunks(*latest) && latest->second.requested > 0 && left(*latest) > batch_max &&
+      latest == std::ranges::max_element(subscriptions_, {}, left))
+    return latest;
   const auto found = std::find_if(subscriptions_.upper_bound(turns_[is_live]), end, has_chunks);
   return found != end ? found : std::ranges::find_if(subscriptions_, has_chunks);
 }

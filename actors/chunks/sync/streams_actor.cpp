@@ -3,12 +3,14 @@
 // supervises the servers and syncers.
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/chunks/sync/file_stream.hpp"
+#include "actors/peer/send_lane.hpp"
 #include "actors/runtime/shell/shell.hpp"
 
 namespace troupe::chunks {
 namespace {
 
-constexpr std::size_t stream_bytes_max = 1u << 20; // that wait to be sent to a peer
+constexpr std::size_t stream_bytes_max = 1u << 20;   // that wait to be sent to a peer
+constexpr std::size_t stream_window_max = 4U << 20U; // so that hashing goes on while the store syncs
 /// A stream that keeps failing, as its peer is busy or the disk is full, must not end the others.
 constexpr supervision_options stream_restarts{.intensity = ~std::size_t{0},
                                               .wait = {std::chrono::seconds{1}, std::chrono::minutes{1}}};
@@ -19,6 +21,12 @@ using streams_address =
 using streams_inside = with_timers<streams_address>::extend<takes<downstream::report>, takes<resume>>;
 using streams_pointer = self_ptr<streams_inside, struct streams_state>;
 
+/// A peer that has not asked for anything yet needs no server.
+struct unserved_peer {
+  std::size_t credit = 0;
+  bin_set bins;
+};
+
 /// Carries out the effects of the machines, and passes on the messages of peers.
 struct streams_state {
   template <class Machine>
@@ -27,6 +35,8 @@ struct streams_state {
   streams_pointer self = nullptr;
   service_pointer service;
   std::optional<peer::lane_children<server_handle>> children;
+  std::map<peer_id, unserved_peer> unserved;
+  std::optional<store_summary> durable; ///< the store before its latest sync for peers
   shell_of<upstream> up;
   shell_of<downstream> down;
   shell_of<handover> giving;
@@ -41,7 +51,12 @@ struct streams_state {
   static inline const char* name = "streams";
   streams_state() = default;
 
-  void to_server(const peer_id& peer, auto input) const {
+  void to_server(const peer_id& peer, auto input) {
+    if (const auto idle = unserved.extract(peer)) {
+      children->take({peer, idle.mapped().credit});
+      post(children->of(peer), server_input{stream_server::credit{idle.mapped().credit}});
+      post(children->of(peer), upstream::serve{peer, idle.mapped().bins});
+    }
     post(children->of(peer), server_input{std::move(input)});
   }
   stream_taker taker_of(const peer_id& peer, std::uint32_t id) const {
@@ -50,7 +65,14 @@ struct streams_state {
                     : caf::actor_cast<stream_taker>(children->find(down->machine().syncer_of(peer, id)));
   }
 
-  void operator()(outlet order) const { to_server(order.to, stream_server::say{std::move(order.frames)}); }
+  void operator()(outlet order) {
+    const auto idle = unserved.find(order.to);
+    const auto cost = peer::credit_cost(*order.frames);
+    if (idle == unserved.end() || idle->second.credit <= cost)
+      return to_server(order.to, stream_server::say{std::move(order.frames)});
+    idle->second.credit -= cost;
+    post(service->links.peers, peer::send_frames{order.to, streams_protocol, std::move(order.frames)});
+  }
   void operator()(const moved& to) {
     is_light = to.now->is_light;
     is_placed = true;
@@ -65,7 +87,11 @@ struct streams_state {
     for (const auto& file : std::exchange(early, {}))
       take(file);
   }
-  void operator()(const upstream::serve& order) const { post(children->of(order.peer), order); }
+  void operator()(const upstream::serve& order) {
+    if (const auto idle = unserved.find(order.peer); idle != unserved.end())
+      idle->second.bins = order.bins;
+    post(children->of(order.peer), order);
+  }
   void operator()(const upstream::grown& bins) const {
     for (const auto& [peer, key] : children->peers())
       post(children->of(peer), bins);
@@ -89,8 +115,15 @@ struct streams_state {
   void operator()(const downstream::reassure& order) const {
     post(caf::actor_cast<syncer_handle>(children->find(order.key)), syncer::reassured{});
   }
+  /// Each new chunk changes the summary. If it is the same, all chunks are durable already.
   void operator()(downstream::flush) {
-    store::ask<&chunk_store::sync>(service->store, {}, asker{self}, [this](const auto& done) {
+    store::ask<&chunk_store::describe>(service->store, {}, asker{self}, [this](const auto& now) {
+      now && *now != durable ? sync_store(*now) : down->feed(downstream::flushed{now.has_value()});
+    });
+  }
+  void sync_store(const store_summary& before) {
+    store::ask<&chunk_store::sync>(service->store, {}, asker{self}, [this, before](const auto& done) {
+      durable = done ? std::optional{before} : std::nullopt;
       if (!done)
         down->context().line(log_level::error, std::string{"new chunks could not be written to the disk: "} +
                                                  describe(done.error()));
@@ -113,7 +146,7 @@ struct streams_state {
     service->links.news("chunks");
   }
 
-  void operator()(const handover::invite& order) const {
+  void operator()(const handover::invite& order) {
     const auto& file = files.at(order.id);
     (*this)(outlet{order.to, file.upload.traits.is_plain()
                                ? invite_frame(stream_of_file(order.file), 0, last_in_stream(file.size))
@@ -135,7 +168,7 @@ struct streams_state {
 
   /// StreamSubscribe, StreamWanted and StreamUnsubscribe. If the lane is not open yet, an invite will follow.
   template <class Table>
-  void take(const from_peer<Table>& request) const {
+  void take(const from_peer<Table>& request) {
     to_server(request.peer, request.message);
   }
   void take(const from_peer<wire::StreamStored>& stored) {
@@ -149,7 +182,7 @@ struct streams_state {
     down->feed(quit);
     post(taker_of(quit.peer, quit.message->id()), quit);
   }
-  void take(const from_peer<wire::StreamOffered>& offer) const {
+  void take(const from_peer<wire::StreamOffered>& offer) {
     const auto taker = taker_of(offer.peer, offer.message->id());
     // Without one, the peer has not noticed yet that its subscriber is gone.
     taker ? post(taker, offer) : (*this)(outlet{offer.peer, unsubscribe_frame(offer.message->id())});
@@ -179,8 +212,16 @@ struct streams_state {
       });
   }
   void take(const peer::lane_credit& credit) {
-    const bool has_changed = children->take(credit);
-    to_server(credit.peer, stream_server::credit{credit.bytes});
+    bool has_changed = false;
+    if (children->peers().contains(credit.peer)) {
+      has_changed = children->take(credit);
+      to_server(credit.peer, stream_server::credit{credit.bytes});
+    } else if (credit.bytes == 0) {
+      has_changed = unserved.erase(credit.peer) > 0;
+    } else {
+      has_changed = !unserved.contains(credit.peer);
+      unserved[credit.peer].credit += credit.bytes;
+    }
     if (!has_changed)
       return giving->feed(handover::progress{credit.peer}); // it has taken some bytes
     up->feed(lane_changed{credit.peer, credit.bytes > 0});  // first, as `down` may complete a withdrawal
@@ -270,8 +311,10 @@ void add_streams(const std::shared_ptr<running>& service, service_parts& parts) 
   const auto address =
     spawn_proxy<streams_address>(*service->links.system, service->links.context.named("streams-address"));
   service->streams = address;
-  auto& lane = parts.lanes.emplace_back(
-    peer::lane_spec{.protocol = streams_protocol, .retained_max = stream_bytes_max, .frame_max = 32u << 10});
+  auto& lane = parts.lanes.emplace_back(peer::lane_spec{.protocol = streams_protocol,
+                                                        .retained_max = stream_bytes_max,
+                                                        .frame_max = 32u << 10,
+                                                        .window_max = stream_window_max});
   parts.children.push_back(peer::lane_owner({"streams"}, address, stream_messages, lane, service->links.peers,
                                             [service](auto& system, const auto& context, bool is_restart) {
                                               return spawn(system, context, streams_actor,

@@ -3,10 +3,18 @@
 // again later, it ends, and its supervisor starts it again.
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/chunks/sync/file_stream.hpp"
+#include "actors/runtime/ordered_work.hpp"
 #include "actors/runtime/shell/shell.hpp"
+
+#include <caf/scheduler/abstract_coordinator.hpp>
 
 namespace troupe::chunks {
 namespace {
+
+/// Each order costs a group in the store, but a read waits for the order that the store has begun.
+constexpr std::size_t sync_order_chunks = 64;
+// An honest peer has at most one batch on its way for each of the two subscriptions, and a few offers.
+static_assert(ordered_work::jobs_max >= 4 * batch_max);
 
 using syncer_inside = with_timers<syncer_handle>::extend<takes<resume>>;
 using syncer_pointer = self_ptr<syncer_inside, struct syncer_state>;
@@ -20,6 +28,13 @@ digest progress_key(const peer_id& peer, const stream_name& stream) {
   return sha256(all);
 }
 
+/// Chunks of a subscription that wait for more, so that they are stored together.
+struct checked_chunks {
+  std::vector<store::value_store::value> chunks;
+  std::vector<deliveries_came> buffers;
+};
+using checked_addresses = std::vector<std::optional<digest>>;
+
 /// Carries out the machine's effects.
 struct syncer_state {
   syncer_pointer self = nullptr;
@@ -30,6 +45,9 @@ struct syncer_state {
   stream_progress progress;
   std::optional<syncer::view> told;
   bool has_failed = false;
+  bool has_quit = false;
+  std::optional<ordered_work> inbox;               ///< what the peer has sent, while its chunks are hashed
+  std::map<std::uint32_t, checked_chunks> unsaved; ///< by subscription
   std::optional<shell<syncer, syncer_inside, std::reference_wrapper<syncer_state>>>
     core; ///< once the progress is known
   static inline const char* name = "syncer";
@@ -120,13 +138,12 @@ struct syncer_state {
     }
     feed(offer);
   }
-  /// Stores the chunks right from the buffer that they came in.
-  void take(const deliveries_came& came) {
+  void take(const deliveries_came& came, const checked_addresses& addresses) {
     std::map<std::uint32_t, std::vector<store::value_store::value>> by_id;
     for (auto i = came.first; core && i < came.end; ++i) {
       const auto& delivery = came.all.root(i);
       const auto chunk = bytes_in(delivery.data());
-      const auto address = checked_address(chunk);
+      const auto& address = addresses[i - came.first];
       // Old peers accept spans of 2^56 bytes and more. Drop such a chunk without a penalty.
       if (!address && !checked_span(chunk))
         return (*this)(syncer::refuse{stream_errc::false_chunk});
@@ -134,15 +151,69 @@ struct syncer_state {
         return;
       address ? by_id[delivery.id()].push_back({*address, chunk}) : feed(syncer::stored{delivery.id(), 1});
     }
-    for (const auto& [id, chunks] : by_id)
-      save({id, chunks.size()}, {chunks, std::make_shared<deliveries_came>(came)});
+    for (const auto& [id, chunks] : by_id) {
+      std::ranges::copy(chunks, std::back_inserter(unsaved[id].chunks));
+      unsaved[id].buffers.push_back(came);
+    }
   }
+  /// Stores the chunks right from the buffers that they came in.
+  void save_checked() {
+    std::size_t count = 0;
+    for (const auto& [id, checked] : unsaved)
+      count += checked.chunks.size();
+    if (count < sync_order_chunks && inbox->size() > 0)
+      return;
+    for (auto& [id, checked] : std::exchange(unsaved, {})) {
+      const auto kept = std::make_shared<checked_chunks>(std::move(checked));
+      save({id, kept->chunks.size()}, {kept->chunks, kept});
+    }
+  }
+
+  /// All messages of the peer pass here, so that none overtakes the chunks before it.
+  void in_turn(ordered_work::slices work, auto then) {
+    const bool has_room = inbox->add(std::move(work), [this, then] {
+      if (has_quit)
+        return;
+      charged_to(plan.peer, then);
+      save_checked();
+    });
+    if (!has_room)
+      (*this)(syncer::refuse{stream_errc::unrequested_chunk});
+  }
+  void hash(const deliveries_came& came) {
+    const auto addresses = std::make_shared<checked_addresses>();
+    const auto hash_some = [addresses, peer = plan.peer, all = came.all, next = came.first,
+                            last = came.end]() mutable {
+      constexpr std::size_t slice_chunks = 6;
+      for (const auto pause = std::min(next + slice_chunks, last); next < pause; ++next)
+        addresses->push_back(
+          charged_to(peer, [&] { return checked_address(bytes_in(all.root(next).data())); }));
+      return next < last;
+    };
+    in_turn(hash_some, [this, came, addresses] { take(came, *addresses); });
+  }
+  void find_missing(std::uint32_t id, const std::vector<digest>& hashes, const std::vector<bool>& known = {});
 };
+
+/// The store reads the chunks that it has, so they go in small orders, one after the other.
+void syncer_state::find_missing(std::uint32_t id, const std::vector<digest>& hashes,
+                                const std::vector<bool>& known) {
+  auto last = hashes.begin();
+  for (std::size_t stored = 0; last != hashes.end() && stored < sync_order_chunks; ++last)
+    stored += service->filter->may_have(*last) ? 1U : 0U;
+  ask_store<&chunk_store::find_missing>(
+    {{hashes.begin(), last}, plan.upload},
+    [this, id, known, rest = std::vector(last, hashes.end())](auto missing) {
+      missing->insert(missing->begin(), known.begin(), known.end());
+      rest.empty() ? feed(syncer::checked{id, *std::move(missing)}) : find_missing(id, rest, *missing);
+    });
+}
 
 /// The peer looks for another node for a file, so only the stream of a bin is tried again.
 void syncer_state::end(quit_reason why, bool is_temporary) {
   tell(downstream::over{why, is_temporary && !plan.upload});
-  if (is_temporary && !plan.upload)
+  has_quit = has_quit || (is_temporary && !plan.upload);
+  if (has_quit)
     self->quit();
 }
 
@@ -154,6 +225,11 @@ syncer_inside::behavior_type syncer_actor(syncer_pointer self, node_context cont
   state.plan = plan;
   state.owner = owner;
   state.service = service;
+  const auto wake = [&state, actor = asker{self}] {
+    post(actor, resume{[&state] { state.inbox->go_on(); }});
+  };
+  const bool has_threads = self->system().scheduler().detaches_utility_actors(); // not in simulations
+  state.inbox.emplace(has_threads ? wake : ordered_work::step{}, context.clock);
   if (const auto address = file_of(plan.options.stream)) {
     if (!is_upload(plan.options.stream))
       state.file.emplace(*address, plan.options.last);
@@ -165,16 +241,14 @@ syncer_inside::behavior_type syncer_actor(syncer_pointer self, node_context cont
       [&state, context](auto found) { state.begin(context, *found); });
   }
   return {[&state](const from_peer<wire::StreamOffered>& offer) {
-            charged_to(offer.peer, [&] { state.take(offer.message); });
+            state.in_turn(nullptr, [&state, offer] { state.take(offer.message); });
           },
-          [&state](const from_peer<wire::StreamQuit>& quit) { state.feed(quit.message); },
-          [&state](const deliveries_came& came) { charged_to(came.how.from, [&] { state.take(came); }); },
-          [&state](downstream::permit& permit) {
-            state.ask_store<&chunk_store::find_missing>({std::move(permit.chunks.hashes), state.plan.upload},
-                                                        [&state, id = permit.chunks.id](auto missing) {
-                                                          state.feed(
-                                                            syncer::checked{id, *std::move(missing)});
-                                                        });
+          [&state](const from_peer<wire::StreamQuit>& quit) {
+            state.in_turn(nullptr, [&state, quit] { state.feed(quit.message); });
+          },
+          [&state](const deliveries_came& came) { state.hash(came); },
+          [&state](const downstream::permit& permit) {
+            state.find_missing(permit.chunks.id, permit.chunks.hashes);
           },
           [&state](syncer::reassured news) { state.feed(news); },
           [&state](timer_fired fired) { state.core->wake(fired); },

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actors that exchange chunks with a peer, when messages cross or actors restart. The test is the peer.
+#include "messages/codec/hex.hpp"
 #include "tests/actor/chunks/chunk_scene.hpp"
 
 namespace exchange_actor_test {
@@ -227,6 +228,38 @@ TEST_CASE("chunk exchange: chunks that come soon after each other share a sync",
   now.on.pass(1s);
   CHECK(confirmed(now) == 10);
   CHECK(now.disk->syncs == before + 1);
+}
+
+TEST_CASE("chunk exchange: an offered chunk that is here needs a sync only if it is not durable",
+          "[actor][chunks]") {
+  scene now;
+  const auto ids = begin_stream(now);
+  deliver(now, ids[1], 1);
+  now.on.pass(1s);
+  now.add(address_of_chunk(peer_chunk(2)), peer_chunk(2));
+  const auto before = now.disk->syncs;
+  for (const std::uint64_t number : {2U, 3U}) {
+    now.say(offered_frame(ids[0], number, number, number, {address_of_chunk(peer_chunk(2))}));
+    now.on.pass(2s);
+    CHECK(confirmed(now) == number);
+    CHECK(now.disk->syncs == before + 1);
+    CHECK(now.after_power_cut()->status().value().chunks == 2);
+  }
+}
+
+TEST_CASE("chunk exchange: of a long offer, exactly the missing chunks are wanted", "[actor][chunks]") {
+  scene now;
+  const auto ids = begin_stream(now);
+  std::vector<digest> offered;
+  for (std::uint16_t number = 0; number < batch_max; ++number) {
+    offered.push_back(address_of_chunk(peer_chunk(number)));
+    if (number % 37 != 0)
+      now.add(offered.back(), peer_chunk(number));
+  }
+  now.say(offered_frame(ids[0], 2, batch_max + 1, batch_max + 1, offered));
+  const auto answer = now.got<wire::StreamWanted>().at(0);
+  for (std::size_t place = 0; place < batch_max; ++place)
+    CHECK(is_wanted(*answer, place) == (place % 37 == 0));
 }
 
 TEST_CASE("chunk exchange: with a lower depth, streams look again for what was deleted", "[actor][chunks]") {
@@ -559,6 +592,50 @@ TEST_CASE("chunk exchange: a chunk that is elsewhere does not wait for the store
   want(now, {0x80}, found);
   CHECK(now.got<wire::ChunkRequest>().size() == 1);
   CHECK(orders == 0);
+}
+
+TEST_CASE("chunk exchange: a file of one chunk is served without a read of the store", "[actor][chunks]") {
+  scene now;
+  const auto text = random_text(chunk_size);
+  now.meet_holder(chunks_of(text));
+  const auto answer = now.serve("GET", "/*", "/" + to_hex(root_of(text)));
+  now.actors.kill("store");
+  CHECK(now.read(answer.file.value().open(100, 50)).value() == text.substr(100, 50));
+}
+
+TEST_CASE("chunk exchange: retrieved chunks are stored together, and at last when no more come",
+          "[actor][chunks]") {
+  std::vector<bytes> found;
+  scene now;
+  now.meet();
+  now.answer_requests();
+  now.unanswered.insert({0x80});
+  want(now, {0x80}, found);
+  for (std::uint16_t number = 0; number < 300; ++number) {
+    const auto chunk = peer_chunk(number);
+    now.elsewhere[address_of_chunk(chunk)] = chunk;
+    want(now, address_of_chunk(chunk), found);
+    now.on.run();
+  }
+  CHECK(now.count() == 256);
+  now.on.pass(30s);
+  CHECK(now.has_all(now.elsewhere));
+}
+
+TEST_CASE("chunk exchange: chunks that are read together keep their lengths and places", "[actor][chunks]") {
+  scene now;
+  const auto text = random_text(100 * chunk_size + 5);
+  REQUIRE(now.put(text));
+  std::vector<digest> addresses;
+  std::vector<bytes> contents;
+  for (const auto& [address, chunk] : chunks_of(text)) {
+    addresses.push_back(address);
+    contents.push_back(chunk);
+  }
+  CHECK(now.stored().read(addresses).value() == contents);
+  addresses[20][0] ^= 1U; // It still passes the filter.
+  contents[20].clear();
+  CHECK(now.stored().read(addresses).value() == contents);
 }
 
 } // namespace exchange_actor_test

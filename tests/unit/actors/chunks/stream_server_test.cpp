@@ -370,4 +370,19 @@ TEST_CASE("stream server: a peer with version 1 hears that new kinds are gone", 
   CHECK(to.offers.back().hashes.empty() == (version == 1));
 }
 
+TEST_CASE("stream server: the longest bin sends a whole batch in its turn", "[unit][chunks]") {
+  serving to{0};
+  for (const std::uint32_t id : {1U, 2U}) {
+    const std::uint64_t last = 10'000ULL * id;
+    to.give(subscribe_message{id, bin, 1, last});
+    to.found(1, batch_max);
+    to.give(wanted_message{id, std::vector<bool>(batch_max, true), batch_max + 1, last});
+  }
+  to.give(stream_server::credit{plenty});
+  to.read_all();
+  std::vector<std::uint32_t> turns(2 * batch_max, 1);
+  std::fill_n(turns.begin() + stream_server::read_size, batch_max, 2);
+  CHECK(to.sent == turns);
+}
+
 } // namespace stream_server_test
