@@ -2,6 +2,7 @@
 #include "actors/runtime/ordered_work.hpp"
 
 #include <pthread.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -81,6 +82,10 @@ public:
 private:
   void serve(const std::stop_token& stop) {
     ::pthread_setname_np(::pthread_self(), "troupe-work");
+    // The system then prefers this core for threads that wake up. If it refuses, requests only take longer.
+    const sched_param none{};
+    ::pthread_setschedparam(::pthread_self(), SCHED_BATCH, &none);
+    [[maybe_unused]] const int niceness = ::nice(5); // On Linux, this only concerns the calling thread.
     courtesy turns;
     for (std::unique_lock lock{guard_}; has_work_.wait(lock, stop, [this] { return !waiting_.empty(); });) {
       const auto next = std::move(waiting_.front());

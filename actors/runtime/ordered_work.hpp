@@ -13,7 +13,7 @@
 
 namespace troupe {
 
-/// Decides whether a thread lets others go first. If they never rest, it still gets a quarter of the time.
+/// Decides whether a thread lets others go first. It gives away three quarters of its time at most.
 class courtesy {
 public:
   static constexpr duration lead_max =
