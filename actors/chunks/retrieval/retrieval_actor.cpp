@@ -130,7 +130,8 @@ struct retrieval_state {
   }
   void store_if_due() {
     const bool more_are_coming = core->snapshot() > 0;
-    if (unstored.size() < (more_are_coming ? unstored_max : 1))
+    // Chunks that belong elsewhere count, too, as they push these out of the recent ones.
+    if (unstored.empty() || (more_are_coming && service->counters.retrieved % unstored_max != 0))
       return;
     const auto chunks = std::make_shared<const decltype(unstored)>(std::exchange(unstored, {}));
     chunk_batch batch{{}, chunks};
