@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The replica actor: it turns messages into inputs of the replica, and its orders into messages. Instances
-// are linked to it, so if one of them crashes, all start again from the memory.
+// The replica actor: it turns messages into inputs of the replica, and its orders into messages. It
+// supervises the instances of our own broadcasts.
 #include "actors/agreement/broadcast/instance_actor.hpp"
 #include "actors/agreement/checkpoint/checkpoint_records.hpp"
 #include "actors/agreement/frame_texts.hpp"
@@ -25,8 +25,7 @@ using replica_self = self_ptr<replica_inside, replica_state>;
 
 class replica_shell : outbox_shell<replica_self> {
 public:
-  replica_shell(replica_self self, node_context context, options_ptr options, replica_links links)
-    : outbox_shell(self, std::move(context), std::move(options), std::move(links)) {}
+  replica_shell(replica_self self, node_context context, options_ptr options, replica_links links);
 
   void start();
   replica_inside::behavior_type behaviour();
@@ -40,6 +39,7 @@ private:
 
   void feed(const outbox::task& input, const peer_id& from = {});
   request_id open(std::shared_ptr<sure_answer<executed>> done, std::size_t commands);
+  void receive(const peer::received& origin, const frame& incoming);
   void expire_requests();
   void flush();
   void serve(effect& next);
@@ -49,14 +49,14 @@ private:
   void carry_out(persist& order);
   void carry_out(save_checkpoint& order);
   void carry_out(answer& order);
-  void carry_out(start_instance& order);
+  void carry_out(start_instance& order) { instances_.start(std::move(order)); }
   void carry_out(tell_instance& order);
-  void carry_out(stop_instance& order);
+  void carry_out(stop_instance& order) { instances_.stop(order.sequence); }
 
   replica_memory& memory_ = *options_->memory;
   journal journal_{memory_, out_};
   std::optional<replica> replica_;
-  std::map<std::uint64_t, instance_handle> instances_; ///< by sequence number; pipeline_max
+  instance_supervisor instances_;
   std::map<request_id, open_request> requests_;        ///< commands_max, and the joins that wait
   request_id last_request_;
   timer deadline_{out_, [this] { expire_requests(); }}; ///< of the oldest request
@@ -71,7 +71,13 @@ struct replica_state {
   static inline const char* name = "replica";
 };
 
+replica_shell::replica_shell(replica_self self, node_context context, options_ptr options,
+                             replica_links links)
+  : outbox_shell(self, std::move(context), std::move(options), std::move(links)),
+    instances_(self, context_, options_, links_) {}
+
 void replica_shell::start() {
+  // Instances have nothing to save, so the replica does not wait for them. Its end kills them.
   self_->set_exit_handler([this](caf::exit_msg& told) {
     if (!failed(told.reason))
       return;
@@ -164,22 +170,23 @@ void replica_shell::carry_out(answer& order) {
     asked.mapped().done->end({std::move(order.errors)});
 }
 
-void replica_shell::carry_out(start_instance& order) {
-  const auto sequence = order.request->header.sequence;
-  const auto started = spawn_instance(self_->system(), context_.named("instance"), options_, links_,
-                                      handle<takes<certified>>{self_}, std::move(order));
-  self_->link_to(started);
-  instances_.emplace(sequence, started);
-}
-
+// An instance that is down misses nothing: it starts with the latest view, and asks all members again.
 void replica_shell::carry_out(tell_instance& order) {
-  const auto to = instances_.at(order.sequence);
+  if (const auto* view = std::get_if<membership::view_ptr>(&order.what))
+    instances_.set_view(*view);
+  const auto to = instances_.find(order.sequence);
   send(self_, to, std::move(order));
 }
 
-void replica_shell::carry_out(stop_instance& order) {
-  if (const auto ended = instances_.extract(order.sequence))
-    self_->unlink_from(ended.mapped());
+/// An echo goes to its instance as it has come. The machines judge all other frames.
+void replica_shell::receive(const peer::received& origin, const frame& incoming) {
+  if (const auto* echo = std::get_if<flat<wire::BrbEcho>>(&incoming))
+    if (const auto to = instances_.find((*echo)->statement()->header().sequence()))
+      return send(self_, to, origin, *echo);
+  if (const auto decoded = to_packet(incoming, options_->network))
+    replica_->on_packet(origin.from, *decoded);
+  else
+    out_.refuse(origin.from, decoded.error());
 }
 
 value_read replica_shell::read(const command& question) const {
@@ -196,10 +203,7 @@ replica_inside::behavior_type replica_shell::behaviour() {
       feed(
         [&] {
           for (const auto& one : batch.frames)
-            if (const auto what = to_packet(one, options_->network))
-              replica_->on_packet(from, *what);
-            else
-              out_.refuse(from, what.error());
+            receive(batch.how, one);
         },
         from);
     },
@@ -216,7 +220,10 @@ replica_inside::behavior_type replica_shell::behaviour() {
       flush_requested_ = false;
       flush();
     },
-    [this](const timer_fired& fired) { feed([&] { out_.wake(fired.at); }); },
+    [this](const timer_fired& fired) {
+      instances_.wake(fired);
+      feed([&] { out_.wake(fired.at); });
+    },
     [this](const peer::joined& event) { feed([&] { replica_->on_connected(event.peer); }); },
     [this](const peer::left& event) { feed([&] { replica_->on_disconnected(event.peer); }); },
     [this](const change_members& wanted) {

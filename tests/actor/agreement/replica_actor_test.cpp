@@ -388,6 +388,20 @@ TEST_CASE("replica actor: the crash of an instance does not lose its operation",
   CHECK(at.b.read() == "{1}");
 }
 
+TEST_CASE("replica actor: an instance reports an echo that is malformed or forged", "[actor][brb]") {
+  pair_of_nodes at;
+  at.form_group();
+  at.net->cut = true;
+  REQUIRE(at.b.add(1).empty());
+  auto header = at.b.options.memory->of(at.b.key.id()).locks.at(1)->header;
+  at.b.receive(at.a, {brb::encode(brb::echo_message{header.gen, header, {}})});
+  CHECK(at.b.complaints == std::vector<std::string>{"Signature"});
+  header.operations = 0;
+  at.b.receive(at.a, {brb::encode(brb::echo_message{header.gen, header, {}})});
+  CHECK(at.b.complaints.size() == 2);
+  CHECK(at.b.read() == "{}");
+}
+
 TEST_CASE("replica actor: a lock that was on its way to the disk in a crash still counts", "[actor][brb]") {
   pair_of_nodes at;
   at.form_group();
