@@ -44,6 +44,7 @@ void journal::flush() {
 void journal::start_write() {
   if (memory_.unsynced.empty() || std::exchange(writing_, true))
     return;
+  delay_.stop(); // otherwise it would cut short the wait of a later delivery
   const auto count = std::min(memory_.unsynced.size(), write_records_max);
   const auto first = memory_.unsynced.begin();
   const auto id = out_.await_store([this, count](bool stored) { on_written(count, stored); });

@@ -6,6 +6,7 @@
 #include "actors/store/folder_storage.hpp"
 #include "actors/store/key_file.hpp"
 #include "actors/store/lmdb_record_store.hpp"
+#include "actors/store/promise_folder.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -277,7 +278,7 @@ expected<void, explained> data_directory::record(purpose of, std::string_view na
 }
 
 expected<opened_promises, explained> data_directory::open_promises() const {
-  return promise_log::open(std::make_shared<folder_storage>(path_ / "promises", path_), identity_.id());
+  return promise_log::open(std::make_shared<promise_folder>(path_ / "promises", path_), identity_.id());
 }
 
 expected<std::shared_ptr<record_store>, explained> data_directory::open_records(bool compacted) const {

@@ -126,6 +126,36 @@ expected<log_start, explained> find_start(storage& on, const std::vector<std::st
   return log_start{0, {1, 0, identity}, {}};
 }
 
+constexpr std::size_t piece_size = 256u << 10; // It fits into the processor's cache.
+
+// Calls `visit` with each record of a segment and its index, also with those that are appended meanwhile.
+expected<void, store_errc> visit_records(storage& on, const std::string& name, const auto& visit) {
+  const auto start = on.read(name, 0, segment_header_size);
+  if (!start)
+    return unexpected(start.error());
+  const auto header = decode_segment_header(*start);
+  if (!header)
+    return unexpected(store_errc::record_damaged);
+  auto index = header->first_record;
+  for (std::size_t offset = segment_header_size, size = piece_size;;) {
+    const auto piece = on.read(name, offset, size);
+    if (!piece)
+      return unexpected(piece.error());
+    if (piece->empty())
+      return {};
+    const auto content = read_piece(*piece, index);
+    if (content.records.empty()) {
+      if (size > piece_size)
+        return unexpected(store_errc::record_damaged);
+      size = record_header_size + record_size_max;
+    }
+    for (const auto record : content.records)
+      if (const auto visited = visit(record, index++); !visited)
+        return visited;
+    offset += content.whole_size;
+  }
+}
+
 } // namespace
 
 promise_log::promise_log(std::shared_ptr<storage> on, const peer_id& identity, std::size_t segment_max)
@@ -196,7 +226,11 @@ expected<void, store_errc> promise_log::append(const std::vector<bytes>& records
   if (segment_size_ >= segment_max_)
     if (const auto started = start_segment(); !started)
       return started;
+  std::size_t size = 0;
+  for (const auto& record : records)
+    size += record_header_size + record.size();
   bytes encoded;
+  encoded.reserve(size);
   for (std::size_t i = 0; i < records.size(); ++i)
     append_record(encoded, records_ + i, records[i]);
   if (const auto written = storage_->append(segment_, encoded); !written)
@@ -244,30 +278,29 @@ expected<void, store_errc> promise_log::compact(const live_test& live) {
 }
 
 expected<bytes, store_errc> promise_log::alive(const live_test& live, std::size_t& kept) const {
-  const segment_header begin{segment_number_ + 1, records_, identity_, true};
-  bytes out = encode_segment_header(begin);
+  std::vector<bytes> needed;
+  auto size = segment_header_size;
+  const auto sift = [&, first_new = records_](byte_view record,
+                                              std::uint64_t index) -> expected<void, store_errc> {
+    if (index < first_new && !live(record))
+      return {};
+    size += record_header_size + record.size();
+    if (size > compacted_size_max)
+      return unexpected(store_errc::record_too_long);
+    needed.push_back(to_bytes(record));
+    return {};
+  };
   // Ignores old segments that could not be deleted after the last compaction.
-  for (auto number = first_segment_; number <= segment_number_; ++number) {
-    const auto data = storage_->read(segment_name(number));
-    if (!data)
-      return unexpected(data.error());
-    const auto header = decode_segment_header(*data);
-    if (!header)
-      return unexpected(store_errc::record_damaged);
-    const auto content = read_records(*data, *header);
-    if (content.end != segment_content::ending::whole)
-      return unexpected(store_errc::record_damaged);
-    for (const auto& record : content.records) {
-      if (!live(record))
-        continue;
-      append_record(out, records_ + kept++, record);
-      if (out.size() > compacted_size_max)
-        return unexpected(store_errc::record_too_long);
-    }
-  }
-  auto header = begin;
-  header.began_with = static_cast<std::uint32_t>(out.size());
-  std::ranges::copy(encode_segment_header(header), out.begin());
+  for (auto number = first_segment_; number <= segment_number_; ++number)
+    if (const auto sifted = visit_records(*storage_, segment_name(number), sift); !sifted)
+      return unexpected(sifted.error());
+  if (failed_) // An append has failed meanwhile.
+    return unexpected(store_errc::log_failed);
+  auto out =
+    encode_segment_header({segment_number_ + 1, records_, identity_, true, static_cast<std::uint32_t>(size)});
+  out.reserve(size);
+  for (auto& record : needed)
+    append_record(out, records_ + kept++, std::exchange(record, {}));
   return out;
 }
 

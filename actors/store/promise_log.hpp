@@ -35,7 +35,8 @@ public:
   virtual expected<void, store_errc> append(const std::vector<bytes>& records) = 0;
 
   /// Keeps only the records for which `live` is true, in their order. After an error the log is unchanged.
-  /// After a crash it has either all records or only those kept.
+  /// After a crash it has either all records or only those kept. `live` may call append(), or let another
+  /// thread do so while it runs. Those records are kept without a question.
   virtual expected<void, store_errc> compact(const live_test& live) = 0;
 
   virtual std::uint64_t records() const = 0; ///< synced records since the log was made

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 
 namespace troupe::store {
@@ -30,8 +31,9 @@ std::uint64_t get(byte_view data, std::size_t at, std::size_t size) {
 
 // The checksum covers the index, which is not stored. So a complete record in the wrong place is noticed.
 std::uint32_t header_checksum(byte_view length_and_payload_checksum, std::uint64_t index) {
-  bytes place;
-  put(place, index, 8);
+  std::array<std::uint8_t, 8> place{};
+  for (std::size_t i = 0; i < place.size(); ++i)
+    place[i] = static_cast<std::uint8_t>(index >> (8 * i));
   return crc32c(place, crc32c(length_and_payload_checksum));
 }
 
@@ -87,9 +89,14 @@ void append_record(bytes& out, std::uint64_t index, byte_view record) {
 }
 
 segment_content read_records(byte_view segment, const segment_header& header) {
+  auto content = read_piece(segment.subspan(segment_header_size), header.first_record);
+  content.whole_size += segment_header_size;
+  return content;
+}
+
+segment_content read_piece(byte_view piece, std::uint64_t first_record) {
   segment_content content;
-  content.whole_size = segment_header_size;
-  auto rest = segment.subspan(segment_header_size);
+  auto rest = piece;
   while (!rest.empty()) {
     // Only the result of an interrupted append may be cut off: the start of a record, or zeros where the file
     // grew before its data was written. The length is used only after its checksum was verified, so a damaged
@@ -100,7 +107,7 @@ segment_content read_records(byte_view segment, const segment_header& header) {
       return content;
     }
     const auto length = get(rest, 0, 4);
-    if (get(rest, 8, 4) != header_checksum(rest.first(8), header.first_record + content.records.size()) ||
+    if (get(rest, 8, 4) != header_checksum(rest.first(8), first_record + content.records.size()) ||
         length == 0 || length > record_size_max) {
       content.end = segment_content::ending::flipped;
       return content;

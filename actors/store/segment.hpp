@@ -58,6 +58,8 @@ struct segment_content {
 
 /// Finds the records after a valid header. The result refers to `segment`.
 segment_content read_records(byte_view segment, const segment_header& header);
+/// The same for a piece of a segment that begins with the record of this index. Sizes count from there.
+segment_content read_piece(byte_view piece, std::uint64_t first_record);
 
 /// "promises-00000001.log"
 std::string segment_name(std::uint32_t number);

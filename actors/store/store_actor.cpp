@@ -2,6 +2,7 @@
 #include "actors/store/store_actor.hpp"
 
 #include "actors/runtime/shell/spawn.hpp"
+#include "actors/store/shared_log.hpp"
 #include "messages/types/assert.hpp"
 
 #include <caf/actor_system.hpp>
@@ -30,6 +31,8 @@ struct store_state {
   bool sync_changes = false;
   std::vector<std::function<void(bool)>> writers; ///< those who wait for the changes
   status now;
+  std::atomic<std::uint64_t> compactions = 0; ///< counted by the thread that compacts
+  std::optional<shared_log> log;
   static inline const char* name = "store";
 };
 
@@ -64,7 +67,7 @@ void write_records(self_pointer self, const node_context& context, const store_o
     tell(is_written);
 }
 
-void commit_promises(self_pointer self, const node_context& context, promise_journal& log) {
+void commit_promises(self_pointer self, const node_context& context, shared_log& log) {
   auto& state = self->state;
   if (state.group.empty())
     return;
@@ -76,14 +79,13 @@ void commit_promises(self_pointer self, const node_context& context, promise_jou
   if (log.failed())
     state.now.refusing = describe(store_errc::log_failed);
   ++state.now.commits;
-  state.now.records = log.records();
   for (const auto& order : std::exchange(state.group, {}))
     answer(self, order, synced.has_value());
 }
 
 void commit(self_pointer self, const node_context& context, const store_options& options) {
   if (options.log)
-    commit_promises(self, context, *options.log);
+    commit_promises(self, context, *self->state.log);
   write_records(self, context, options);
 }
 
@@ -129,24 +131,34 @@ void take(self_pointer self, const node_context& context, const store_options& o
     log_failure(context, "records", done.error());
     return answer(self, asker, false);
   }
-  auto compacted = order.says.empty() ? done : options.log->append({order.says});
-  if (compacted)
-    compacted = options.log->compact(order.live);
-  if (compacted)
-    ++self->state.now.compactions;
+  const auto on_compacted = [context, &count = self->state.compactions](shared_log::outcome compacted) {
+    if (compacted)
+      ++count;
+    else
+      log_failure(context, "a compaction of the promise log", compacted.error());
+  };
+  auto& log = *self->state.log;
+  if (const auto said = order.says.empty() ? done : log.append({order.says}))
+    log.compact(order.live, options.where == placement::own_thread, on_compacted);
   else
-    log_failure(context, "a compaction of the promise log", compacted.error());
-  if (options.log->failed())
+    on_compacted(said);
+  if (log.failed())
     self->state.now.refusing = describe(store_errc::log_failed);
-  self->state.now.records = options.log->records();
   answer(self, asker, true);
+}
+
+status status_of(const store_state& state) {
+  auto now = state.now;
+  now.records = state.log ? state.log->records() : 0;
+  now.compactions = state.compactions;
+  return now;
 }
 
 inside::behavior_type store_actor(self_pointer self, node_context context, store_options options) {
   TROUPE_ASSERT(options.log || !options.refusing.empty());
   self->state.now.refusing = options.refusing;
   if (options.log)
-    self->state.now.records = options.log->records();
+    self->state.log.emplace(options.log);
   self->set_exit_handler([=](caf::exit_msg& told) {
     if (told.reason == caf::exit_reason::user_shutdown)
       commit(self, context, options); // actors that have stopped before may have left orders
@@ -156,7 +168,7 @@ inside::behavior_type store_actor(self_pointer self, node_context context, store
   return {[=](persist_order& order) { take(self, context, options, order); },
           [=](const record_order& order) { take(self, context, options, order); },
           [=](const supersede_order& order) { take(self, context, options, order); },
-          [self](const get_status&) { return self->state.now; },
+          [self](const get_status&) { return status_of(self->state); },
           [=](const commit_group&) { commit(self, context, options); }};
 }
 

@@ -27,12 +27,12 @@ struct record_order {
 /// Replaces promises by records. The store syncs the records, appends `says` to the log, and then
 /// removes the promises for which `live` is false. `who` gets persisted{id, stored}: true if the records
 /// are durable, false if nothing was changed. If the log cannot be compacted, that is logged and the
-/// next such order tries again.
+/// next such order tries again. A store with a thread of its own answers while the compaction still runs.
 struct supersede_order {
   ticket id;
   persist_taker who;
   std::vector<record_change> records;
-  live_test live; ///< called on the store's thread with every promise in the log; must not be null
+  live_test live; ///< called on any thread with every promise in the log; must not be null
   bytes says;     ///< the record that the log keeps instead; empty = none
 };
 

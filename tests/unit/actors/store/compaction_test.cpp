@@ -295,4 +295,44 @@ TEST_CASE("compaction: a log of format 1 can be opened and continues in the curr
   REQUIRE(disk->read(segment_name(2)).value()[8] == promise_format_version);
 }
 
+TEST_CASE("compaction: records of any size are found across the pieces that it reads", "[unit][store]") {
+  const auto disk = std::make_shared<memory_storage>();
+  const auto log = promise_log::create(disk, me).value().log;
+  record_list records;
+  for (std::uint8_t i = 0; i < 12; ++i)
+    records.emplace_back(i == 8 ? record_size_max : 100'000, i);
+  REQUIRE(log->append(records));
+  REQUIRE(log->compact(even));
+  std::erase_if(records, std::not_fn(even));
+  REQUIRE((records_in(disk) == records));
+}
+
+TEST_CASE("compaction: what is appended meanwhile survives it, and a crash at any step", "[unit][store]") {
+  const auto when = GENERATE(death::moment::before, death::moment::within, death::moment::after);
+  for (std::size_t last = 0;; ++last) {
+    const auto platter = std::make_shared<memory_storage>();
+    record_list all{numbered(0), numbered(1), numbered(2), numbered(3), numbered(4), numbered(5)};
+    record_list needed{numbered(0), numbered(2), numbered(4)};
+    REQUIRE(promise_log::create(platter, me, small_segment).value().log->append(all));
+    const auto end = std::make_shared<death>();
+    end->comes_after(last, when);
+    const auto log =
+      promise_log::open(std::make_shared<mortal_storage>(platter, end), me, small_segment).value().log;
+    const auto compacted = log->compact([&](byte_view record) {
+      if (const auto next = numbered(all.size()); log->append({next}))
+        needed.push_back(all.emplace_back(next));
+      return even(record);
+    });
+    platter->lose_unsynced();
+    auto found = records_in(platter);
+    std::erase(found, numbered(all.size())); // It was not confirmed.
+    CAPTURE(last, when);
+    REQUIRE((found == needed || (!compacted && found == all)));
+    if (!end->happened()) {
+      REQUIRE(found.size() == 9);
+      break;
+    }
+  }
+}
+
 } // namespace compaction_test
