@@ -106,33 +106,31 @@ void replica::on_disconnected(const peer_id& peer) {
 // ---- events
 
 void replica::on_event(const effect& event) {
-  std::visit(overloaded{
-               [&](const certified& one) { deliveries_.on_certified(one.what); },
-               [&](const delivered& one) {
-                 on_progress(one.what->header.source);
-                 anti_entropy_.on_progress();
-                 totality_.on_progress();
-                 checkpoints_.on_progress();
-               },
-               [&](const members_changed&) { on_group_changed(); },
-               [&](const checkpointed& one) {
-                 checkpoints_.on_checkpointed();
-                 if (one.fetched) {
-                   on_group_changed();
-                   anti_entropy_.on_behind({});
-                 }
-               },
-               [&](const locks_imported& one) { on_progress(one.source); },
-               [&](const behind& one) { anti_entropy_.on_behind(one); },
-               [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
-               // If this fails because we have voted for something else, `accusations` tries again.
-               [&](const expel& one) {
-                 voting_.propose({membership::change_kind::leave, one.who}, [](auto) {});
-               },
-               [&](const log_failed&) { operations_.on_log_failed(); },
-               [](const auto&) {}, // an order for the actor
-             },
-             event);
+  std::visit(
+    overloaded{
+      [&](const certified& one) { deliveries_.on_certified(one.what); },
+      [&](const delivered& one) {
+        on_progress(one.what->header.source);
+        anti_entropy_.on_progress();
+        totality_.on_progress();
+        checkpoints_.on_delivered(*one.what);
+      },
+      [&](const members_changed&) { on_group_changed(); },
+      [&](const checkpointed& one) {
+        checkpoints_.on_checkpointed();
+        if (one.fetched) {
+          on_group_changed();
+          anti_entropy_.on_behind({});
+        }
+      },
+      [&](const locks_imported& one) { on_progress(one.source); },
+      [&](const behind& one) { anti_entropy_.on_behind(one); },
+      [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
+      // If this fails because we have voted for something else, `accusations` tries again.
+      [&](const expel& one) { voting_.propose({membership::change_kind::leave, one.who}, [](auto) {}); },
+      [&](const log_failed&) { operations_.on_log_failed(); }, [](const auto&) {}, // an order for the actor
+    },
+    event);
 }
 
 void replica::on_progress(const peer_id& source) {

@@ -13,6 +13,11 @@ bool checkpoints::is_newer(const delivered_vector& vector) const {
   return covers(vector, memory_.checkpoint.delivered()) && !covers(memory_.checkpoint.delivered(), vector);
 }
 
+void checkpoints::on_delivered(const certificate& slot) {
+  logged_bytes_ += slot_overhead + 2 * slot.payload.size(); // the lock has the payload, too
+  on_progress();
+}
+
 void checkpoints::on_progress() {
   if (options_.checkpoint_every == 0 || memory_.lost)
     return;
@@ -43,6 +48,7 @@ void checkpoints::on_progress() {
 
 void checkpoints::on_checkpointed() {
   first_delivery_.reset();
+  logged_bytes_ = 0;
   quiet_until_ = {};
   has_yielded_ = false;
   on_progress();
@@ -60,7 +66,9 @@ std::optional<time_point> checkpoints::own_turn() const {
   const std::size_t turned = memory_.checkpoint.proof ? memory_.checkpoint.proof->what.state[0] : 0;
   const auto quarters =
     4 + (static_cast<std::size_t>(std::distance(members.begin(), own)) + turned) % members.size();
-  if (memory_.since_checkpoint() >= options_.checkpoint_every * quarters / 4)
+  const auto state_size = memory_.checkpoint.state ? memory_.checkpoint.state->size() : 0;
+  const bool pays_off = state_size <= small_state_max || logged_bytes_ >= state_size * quarters / 4;
+  if (pays_off && memory_.since_checkpoint() >= options_.checkpoint_every * quarters / 4)
     return quiet_until_;
   return std::max(quiet_until_, *first_delivery_ + options_.checkpoint_at_least_every *
                                                      static_cast<duration::rep>(quarters) / 4);

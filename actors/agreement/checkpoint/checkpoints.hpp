@@ -13,11 +13,17 @@ constexpr duration proposal_timeout = std::chrono::seconds{5};       ///< then a
 constexpr duration checkpoint_votes_apart = std::chrono::seconds{1}; ///< for one proposer; each costs a state
 constexpr duration save_again_after = std::chrono::seconds{10};      ///< a full disk stays full for a while
 constexpr std::size_t checkpoint_checks_max = 8; ///< proofs whose signatures are being verified
+/// A checkpoint costs as much as the state is large. Beyond this size, the deliveries must outweigh the
+/// state.
+constexpr std::uint64_t small_state_max = 1u << 20;
+constexpr std::uint64_t slot_overhead = 1u << 10; ///< about the bytes of a slot's records, without payloads
 
 class checkpoints : replica_part {
 public:
   explicit checkpoints(const replica_part& shared);
 
+  /// Counts the size of the slot, and calls on_progress().
+  void on_delivered(const certificate& slot);
   /// Something was delivered, or the members have changed.
   void on_progress();
   /// A checkpoint was stored, by this machine or by `state_transfer`.
@@ -48,6 +54,7 @@ private:
 
   trailing_state trailing_;
   std::optional<time_point> first_delivery_; ///< since the last checkpoint
+  std::uint64_t logged_bytes_ = 0;           ///< of the deliveries since then
   std::optional<proposal> ours_;
   time_point quiet_until_{}; ///< we propose nothing before: a proposal is open, or one has failed
   std::map<peer_id, proposer> proposers_; ///< members only

@@ -113,14 +113,18 @@ private:
 
   void forget_applied() {
     const auto applied = at(of_.all_.seen, source_);
-    if (added_.size() >= forget_at)
-      std::erase_if(added_, [&](const auto& entry) { return entry.second <= applied; });
+    if (added_.size() < forget_at_)
+      return;
+    std::erase_if(added_, [&](const auto& entry) { return entry.second <= applied; });
+    // A full pipeline has thousands of adds. They must not all be visited again for the next one.
+    forget_at_ = std::max(forget_at_min, 2 * added_.size());
   }
 
-  static constexpr std::size_t forget_at = 1024;
+  static constexpr std::size_t forget_at_min = 1024;
 
   const replica& of_;
   peer_id source_;
+  std::size_t forget_at_ = forget_at_min;
   std::uint64_t last_ = 0;                       ///< the highest dot admitted
   std::map<std::uint64_t, std::uint64_t> added_; ///< value -> latest dot of its undelivered adds
 };
@@ -170,7 +174,7 @@ void replica::apply_deferred() {
 std::set<std::uint64_t> replica::values() const {
   std::set<std::uint64_t> result;
   for (const auto& [value, dots] : all_.entries)
-    result.insert(value);
+    result.insert(result.end(), value);
   return result;
 }
 

@@ -3,6 +3,7 @@
 #include "actors/agreement/checkpoint/checkpoints.hpp"
 
 #include "actors/agreement/checkpoint/checkpoint_records.hpp"
+#include "actors/agreement/types/orswot.hpp"
 #include "tests/support/agreement_cluster.hpp"
 
 #include <catch2/catch.hpp>
@@ -34,8 +35,8 @@ struct member : machine_driver {
   explicit member(std::size_t self, Start from = view_of(4)) : machine_driver(self, std::move(from)) {
     options.checkpoint_every = every;
     on_effect = [this](const effect& one) {
-      if (std::holds_alternative<delivered>(one))
-        machine.on_progress();
+      if (const auto* slot = std::get_if<delivered>(&one))
+        machine.on_delivered(*slot->what);
       if (std::holds_alternative<checkpointed>(one))
         machine.on_checkpointed();
     };
@@ -110,6 +111,25 @@ TEST_CASE("checkpoints: each member waits a quarter longer than the one before i
     one.deliver_up_to(source, 3);
     CHECK(one.votes_in(10s + place * 2500ms - 1ms) == 0);
     CHECK(one.votes_in(1ms) == 3);
+  }
+}
+
+TEST_CASE("checkpoints: a large state waits for as many bytes of deliveries, or for the interval",
+          "[unit][brb]") {
+  orswot::replica large;
+  for (std::uint64_t value = 1; value <= 20'000; ++value)
+    large.apply(actor_number(2), orswot::encode({orswot::action::add, actor_number(2), value, {value}, {}}));
+  member first{0};
+  const auto state = first.memory->checkpoint.state = std::make_shared<const bytes>(large.save());
+  REQUIRE(state->size() > small_state_max);
+  first.deliver_up_to(source, 10 * every);
+  CHECK(first.votes_in() == 0);
+  SECTION("bytes") {
+    first.deliver_up_to(source, state->size() / slot_overhead);
+    CHECK(first.votes_in() == 3);
+  }
+  SECTION("time") {
+    CHECK(first.votes_in(10s) == 3);
   }
 }
 
