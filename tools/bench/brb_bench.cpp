@@ -12,6 +12,7 @@
 
 #include <filesystem>
 #include <iostream>
+#include <thread>
 
 #include <unistd.h>
 
@@ -152,8 +153,11 @@ std::vector<taken> take_all(const std::vector<run_spec>& specs, const std::optio
 }
 
 void print(const json::array& runs, const long_run& many, const signature_samples& signatures, bool as_json) {
+  const auto ratios = limit_ratios(runs, {median(signatures.sign_us), median(signatures.verify_us)},
+                                   std::thread::hardware_concurrency());
   if (as_json) {
     std::cout << json::serialize(json::object{{"runs", runs},
+                                              {"ratios", ratios},
                                               {"sign_us", median_of(signatures.sign_us)},
                                               {"verify_us", median_of(signatures.verify_us)},
                                               {"restart_ms", median_of(many.restart_ms)},
@@ -163,7 +167,7 @@ void print(const json::array& runs, const long_run& many, const signature_sample
               << '\n';
     return;
   }
-  std::cout << table_of(runs) << ratios_of(runs)
+  std::cout << table_of(runs) << ratios_of(runs) << limit_ratios_text(ratios)
             << fmt::format("Ed25519 on one core between the runs: sign {} us, verify {} us\n",
                            number_text(median_of(signatures.sign_us), 1),
                            number_text(median_of(signatures.verify_us), 1));
@@ -179,6 +183,8 @@ void print(const json::array& runs, const long_run& many, const signature_sample
 
 int run_bench_brb(const brb_bench_options& options) {
   auto specs = specs_of(options.members, options.batches, options.rivals);
+  if (options.ratios_only)
+    std::erase_if(specs, std::not_fn(is_for_ratios));
   const auto crate = crate_for(specs);
   signature_samples signatures;
   const auto all = take_all(specs, crate, options, signatures);

@@ -51,13 +51,14 @@ double rate_of(const member_figures& one, std::uint64_t count) {
   return one.seconds > 0 ? static_cast<double>(count) / one.seconds : 0;
 }
 
-/// Operations per second at full load, or null if there is no such run.
-json::value ops_of(const json::array& runs, const json::object& like) {
+/// Null if there is no such run.
+json::value figure_of(const json::array& runs, const json::object& like, int load_pct,
+                      const std::string& key) {
   for (const auto& value : runs) {
     const auto& one = value.as_object();
     const auto same = [&](const auto& field) { return one.at(field.key()) == field.value(); };
-    if (one.at("load_pct") == 100 && std::all_of(like.begin(), like.end(), same))
-      return one.at("ops_s");
+    if (one.at("load_pct") == load_pct && std::all_of(like.begin(), like.end(), same))
+      return one.at(key);
   }
   return nullptr;
 }
@@ -146,11 +147,52 @@ json::value times_original(const json::array& runs, const run_spec& ours) {
   original.algorithm = original_name;
   original.batch = 1;
   original.fsync = false;
-  const auto own = ops_of(runs, identity_of(ours));
-  const auto its = ops_of(runs, identity_of(original));
+  const auto own = figure_of(runs, identity_of(ours), 100, "ops_s");
+  const auto its = figure_of(runs, identity_of(original), 100, "ops_s");
   if (own.is_null() || its.is_null())
     return nullptr;
   return own.as_double() / its.as_double();
+}
+
+bool is_for_ratios(const run_spec& run) {
+  return run.algorithm == own_name && run.members == 4 && run.fsync && run.where == apart;
+}
+
+json::object limit_ratios(const json::array& runs, const signature_cost& cost, unsigned cores) {
+  const auto unbatched = identity_of({own_name, 4, 64, 1, true, apart});
+  json::object ratios;
+  if (const auto ops_s = figure_of(runs, unbatched, 100, "ops_s"); !ops_s.is_null()) {
+    // Each of the four members has one thread for its signatures.
+    const auto allowed = std::clamp(cores, 1u, 4u) * 1e6 / (4 * cost.sign_us + 9 * cost.verify_us);
+    ratios["signatures_allow_ops_s"] = allowed;
+    ratios["unbatched_of_signatures"] = ops_s.as_double() / allowed;
+  }
+  const auto lone = figure_of(runs, unbatched, 10, "p50_ms");
+  if (lone.is_null())
+    return ratios;
+  ratios["lone_p50_ms"] = lone;
+  for (const std::size_t size : {64u, 256u})
+    for (const std::string rank : {"p50", "p99"}) {
+      const auto light =
+        figure_of(runs, identity_of({own_name, 4, size, 256, true, apart}), 10, rank + "_ms");
+      if (!light.is_null())
+        ratios[fmt::format("light_{}_{}", rank, size)] = light.as_double() / lone.as_double();
+    }
+  return ratios;
+}
+
+std::string limit_ratios_text(const json::object& ratios) {
+  const auto number = [&](const std::string& key) { return ratios.at(key).as_double(); };
+  std::string text;
+  if (ratios.contains("unbatched_of_signatures"))
+    text += fmt::format("n=4, fsync, no batches: {:.2f} of the {:.0f} ops/s that the signatures allow\n",
+                        number("unbatched_of_signatures"), number("signatures_allow_ops_s"));
+  for (const std::string size : {"64", "256"})
+    if (ratios.contains("light_p50_" + size) && ratios.contains("light_p99_" + size))
+      text += fmt::format(
+        "n=4, fsync, {} B, light load: p50 {:.1f} and p99 {:.1f} times a lone operation ({:.2f} ms)\n", size,
+        number("light_p50_" + size), number("light_p99_" + size), number("lone_p50_ms"));
+  return text;
 }
 
 std::string number_text(const json::value& number, int digits) {

@@ -4,6 +4,7 @@
 
 #include "tools/bench/brb_group.hpp"
 #include "tools/bench/samples.hpp"
+#include "tools/bench/signature_cost.hpp"
 
 #include <boost/json.hpp>
 
@@ -59,6 +60,13 @@ boost::json::object report_of(const run_spec& what, const run_samples& all, int 
 /// Our operations per second at full load, divided by the original's for the same group size, operation size
 /// and placement. Null if either is missing.
 boost::json::value times_original(const boost::json::array& runs, const run_spec& ours);
+
+/// Whether limit_ratios() needs this run: it has four processes of troupe, which sync.
+bool is_for_ratios(const run_spec& run);
+/// Compares such runs with a lone operation, and with what their signatures allow on these cores. A field is
+/// left out if one of its runs is missing or has failed. docs/benchmarks.md explains the fields.
+boost::json::object limit_ratios(const boost::json::array& runs, const signature_cost& cost, unsigned cores);
+std::string limit_ratios_text(const boost::json::object& ratios);
 
 /// One line per run, followed by comparisons.
 std::string table_of(const boost::json::array& runs);

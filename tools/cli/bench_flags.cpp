@@ -186,6 +186,11 @@ void add_bench(CLI::App& app, std::function<int()>& chosen) {
   brb->add_option("--batch", broadcast->batches, "batches of these sizes only: 1, 256")
     ->delimiter(',')
     ->check(CLI::IsMember(std::vector<std::uint64_t>{1, 256}));
+  brb
+    ->add_flag(
+      "--ratios", broadcast->ratios_only,
+      "only the three groups that are compared with a lone operation and with the cost of signatures")
+    ->excludes("--members", "--batch", "--rivals");
   brb->callback([&chosen, broadcast] { chosen = [broadcast] { return run_bench_brb(*broadcast); }; });
   auto snapshots = std::make_shared<snapshot_bench_options>();
   auto* snapshot =

@@ -187,6 +187,7 @@ struct brb_bench_options {
   double light_rate =
     0; ///< operations per second of batched groups under light load; 0 = a tenth of full load
   std::vector<std::uint64_t> batches; ///< only batches of these sizes; empty = all
+  bool ratios_only = false;           ///< only the groups that the ratios are made of
 };
 int run_bench_brb(const brb_bench_options& options);
 struct snapshot_bench_options {

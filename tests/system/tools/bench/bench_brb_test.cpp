@@ -50,6 +50,7 @@ TEST_CASE("bench brb: the JSON has all keys, and every run has its figures", "[s
     REQUIRE(report.at(key).is_null());
   for (const auto* key : {"sign_us", "verify_us"})
     REQUIRE(report.at(key).to_number<double>() > 0);
+  REQUIRE(report.at("ratios").as_object().size() == 7);
   bool processes = false;
   bool one = false;
   for (const auto& value : report.at("runs").as_array()) {
@@ -88,6 +89,7 @@ TEST_CASE("bench brb: invalid sizes and times are refused", "[system][bench]") {
   for (const auto& [flag, value] : {std::pair{"--members", "5"}, std::pair{"--batch", "2"},
                                     std::pair{"--seconds", "0"}, std::pair{"--samples", "0"}})
     REQUIRE(run({TROUPE_BINARY, "bench", "brb", flag, value}).code == 2);
+  REQUIRE(run({TROUPE_BINARY, "bench", "brb", "--ratios", "--members", "7"}).code == 2);
 }
 
 TEST_CASE("bench brb: a joiner catches up and a restarted member serves again", "[system][bench]") {

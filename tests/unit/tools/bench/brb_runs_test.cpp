@@ -150,4 +150,27 @@ TEST_CASE("brb runs: the table says failed for failed runs and nothing for missi
   REQUIRE(last.find(" - ") != std::string::npos);
 }
 
+TEST_CASE("brb runs: the ratios compare with a lone operation and with the signatures", "[unit][bench]") {
+  const run_spec unbatched{own_name, 4, 64, 1, true, placement::processes};
+  const auto with_latency = [](double p50_ms, double p99_ms) {
+    auto run = with_ops(1);
+    run.p50_ms = {p50_ms};
+    run.p99_ms = {p99_ms};
+    return run;
+  };
+  const json::array runs{report_of(unbatched, with_ops(1'500), 100),
+                         report_of(unbatched, with_latency(2, 3), 10),
+                         report_of(batched, with_latency(5, 12), 10)};
+  const auto ratios = limit_ratios(runs, {25, 100}, 2);
+  CHECK(ratios == json::object{{"signatures_allow_ops_s", 2'000.0},
+                               {"unbatched_of_signatures", 0.75},
+                               {"lone_p50_ms", 2.0},
+                               {"light_p50_64", 2.5},
+                               {"light_p99_64", 6.0}});
+  CHECK_THAT(limit_ratios_text(ratios),
+             Catch::Contains("0.75 of the 2000") && Catch::Contains("p50 2.5 and p99 6.0"));
+  CHECK(limit_ratios({}, {25, 100}, 2).empty());
+  CHECK(std::ranges::count_if(specs_of({}, {}, true), is_for_ratios) == 3);
+}
+
 } // namespace brb_runs_test
