@@ -15,11 +15,11 @@ namespace {
 constexpr std::uint64_t passes_max = 8;
 }
 
-std::size_t raw_filter::wanted() {
-  if (partial_.size() < sizeof(frame_header))
+std::size_t raw_filter::wanted(byte_view data) {
+  if (data.size() < sizeof(frame_header))
     return 0;
   frame_header header;
-  std::memcpy(&header, partial_.data(), sizeof header);
+  std::memcpy(&header, data.data(), sizeof header);
   if (header.length > frame_length_max) {
     opaque_ = true;
     return 0;
@@ -29,18 +29,21 @@ std::size_t raw_filter::wanted() {
 
 void raw_filter::push(byte_view more, const raw_faults& rates, std::vector<output>& out) {
   while (!more.empty() && !opaque_) {
-    const std::size_t whole = wanted();
+    const std::size_t whole = wanted(partial_.empty() ? more : byte_view{partial_});
     if (opaque_)
       break;
+    if (partial_.empty() && whole != 0 && whole <= more.size()) {
+      decide(chunk::copy_of(more.first(whole)), rates, out);
+      more = more.subspan(whole);
+      continue;
+    }
     const std::size_t target = whole == 0 ? sizeof(frame_header) : whole;
     const std::size_t taken = std::min(more.size(), target - partial_.size());
     partial_.insert(partial_.end(), more.begin(), more.begin() + static_cast<std::ptrdiff_t>(taken));
     more = more.subspan(taken);
     // A frame without payload is complete after its header.
-    if (const std::size_t size = wanted(); size != 0 && partial_.size() == size) {
-      decide(chunk::copy_of(partial_), rates, out);
-      partial_.clear();
-    }
+    if (const std::size_t size = wanted(partial_); size != 0 && partial_.size() == size)
+      decide(chunk::copy_of(std::exchange(partial_, {})), rates, out);
   }
   if (!opaque_)
     return;

@@ -8,7 +8,6 @@
 #include "messages/types/random_stream.hpp"
 #include "transport/sim/fault_plan.hpp"
 
-#include <deque>
 #include <vector>
 
 namespace troupe::transport {
@@ -40,14 +39,14 @@ private:
     std::uint64_t passes; ///< frames that still have to pass before this one
   };
 
-  /// Size of the frame at the start of `partial_`, or 0 if not known yet.
-  std::size_t wanted();
+  /// Size of the frame at the start of `data`, or 0 if not known yet.
+  std::size_t wanted(byte_view data);
   void decide(chunk_ptr frame, const raw_faults& rates, std::vector<output>& out);
   void count_passed(std::vector<output>& out);
 
   random_stream rng_;
   bytes partial_;
-  std::deque<held> held_;
+  std::vector<held> held_;
   bool opaque_ = false;
 };
 

@@ -29,7 +29,7 @@ void sim_lane::write(chunk_ptr bytes) {
     queued_bytes_ += length;
     queue_.push_back({std::move(bytes), 0, length});
   }
-  link_->wake();
+  link_->wake(id_);
 }
 
 void sim_lane::enqueue(const std::vector<raw_filter::output>& from) {
@@ -60,7 +60,7 @@ void sim_lane::hold_for_a_while() {
     std::vector<raw_filter::output> out;
     self->filter_->release(out);
     self->enqueue(out);
-    self->link_->wake();
+    self->link_->wake(self->id_);
   });
 }
 
@@ -92,7 +92,7 @@ void sim_lane::finish() {
     return;
   flush_filter();
   finish_asked_ = true;
-  link_->wake();
+  link_->wake(id_);
 }
 
 void sim_lane::abort(transport_errc why) {
@@ -141,7 +141,7 @@ void sim_lane::receive_credit(std::size_t n) {
   if (!usable())
     return;
   credit_ += n;
-  link_->wake();
+  link_->wake(id_);
 }
 
 void sim_lane::receive_finish() {

@@ -7,7 +7,7 @@
 #include "transport/link.hpp"
 #include "transport/sim/raw_filter.hpp"
 
-#include <deque>
+#include <list>
 #include <optional>
 
 namespace troupe::transport {
@@ -73,7 +73,7 @@ private:
   bool open_ = false; ///< the protocol is agreed
   bool aborted_ = false;
 
-  std::deque<outgoing> queue_;
+  std::list<outgoing> queue_; ///< a list needs no memory while it is empty
   std::size_t queued_bytes_ = 0;
   std::size_t credit_ = sim_window_initial; ///< bytes that the peer still accepts
   bool finish_asked_ = false;

@@ -73,9 +73,11 @@ void sim_link::close(transport_errc why) {
     return;
   }
   draining_ = true;
-  for (const auto& [id, lane] : lanes_)
+  for (const auto& [id, lane] : lanes_) {
     lane->flush_filter();
-  wake();
+    woken_.insert(id);
+  }
+  wake_at(time_point::min());
   schedule(options().linger, [weak = weak_from_this()] {
     if (const auto self = weak.lock())
       self->finish_closing();
@@ -124,7 +126,7 @@ void sim_link::end(transport_errc why, bool goodbye) {
   if (goodbye)
     transmit(link_control, {.what = kind::go_away});
   down_ = true;
-  inboxes_.clear();
+  inbox_.clear();
   while (!lanes_.empty())
     lanes_.begin()->second->close(transport_errc::link_closed);
   node()->link_ended(self, why, up_);
@@ -144,12 +146,16 @@ void sim_link::break_off() {
     const auto self = weak.lock();
     if (!self || self->down_)
       return;
-    for (auto& [lane, in] : self->inboxes_) {
-      const std::size_t kept = self->rng_.below(in.items.size() + 1);
-      in.items.resize(kept, wire_item{kind::reset});
+    auto& inbox = self->inbox_;
+    for (auto next = inbox.begin(); next != inbox.end();) {
+      const auto lane = next->first;
+      const auto kept = static_cast<std::ptrdiff_t>(self->rng_.below(inbox.count(lane) + 1));
+      next = inbox.erase(std::next(next, kept), inbox.upper_bound(lane));
+      if (kept == 0)
+        continue;
       // The last item may have arrived in part.
-      if (kept > 0 && in.items.back().what == kind::data)
-        in.items.back().length = 1 + self->rng_.below(in.items.back().length);
+      if (auto& last = std::prev(next)->second.item; last.what == kind::data)
+        last.length = 1 + self->rng_.below(last.length);
     }
     self->deliver_all();
     self->end(transport_errc::connection_lost, false);
@@ -161,7 +167,7 @@ void sim_link::abandon() {
   for (const auto& [id, lane] : lanes)
     lane->abandon();
   down_ = true;
-  inboxes_.clear();
+  inbox_.clear();
 }
 
 void sim_link::forget(lane_id lane) {
@@ -180,6 +186,11 @@ std::size_t sim_link::lanes_of(direction opened_by, const std::vector<std::strin
 
 // ---- sending
 
+void sim_link::wake(lane_id lane) {
+  woken_.insert(lane);
+  wake_at(time_point::min());
+}
+
 void sim_link::wake_at(time_point at) {
   if (pump_scheduled_ || down_)
     return;
@@ -191,13 +202,14 @@ void sim_link::wake_at(time_point at) {
 }
 
 std::shared_ptr<sim_lane> sim_link::next_sender() {
-  const auto after = lanes_.upper_bound(last_sender_);
-  for (auto at = after; at != lanes_.end(); ++at)
-    if (at->second->wants_to_send())
-      return at->second;
-  for (auto at = lanes_.begin(); at != after; ++at)
-    if (at->second->wants_to_send())
-      return at->second;
+  while (!woken_.empty()) {
+    auto next = woken_.upper_bound(last_sender_);
+    if (next == woken_.end())
+      next = woken_.begin();
+    if (const auto lane = lanes_.find(*next); lane != lanes_.end() && lane->second->wants_to_send())
+      return lane->second;
+    woken_.erase(next);
+  }
   return nullptr;
 }
 
@@ -235,13 +247,14 @@ void sim_link::transmit(lane_id lane, wire_item item) {
 // ---- receiving
 
 void sim_link::enqueue(lane_id lane, wire_item item, time_point due) {
-  auto& in = inboxes_[lane];
-  due = std::max({due, in.last_due, floor_});
+  const auto behind = inbox_.upper_bound(lane);
+  due = std::max(due, floor_);
+  if (behind != inbox_.begin() && std::prev(behind)->first == lane)
+    due = std::max(due, std::prev(behind)->second.due);
   if (lane == link_control)
-    for (const auto& [id, earlier] : inboxes_)
-      due = std::max(due, earlier.last_due);
-  in.last_due = due;
-  in.items.push_back(std::move(item));
+    for (const auto& [id, earlier] : inbox_)
+      due = std::max(due, earlier.due);
+  inbox_.emplace_hint(behind, lane, arrival{std::move(item), due});
   schedule_arrival(lane, due);
 }
 
@@ -273,11 +286,11 @@ void sim_link::release_held() {
 }
 
 void sim_link::handle_next(lane_id lane) {
-  const auto found = inboxes_.find(lane);
-  if (found == inboxes_.end() || found->second.items.empty())
+  const auto found = inbox_.lower_bound(lane);
+  if (found == inbox_.end() || found->first != lane)
     return;
-  const auto item = std::move(found->second.items.front());
-  found->second.items.pop_front();
+  const auto item = std::move(found->second.item);
+  inbox_.erase(found);
   if (item.what == kind::go_away) {
     deliver_all();
     end(transport_errc::closed_remotely, false);
@@ -288,10 +301,8 @@ void sim_link::handle_next(lane_id lane) {
 
 void sim_link::deliver_all() {
   while (!down_) {
-    const auto next = std::find_if(inboxes_.begin(), inboxes_.end(), [](const auto& entry) {
-      return entry.first != link_control && !entry.second.items.empty();
-    });
-    if (next == inboxes_.end())
+    const auto next = inbox_.upper_bound(link_control);
+    if (next == inbox_.end())
       return;
     handle_next(next->first);
   }
@@ -303,11 +314,8 @@ void sim_link::handle(lane_id lane, const wire_item& item) {
     return;
   }
   const auto found = lanes_.find(lane);
-  if (found == lanes_.end()) {
-    if (const auto in = inboxes_.find(lane); in != inboxes_.end() && in->second.items.empty())
-      inboxes_.erase(in);
+  if (found == lanes_.end())
     return;
-  }
   const auto end = found->second;
   switch (item.what) {
   case kind::accept:

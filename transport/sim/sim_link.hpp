@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// One end of a simulated connection: its lanes, and for each lane an inbox of items under way to it.
+// One end of a simulated connection: its lanes, and an inbox of the items under way to it.
 // The sending end adds an item to the other end's inbox and schedules an event for its arrival. A cut
 // holds these events back, a stall postpones them. Owned by its sim_network; the two ends have weak
 // references to each other.
@@ -10,7 +10,9 @@
 #include "transport/sim/sim_world.hpp"
 #include "transport/sim/wire_item.hpp"
 
-#include <deque>
+#include <boost/container/flat_map.hpp>
+#include <boost/container/flat_set.hpp>
+
 #include <map>
 #include <optional>
 
@@ -66,14 +68,15 @@ public:
   random_stream split_rng(lane_id lane) const { return rng_.split(std::to_string(lane.value())); }
   void schedule(duration after, std::function<void()> task);
   void transmit(lane_id lane, wire_item item);
-  void wake() { wake_at(time_point::min()); }
+  /// The lane may have something to send now.
+  void wake(lane_id lane);
   void forget(lane_id lane);
   void trace_fault(lane_id lane, trace_kind what, byte_view frame);
 
 private:
-  struct inbox {
-    std::deque<wire_item> items;
-    time_point last_due{};
+  struct arrival {
+    wire_item item;
+    time_point due;
   };
 
   sim_world& world() const;
@@ -104,12 +107,13 @@ private:
   bool superseded_ = false; ///< closes once its lanes have ended
 
   std::uint64_t next_lane_;
-  std::map<lane_id, std::shared_ptr<sim_lane>> lanes_;
+  boost::container::flat_map<lane_id, std::shared_ptr<sim_lane>> lanes_;
+  boost::container::flat_set<lane_id> woken_; ///< includes all lanes that want to send
   lane_id last_sender_{};
   bool pump_scheduled_ = false;
   time_point busy_until_{}; ///< the bandwidth is used up until then
 
-  std::map<lane_id, inbox> inboxes_;
+  std::multimap<lane_id, arrival> inbox_; ///< the items of a lane are in the order in which they were sent
   std::vector<lane_id> held_; ///< one entry for each arrival that a cut held back
   time_point floor_{};
 };

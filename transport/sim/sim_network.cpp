@@ -22,6 +22,7 @@ sim_network::sim_network(sim_world& world, const key_pair& host, const sim_optio
 }
 
 sim_network::~sim_network() {
+  links_by_peer_.clear();
   for (const auto& [id, link] : std::exchange(links_, {})) {
     if (const auto other = link->other())
       other->fail_after(world_.faults().detection, transport_errc::connection_lost);
@@ -123,9 +124,9 @@ std::vector<std::string> sim_network::protocols() const {
 std::size_t sim_network::open_lanes(const peer_id& with, direction opened_by,
                                     const std::vector<std::string>& ids) const {
   std::size_t count = 0;
-  for (const auto& [id, link] : links_)
-    if (link->remote() == with)
-      count += link->lanes_of(opened_by, ids);
+  for (auto link = links_by_peer_.lower_bound({with, link_id{}});
+       link != links_by_peer_.end() && link->first.first == with; ++link)
+    count += link->second->lanes_of(opened_by, ids);
   return count;
 }
 
@@ -162,8 +163,10 @@ std::size_t sim_network::window_max(const std::string& protocol) const {
 // ---- links
 
 std::shared_ptr<sim_link> sim_network::add_link(sim_link::parties who, random_stream rng) {
-  const auto id = who.id;
-  return links_.emplace(id, std::make_shared<sim_link>(home_, std::move(who), rng)).first->second;
+  auto link = std::make_shared<sim_link>(home_, std::move(who), rng);
+  const auto& kept = links_.emplace(link->id(), link).first->second;
+  links_by_peer_.emplace(std::pair{kept->remote(), kept->id()}, kept.get());
+  return kept;
 }
 
 void sim_network::report_up(const std::shared_ptr<sim_link>& up, std::optional<dial_id> dialled) {
@@ -173,6 +176,7 @@ void sim_network::report_up(const std::shared_ptr<sim_link>& up, std::optional<d
 }
 
 void sim_network::link_ended(const std::shared_ptr<sim_link>& down, transport_errc why, bool was_up) {
+  links_by_peer_.erase({down->remote(), down->id()});
   links_.erase(down->id());
   if (!was_up)
     return;

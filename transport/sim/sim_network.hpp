@@ -92,6 +92,7 @@ private:
   std::vector<multiaddr> listening_;
   std::map<std::string, mount_ptr> mounted_;
   std::map<link_id, std::shared_ptr<sim_link>> links_;
+  std::map<std::pair<peer_id, link_id>, const sim_link*> links_by_peer_; ///< the same links
   std::vector<std::function<void()>> turn_hooks_;
   sim_dialer dialer_;
   std::unique_ptr<identify_service> identify_; ///< null without a key

@@ -18,12 +18,15 @@ std::uint64_t mixed(std::uint64_t hash, std::uint64_t word) {
 
 std::uint64_t hash_of(byte_view data) {
   std::uint64_t hash = mixed(0x243f6a8885a308d3ull, data.size());
-  for (std::size_t at = 0; at < data.size(); at += 8) {
+  for (; data.size() >= 8; data = data.subspan(8)) {
     std::uint64_t word = 0;
-    std::memcpy(&word, data.data() + at, std::min<std::size_t>(8, data.size() - at));
+    std::memcpy(&word, data.data(), 8);
     hash = mixed(hash, word);
   }
-  return hash;
+  std::uint64_t rest = 0;
+  for (std::size_t at = 0; at < data.size(); ++at)
+    rest |= std::uint64_t{data[at]} << (8 * at);
+  return data.empty() ? hash : mixed(hash, rest);
 }
 
 } // namespace
@@ -44,27 +47,29 @@ void trace_digest::add(const trace_record& record) {
 }
 
 std::optional<time_point> sim_world::next_due() const {
-  if (events_.empty())
+  if (queue_.empty())
     return std::nullopt;
-  return events_.begin()->first.first;
+  return queue_.top().at;
 }
 
 void sim_world::advance(time_point now) {
-  while (!events_.empty() && events_.begin()->first.first <= now) {
-    auto next = events_.extract(events_.begin());
-    now_ = std::max(now_, next.key().first);
-    const node_number node = next.mapped().node;
+  while (!queue_.empty() && queue_.top().at <= now) {
+    auto next = std::exchange(events_[queue_.top().slot], {});
+    free_slots_.push_back(queue_.top().slot);
+    now_ = std::max(now_, queue_.top().at);
+    queue_.pop();
+    const node_number node = next.node;
     if (node == 0) {
-      next.mapped().task();
+      next.task();
       continue;
     }
     if (!nodes_.contains(node))
       continue;
     if (const auto paused = paused_.find(node); paused != paused_.end()) {
-      paused->second.waiting.push_back(std::move(next.mapped()));
+      paused->second.waiting.push_back(std::move(next));
       continue;
     }
-    next.mapped().task();
+    next.task();
     if (const auto found = nodes_.find(node); found != nodes_.end())
       found->second->end_turn();
   }
@@ -76,8 +81,14 @@ void sim_world::schedule(time_point at, std::function<void()> task) {
 }
 
 void sim_world::schedule_for(node_number node, time_point at, std::function<void()> task) {
-  TROUPE_ASSERT(events_.size() < events_max_);
-  events_.emplace(due{std::max(at, now_), ++sequence_}, event{node, std::move(task)});
+  TROUPE_ASSERT(queue_.size() < events_max_);
+  if (free_slots_.empty()) {
+    free_slots_.push_back(events_.size());
+    events_.emplace_back();
+  }
+  events_[free_slots_.back()] = {node, std::move(task)};
+  queue_.push({std::max(at, now_), ++sequence_, free_slots_.back()});
+  free_slots_.pop_back();
 }
 
 void sim_world::cut(const peer_id& from, const peer_id& to) {
@@ -179,11 +190,13 @@ sim_world::node_number sim_world::attach(sim_network& node) {
 }
 
 void sim_world::detach(node_number node, const peer_id& id) {
-  if (nodes_.erase(node) == 0)
+  const auto gone = nodes_.extract(node);
+  if (!gone)
     return;
   numbers_.erase(id);
   paused_.erase(node);
-  std::erase_if(listeners_, [&](const auto& entry) { return entry.second == id; });
+  for (const auto& address : gone.mapped()->listen_addresses())
+    listeners_.erase(address);
 }
 
 sim_network* sim_world::find(const peer_id& id) {

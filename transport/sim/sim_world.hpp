@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <queue>
 
 namespace troupe::transport {
 
@@ -97,6 +98,9 @@ public:
   /// The nodes that have a link which nothing blocks; the one that has dialled comes first.
   std::vector<std::pair<peer_id, peer_id>> working_links();
 
+  /// Each neighbour of a node checks the same record, and Ed25519 costs more than the rest of a connection.
+  expected<peer_record, codec_errc> verify_record(byte_view envelope);
+
   // ---- trace
   /// `data` belongs to the record and is valid only during the call.
   using trace_hook = std::function<void(const trace_record& record, byte_view data)>;
@@ -121,14 +125,19 @@ private:
     node_number node;
     std::function<void()> task;
   };
-  using due = std::pair<time_point, std::uint64_t>;
+  struct due {
+    time_point at;
+    std::uint64_t sequence;
+    std::size_t slot; ///< in events_
+    bool operator>(const due& other) const {
+      return at != other.at ? at > other.at : sequence > other.sequence;
+    }
+  };
 
   node_number attach(sim_network& node);
   void detach(node_number node, const peer_id& id);
   sim_network* find(const peer_id& id);
   void schedule_for(node_number node, time_point at, std::function<void()> task);
-  /// Each neighbour of a node checks the same record, and Ed25519 costs more than the rest of a connection.
-  expected<peer_record, codec_errc> verify_record(byte_view envelope);
   void release_held();
   void end_blocked_links(time_point blocked_by);
   void for_each_link(const std::function<void(sim_link&)>& task);
@@ -138,7 +147,9 @@ private:
   fault_plan faults_;
   time_point now_{};
   std::uint64_t sequence_ = 0;
-  std::map<due, event> events_;
+  std::priority_queue<due, std::vector<due>, std::greater<>> queue_;
+  std::vector<event> events_; ///< kept apart from the queue, which moves its entries often
+  std::vector<std::size_t> free_slots_;
   node_number last_node_ = 0;
   std::uint64_t last_link_ = 0;
   std::uint64_t last_port_ = 9999;
