@@ -101,10 +101,12 @@ service pubsub_service() {
       const router_setup setup{links, address, *chosen, std::make_shared<router_memory>()};
       // js-libp2p also starts with the time, so that numbers grow over restarts.
       setup.kept->topic_counts->last_seqno = links.context.clock->wall_ms() * 1'000'000;
-      const running at{
-        address, std::make_shared<submission::desk>(load_max, links.context), setup.kept->users,
-        [kept = setup.kept] { return kept->topic_counts->published > 0 && *kept->queued > 0; },
-        [settings = *chosen](const std::string& topic) { return settings.options_of(topic).with; }};
+      const running at{address, std::make_shared<submission::desk>(load_max, links.context),
+                       setup.kept->users,
+                       [kept = setup.kept] { return kept->topic_counts->published > 0 && *kept->queued > 0; },
+                       [settings = std::make_shared<const configuration>(*chosen)](const std::string& topic) {
+                         return settings->options_of(topic).with;
+                       }};
       const topics facade{links, at};
       service_parts parts;
       parts.save = save_json([] { return "{}"; }); // for strangers

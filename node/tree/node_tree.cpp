@@ -26,6 +26,14 @@ auto blames(const peer::peers_handle& peers) {
   };
 }
 
+/// Makes copies of the child cheap. Each supervisor above it keeps one, and its function may hold kilobytes.
+void share_start(child& shared) {
+  shared.start = [start = std::make_shared<const decltype(child::start)>(std::move(shared.start))](
+                   caf::actor_system& system, const node_context& context) {
+    return (*start)(system, context);
+  };
+}
+
 /// Each service has a supervisor of its own.
 child child_of(const running_service& one, const service_links& links, std::atomic<std::uint64_t>& restarts,
                std::shared_ptr<restart_counters> owner) {
@@ -102,6 +110,7 @@ expected<std::vector<running_service>, explained>
 make_services(const std::vector<service>& all, const service_links& links,
               const std::map<std::string, setting_value, std::less<>>& settings, stored_state& stored) {
   std::vector<running_service> made;
+  made.reserve(all.size() + 1);
   auto known = links;
   for (const auto& each : all) {
     auto parts = each.make(known, section_of(each, settings), stored);
@@ -158,8 +167,11 @@ node_handles start_tree(service_links links, node_parts parts, std::vector<runni
     return peer::spawn_peers(on, as, options);
   }));
   std::vector<child> all_services;
-  for (const auto& one : services)
+  for (auto& one : services) {
+    std::ranges::for_each(one.parts.children, share_start);
     all_services.push_back(child_of(one, links, parts.restarts->services[one.name], parts.restarts));
+    share_start(all_services.back());
+  }
   supervisor_hooks service_hooks;
   if (parts.service_gave_up)
     service_hooks.down = [told = parts.service_gave_up, context = links.context](const child_down& down) {
@@ -172,6 +184,7 @@ node_handles start_tree(service_links links, node_parts parts, std::vector<runni
       one_for_one.intensity = 100; // a service that keeps failing must not stop the others
       return spawn_supervisor(on, as, one_for_one, all_services, service_hooks);
     }));
+  std::ranges::for_each(children, share_start);
 
   supervision_options options;
   options.plan = strategy::rest_for_one;
