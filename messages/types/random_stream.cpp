@@ -23,9 +23,9 @@ std::uint64_t random_stream::next() {
 std::uint64_t random_stream::below(std::uint64_t bound) {
   TROUPE_ASSERT(bound > 0);
   // Draws again above the last whole multiple, so that all values are equally likely.
-  const std::uint64_t limit = ~std::uint64_t{0} - ~std::uint64_t{0} % bound;
+  constexpr auto largest = ~std::uint64_t{0};
   std::uint64_t drawn = next();
-  while (drawn >= limit)
+  while (drawn > largest - bound && drawn >= largest - largest % bound) // the first test saves a division
     drawn = next();
   return drawn % bound;
 }

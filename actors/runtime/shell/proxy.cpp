@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/runtime/shell/proxy.hpp"
 
+#include "messages/types/fifo.hpp"
+
 #include <caf/exit_reason.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/make_actor.hpp>
 #include <caf/monitorable_actor.hpp>
 #include <caf/system_messages.hpp>
 
-#include <deque>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -42,9 +43,11 @@ public:
 
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit* by) override {
     const auto& content = what->content();
-    if (content.match_elements<proxy_target>())
+    // Every message passes here, and this is much faster than CAF's match_elements.
+    const auto [number, type] = content.size() == 1 ? content.type(0) : caf::rtti_pair{};
+    if (number == 0 && type && *type == typeid(proxy_target))
       return stand_before(content.get_as<proxy_target>(0), by);
-    if (content.match_elements<caf::exit_msg>())
+    if (number == caf::type_nr<caf::exit_msg>::value)
       return end(content.get_as<caf::exit_msg>(0).reason, by);
     caf::strong_actor_ptr target;
     {
@@ -90,7 +93,7 @@ private:
 
   void stand_before(const proxy_target& now, caf::execution_unit* by) {
     std::vector<caf::mailbox_element_ptr> left;
-    std::deque<passed_request> passed;
+    fifo<passed_request> passed;
     {
       const std::scoped_lock lock{guard_};
       if (ended_)
@@ -101,7 +104,7 @@ private:
         given_up_.reset();
       } else if (!now.escalation.empty()) {
         given_up_ = supervisor_gave_up + now.escalation;
-        passed.swap(passed_on_);
+        std::swap(passed, passed_on_);
       }
       holds_ = now.is_starting || (!started_ && !given_up_);
       if (!holds_)
@@ -146,7 +149,7 @@ private:
   bool holds_ = true;    // messages wait for the next target
   bool ended_ = false;
   std::vector<caf::mailbox_element_ptr> waiting_;
-  std::deque<passed_request> passed_on_; // the latest ones, also to earlier targets
+  fifo<passed_request> passed_on_;       // the latest ones, also to earlier targets
   std::optional<std::string> given_up_;  // the error for requests
 };
 

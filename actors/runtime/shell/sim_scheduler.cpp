@@ -5,6 +5,7 @@
 #include "messages/types/assert.hpp"
 
 #include <caf/actor_system.hpp>
+#include <caf/logger.hpp>
 #include <caf/resumable.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
 
@@ -58,8 +59,9 @@ bool sim_scheduler::fire_due_timeouts() {
 
 bool sim_scheduler::advance_beside() {
   const auto next = beside_.next_due();
-  beside_.advance(now());
-  return next && *next <= now();
+  const auto moment = now();
+  beside_.advance(moment);
+  return next && *next <= moment;
 }
 
 bool sim_scheduler::run_one_job() {
@@ -78,6 +80,8 @@ bool sim_scheduler::run_one_job() {
   if (before_job_)
     before_job_(*job);
   const auto burst = options_.burst_max > 1 ? 1 + order_.below(options_.burst_max) : 1;
+  // Each spawn gives this thread CAF's unused logger, which then takes a lock twice in every turn.
+  caf::logger::set_current_actor_system(nullptr);
   const auto outcome = job->resume(&unit_, static_cast<std::size_t>(burst));
   if (outcome == caf::resumable::resume_later)
     jobs.push_front(job);
@@ -131,8 +135,11 @@ bool sim_scheduler::step(time_point last) {
 
 void sim_scheduler::run_for(duration span) {
   const auto end = now() + span;
-  while (step(end))
-    continue;
+  settle();
+  for (auto next = next_due(); next && *next <= end; next = next_due()) {
+    set_time(*next);
+    settle();
+  }
   set_time(end);
   settle();
 }
