@@ -114,15 +114,23 @@ double memory_of_a_node() {
   return swarm.good() ? static_cast<double>(after - before) / static_cast<double>(idle_swarm_size) : 0;
 }
 
-/// Plays a run with about that many events, then measures how long writing its report takes.
+lab::run_record run_for_report(std::uint64_t count) {
+  auto scenario = checked_scenario("bench-report");
+  scenario.load = milliseconds{100};
+  scenario.workloads.emplace_back(operations(count, std::chrono::microseconds{500}));
+  return lab::play(scenario, {});
+}
+
+/// Plays a run with at least that many events, then measures how long writing its report takes.
 double report_of_a_long_run() {
-  constexpr std::uint64_t events_of_an_operation = 100; // a lower bound
-  auto what = checked_scenario("bench-report");
-  what.load = milliseconds{100};
-  what.workloads.emplace_back(
-    operations(events_of_the_report / events_of_an_operation, std::chrono::microseconds{500}));
-  const auto run = lab::play(what, {});
-  if (run.events < events_of_the_report)
+  // The events of an operation change with the protocol, so a short run tells how many operations it takes.
+  std::uint64_t count = 1'000;
+  auto run = run_for_report(count);
+  while (run.outcome == lab::verdict::passed && run.events < events_of_the_report) {
+    count = count * events_of_the_report / run.events * 11 / 10;
+    run = run_for_report(count);
+  }
+  if (run.outcome != lab::verdict::passed)
     return 0;
   const temporary_directory folder;
   const stop_watch watch;
