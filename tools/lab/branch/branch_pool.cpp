@@ -54,19 +54,22 @@ std::string outcome_line(const branch_player& player, const branch_order& order)
   return line.str();
 }
 
-branch_outcome outcome_in(const std::string& text) {
+/// The code under test runs in the child, and may have written to its pipe. Nothing: this is no outcome.
+std::optional<branch_outcome> outcome_in(const std::string& text) {
   std::istringstream line{text};
   branch_outcome outcome;
   std::size_t marks = 0;
   line >> outcome.broke_off >> std::quoted(outcome.failure) >> outcome.events >> outcome.messages >>
     outcome.checks >> outcome.operations.ok >> outcome.operations.failed >> outcome.operations.unknown >>
     marks;
+  if (!line || marks > text.size())
+    return std::nullopt;
   outcome.marks.resize(marks);
   for (auto& [name, event] : outcome.marks)
     line >> std::quoted(name) >> event;
-  for (std::string name; line >> std::quoted(name);)
-    outcome.failed_checks.push_back(name);
-  return outcome;
+  while (line.good() && line.peek() != EOF)
+    line >> std::quoted(outcome.failed_checks.emplace_back());
+  return line ? std::optional{std::move(outcome)} : std::nullopt;
 }
 
 /// A child that plays every `jobs`-th order from `first` on.
@@ -92,18 +95,27 @@ public:
       outcomes[std::exchange(next_, next_ + pool_.jobs)] = std::move(outcome);
       pool_.after_each();
     };
+    const auto break_off = [&](const std::string& reason) {
+      take({"the run broke off: " + reason, true});
+      if (!is_done())
+        start();
+    };
     std::array<char, 4096> buffer;
     const auto size = ::read(pipe_, buffer.data(), buffer.size());
     if (size > 0) {
       unread_.append(buffer.data(), static_cast<std::size_t>(size));
-      for (auto length = unread_.find('\n'); length != unread_.npos; length = unread_.find('\n')) {
-        take(outcome_in(unread_.substr(0, length)));
+      for (auto length = unread_.find('\n'); length != unread_.npos && !is_done();
+           length = unread_.find('\n')) {
+        auto outcome = outcome_in(unread_.substr(0, length));
+        if (!outcome) {
+          end();
+          return break_off("its process sent a result that cannot be read");
+        }
+        take(*std::move(outcome));
         unread_.erase(0, length + 1);
       }
     } else if (size == 0 || errno != EINTR) {
-      take({"the run broke off: " + reason_of(end()), true});
-      if (!is_done())
-        start();
+      break_off(end());
     }
   }
 
@@ -145,14 +157,16 @@ private:
     ::_exit(0);
   }
 
-  /// Returns the status of the child.
-  int end() {
+  /// Returns how the child has ended.
+  std::string end() {
     int status = 0;
     ::kill(process_, SIGKILL);
-    while (::waitpid(process_, &status, 0) < 0 && errno == EINTR)
-      continue;
     ::close(std::exchange(pipe_, -1));
-    return status;
+    while (::waitpid(process_, &status, 0) < 0)
+      if (errno != EINTR)
+        return "its process ended, but the system does not say how: " +
+               std::generic_category().message(errno);
+    return reason_of(status);
   }
 
   std::string reason_of(int status) const {

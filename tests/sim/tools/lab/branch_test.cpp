@@ -8,6 +8,7 @@
 #include "tools/lab/run/run_film.hpp"
 
 #include <catch2/catch.hpp>
+#include <fcntl.h>
 #include <troupe/marks.hpp>
 #include <troupe/test.hpp>
 #include <unistd.h>
@@ -98,6 +99,35 @@ TEST_CASE("branches: one that crashes, hangs or throws ends no other", "[branch]
   CHECK(outcomes[3].failure.empty());
   CHECK(outcomes[3].marks.at(0).name == "a \"mark\"");
   CHECK_FALSE(branch_pool{player, 2, 1h, [] { return true; }}.play({{2, {}}}));
+}
+
+TEST_CASE("branches: a line that is no result breaks off only its own run", "[branch]") {
+  const std::string line = GENERATE("", "text", "0 \"\" 1 2", "0 \"\" 0 0 0 0 0 0 99999999999999",
+                                    "0 \"\" 0 0 0 0 0 0 1", "0 \"\" 0 0 0 0 0 0 0 \"cut");
+  // The pipe of the pool gets the same descriptors as this one.
+  std::array<int, 2> ends{};
+  REQUIRE(::pipe2(ends.data(), O_CLOEXEC) == 0);
+  ::close(ends[0]);
+  ::close(ends[1]);
+  const auto player = [&](std::uint64_t seed, const branch_path&, run_journal&) {
+    if (seed == 1)
+      ::dprintf(ends[1], "%s\n", line.c_str());
+    run_record run;
+    run.events = seed;
+    return run;
+  };
+  const auto outcomes = branch_pool{player, 1}.play({{1, {}}, {2, {}}}).value();
+  CHECK(outcomes[0].broke_off);
+  CHECK(has(outcomes[0].failure, "cannot be read"));
+  CHECK(outcomes[1].events == 2);
+}
+
+TEST_CASE("branches: an exit code that is not known is not reported as 0", "[branch]") {
+  const auto player = [](std::uint64_t, const branch_path&, run_journal&) -> run_record { ::_exit(7); };
+  const auto before = std::signal(SIGCHLD, SIG_IGN);
+  const auto outcomes = branch_pool{player, 1}.play({{1, {}}});
+  std::signal(SIGCHLD, before);
+  CHECK(has(outcomes.value().at(0).failure, "does not say how"));
 }
 
 TEST_CASE("branches: one that blocks is ended", "[.blocked]") {
