@@ -1,7 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/overlay/gossip.hpp"
 
+#include <boost/endian/conversion.hpp>
+
 namespace troupe::overlay {
+namespace {
+
+/// An address is a hash, so it would take 2^64 keys to get the prefix of another node.
+std::uint64_t address_prefix(const node_record& record) {
+  return boost::endian::load_big_u64(record.at.data());
+}
+
+} // namespace
 
 void gossip::joined(const peer_id& who, const address& at, time_point now) {
   const auto [known, is_new] = listeners_.try_emplace(
@@ -21,7 +31,7 @@ bool gossip::set_depth(const peer_id& who, std::uint8_t depth) {
 }
 
 bool gossip::needs(const listener& who, const node_record& what) const {
-  const auto known = who.knows.find(what.at);
+  const auto known = who.knows.find(address_prefix(what));
   if (what.at == who.at || (known != who.knows.end() && known->second >= what.number))
     return false;
   return proximity(who.at, what.at) >= who.depth.value_or(0) || is_closer(what.at, self_, who.at);
@@ -30,9 +40,14 @@ bool gossip::needs(const listener& who, const node_record& what) const {
 void gossip::add(listener& to, const record_ptr& what) {
   if (!needs(to, *what))
     return;
-  to.waiting.insert_or_assign(distance(what->at, to.at), what);
+  const auto place = std::ranges::partition_point(
+    to.waiting, [&](const record_ptr& other) { return is_closer(what->at, other->at, to.at); });
+  if (place != to.waiting.end() && (*place)->at == what->at)
+    *place = what;
+  else
+    to.waiting.insert(place, what);
   if (to.waiting.size() > waiting_max)
-    to.waiting.erase(std::prev(to.waiting.end()));
+    to.waiting.erase(to.waiting.begin());
 }
 
 void gossip::announce(const record_ptr& what) {
@@ -66,7 +81,8 @@ void gossip::heard(const peer_id& from, const record_ptr& what) {
   if (known == listeners_.end())
     return;
   auto& knows = known->second.knows;
-  knows[what->at] = std::max(knows[what->at], what->number);
+  auto& number = knows[address_prefix(*what)];
+  number = std::max(number, what->number);
   if (knows.size() > remembered_max)
     knows.erase(knows.begin());
 }
@@ -76,13 +92,16 @@ std::vector<gossip::message> gossip::flush(time_point now) {
   for (auto& [who, to] : listeners_) {
     peers_message next;
     while (!to.waiting.empty() && next.records.size() < with_.records_per_message && to.out.left(now) > 0) {
-      const auto what = to.waiting.extract(to.waiting.begin()).mapped();
+      const auto what = std::move(to.waiting.back());
+      to.waiting.pop_back();
       if (!needs(to, *what)) // any more
         continue;
       to.out.take(1);
       heard(who, what);
       next.records.push_back(what->envelope);
     }
+    if (to.waiting.size() <= to.waiting.capacity() / 4)
+      to.waiting.shrink_to_fit();
     if (!next.records.empty())
       made.push_back({who, std::move(next)});
   }

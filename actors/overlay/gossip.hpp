@@ -7,6 +7,8 @@
 #include "actors/peer/introductions.hpp"
 #include "messages/codec/overlay_codec.hpp"
 
+#include <boost/container/flat_map.hpp>
+
 namespace troupe::overlay {
 
 struct gossip_options {
@@ -51,8 +53,9 @@ private:
   struct listener {
     address at;
     std::optional<std::uint8_t> depth = {};
-    std::map<address, std::uint64_t> knows = {}; ///< numbers of records
-    std::map<address, record_ptr> waiting = {};  ///< by distance from the listener
+    /// The numbers of records, by the first 8 bytes of their addresses.
+    boost::container::flat_map<std::uint64_t, std::uint64_t> knows = {};
+    std::vector<record_ptr> waiting = {}; ///< the closest to the listener comes last
     peer::minute_bucket out;
     peer::minute_bucket in;
   };
