@@ -197,6 +197,16 @@ void hive::connect_more(time_point now) {
     const auto who = table_.suggest(now, by_bin);
     if (!who)
       break;
+    // When a closer node answers, this bin may no longer be in the neighbourhood. So a bin that would then
+    // have enough waits for that answer, but only briefly, as the node may be gone.
+    const auto bin = table_.bin_of(*who);
+    const auto planned = (bin < table_.connected().size() ? table_.connected()[bin].size() : 0) +
+                         (bin < by_bin.size() ? by_bin[bin] : 0);
+    const auto is_awaited = [&](const auto& dialled) {
+      return table_.bin_of(dialled.first) > bin && now - dialled.second < tick_every;
+    };
+    if (planned >= with_.table.min_bin_size && std::ranges::any_of(dialling_, is_awaited))
+      break;
     table_.tried(*who);
     if (const auto record = records_.find(*who); record && is_reachable(*record)) {
       count(*who);

@@ -44,6 +44,31 @@ TEST_CASE("hive: a chain of 64 nodes becomes a healthy network", "[sim][overlay]
   }
 }
 
+TEST_CASE("hive: a bin with enough dials waits for a closer node, but not for long", "[sim][overlay]") {
+  hive::options options{};
+  std::array<int, 2> missing{5, 1}; // nodes in the bins 0 and 1
+  for (std::uint8_t seed = 1; options.restored.size() < 6; ++seed) {
+    const auto key = key_pair::from_seed({seed});
+    if (const auto bin = proximity(options.self, address_of(key.id()).value()); bin < 2 && missing[bin]-- > 0)
+      options.restored.push_back(make_signed_peer_record(key, 1, {}));
+  }
+  hive node{options};
+  timer_id tick{};
+  const auto new_dials = [&] {
+    int count = 0;
+    while (const auto effect = node.poll())
+      if (const auto* timer = std::get_if<arm>(&*effect); timer && timer->after == hive::tick_every)
+        tick = timer->timer;
+      else if (std::holds_alternative<hive::dial>(*effect))
+        ++count;
+    return count;
+  };
+  node.start({});
+  CHECK(new_dials() == 3);
+  node.expire(tick, time_point{hive::tick_every});
+  CHECK(new_dials() == 3);
+}
+
 // Takes minutes: sim_tests "[.large]"
 TEST_CASE("hive: 2,000 nodes become a healthy network, and find each other", "[.large][overlay]") {
   hive_world all{{}};
