@@ -295,7 +295,7 @@ expected<void, explained> check_role(const section_values& with) {
 }
 
 expected<std::optional<service_parts>, explained> make(const service_links& links, const section_values& with,
-                                                       stored_state& state) {
+                                                       stored_state& state, const record_book::opener& open) {
   if (!with.flag("enabled"))
     return std::nullopt;
   if (const auto valid = check_role(with); !valid)
@@ -305,6 +305,7 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   if (!self)
     return unexpected(explained{"the overlay needs an Ed25519 key: make one with troupe keygen"});
   options.self = *self;
+  options.open = open;
   options.is_reachable = [may_connect = links.may_connect](const node_record& other) {
     return std::ranges::any_of(other.addresses, [&](const auto& at) { return may_connect(other.who, at); });
   };
@@ -344,7 +345,14 @@ void charge(const service_links& with, const node_context& as, overlay_counters&
 }
 
 service overlay_service() {
-  return {.name = "overlay", .settings = overlay_settings(), .make = make, .check = check_role};
+  return overlay_service_with(open_record);
+}
+
+service overlay_service_with(record_book::opener open) {
+  const auto make_parts = [open = std::move(open)](const auto& links, const auto& settings, auto& state) {
+    return make(links, settings, state, open);
+  };
+  return {.name = "overlay", .settings = overlay_settings(), .make = make_parts, .check = check_role};
 }
 
 } // namespace troupe::overlay

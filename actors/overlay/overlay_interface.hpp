@@ -10,6 +10,8 @@
 namespace troupe::overlay {
 
 service overlay_service();
+/// For simulations, whose nodes share the records that they have checked.
+service overlay_service_with(record_book::opener open);
 
 // ---- messages to the service
 

@@ -2,14 +2,17 @@
 #include "actors/overlay/record_book.hpp"
 
 #include "messages/codec/overlay_codec.hpp"
-#include "messages/codec/peer_record.hpp"
 
 namespace troupe::overlay {
 
 expected<record_ptr, overlay_errc> open_record(byte_view envelope) {
+  return open_record_with(verify_signed_peer_record, envelope);
+}
+
+expected<record_ptr, overlay_errc> open_record_with(const record_verifier& verify, byte_view envelope) {
   if (envelope.size() > record_size_max) // peers would refuse it
     return unexpected(overlay_errc::malformed);
-  auto record = verify_signed_peer_record(envelope);
+  auto record = verify(envelope);
   const auto at = record ? address_of(record->peer) : std::nullopt;
   if (!at)
     return unexpected(overlay_errc::unsigned_record);

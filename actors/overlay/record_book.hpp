@@ -5,6 +5,7 @@
 
 #include "actors/overlay/address.hpp"
 #include "actors/overlay/overlay_errc.hpp"
+#include "messages/codec/peer_record.hpp"
 #include "messages/types/expected.hpp"
 #include "messages/types/multiaddr.hpp"
 
@@ -26,6 +27,9 @@ using record_ptr = std::shared_ptr<const node_record>;
 
 /// Checks the signature.
 expected<record_ptr, overlay_errc> open_record(byte_view envelope);
+using record_verifier = std::function<expected<peer_record, codec_errc>(byte_view envelope)>;
+/// The same, with `verify` in place of verify_signed_peer_record.
+expected<record_ptr, overlay_errc> open_record_with(const record_verifier& verify, byte_view envelope);
 
 class record_book {
 public:

@@ -3,6 +3,7 @@
 #include "actors/agreement/agreement_interface.hpp"
 #include "actors/agreement/checkpoint/recovery.hpp"
 #include "actors/durable/durable_interface.hpp"
+#include "actors/overlay/overlay_interface.hpp"
 #include "actors/store/promise_log.hpp"
 #include "actors/survey/survey_interface.hpp"
 #include "node/services.hpp"
@@ -12,6 +13,7 @@
 #include "tools/lab/cluster/stub_signatures.hpp"
 #include "tools/lab/disk/lab_store_actor.hpp"
 #include "tools/lab/services/agreement/stored_promise.hpp"
+#include "tools/lab/venue/sim_venue.hpp"
 
 #include <caf/abstract_actor.hpp>
 #include <caf/actor_cast.hpp>
@@ -249,6 +251,9 @@ private:
       apply(options_.tuned, how);
     };
     auto all = services_with(agreement::agreement_service(adjust, options_.data_type));
+    if (auto* const simulated = dynamic_cast<sim_venue*>(options_.at))
+      *std::ranges::find(all, "overlay", &service::name) =
+        overlay::overlay_service_with(std::bind_front(&sim_venue::open_record, simulated));
     // That of the program would have a store of its own, and run real tasks. The workload "calls" adds
     // another one.
     std::erase_if(all, [](const service& each) { return each.name == durable::service_name; });

@@ -181,7 +181,7 @@ void hive_world::act(std::size_t by, hive::effect& what) {
     const auto known = numbers_.find(dial->who);
     const auto to = known == numbers_.end() ? by : known->second;
     const bool is_there =
-      to != by && is_up(to) && dial->addresses == overlay::open_record(nodes_[to]->record)->get()->addresses;
+      to != by && is_up(to) && dial->addresses == one.with.open(nodes_[to]->record)->get()->addresses;
     after(2 * with_.delay, [this, by, to, is_there, who = dial->who] {
       if (is_there && is_up(to))
         link(by, to);
