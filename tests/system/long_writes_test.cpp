@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What only long uploads reach: the server receives them in place, and the storage syncs them early.
 #include "actors/store/folder_storage.hpp"
+#include "actors/store/memory_record_store.hpp"
+#include "actors/store/memory_storage.hpp"
+#include "actors/store/segments/value_store.hpp"
 #include "messages/types/random_stream.hpp"
 #include "tests/support/scratch_folder.hpp"
 #include "tests/system/http_client.hpp"
@@ -91,6 +94,25 @@ TEST_CASE("long writes: a removed file is closed, so a full disk gets its space"
   std::error_code ignored;
   for (const auto& descriptor : fs::directory_iterator{"/proc/self/fd"})
     CHECK(fs::read_symlink(descriptor, ignored).parent_path() != folder.path());
+}
+
+TEST_CASE("long writes: older segments of peers are evicted, and those of the owner are not",
+          "[system][store]") {
+  using store::value_store;
+  std::vector<std::string> evicted;
+  const auto values =
+    value_store::open(
+      std::make_shared<store::memory_storage>(), std::make_shared<store::memory_record_store>(),
+      {.segment_size = 1'000, .evict = [&](const std::string& name) { evicted.push_back(name); }})
+      .value()
+      .store;
+  for (std::uint8_t segment = 1; segment <= 7; ++segment) {
+    const bytes content(1'000, segment);
+    const value_store::value value{sha256(content), content};
+    REQUIRE(
+      values->put({1}, segment, {}, {&value, 1}, segment <= 3 ? store::writer::owner : store::writer::peer));
+  }
+  CHECK(evicted == std::vector{store::value_log::file_of(4), store::value_log::file_of(5)});
 }
 
 } // namespace long_writes_test

@@ -32,6 +32,23 @@ expected<std::vector<digest>, store_errc> values_beyond(value_log& log, value_in
   return done.map([&] { return std::move(made); });
 }
 
+void punch_holes(const std::map<log_place, std::uint64_t>& sizes, const hole_puncher& punch) {
+  for (auto next = sizes.begin(); next != sizes.end();) {
+    const auto first = next->first;
+    auto end = first; // neighbours go together, as the disk only frees whole blocks
+    for (; next != sizes.end() && next->first == end; ++next)
+      end.offset += next->second;
+    punch(value_log::file_of(first.segment), first.offset, end.offset - first.offset);
+  }
+}
+
+void add_joined(std::vector<byte_view>& data, byte_view more) {
+  if (!data.empty() && data.back().data() + data.back().size() == more.data())
+    data.back() = {data.back().data(), data.back().size() + more.size()}; // one write for neighbours
+  else
+    data.push_back(more);
+}
+
 } // namespace
 
 // ---- opening
@@ -82,6 +99,7 @@ expected<value_store::opened, store_errc> value_store::recover() {
   if (const auto done = drop_incomplete(found.damaged); !done)
     return unexpected(done.error());
   usage_.estimate_deleted(log_);
+  spared_ = log_.end().segment;
   if (found.rebuilt || **end != log_.end())
     index_.set_end(log_.end());
   if (const auto done = index_.commit(); !done)
@@ -259,10 +277,7 @@ value_store::result value_store::put(const digest& collection, std::uint32_t num
     if (!is_new)
       continue;
     size += one.data.size();
-    if (!data.empty() && data.back().data() + data.back().size() == one.data.data())
-      data.back() = {data.back().data(), data.back().size() + one.data.size()}; // one write for neighbours
-    else
-      data.push_back(one.data);
+    add_joined(data, one.data);
   }
   const auto above_quota = used() + size - std::min(used() + size, is_.quota);
   if (size > 0 && above_quota > (by == writer::owner ? is_.quota : 0))
@@ -279,7 +294,20 @@ value_store::result value_store::put(const digest& collection, std::uint32_t num
   }
   if (done)
     reserve_.fit_ballast(log_.size());
+  if (done && size > 0 && is_.evict)
+    evict_behind(by);
   return done;
+}
+
+/// Readers of a download follow it closely. What the owner has put is yet to be fetched by others.
+void value_store::evict_behind(writer by) {
+  const auto last = log_.end().segment;
+  if (by == writer::owner) {
+    spared_ = last;
+  } else if (last > spared_ + 2) {
+    spared_ = last - 2;
+    is_.evict(value_log::file_of(spared_));
+  }
 }
 
 value_store::result value_store::check_room(std::uint64_t size, writer by) {
@@ -344,13 +372,7 @@ value_store::result value_store::punch_out(const digest& collection,
         sizes.emplace(known->at, known->size);
     }
   }
-  for (auto next = sizes.begin(); next != sizes.end();) {
-    const auto first = next->first;
-    auto end = first; // neighbours go together, as the disk only frees whole blocks
-    for (; next != sizes.end() && next->first == end; ++next)
-      end.offset += next->second;
-    is_.punch_hole(value_log::file_of(first.segment), first.offset, end.offset - first.offset);
-  }
+  punch_holes(sizes, is_.punch_hole);
   return {};
 }
 

@@ -27,6 +27,8 @@ public:
     std::function<disk_space()> free_space = nullptr;
     /// For the segments, such as holes_in(folder). Null: only compaction frees space.
     hole_puncher punch_hole = nullptr;
+    /// Gets the name of a segment with only values of peers, once the next one is full, too. May be null.
+    std::function<void(const std::string&)> evict = nullptr;
   };
   struct value {
     digest key;
@@ -129,6 +131,7 @@ private:
   /// Syncs the log before the index, as the index must not refer to lost data. Unlike sync(), it does not
   /// repair what an earlier failure may have lost.
   result flush();
+  void evict_behind(writer by);
   bool is_crowded() const;
   result free_segment(std::uint32_t which);
   result append(const value_record& what, std::span<const byte_view> data);
@@ -143,6 +146,7 @@ private:
   std::uint64_t forgotten_ = 0;
   std::set<digest> discarded_; // collections that could not be removed yet
   bool is_rebuilding_ = false; // the index
+  std::uint32_t spared_ = 0;   // segments up to this one are not evicted any more
 };
 
 } // namespace troupe::store
