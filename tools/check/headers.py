@@ -3,19 +3,23 @@
 """Each header that embedders can include compiles alone: it includes what it uses."""
 import argparse
 import concurrent.futures
-import itertools
 import json
 import os
 import pathlib
 import shlex
-import shutil
 import subprocess
 import sys
+import tempfile
 
 from sources import Finding, load
 
 LAYERS = ("messages", "transport", "actors", "node")
 KEPT = ("-I", "-D", "-std=")
+# These take most of the time, so they are precompiled; the largest is first. A header starts only with one that it
+# includes anyway, so that no missing include is hidden.
+BASES = ("actors/runtime/service_interface.hpp", "actors/runtime/shell/spawn.hpp", "actors/runtime/shell/typed.hpp",
+         "actors/agreement/packet.hpp", "messages/codec/message_table.hpp", "actors/runtime/machine.hpp",
+         "transport/link.hpp", "messages/types/peer_id.hpp", "messages/types/bytes.hpp")
 
 
 def flags_of(database):
@@ -30,22 +34,46 @@ def flags_of(database):
     return [word for found in flags for word in found]
 
 
-def compile_alone(compiler, root, path, flags):
-    cache = ["ccache"] if shutil.which("ccache") else []
-    command = [*cache, compiler, "-fsyntax-only", "-w", *flags, "-I", str(root), "-x", "c++", "-c", path]
-    done = subprocess.run(command, text=True, cwd=root, stderr=subprocess.PIPE, env=dict(os.environ, CCACHE_BASEDIR=str(root)))
+def compile_header(command: list[str], root: pathlib.Path, path: str) -> Finding | None:
+    done = subprocess.run(command, text=True, cwd=root, stderr=subprocess.PIPE)
     errors = [line for line in done.stderr.splitlines() if " error: " in line]
     return None if done.returncode == 0 else Finding(path, 1, "self-contained", errors[0] if errors else done.stderr[:200])
 
 
+def bases_of(includes: dict[str, list[str]]) -> dict[str, str | None]:
+    """For each header, the first of BASES that it is or includes, also indirectly."""
+    bases = {}
+    for path in includes:
+        reached, latest = set(), {path}
+        while latest:
+            reached |= latest
+            latest = {target for header in latest for target in includes.get(header, [])} - reached
+        bases[path] = next((base for base in BASES if base in reached), None)
+    return bases
+
+
 def findings(root, compiler, flags, jobs):
     headers = [source for source in load(root) if source.path.endswith(".hpp") and source.folder in LAYERS]
-    # What a header includes first has nothing before it, so it is proved by that one.
-    proved = {target for header in headers for _, target, _ in itertools.islice(header.includes(), 1)}
-    paths = [header.path for header in headers if header.path not in proved]
-    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        runs = [pool.submit(compile_alone, compiler, root, path, flags) for path in paths]
-        return len(paths), [run.result() for run in runs if run.result()]
+    includes = {header.path: [target for _, target, _ in header.includes()] for header in headers}
+    bases = bases_of(includes)
+    # What a header includes first has only the base before it. If that is its own base, it is proved by that header.
+    proved = {first for path in includes for first in includes[path][:1] if bases.get(first) == bases[path]}
+    paths = [path for path in includes if path not in proved and path not in BASES]
+    command = [compiler, "-w", *flags, "-I", str(root)]
+    with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        stubs = {base: f"{folder}/{number}.hpp" for number, base in enumerate(BASES) if base in includes}
+
+        def precompile(base: str) -> Finding | None:
+            pathlib.Path(stubs[base]).write_text(f'#include "{base}"\n')
+            return compile_header([*command, "-x", "c++-header", stubs[base], "-o", stubs[base] + ".gch"], root, base)
+
+        def compile_alone(path: str) -> Finding | None:
+            start = ["-include", stubs[bases[path]]] if bases[path] in stubs else []
+            return compile_header([*command, *start, "-fsyntax-only", "-x", "c++", path], root, path)
+
+        results = list(pool.map(precompile, stubs))
+        results += pool.map(compile_alone, paths)
+        return len(results), [finding for finding in results if finding]
 
 
 def main():
