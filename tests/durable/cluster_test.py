@@ -205,7 +205,8 @@ class Operations(ClusterCase):
         expect(refusal.returncode, 1)
         self.assertIn(f"{frozen.name} may still run", refusal.stderr)
         frozen.signal_all(signal.SIGCONT)
-        eventually(lambda: frozen.obey("down"))
+        # The first order may still wait in its socket. Then it ends by itself, and nobody is left to answer.
+        eventually(lambda: frozen.process.poll() is not None or frozen.obey("down"))
         expect([worker.process.wait(2) for worker in workers], [0, 0, 0])
 
     def test_a_worker_tells_systemd_how_it_does_and_takes_the_empty_flags_of_its_unit(self):
