@@ -139,13 +139,14 @@ void record_layer::take_messages(byte_view content) {
 }
 
 bool record_layer::write(byte_view data) {
-  // The answer waits for data, so a peer that never reads cannot make answers pile up.
-  if (std::exchange(owes_update_, false)) {
-    send(content_type::handshake, bytes{SSL3_MT_KEY_UPDATE, 0, 0, 1, SSL_KEY_UPDATE_NOT_REQUESTED});
-    ours_.update();
-  }
-  while (!data.empty())
+  while (!data.empty()) {
+    // The answer to a request waits for data, so a peer that never reads cannot make answers pile up.
+    if (std::exchange(owes_update_, false) || ours_.records() >= records_per_key_) {
+      send(content_type::handshake, bytes{SSL3_MT_KEY_UPDATE, 0, 0, 1, SSL_KEY_UPDATE_NOT_REQUESTED});
+      ours_.update();
+    }
     send(content_type::data, take_front(data, content_max_));
+  }
   return failure_.empty() && !shut_;
 }
 

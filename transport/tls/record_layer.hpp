@@ -13,11 +13,14 @@ public:
   /// A peer may send so many records in a row that bring no data.
   static constexpr std::size_t idle_records_max = 32;
   static constexpr std::size_t ticket_size_max = 64 * 1024;
+  /// Then we change our key. RFC 8446, section 5.5, allows 2^24.5 records for one key of AES-GCM.
+  static constexpr std::uint32_t records_per_key_max = 1U << 24;
 
   /// Records are appended to `out`, and each has at most `content_max` bytes of content.
-  record_layer(traffic_key ours, traffic_key theirs, bool is_client, std::size_t content_max, bytes& out)
+  record_layer(traffic_key ours, traffic_key theirs, bool is_client, std::size_t content_max, bytes& out,
+               std::uint32_t records_per_key = records_per_key_max)
     : ours_(std::move(ours)), theirs_(std::move(theirs)), content_max_(content_max), out_(out),
-      is_client_(is_client) {}
+      records_per_key_(records_per_key), is_client_(is_client) {}
 
   /// Removes records from the front of `input` until `out` is full. Returns how much of `out` has data; the
   /// rest of it may have been overwritten. Data is returned only after its whole record has proved genuine.
@@ -51,6 +54,7 @@ private:
   bytes message_;    ///< the start of a ticket or of a key update
   std::size_t idle_records_ = 0;
   std::string failure_;
+  std::uint32_t records_per_key_;
   bool is_client_;
   bool owes_update_ = false;
   bool closed_ = false;

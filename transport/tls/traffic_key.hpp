@@ -40,6 +40,8 @@ public:
   /// Decrypts all of `body` but its trailer to `out`, which may be the body itself, and returns the byte that
   /// follows. If the record is not genuine, it returns nothing and leaves no plaintext in `out`.
   std::optional<content_type> open(const record_header& header, byte_view body, std::uint8_t* out);
+  /// How many records this key has sealed or opened.
+  std::uint64_t records() const { return sequence_; }
   /// Changes to the next key, and forgets this one.
   void update();
 

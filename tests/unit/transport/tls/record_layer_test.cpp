@@ -249,6 +249,21 @@ TEST_CASE("tls records: many requests for a key update get one answer, before th
   REQUIRE(session.answers == wanted);
 }
 
+TEST_CASE("tls records: a key is replaced when it has sealed its share of records", "[unit][tls]") {
+  bytes sent, wanted;
+  record_layer layer{key_of(1), key_of(2), true, 1, sent, 2};
+  REQUIRE(layer.write(bytes(5, 7)));
+  auto key = key_of(1);
+  for (int record = 1; record <= 5; ++record) {
+    key.seal(content_type::data, bytes{7}, wanted);
+    if (record % 2 == 0) {
+      key.seal(content_type::handshake, bytes{SSL3_MT_KEY_UPDATE, 0, 0, 1, 0}, wanted);
+      key.update();
+    }
+  }
+  REQUIRE(sent == wanted);
+}
+
 TEST_CASE("tls records: only so many in a row may bring no data", "[unit][tls]") {
   crafted_session session;
   for (int round = 0; round < 2; ++round) {
