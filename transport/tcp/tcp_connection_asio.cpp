@@ -17,10 +17,11 @@ namespace {
 constexpr int reads_per_turn = 2; // then other connections get their turn
 // The buffer for reading grows to this size when a read fills it.
 constexpr std::size_t bulk_read_size = 256 * 1024;
-// Encrypted data collected for one write; one more frame may be added.
-constexpr std::size_t write_size = 256 * 1024;
-// No new frames are encrypted while the socket is blocked. So only a peer that makes TLS itself send
-// data can reach this limit.
+// Encrypted data collected for one write; one more frame may be added. A socket that blocks gets the small
+// size, as urgent frames wait behind what it has not taken.
+constexpr std::size_t write_size = 64 * 1024;
+constexpr std::uint8_t write_doublings_max = 2;
+// No new frames are encrypted while the socket is blocked, so this only guards against a faulty channel.
 constexpr std::size_t unsent_max = 1u << 20;
 
 /// Returns the number of bytes that the socket accepted, or a negative number if it failed.
@@ -204,11 +205,15 @@ void tcp_connection::send() {
   if (input_ended_)
     return;
   if (!blocked_ && muxer_->wants_to_send()) {
-    if (!produce(write_size))
+    if (!produce(write_size << write_doublings_))
       return fail(channel_->error(), channel_->error_detail());
     send_outgoing();
     if (!alive())
       return;
+    if (blocked_)
+      write_doublings_ = 0;
+    else if (muxer_->wants_to_send() && write_doublings_ < write_doublings_max)
+      ++write_doublings_;
   }
   if (!blocked_ && muxer_->wants_to_send())
     touch();

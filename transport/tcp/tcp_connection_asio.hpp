@@ -54,6 +54,7 @@ private:
   bool blocked_ = false;                    ///< waits until the socket accepts data again
   bool paused_ = false;                     ///< does not read until the muxer takes input again
   bool input_ended_ = false;                ///< the peer has closed, but the muxer still holds data of it
+  std::uint8_t write_doublings_ = 0;        ///< writes grow while the socket takes them whole
   time_point moved_;                        ///< when the socket last accepted data
   std::optional<time_point> sending_since_; ///< since when the kernel may have had unacknowledged data
   bytes unsent_;                            ///< encrypted data that the socket did not accept
