@@ -52,9 +52,9 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                                                        stored_state& state) {
   const auto shelf = std::make_shared<store::home<library>>();
   const auto census = std::make_shared<file_census>();
-  shelf->open = [open_values = store::values_in(state.directory, state.values, "files", links.self,
-                                                {.quota = with.number("quota_mb") << 20,
-                                                 .evict = store::page_evictor(state.directory, "files")}),
+  shelf->open = [open_values =
+                   store::values_in(state.directory, state.values, "files", links.self,
+                                    {.quota = with.number("quota_mb") << 20, .evicts_downloads = true}),
                  census, context = links.context.named("blocks")] {
     return open_values().and_then([&](const store::value_store::opened& values) {
       if (values.damaged > 0)

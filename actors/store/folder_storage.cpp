@@ -141,6 +141,11 @@ expected<void, store_errc> folder_storage::remove(const std::string& name) {
   return outcome(sync_folder(folder_));
 }
 
+void folder_storage::evict(const std::string& name) {
+  if (const auto file = open_file(folder_ / name, O_RDONLY)) // compaction may have deleted it
+    static_cast<void>(::posix_fadvise(file->get(), 0, 0, POSIX_FADV_DONTNEED));
+}
+
 int folder_storage::keep_open(const std::string& name) {
   // Also before a sync. So data only counts as durable if it was written before another process came.
   if (!may_write_in(locked_))

@@ -31,6 +31,7 @@ public:
   expected<void, store_errc> truncate(const std::string& name, std::size_t size) override;
   expected<void, store_errc> sync(const std::string& name) override;
   expected<void, store_errc> remove(const std::string& name) override;
+  void evict(const std::string& name) override;
 
 private:
   int keep_open(const std::string& name);
@@ -40,7 +41,7 @@ private:
   std::set<std::string> listed_; // files whose names are durable
   std::string open_name_;        // the last file appended to stays open
   unique_fd open_file_;
-  std::size_t written_ = 0; // bytes that the disk was not told to write
+  std::size_t written_ = 0; // bytes since the last sync began
   std::string read_name_;   // and so does the last one of which a part was read
   unique_fd read_file_;
   early_sync early_;

@@ -38,6 +38,9 @@ public:
   virtual expected<void, store_errc> sync(const std::string& name) = 0;
   /// Deletes the file, durably. After an error, the file may still exist after a crash.
   virtual expected<void, store_errc> remove(const std::string& name) = 0;
+  /// Drops the copies of the file in memory, so that reads show what the disk has. Data that the system has
+  /// not tried to write yet is kept.
+  virtual void evict(const std::string& /*name*/) {}
 };
 
 } // namespace troupe::store

@@ -5,6 +5,7 @@
 #include "actors/store/memory_storage.hpp"
 #include "actors/store/segments/value_store.hpp"
 #include "messages/types/random_stream.hpp"
+#include "tests/support/faulty_storage.hpp"
 #include "tests/support/scratch_folder.hpp"
 #include "tests/system/http_client.hpp"
 #include "transport/http/http_server.hpp"
@@ -96,23 +97,58 @@ TEST_CASE("long writes: a removed file is closed, so a full disk gets its space"
     CHECK(fs::read_symlink(descriptor, ignored).parent_path() != folder.path());
 }
 
-TEST_CASE("long writes: older segments of peers are evicted, and those of the owner are not",
-          "[system][store]") {
-  using store::value_store;
-  std::vector<std::string> evicted;
-  const auto values =
-    value_store::open(
-      std::make_shared<store::memory_storage>(), std::make_shared<store::memory_record_store>(),
-      {.segment_size = 1'000, .evict = [&](const std::string& name) { evicted.push_back(name); }})
-      .value()
-      .store;
-  for (std::uint8_t segment = 1; segment <= 7; ++segment) {
-    const bytes content(1'000, segment);
-    const value_store::value value{sha256(content), content};
-    REQUIRE(
-      values->put({1}, segment, {}, {&value, 1}, segment <= 3 ? store::writer::owner : store::writer::peer));
+/// A store in which each part fills a segment.
+struct evicting_store {
+  struct watched_storage : test::faulty_storage {
+    using faulty_storage::faulty_storage;
+    void evict(const std::string& name) override {
+      evicted.push_back(name);
+      if (name == only_in_cache)
+        REQUIRE(truncate(name, size(name).value() - 1));
+    }
+    std::vector<std::string> evicted;
+    std::string only_in_cache; ///< The disk lacks the end of this file.
+  };
+
+  store::value_store::opened open() {
+    return store::value_store::open(disk, index, {.segment_size = 1'000, .evicts_downloads = true}).value();
   }
-  CHECK(evicted == std::vector{store::value_log::file_of(4), store::value_log::file_of(5)});
+  bool put(std::uint8_t segment, store::writer by = store::writer::peer) {
+    const bytes content(1'000, segment);
+    const store::value_store::value value{sha256(content), content};
+    return values->put({1}, segment, {}, {&value, 1}, by).has_value();
+  }
+
+  std::shared_ptr<watched_storage> disk =
+    std::make_shared<watched_storage>(std::make_shared<store::memory_storage>());
+  std::shared_ptr<store::record_store> index = std::make_shared<store::memory_record_store>();
+  std::shared_ptr<store::value_store> values = open().store;
+};
+
+TEST_CASE_METHOD(evicting_store, "long writes: older segments of peers are evicted, but not the owner's",
+                 "[system][store]") {
+  for (std::uint8_t segment = 1; segment <= 7; ++segment)
+    REQUIRE(put(segment, segment <= 3 ? store::writer::owner : store::writer::peer));
+  CHECK(disk->evicted == std::vector{store::value_log::file_of(4), store::value_log::file_of(5)});
+}
+
+TEST_CASE_METHOD(evicting_store, "long writes: a segment whose sync has failed stays in the cache",
+                 "[system][store]") {
+  REQUIRE((put(1, store::writer::owner) && put(2)));
+  disk->fail(test::faulty_storage::call::sync, store::store_errc::no_space);
+  REQUIRE_FALSE(put(3));
+  disk->heal();
+  REQUIRE((put(3) && put(4) && put(5)));
+  CHECK(disk->evicted == std::vector{store::value_log::file_of(3)});
+}
+
+TEST_CASE_METHOD(evicting_store, "long writes: a start trusts the disk, and not the cache",
+                 "[system][store]") {
+  REQUIRE((put(1) && put(2)));
+  disk->only_in_cache = store::value_log::file_of(2);
+  values.reset();
+  index = std::make_shared<store::memory_record_store>();
+  CHECK(open().lost > 0);
 }
 
 } // namespace long_writes_test

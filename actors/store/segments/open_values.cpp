@@ -6,7 +6,6 @@
 #include "actors/store/memory_record_store.hpp"
 #include "actors/store/memory_storage.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 
 namespace troupe::store {
@@ -68,16 +67,6 @@ values_in(const data_directory* directory,
     how.quota = std::min(how.quota, memory_quota_max);
   }
   return [=] { return open_values(folder, log, identity, how); };
-}
-
-std::function<void(const std::string&)> page_evictor(const data_directory* directory,
-                                                     const std::string& name) {
-  if (!directory)
-    return nullptr;
-  return [folder = directory->path() / name / "log"](const std::string& segment) {
-    if (const auto file = open_file(folder / segment, O_RDONLY)) // compaction may have deleted it
-      static_cast<void>(::posix_fadvise(file->get(), 0, 0, POSIX_FADV_DONTNEED));
-  };
 }
 
 } // namespace troupe::store

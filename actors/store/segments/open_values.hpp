@@ -27,9 +27,4 @@ inline auto as_disk_error(std::string task) {
   };
 }
 
-/// For value_store::options::evict: takes a segment of that store out of the system's page cache. Null
-/// without a directory.
-std::function<void(const std::string&)> page_evictor(const data_directory* directory,
-                                                     const std::string& name);
-
 } // namespace troupe::store

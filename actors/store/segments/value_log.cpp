@@ -69,6 +69,9 @@ expected<std::uint64_t, store_errc> value_log::replay(log_place from, const visi
     if (one < from.segment)
       continue;
     unsynced_.insert(one); // an earlier process may not have got to it
+    // If a sync of that process has failed, the cache has data that the disk lacks, and nobody is told again.
+    if (one > from.segment || size_of(one) > from.offset)
+      evict(one);
     const auto read = scan(one == from.segment ? from : log_place{one, segment_magic.size()}, visit);
     if (!read)
       return unexpected(read.error());
@@ -196,6 +199,11 @@ expected<void, store_errc> value_log::sync() {
     unsynced_.erase(next);
   }
   return {};
+}
+
+void value_log::evict(std::uint32_t segment) {
+  if (!doubtful_.contains(segment))
+    on_->evict(name_of(segment));
 }
 
 expected<bytes, store_errc> value_log::read(log_place at, std::size_t size) {

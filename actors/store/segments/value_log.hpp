@@ -50,6 +50,8 @@ public:
   expected<void, store_errc> begin_segment();
   /// After an error, the segment is doubtful().
   expected<void, store_errc> sync();
+  /// Takes the segment out of the page cache, unless it is doubtful: then that may have the only good copy.
+  void evict(std::uint32_t segment);
   expected<bytes, store_errc> read(log_place at, std::size_t size);
   /// Nothing if the record is damaged, or is not that of a part.
   expected<std::optional<part_record>, store_errc> read_part(log_place at);

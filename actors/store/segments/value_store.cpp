@@ -294,7 +294,7 @@ value_store::result value_store::put(const digest& collection, std::uint32_t num
   }
   if (done)
     reserve_.fit_ballast(log_.size());
-  if (done && size > 0 && is_.evict)
+  if (done && size > 0 && is_.evicts_downloads)
     evict_behind(by);
   return done;
 }
@@ -306,7 +306,7 @@ void value_store::evict_behind(writer by) {
     spared_ = last;
   } else if (last > spared_ + 2) {
     spared_ = last - 2;
-    is_.evict(value_log::file_of(spared_));
+    log_.evict(spared_);
   }
 }
 

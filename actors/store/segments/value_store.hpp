@@ -27,8 +27,8 @@ public:
     std::function<disk_space()> free_space = nullptr;
     /// For the segments, such as holes_in(folder). Null: only compaction frees space.
     hole_puncher punch_hole = nullptr;
-    /// Gets the name of a segment with only values of peers, once the next one is full, too. May be null.
-    std::function<void(const std::string&)> evict = nullptr;
+    /// A segment with only values of peers leaves the page cache once the next one is full, too.
+    bool evicts_downloads = false;
   };
   struct value {
     digest key;
