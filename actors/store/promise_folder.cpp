@@ -20,8 +20,15 @@ expected<void, store_errc> promise_folder::remove(const std::string& name) {
   std::erase_if(closing_, [](const auto& thread) {
     return thread.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
   });
-  if (removed && file && closing_.size() < closing_files_max)
+  std::error_code unknown;
+  const bool has_room = std::filesystem::space(path_, unknown).available >= room_min_;
+  if (!removed || !file || !has_room || closing_.size() >= closing_files_max)
+    return removed;
+  try {
     closing_.push_back(std::async(std::launch::async, &promise_folder::shrink, this, *std::move(file)));
+  } catch (const std::system_error&) {
+    return removed; // Without a thread, the file is closed at once.
+  }
   return removed;
 }
 

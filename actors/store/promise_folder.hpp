@@ -13,11 +13,14 @@ namespace troupe::store {
 
 /// Deleted files that may still take space. Further ones are freed at once.
 constexpr std::size_t closing_files_max = 16;
+/// So are all files on a disk with fewer free bytes, as the log may need their space.
+constexpr std::uintmax_t closing_room_min = 256U << 20U;
 
 class promise_folder final : public folder_storage {
 public:
-  promise_folder(const std::filesystem::path& folder, const std::filesystem::path& locked)
-    : folder_storage(folder, locked), path_(folder) {}
+  promise_folder(const std::filesystem::path& folder, const std::filesystem::path& locked,
+                 std::uintmax_t room_min = closing_room_min)
+    : folder_storage(folder, locked), path_(folder), room_min_(room_min) {}
   /// Frees the rest at once.
   ~promise_folder() override { end_.set_value(); }
 
@@ -27,6 +30,7 @@ private:
   void shrink(unique_fd file);
 
   std::filesystem::path path_;
+  std::uintmax_t room_min_;
   std::promise<void> end_;
   std::future<void> has_ended_ = end_.get_future();
   std::mutex shrinking_;                  ///< One file shrinks at a time.

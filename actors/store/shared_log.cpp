@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/store/shared_log.hpp"
 
+#include <system_error>
+
 namespace troupe::store {
 namespace {
 
@@ -28,15 +30,22 @@ shared_log::outcome shared_log::append(const std::vector<bytes>& records) {
 
 void shared_log::compact(live_test live, bool in_background, std::function<void(outcome)> done) {
   wait();
-  if (!in_background)
-    return done(compact_in_turns(live));
+  const auto run = [this, live = std::move(live), done = std::move(done)] { done(compact_in_turns(live)); };
+  if (!in_background || !start_thread(run))
+    run();
+}
+
+bool shared_log::start_thread(const std::function<void()>& run) {
   const std::scoped_lock lock{guard_};
-  compaction_ = std::async(std::launch::async, [this, live = std::move(live), done = std::move(done)] {
-    done(compact_in_turns(live));
-  });
+  try {
+    compaction_ = std::async(std::launch::async, run);
+  } catch (const std::system_error&) {
+    return false;
+  }
   is_starting_ = true;
   may_rest_ = true;
   appended_meanwhile_ = 0;
+  return true;
 }
 
 shared_log::outcome shared_log::compact_in_turns(const live_test& live) {

@@ -25,15 +25,16 @@ public:
 
   outcome append(const std::vector<bytes>& records);
   /// Waits for the last compaction, and starts the next. It judges the records that exist now. `live` and
-  /// `done` run on the second thread, or within this call if `in_background` is false.
+  /// `done` run on the second thread, or within this call if `in_background` is false or the system has
+  /// no thread left. The destructor waits for it.
   void compact(live_test live, bool in_background, std::function<void(outcome)> done);
-  /// Returns when no compaction is running. The destructor waits, too.
-  void wait();
 
   std::uint64_t records() const { return records_; }
   bool failed() const { return failed_; }
 
 private:
+  void wait();
+  bool start_thread(const std::function<void()>& run);
   outcome compact_in_turns(const live_test& live);
 
   std::shared_ptr<promise_journal> log_;

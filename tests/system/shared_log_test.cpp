@@ -9,6 +9,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <pthread.h>
+
 #include <thread>
 
 namespace shared_log_test {
@@ -87,6 +89,29 @@ TEST_CASE_METHOD(compacted_log,
   CHECK(result.error() == (is_full ? store_errc::no_space : store_errc::log_failed));
 }
 
+/// While it lives, no thread can start, as its stack would be too large.
+struct without_threads {
+  without_threads() { set_stack_size(std::size_t{1} << 60); }
+  ~without_threads() { set_stack_size(8U << 20); }
+
+  static void set_stack_size(std::size_t size) {
+    pthread_attr_t defaults;
+    pthread_attr_init(&defaults);
+    pthread_attr_setstacksize(&defaults, size);
+    pthread_setattr_default_np(&defaults);
+    pthread_attr_destroy(&defaults);
+  }
+};
+
+TEST_CASE_METHOD(compacted_log, "shared log: it compacts at once if no thread can start", "[system][store]") {
+  hurries = true;
+  const without_threads limit;
+  start();
+  REQUIRE((has_ended && result));
+  REQUIRE(log->append({bytes{2}}));
+  CHECK(reopen() == std::vector{bytes{2}});
+}
+
 std::ptrdiff_t open_files() {
   return std::distance(std::filesystem::directory_iterator{"/proc/self/fd"}, {});
 }
@@ -105,6 +130,16 @@ TEST_CASE("promise folder: deleted files are gone at once, and only a few stay o
     CHECK_FALSE(disk.remove("segment"));
     CHECK(open_files() - before == closing_files_max);
   }
+  CHECK(open_files() == before);
+}
+
+TEST_CASE("promise folder: a disk with little room gets the space at once", "[system][store]") {
+  const temporary_directory folder;
+  promise_folder disk{folder.path(), "", UINTMAX_MAX};
+  const auto before = open_files();
+  REQUIRE(disk.begin("segment"));
+  std::filesystem::resize_file(folder.path() + "/segment", std::uintmax_t{1} << 33);
+  REQUIRE(disk.remove("segment"));
   CHECK(open_files() == before);
 }
 
