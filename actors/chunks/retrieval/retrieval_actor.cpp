@@ -9,6 +9,7 @@ namespace {
 constexpr std::size_t unpaid_max = 4u << 20;
 /// Chunks are stored together, as each order adds groups to the store. Until then they are read from memory.
 constexpr std::size_t unstored_max = 256;
+constexpr duration unstored_wait = std::chrono::seconds{1}; ///< then the next fetch that ends stores them
 constexpr supervision_options fetch_restarts{.intensity = 100};
 
 // ---- a fetch
@@ -80,6 +81,7 @@ struct retrieval_state {
   std::map<std::uint64_t, reply_promise<found_chunk>> users; ///< by id
   std::uint64_t last_user = 0;
   std::vector<retrieval::retrieved> unstored;
+  time_point unstored_since;
   std::shared_ptr<const peer::credit_lease> credit; ///< of the message that is being handled
   std::optional<shell<retrieval, retrieval_inside, std::reference_wrapper<retrieval_state>>> core;
   static inline const char* name = "retrieval";
@@ -124,14 +126,17 @@ struct retrieval_state {
   void operator()(retrieval::retrieved order) {
     if (++service->counters.retrieved % 8 == 0) // it takes a while to compute
       service->patience = core->machine().patience();
+    if (unstored.empty())
+      unstored_since = core->context().clock->now();
     if (order.belongs_here)
       unstored.push_back(std::move(order));
     store_if_due();
   }
   void store_if_due() {
-    const bool more_are_coming = core->snapshot() > 0;
+    const bool may_wait =
+      core->snapshot() > 0 && core->context().clock->now() - unstored_since < unstored_wait;
     // Chunks that belong elsewhere count, too, as they push these out of the recent ones.
-    if (unstored.empty() || (more_are_coming && service->counters.retrieved % unstored_max != 0))
+    if (unstored.empty() || (may_wait && service->counters.retrieved % unstored_max != 0))
       return;
     const auto chunks = std::make_shared<const decltype(unstored)>(std::exchange(unstored, {}));
     chunk_batch batch{{}, chunks};

@@ -118,12 +118,13 @@ struct streams_state {
   /// Each new chunk changes the summary. If it is the same, all chunks are durable already.
   void operator()(downstream::flush) {
     store::ask<&chunk_store::describe>(service->store, {}, asker{self}, [this](const auto& now) {
-      now && *now != durable ? sync_store(*now) : down->feed(downstream::flushed{now.has_value()});
+      now && *now == durable ? down->feed(downstream::flushed{true})
+                             : sync_store(now ? std::optional{*now} : std::nullopt);
     });
   }
-  void sync_store(const store_summary& before) {
+  void sync_store(const std::optional<store_summary>& before) {
     store::ask<&chunk_store::sync>(service->store, {}, asker{self}, [this, before](const auto& done) {
-      durable = done ? std::optional{before} : std::nullopt;
+      durable = done ? before : std::nullopt;
       if (!done)
         down->context().line(log_level::error, std::string{"new chunks could not be written to the disk: "} +
                                                  describe(done.error()));

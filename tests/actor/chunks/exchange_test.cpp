@@ -622,6 +622,23 @@ TEST_CASE("chunk exchange: retrieved chunks are stored together, and at last whe
   CHECK(now.has_all(now.elsewhere));
 }
 
+TEST_CASE("chunk exchange: searches that fail one after the other keep no chunk from the store",
+          "[actor][chunks]") {
+  std::vector<bytes> found;
+  scene now;
+  now.meet();
+  now.answer_requests();
+  now.elsewhere[address_of_chunk(peer_chunk(1))] = peer_chunk(1);
+  for (std::uint8_t second = 0; second < 40; ++second) {
+    now.unanswered.insert({0x80, second});
+    want(now, {0x80, second}, found);
+    if (second == 0)
+      want(now, address_of_chunk(peer_chunk(1)), found);
+    now.on.pass(1s);
+  }
+  CHECK(now.count() == 1);
+}
+
 TEST_CASE("chunk exchange: chunks that are read together keep their lengths and places", "[actor][chunks]") {
   scene now;
   const auto text = random_text(100 * chunk_size + 5);
