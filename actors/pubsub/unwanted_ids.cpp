@@ -19,13 +19,14 @@ void unwanted_ids::keep_for(std::size_t heartbeats) {
 }
 
 void unwanted_ids::add(std::span<const byte_view> ids) {
+  std::vector<std::uint64_t> keys(ids.size()); // made first, as topics wait for the lock
+  std::ranges::transform(ids, keys.begin(), [this](byte_view id) { return key_of(id); });
   const std::scoped_lock lock{guard_};
   if (heartbeats_ == 0)
     return;
   if (!has_any_.exchange(true))
     by_heartbeat_.emplace_back();
-  for (const auto id : ids)
-    by_heartbeat_.back().insert(key_of(id));
+  by_heartbeat_.back().insert(keys.begin(), keys.end());
 }
 
 void unwanted_ids::shift() {

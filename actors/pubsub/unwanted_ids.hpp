@@ -17,6 +17,7 @@ public:
   void reset(random_stream rng);
   /// A topic needs ids for so many heartbeats. None is kept before one has said so.
   void keep_for(std::size_t heartbeats);
+  /// Only the caller of reset() may call this.
   void add(std::span<const byte_view> ids);
   /// A heartbeat has ended.
   void shift();
