@@ -64,8 +64,11 @@ std::vector<setting> table(const own_type& own) {
     setting{"coded_send_members", "send fragments only in groups with at least this many voters", number{7}}
       .range(brb::coded_members_min, brb::signers_max)
       .formerly("brb.coded_send_members"),
-    setting{"checkpoint_every",
-            "deliveries between two checkpoints; 0: no checkpoints, the whole history is kept", number{1'024}}
+    setting{
+      "checkpoint_every",
+      "deliveries between two checkpoints, or more for a state above 1 MiB; 0: no checkpoints, the whole "
+      "history is kept",
+      number{1'024}}
       .range(0, 1'000'000)
       .formerly("brb.checkpoint_every"),
     setting{"checkpoint_interval_s", "seconds after which a checkpoint is made even with fewer deliveries",
