@@ -109,7 +109,7 @@ TEST_CASE_METHOD(compacted_log, "shared log: it compacts at once if no thread ca
   start();
   REQUIRE((has_ended && result));
   REQUIRE(log->append({bytes{2}}));
-  CHECK(reopen() == std::vector{bytes{2}});
+  CHECK(reopen() == std::vector(1, bytes{2}));
 }
 
 std::ptrdiff_t open_files() {
