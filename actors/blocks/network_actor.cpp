@@ -41,6 +41,9 @@ struct network_state {
   network_pointer self = nullptr;
   service_pointer service;
   std::optional<peer::lane_children<context_handle>> children;
+  /// The peers that the lane is open to. Each gets its child with the first message, and its credit waits
+  /// here.
+  std::map<peer_id, std::size_t> lanes;
   std::map<digest, std::string> keys; ///< of the downloads
   std::set<digest> probes;            ///< downloads that store nothing
   std::deque<wait_order> queued;      ///< the oldest first
@@ -68,13 +71,28 @@ struct network_state {
   }
 
   void take(const peer::lane_credit& credit) {
-    if (children->take(credit)) {
-      tell_cashier(*service, {cashier::lane_changed{credit.peer, credit.bytes > 0}});
+    const bool is_open = credit.bytes > 0;
+    if (is_open != lanes.contains(credit.peer)) {
+      tell_cashier(*service, {cashier::lane_changed{credit.peer, is_open}});
       for (const auto& [file, key] : keys)
-        post(download_of(file), credit.bytes > 0 ? download_input{download::peer_came{credit.peer}}
-                                                 : download_input{download::peer_went{credit.peer}});
+        post(download_of(file), is_open ? download_input{download::peer_came{credit.peer}}
+                                        : download_input{download::peer_went{credit.peer}});
     }
-    post(children->of(credit.peer), context_input{peer_context::credit{credit.bytes}});
+    if (!is_open) {
+      lanes.erase(credit.peer);
+      children->take(credit);
+    } else if (children->peers().contains(credit.peer)) {
+      post(children->of(credit.peer), context_input{peer_context::credit{credit.bytes}});
+    } else {
+      lanes[credit.peer] += credit.bytes;
+    }
+  }
+  /// Starts it if necessary. Null if the lane is closed.
+  context_handle context_of(const peer_id& peer) {
+    if (const auto lane = lanes.find(peer);
+        lane != lanes.end() && lane->second > 0 && children->take({peer, lane->second}))
+      post(children->of(peer), context_input{peer_context::credit{std::exchange(lane->second, 0)}});
+    return children->of(peer);
   }
 
   /// Whether the order can join a download now, or start one.
@@ -93,9 +111,7 @@ struct network_state {
     small_orders.emplace(order.file, order);
     return true;
   }
-  void operator()(small_entries::send order) const {
-    take(order.to, peer_context::say{std::move(order.frame)});
-  }
+  void operator()(small_entries::send order) { take(order.to, peer_context::say{std::move(order.frame)}); }
   void operator()(const small_entries::missed& entry) {
     while (auto order = small_orders.extract(entry.file)) {
       order.mapped().is_small = false;
@@ -140,8 +156,7 @@ struct network_state {
     const auto key = fmt::format("{}-{}", to_hex(byte_view{file}.first(4)), ++started);
     const auto begin = [this, file, is_probe](caf::actor_system& system, const node_context& context) {
       auto actor = spawn_download(system, context, file, is_probe, download_owner{self}, service);
-      for (const auto& [peer, child] :
-           children->peers()) // here, as one that has crashed starts again without any
+      for (const auto& [peer, credit] : lanes) // here, as one that has crashed starts again without any
         post(actor, download_input{download::peer_came{peer}});
       return actor;
     };
@@ -285,15 +300,13 @@ struct network_state {
 
   // ---- messages of peers
 
-  void take(const peer_id& peer, const auto& request) const {
-    post(children->of(peer), context_input{request});
-  }
+  void take(const peer_id& peer, const auto& request) { post(context_of(peer), context_input{request}); }
   void take(const peer_id& peer, const flat<wire::BlocksRefusal>& refusal) {
     small->feed(from_peer<wire::BlocksRefusal>{peer, refusal});
     post(download_of(file_in(*refusal)), download_input{from_peer<wire::BlocksRefusal>{peer, refusal}});
   }
   void take(const peer_id& peer, const flat<wire::BlocksHave>& have) {
-    if (have->price() > 0 && children->of(peer))
+    if (have->price() > 0 && lanes.contains(peer))
       tell_cashier(*service, {purchases::price_seen{peer}});
     if (keys.contains(file_in(*have)) && (have->manifest() || !ranges_in(have->parts()).empty()))
       known.learn(file_in(*have), peer);
