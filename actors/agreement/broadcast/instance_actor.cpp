@@ -93,6 +93,26 @@ constexpr supervision_options instance_rules{
   .intensity = instance_restarts_max,
   .wait = {.min = std::chrono::milliseconds{1}, .max = std::chrono::milliseconds{20}}};
 
+/// The log of the supervisor. Without it, each broadcast would add a line that its instance has stopped.
+class warnings_only final : public log_sink {
+public:
+  explicit warnings_only(std::shared_ptr<log_sink> log) : log_(std::move(log)) {}
+  bool wants(log_level level) const override {
+    return level >= log_level::warn && log_ && log_->wants(level);
+  }
+  void write(log_level level, std::string_view actor, time_point at, std::string_view line) override {
+    log_->write(level, actor, at, line);
+  }
+
+private:
+  std::shared_ptr<log_sink> log_;
+};
+
+node_context with_log(node_context context, std::shared_ptr<log_sink> log) {
+  context.log = std::move(log);
+  return context;
+}
+
 std::string instance_key(std::uint64_t sequence) {
   return "instance-" + std::to_string(sequence);
 }
@@ -107,8 +127,9 @@ instance_handle spawn_instance(caf::actor_system& system, node_context context, 
 
 instance_supervisor::instance_supervisor(caf::scheduled_actor* replica, const node_context& context,
                                          options_ptr options, replica_links links)
-  : replica_(replica), options_(std::move(options)), links_(std::move(links)),
-    children_(replica, context, instance_rules, {}, {peer::blame_crashes(links_.peers), nullptr}) {
+  : replica_(replica), options_(std::move(options)), links_(std::move(links)), log_(context.log),
+    children_(replica, with_log(context, std::make_shared<warnings_only>(log_)), instance_rules, {},
+              {peer::blame_crashes(links_.peers), nullptr}) {
   children_.start();
 }
 
@@ -118,7 +139,7 @@ void instance_supervisor::start(start_instance order) {
   child_spec spec{.key = instance_key(order.request->header.sequence),
                   .stop_within = child_spec::no_deadline};
   const auto begin = [this, request = std::move(order.request)](auto& system, const auto& context) {
-    return spawn_instance(system, context, options_, links_,
+    return spawn_instance(system, with_log(context, log_), options_, links_,
                           caf::actor_cast<handle<takes<certified>>>(replica_), {request, view_});
   };
   const auto added = children_.add(make_child(std::move(spec), begin));

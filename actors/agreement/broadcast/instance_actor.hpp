@@ -38,6 +38,7 @@ private:
   caf::scheduled_actor* replica_;
   options_ptr options_;
   replica_links links_;
+  std::shared_ptr<log_sink> log_;
   membership::view_ptr view_;
   supervisor children_;
 };
