@@ -177,6 +177,22 @@ class Quick(unittest.TestCase):
         bars = [bar.get("d") for bar in plot.findall("{*}path[@fill]")]
         self.assertEqual(["h-" in bar for bar in bars], [True, False])
 
+    def test_wrong_files_get_a_message(self):
+        def refusal(script, *words):
+            done = subprocess.run([sys.executable, "-B", SCRIPTS / script, *words], capture_output=True, check=False)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertNotIn(b"Traceback", done.stderr)
+            return done.stderr.decode()
+
+        with tempfile.TemporaryDirectory() as work:
+            results = Path(work, "results")
+            self.assertIn("No such file", refusal("ratios.py", TROUPE, results, "--only"))
+            for content in (b"[1]", b"null", b'{"sim": {}}', b'{"sim": "x"}', b"\xff"):
+                results.write_bytes(content)
+                self.assertIn(f"{results} has no results", refusal("ratios.py", TROUPE, results, "--only"))
+            self.assertIn("is no program", refusal("growth.py", work))
+            self.assertIn("has ended with 1", refusal("growth.py", "/bin/false", "--only", "elements"))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

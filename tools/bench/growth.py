@@ -197,7 +197,7 @@ def main() -> None:
     parser.add_argument("--percent", type=int, default=100, choices=range(1, 101), metavar="1..100", help="of the size")
     parser.add_argument("--json", action="store_true", help="print a line of JSON for each service")
     options = parser.parse_args()
-    if not os.access(options.troupe, os.X_OK):
+    if not (options.troupe.is_file() and os.access(options.troupe, os.X_OK)):
         parser.error(f"{options.troupe} is no program")
     columns = "{:<11}{:>7}{:>9} |{:>9}{:>9}{:>7} |{:>10}{:>10}{:>7}"
     if not options.json:

@@ -162,6 +162,14 @@ def plot(results: dict[str, Any]) -> str:
     return "\n".join([head, '<rect width="100%" height="100%" fill="#fff"/>', *shapes, "</svg>\n"])
 
 
+def load_results(path: Path) -> dict[str, Any]:
+    try:
+        results = json.loads(path.read_text() or "{}")
+        return {part: {"code": saved["code"], "report": saved["report"]} for part, saved in results.items()}
+    except (ValueError, LookupError, TypeError, AttributeError):
+        raise SystemExit(f"ratios.py: {path} has no results of this script") from None
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("troupe", type=Path)
@@ -175,10 +183,11 @@ def main() -> int:
     if "schedules" in parts and not options.older:
         parser.error("the part schedules needs --older")
     for program in (options.troupe, options.older):
-        if program and not os.access(program, os.X_OK):
+        if program and not (program.is_file() and os.access(program, os.X_OK)):
             parser.error(f"{program} is no program")
-    options.results.touch()  # so a wrong path fails before the first run
-    results = json.loads(options.results.read_text() or "{}")
+    if parts:
+        options.results.touch()  # so a wrong path fails before the first run
+    results = load_results(options.results)
     for part in parts:
         if part == "schedules":
             results[part] = run_schedules(options.troupe, options.older, options.samples)

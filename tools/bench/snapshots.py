@@ -46,7 +46,9 @@ class Member:
             self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=output, env=os.environ | SETTINGS)
         stack.enter_context(self.process)
         stack.callback(self.process.kill)
-        wait_until(lambda: "[API]" in log.read_text(), "a node has not started")
+        wait_until(lambda: "[API]" in log.read_text() or self.process.poll() is not None, "a node has not started")
+        if self.process.returncode is not None:
+            raise SystemExit(f"{troupe} node has ended with {self.process.returncode}")
         self.address: str = re.findall(r"/ip4/\S+", log.read_text())[0]
         self.api = re.findall(r"http://([\d.:]+)", log.read_text())[0]
 
