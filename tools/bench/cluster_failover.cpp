@@ -12,6 +12,8 @@
 
 #include <algorithm>
 #include <atomic>
+#include <csignal>
+#include <fstream>
 #include <future>
 #include <memory>
 
@@ -27,6 +29,13 @@ constexpr child_process::seconds part_start_limit{20};
 // Calls overlap, as the controller may pass some to the killed worker, and these get no answer.
 constexpr std::chrono::milliseconds between_calls{1};
 constexpr std::chrono::seconds return_limit{30};
+
+json::array processes_in(const json::value& workers) {
+  json::array processes;
+  for (const auto& worker : workers.as_array())
+    processes.push_back(worker.at("process"));
+  return processes;
+}
 
 class small_cluster {
 public:
@@ -52,10 +61,15 @@ public:
     ++written_;
     await("writing to a node", [this] { return succeeds({"add", std::to_string(written_)}); });
     const auto worker = std::string{view().at("nodes").as_array().front().at("worker").as_string()};
+    const auto victim = process_of(worker);
+    const auto workers = view().at("workers");
     const auto begun = steady::now();
-    // The worker gets this order before all later calls, so that it cannot answer them any more.
-    ask_controller("POST", "/cluster/kill/" + worker);
+    // Not by an order: the worker would wait a moment, and answer the next calls itself.
+    if (::kill(victim, SIGKILL) != 0)
+      throw std::runtime_error{"cannot kill " + worker};
     to.ms.push_back(std::chrono::duration<double, std::milli>{until_back(to) - begun}.count());
+    if (processes_in(view().at("workers")) == processes_in(workers))
+      throw std::runtime_error{"a node has answered although no worker was lost"};
     await("starting a worker again", [this] { return is_whole(); });
   }
 
@@ -64,6 +78,14 @@ private:
     words.insert(words.begin(), {own_path(), "cluster"});
     words.insert(words.end(), {"--folder", folder_.path()});
     return std::make_unique<child_process>(std::move(words));
+  }
+  /// The only child of the process that starts the worker again.
+  pid_t process_of(const std::string& worker) const {
+    const auto parent = workers_.at(std::stoul(worker.substr(worker.rfind('-') + 1)) - 1)->pid();
+    pid_t child = 0;
+    if (!(std::ifstream{fmt::format("/proc/{0}/task/{0}/children", parent)} >> child) || child <= 0)
+      throw std::runtime_error{"cannot find the process of " + worker};
+    return child;
   }
   std::string label(const std::string& of) {
     const auto line = controller_->read_until(of, part_start_limit);
