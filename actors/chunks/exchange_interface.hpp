@@ -47,8 +47,12 @@ struct want_chunk {
   reply_promise<found_chunk> done;
   bool is_probe = false; ///< it must come from another node, and is not kept
 };
-using retrieval_handle =
-  handle<takes<want_chunk>, takes<retrieval::leave>, takes<retrieval::offered>, takes<moved>>;
+/// The answer comes when the store has been sent all chunks that were retrieved so far.
+struct store_retrieved {
+  reply_promise<store_result<>> done;
+};
+using retrieval_handle = handle<takes<want_chunk>, takes<store_retrieved>, takes<retrieval::leave>,
+                                takes<retrieval::offered>, takes<moved>>;
 
 // ---- streams
 

@@ -293,10 +293,17 @@ void files::list(const std::optional<digest>& only, answer<std::vector<kept_file
 }
 
 void files::collect_garbage(bool all, answer<std::uint64_t> done) const {
-  ask_for_user<&chunk_store::collect_garbage>(
-    service_, {all}, std::move(done), [service = service_](const auto& user, auto freed) {
-      store::free_space<&chunk_store::free_space>(service, true, user, *freed);
-    });
+  if (!admit(service_, done))
+    return;
+  // Retrieved chunks go to the store first, or they would appear there afterwards. An error means that their
+  // actor has restarted, and no longer has any.
+  const auto collect = [service = service_, all, done](const store_result<>&) {
+    ask_for_user<&chunk_store::collect_garbage>(
+      service, {all}, done, [service](const auto& user, auto freed) {
+        store::free_space<&chunk_store::free_space>(service, true, user, *freed);
+      });
+  };
+  post(service_->retrieval, store_retrieved{{service_->links.caller, collect}});
 }
 
 void files::check(std::function<bool(const store::check_report&)> goes_on,

@@ -71,8 +71,6 @@ void fetch::handle(const answered& what, time_point now) {
   const auto& asked = answer.mapped();
   if (what.chunk) {
     effects_.push(measured{now - asked.since, asked.to});
-    for (const auto& [who, one] : waiters_)
-      effects_.push(found{who, *what.chunk});
     waiters_.clear();
     return end(what.chunk);
   }

@@ -76,15 +76,11 @@ public:
     peer_id to;
     std::uint64_t id;
   };
-  struct found {
-    std::uint64_t who;
-    bytes chunk;
-  };
   struct missed {
     std::uint64_t who;
     fetch_errc why;
   };
-  /// The last effect. Nobody waits any more. `chunk`: if it has come, so that it can be stored.
+  /// The last effect. `chunk`: if it has come, it is the answer for all who still wait.
   struct over {
     std::optional<bytes> chunk;
   };
@@ -94,7 +90,7 @@ public:
     duration latency;
     peer_id by = {};
   };
-  using effect = std::variant<arm, cancel, request, cancelled, found, missed, over, measured>;
+  using effect = std::variant<arm, cancel, request, cancelled, missed, over, measured>;
 
   /// `patience`: another node is asked if there is no answer after this time. `first_id`: the requests get
   /// the `asked_max` ids from here on, which must differ from those of all other fetches.

@@ -148,8 +148,7 @@ std::string retrieval::fetch_of(std::uint64_t request) const {
 }
 
 void retrieval::handle(const report& told, time_point now) {
-  std::visit(overloaded{[&](const fetch::found& found) { end_wait({told.chunk, found.who}, found.chunk); },
-                        [&](const fetch::missed& missed) {
+  std::visit(overloaded{[&](const fetch::missed& missed) {
                           end_wait({told.chunk, missed.who}, unexpected(missed.why));
                         },
                         [&](const fetch::measured& measured) { note_answer(told.chunk, measured, now); },
@@ -177,7 +176,7 @@ void retrieval::note_answer(const digest& chunk, const fetch::measured& timing, 
         tell(address, fetch::progress{timing.by});
 }
 
-/// Waiters that came too late for this fetch get its chunk, or else a new fetch.
+/// All waiters get the chunk. Without one, those that came too late for this fetch get a new one.
 void retrieval::end_fetch(const digest& address, const std::optional<bytes>& chunk) {
   const auto gone = fetches_.extract(address);
   if (!gone)

@@ -50,7 +50,7 @@ public:
   using plan = std::pair<fetch, std::vector<fetch::wait>>;
   struct report {
     digest chunk;
-    std::variant<fetch::found, fetch::missed, fetch::measured, fetch::over> news;
+    std::variant<fetch::missed, fetch::measured, fetch::over> news;
   };
 
   // ---- effects
@@ -100,6 +100,8 @@ public:
   void expire(timer_id, time_point) {}
   std::optional<effect> poll() { return effects_.poll(); }
   std::size_t snapshot() const { return fetches_.size(); }
+  /// False if the only fetches are those that remember a failed search.
+  bool expects_chunks() const { return !waiters_.empty(); }
   /// After this time without an answer, a chunk is late.
   duration patience() const { return times_.patience(); }
   /// The key of the fetch that has made this request, or empty.

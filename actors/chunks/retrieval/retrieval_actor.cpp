@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t unpaid_max = 4u << 20;
 /// Chunks are stored together, as each order adds groups to the store. Until then they are read from memory.
 constexpr std::size_t unstored_max = 256;
-constexpr duration unstored_wait = std::chrono::seconds{1}; ///< then the next fetch that ends stores them
+constexpr duration unstored_wait = std::chrono::seconds{1};
 constexpr supervision_options fetch_restarts{.intensity = 100};
 
 // ---- a fetch
@@ -81,7 +81,7 @@ struct retrieval_state {
   std::map<std::uint64_t, reply_promise<found_chunk>> users; ///< by id
   std::uint64_t last_user = 0;
   std::vector<retrieval::retrieved> unstored;
-  time_point unstored_since;
+  bool is_store_timed = false;
   std::shared_ptr<const peer::credit_lease> credit; ///< of the message that is being handled
   std::optional<shell<retrieval, retrieval_inside, std::reference_wrapper<retrieval_state>>> core;
   static inline const char* name = "retrieval";
@@ -101,7 +101,6 @@ struct retrieval_state {
   }
   void operator()(const retrieval::stop_fetch& order) {
     static_cast<void>(fetches->remove(order.key));
-    store_if_due();
     service->counters.fetching = core->snapshot();
   }
   void operator()(const retrieval::tell_fetch& order) const { post(find(order.key), order); }
@@ -126,17 +125,24 @@ struct retrieval_state {
   void operator()(retrieval::retrieved order) {
     if (++service->counters.retrieved % 8 == 0) // it takes a while to compute
       service->patience = core->machine().patience();
-    if (unstored.empty())
-      unstored_since = core->context().clock->now();
     if (order.belongs_here)
       unstored.push_back(std::move(order));
-    store_if_due();
-  }
-  void store_if_due() {
-    const bool may_wait =
-      core->snapshot() > 0 && core->context().clock->now() - unstored_since < unstored_wait;
     // Chunks that belong elsewhere count, too, as they push these out of the recent ones.
-    if (unstored.empty() || (may_wait && service->counters.retrieved % unstored_max != 0))
+    if (service->counters.retrieved % unstored_max == 0)
+      store_unstored();
+  }
+  void feed_and_store(const auto& input) {
+    core->feed(input);
+    if (!core->machine().expects_chunks())
+      store_unstored();
+    if (!unstored.empty() && !std::exchange(is_store_timed, true))
+      send_after(self, asker{self}, unstored_wait, resume{[this] {
+                   is_store_timed = false;
+                   store_unstored();
+                 }});
+  }
+  void store_unstored() {
+    if (unstored.empty())
       return;
     const auto chunks = std::make_shared<const decltype(unstored)>(std::exchange(unstored, {}));
     chunk_batch batch{{}, chunks};
@@ -176,9 +182,14 @@ retrieval_inside::behavior_type retrieval_actor(retrieval_pointer self, node_con
       state.core->feed(
         retrieval::want{state.last_user, order.chunk, order.within, order.reader, order.is_probe});
     },
-    [&core](const retrieval::leave& reader) { core.feed(reader); },
+    [&state](const store_retrieved& order) {
+      state.store_unstored();
+      order.done({});
+    },
+    [&state](const retrieval::leave& reader) { state.feed_and_store(reader); },
     [&core](const retrieval::offered& offer) { core.feed(offer); },
-    [&core](const moved& to) { core.feed(to); }, [&core](const retrieval::report& told) { core.feed(told); },
+    [&core](const moved& to) { core.feed(to); },
+    [&state](const retrieval::report& told) { state.feed_and_store(told); },
     [&state](const timer_fired& fired) { state.fetches->wake(fired); }, resumes);
 }
 

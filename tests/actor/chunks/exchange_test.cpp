@@ -639,6 +639,25 @@ TEST_CASE("chunk exchange: searches that fail one after the other keep no chunk 
   CHECK(now.count() == 1);
 }
 
+TEST_CASE("chunk exchange: a retrieved chunk does not appear in the store after gc", "[actor][chunks]") {
+  const bool has_other_search_failed = GENERATE(false, true);
+  std::vector<bytes> found;
+  scene now;
+  now.meet();
+  now.answer_requests();
+  if (!has_other_search_failed)
+    now.unanswered.insert({0x80});
+  want(now, {0x80}, found);
+  now.on.run();
+  now.elsewhere[address_of_chunk(peer_chunk(1))] = peer_chunk(1);
+  want(now, address_of_chunk(peer_chunk(1)), found);
+  now.on.run();
+  CHECK(now.count() == (has_other_search_failed ? 1 : 0));
+  CHECK(now.ask<std::uint64_t>([&](auto done) { now.users().collect_garbage(true, done); }).value() > 0);
+  now.on.pass(30s);
+  CHECK(now.count() == 0);
+}
+
 TEST_CASE("chunk exchange: chunks that are read together keep their lengths and places", "[actor][chunks]") {
   scene now;
   const auto text = random_text(100 * chunk_size + 5);

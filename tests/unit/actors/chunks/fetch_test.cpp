@@ -48,7 +48,8 @@ struct fetching {
   std::uint8_t hops = 0;                         ///< of the latest request
   numbers requests = {};                         ///< since the last look
   numbers cancelled = {};
-  whos found = {};
+  whos waiting = {};
+  whos found = {}; ///< those who still waited when the chunk came
   std::map<std::uint64_t, fetch_errc> missed = {};
   std::vector<duration> measured = {};
   bool is_over = false;
@@ -61,6 +62,10 @@ struct fetching {
 
   template <class Input>
   void give(const Input& what) {
+    if constexpr (std::same_as<Input, fetch::wait>)
+      waiting.push_back(what.who);
+    if constexpr (std::same_as<Input, fetch::leave>)
+      std::erase(waiting, what.who);
     machine.handle(what, now);
     drain();
   }
@@ -102,15 +107,14 @@ struct fetching {
     CHECK(ids.at(to) == what.id);
     cancelled.push_back(to);
   }
-  void take(const fetch::found& what) {
-    CHECK(what.chunk == content);
-    found.push_back(what.who);
-  }
   void take(const fetch::missed& what) { CHECK(missed.emplace(what.who, what.why).second); }
   void take(const fetch::measured& what) { measured.push_back(what.latency); }
   void take(fetch::over& what) {
     is_over = true;
     result = std::move(what.chunk);
+    if (result == content)
+      std::ranges::copy_if(waiting, std::back_inserter(found),
+                           [this](auto who) { return !missed.contains(who); });
   }
   std::uint64_t sent = 0;
 };

@@ -158,7 +158,7 @@ struct network {
 
   void drain(std::size_t at, const digest& chunk) {
     auto& in = nodes[at].searches.at(chunk);
-    bool is_over = false;
+    std::optional<fetch::over> over;
     while (const auto next = in.machine.poll())
       if (const auto* timer = std::get_if<arm>(&*next))
         wake(at, chunk, in, timer->after);
@@ -167,16 +167,16 @@ struct network {
       else if (const auto* cancels = std::get_if<fetch::cancelled>(&*next))
         send(at, node_of(cancels->to),
              [=, this, to = node_of(cancels->to), id = cancels->id] { leave(to, chunk, id); });
-      else if (const auto* found = std::get_if<fetch::found>(&*next))
-        end(at, chunk, in.waiters.extract(found->who).mapped(), found->chunk);
       else if (const auto* missed = std::get_if<fetch::missed>(&*next))
         end(at, chunk, in.waiters.extract(missed->who).mapped(), {});
       else if (const auto* took = std::get_if<fetch::measured>(&*next))
         nodes[at].times.add(took->latency);
       else if (std::holds_alternative<fetch::over>(*next))
-        is_over = true;
-    if (!is_over)
+        over = std::get<fetch::over>(*next);
+    if (!over)
       return;
+    for (const auto& [who, waiting] : std::exchange(in.waiters, {}))
+      end(at, chunk, waiting, over->chunk.value());
     nodes[at].searches.erase(chunk);
     last_end = now;
   }

@@ -55,14 +55,13 @@ using answers = std::map<std::uint64_t, bool>;
 TEST_CASE("retrieval: all who wait for a chunk share one fetch", "[unit][chunks]") {
   scene on;
   on.want(1);
-  const auto first = on.start(1).at(0);
+  REQUIRE(on.start(1).size() == 1);
   on.want(1);
   on.request(9, 1);
   on.answer_look_ups();
   CHECK(on.started() == 1);
   CHECK(on.take<retrieval::tell_fetch>().size() == 2);
   on.report(1, fetch::measured{1ms, asker});
-  on.report(1, fetch::found{first.who, content});
   on.report(1, fetch::over{content});
   const auto got = on.take<retrieval::answer>();
   REQUIRE(got.size() == 2);
@@ -264,7 +263,6 @@ TEST_CASE("retrieval: a peer with version 1 hears that new kinds are not found",
   both_ask();
   on.answer_look_ups();
   on.report(1, fetch::measured{1ms, asker});
-  on.report(1, fetch::found{on.start(1).at(0).who, chunk});
   on.report(1, fetch::over{chunk});
   CHECK(on.answered() == wanted); // from another node
   both_ask();
