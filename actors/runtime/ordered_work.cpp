@@ -9,6 +9,7 @@
 #include <condition_variable>
 #include <mutex>
 #include <optional>
+#include <system_error>
 #include <thread>
 #include <vector>
 
@@ -55,13 +56,18 @@ struct ordered_work::task {
 
 class ordered_work::threads {
 public:
+  /// Null if the system refuses to start them.
   static std::shared_ptr<threads> of_process() {
     static std::mutex guard;
     static std::weak_ptr<threads> current;
     const std::scoped_lock lock{guard};
     auto running = current.lock();
-    if (!running)
-      current = running = std::make_shared<threads>();
+    try {
+      if (!running)
+        current = running = std::make_shared<threads>();
+    } catch (const std::system_error&) {
+      return nullptr;
+    }
     return running;
   }
 
@@ -121,15 +127,15 @@ ordered_work::~ordered_work() {
 bool ordered_work::add(slices work, step then) {
   if (jobs_.size() == jobs_max)
     return false;
-  while (work && !bell_)
+  if (work && bell_ && !threads_)
+    threads_ = threads::of_process();
+  while (work && !threads_)
     if (!work())
       work = nullptr;
   if (!work) {
     jobs_.empty() ? then() : jobs_.push_back({nullptr, std::move(then)});
     return true;
   }
-  if (!threads_)
-    threads_ = threads::of_process();
   const auto added = std::make_shared<task>();
   added->work = std::move(work);
   added->owner = bell_;

@@ -5,11 +5,10 @@
 #include "actors/store/promise_folder.hpp"
 #include "messages/crypto/keys.hpp"
 #include "tests/support/faulty_storage.hpp"
+#include "tests/support/without_threads.hpp"
 #include "tools/process/child_process.hpp"
 
 #include <catch2/catch.hpp>
-
-#include <pthread.h>
 
 #include <thread>
 
@@ -89,23 +88,9 @@ TEST_CASE_METHOD(compacted_log,
   CHECK(result.error() == (is_full ? store_errc::no_space : store_errc::log_failed));
 }
 
-/// While it lives, no thread can start, as its stack would be too large.
-struct without_threads {
-  without_threads() { set_stack_size(std::size_t{1} << 60); }
-  ~without_threads() { set_stack_size(8U << 20); }
-
-  static void set_stack_size(std::size_t size) {
-    pthread_attr_t defaults;
-    pthread_attr_init(&defaults);
-    pthread_attr_setstacksize(&defaults, size);
-    pthread_setattr_default_np(&defaults);
-    pthread_attr_destroy(&defaults);
-  }
-};
-
 TEST_CASE_METHOD(compacted_log, "shared log: it compacts at once if no thread can start", "[system][store]") {
   hurries = true;
-  const without_threads limit;
+  const test::without_threads limit;
   start();
   REQUIRE((has_ended && result));
   REQUIRE(log->append({bytes{2}}));

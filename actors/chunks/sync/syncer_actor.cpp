@@ -251,7 +251,11 @@ syncer_inside::behavior_type syncer_actor(syncer_pointer self, node_context cont
             state.find_missing(permit.chunks.id, permit.chunks.hashes);
           },
           [&state](syncer::reassured news) { state.feed(news); },
-          [&state](timer_fired fired) { state.core->wake(fired); },
+          [&state](timer_fired fired) {
+            if (state.inbox->size() > 0) // The peer is not silent: its chunks wait to be hashed.
+              state.feed(syncer::reassured{});
+            state.core->wake(fired);
+          },
           resumes};
 }
 

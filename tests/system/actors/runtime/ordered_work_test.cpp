@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/runtime/ordered_work.hpp"
 
+#include "tests/support/without_threads.hpp"
+
 #include <catch2/catch.hpp>
 
 #include <numeric>
@@ -43,6 +45,16 @@ TEST_CASE("ordered work: jobs end in their order, however long they take", "[sys
   CHECK(ended.empty());
   actor.finish();
   CHECK(ended == expected);
+}
+
+TEST_CASE("ordered work: the owner does the work if no thread can start", "[system][ordered_work]") {
+  const test::without_threads limit;
+  owner actor;
+  int left = 3;
+  bool has_ended = false;
+  REQUIRE(actor.jobs->add([&] { return --left > 0; }, [&] { has_ended = true; }));
+  CHECK(left == 0);
+  CHECK(has_ended);
 }
 
 TEST_CASE("ordered work: only so many jobs wait", "[system][ordered_work]") {
