@@ -87,9 +87,17 @@ void gossip::heard(const peer_id& from, const record_ptr& what) {
     knows.erase(knows.begin());
 }
 
+bool gossip::is_due(listener& to, time_point now) const {
+  return !to.waiting.empty() &&
+         (now >= to.spares_due || proximity(to.at, to.waiting.back()->at) >= to.depth.value_or(0) ||
+          std::min<std::size_t>(to.waiting.size(), to.out.left(now)) >= with_.records_per_message);
+}
+
 std::vector<gossip::message> gossip::flush(time_point now) {
   std::vector<message> made;
   for (auto& [who, to] : listeners_) {
+    if (!is_due(to, now))
+      continue;
     peers_message next;
     while (!to.waiting.empty() && next.records.size() < with_.records_per_message && to.out.left(now) > 0) {
       const auto what = std::move(to.waiting.back());
@@ -102,8 +110,10 @@ std::vector<gossip::message> gossip::flush(time_point now) {
     }
     if (to.waiting.size() <= to.waiting.capacity() / 4)
       to.waiting.shrink_to_fit();
-    if (!next.records.empty())
-      made.push_back({who, std::move(next)});
+    if (next.records.empty())
+      continue;
+    to.spares_due = now + spare_delay;
+    made.push_back({who, std::move(next)});
   }
   return made;
 }

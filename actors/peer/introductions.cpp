@@ -101,18 +101,11 @@ std::uint32_t minute_bucket::left(time_point now) {
 // ---- telling
 
 void introductions::joined(const peer_id& who, bool loopback) {
-  auto& listener = members_.insert_or_assign(who, member{loopback, {}, {}}).first->second;
-  std::vector<const known_peer*> others;
-  for (const auto& [other, known] : members_)
-    if (other != who && known.where)
-      others.push_back(&*known.where);
-  introduce(who, listener, others);
+  introduce(who, members_.insert_or_assign(who, member{loopback, {}}).first->second);
 }
 
 void introductions::left(const peer_id& who) {
   members_.erase(who);
-  for (auto& [other, listener] : members_)
-    listener.told.erase(who); // it may come back with another address
 }
 
 void introductions::located(known_peer where) {
@@ -124,27 +117,44 @@ void introductions::located(known_peer where) {
     where.record.clear();
   if (where.addresses.empty())
     return;
-  const auto& placed = found->second.where.emplace(std::move(where));
-  for (auto& [other, listener] : members_)
-    if (other != placed.peer)
-      introduce(other, listener, {&placed});
+  auto& known = found->second;
+  const auto before = last_news_;
+  if (known.local_news == 0)
+    known.local_news = ++last_news_;
+  if (known.public_news == 0 && !introducible(where.addresses, false).empty())
+    known.public_news = ++last_news_;
+  known.where = std::move(where);
+  if (last_news_ == before)
+    return;
+  if (members_.size() <= told_at_once_max || ++untold_ == told_max)
+    return tell_news();
+  introduce(found->first, known); // of those that have joined at the same time
+  if (untold_ == 1)
+    effects_.push(arm{news_timer, news_delay});
 }
 
-void introductions::introduce(const peer_id& to, member& listener,
-                              const std::vector<const known_peer*>& others) {
+void introductions::tell_news() {
+  untold_ = 0;
+  for (auto& [who, listener] : members_)
+    if (listener.told_up_to < last_news_)
+      introduce(who, listener);
+}
+
+/// Tells the listener of the peers that have become known since its last news.
+void introductions::introduce(const peer_id& to, member& listener) {
+  const auto since = std::exchange(listener.told_up_to, last_news_);
   std::vector<known_peer> page;
   std::size_t told = 0;
-  for (const auto* other : others) {
-    auto addresses = introducible(other->addresses, listener.loopback);
-    if (addresses.empty() || told == told_max || listener.told.contains(other->peer))
+  for (const auto& [who, other] : members_) {
+    if ((listener.loopback ? other.local_news : other.public_news) <= since || who == to || told == told_max)
+      continue;
+    auto addresses = introducible(other.where->addresses, listener.loopback);
+    if (addresses.empty())
       continue;
     ++told;
-    if (listener.told.size() == told_max)
-      listener.told.erase(listener.told.begin()); // at worst, it is told about that peer twice
-    listener.told.insert(other->peer);
-    if (!other->record.empty())
+    if (!other.where->record.empty())
       addresses.clear();
-    page.push_back({other->peer, std::move(addresses), other->record});
+    page.push_back({who, std::move(addresses), other.where->record});
     ++counts_.told;
     if (page.size() == introduction_peers_max)
       effects_.push(tell{to, std::exchange(page, {})});
@@ -189,7 +199,7 @@ bool introductions::make_room(const peer_id& from) {
 
 void introductions::heard(const peer_id& from, std::vector<known_peer> peers, time_point now) {
   const auto sender = members_.find(from);
-  if (sender == members_.end())
+  if (sender == members_.end() || peers.empty())
     return;
   for (auto& what : peers) {
     ++counts_.heard;
@@ -284,6 +294,8 @@ void introductions::pump(time_point now) {
 }
 
 void introductions::expire(timer_id timer, time_point now) {
+  if (timer == news_timer)
+    tell_news();
   if (timer != tick_timer)
     return;
   ticking_ = false;

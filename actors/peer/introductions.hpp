@@ -56,6 +56,11 @@ public:
   /// Introducers whose budget is stored. Full budgets need not be stored, and each other one has used a token
   /// of the node's budget. So this limit is enough.
   static constexpr std::size_t introducers_max = dials_of_node;
+  /// With more sessions, new peers are collected for news_delay, as each would cost a message to all others.
+  /// The new peers themselves hear of the others at once, and can dial them.
+  static constexpr std::size_t told_at_once_max = 24;
+  static constexpr duration news_delay = std::chrono::seconds{5};
+  static constexpr timer_id news_timer{~std::uint64_t{0} - 3};
   static constexpr duration tick = std::chrono::seconds{1};
   static constexpr timer_id tick_timer{~std::uint64_t{0}};
 
@@ -113,7 +118,10 @@ private:
   struct member {
     bool loopback = false;
     std::optional<known_peer> where;
-    std::set<peer_id> told;
+    /// The numbers of the news that made it known to peers on this machine, and to the others. 0: none yet.
+    std::uint64_t local_news = 0;
+    std::uint64_t public_news = 0;
+    std::uint64_t told_up_to = 0; ///< the last news that it has got
   };
   struct candidate {
     peer_id from;
@@ -126,7 +134,8 @@ private:
   };
 
   bool make_room(const peer_id& from);
-  void introduce(const peer_id& to, member& listener, const std::vector<const known_peer*>& others);
+  void introduce(const peer_id& to, member& listener);
+  void tell_news();
   minute_bucket* bucket_of(const peer_id& from, time_point now);
   bool settle(candidate& next);
   void pump(time_point now);
@@ -134,6 +143,8 @@ private:
   std::function<bool(const peer_id&)> needed_;
   std::size_t dials_max_ = ~std::size_t{0};
   std::map<peer_id, member> members_;
+  std::uint64_t last_news_ = 0;
+  std::size_t untold_ = 0; // peers that wait for news_timer
   std::deque<candidate> waiting_;
   std::set<peer_id> dialling_;
   std::map<peer_id, minute_bucket> buckets_;

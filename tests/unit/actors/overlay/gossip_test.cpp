@@ -45,4 +45,36 @@ TEST_CASE("overlay gossip: what a peer knows is remembered up to the limit", "[u
   CHECK(all_sent(lists) == std::vector<std::string>{"1/1", "3/2"});
 }
 
+TEST_CASE("overlay gossip: records below the depth of a peer share a message", "[unit][overlay]") {
+  gossip lists{address{255}};
+  const auto sent_at = [&](duration time) {
+    const auto messages = lists.flush(time_point{time});
+    return messages.empty() ? 0 : messages.front().what.records.size();
+  };
+  lists.joined({}, {}, {});
+  lists.set_depth({}, 22); // the places 1 to 3
+  lists.announce(record_at(10));
+  REQUIRE(sent_at({}) == 1);
+  lists.announce(record_at(11));
+  lists.announce(record_at(12));
+  const auto early = gossip::spare_delay - duration{1};
+  REQUIRE(sent_at(early) == 0);
+  SECTION("when their time has come") {
+    CHECK(sent_at(gossip::spare_delay) == 2);
+  }
+  SECTION("with a record that it needs") {
+    lists.announce(record_at(3));
+    CHECK(sent_at(early) == 3);
+  }
+  SECTION("when it lowers its depth") {
+    lists.set_depth({}, 0);
+    CHECK(sent_at(early) == 2);
+  }
+  SECTION("when the message is full") {
+    for (std::size_t place = 13; place < 11 + records_max; ++place)
+      lists.announce(record_at(place));
+    CHECK(sent_at(early) == records_max);
+  }
+}
+
 } // namespace troupe::overlay::gossip_test

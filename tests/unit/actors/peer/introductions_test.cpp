@@ -45,12 +45,13 @@ struct fixture {
   std::size_t forged = 0;
   std::size_t largest = 0;
   bool armed = false;
+  bool has_news = false;
 
   void drain() {
     while (auto effect = machine.poll())
       std::visit([this](auto& e) { apply(e); }, *effect);
   }
-  void apply(arm&) { armed = true; }
+  void apply(arm& e) { (e.timer == introductions::news_timer ? has_news : armed) = true; }
   void apply(cancel&) { armed = false; }
   void apply(introductions::tell& e) {
     largest = std::max(largest, e.peers.size());
@@ -76,6 +77,11 @@ struct fixture {
   }
   void miss(std::size_t n) {
     machine.ended(number(n), false, now);
+    drain();
+  }
+  void await_news() {
+    REQUIRE(std::exchange(has_news, false));
+    machine.expire(introductions::news_timer, now += introductions::news_delay);
     drain();
   }
   void pass(duration span) {
@@ -123,7 +129,42 @@ TEST_CASE("introductions: a peer that was told of 256 others is told of the next
   f.join(0);
   for (std::size_t i = 1; i <= introductions::told_max + 40; ++i)
     f.join(i, "/ip4/10.0.0.1/tcp/1");
+  f.await_news();
   REQUIRE(f.told[number(0)].size() == introductions::told_max + 40);
+}
+
+TEST_CASE("introductions: with many sessions, new peers share a message", "[unit][peer]") {
+  fixture f;
+  for (std::size_t i = 1; i <= introductions::told_at_once_max; ++i)
+    f.join(i, "/ip4/10.0.0.1/tcp/1");
+  REQUIRE(std::exchange(f.told, {})[number(1)].size() == introductions::told_at_once_max - 1);
+  f.join(103);
+  f.join(101, "/ip4/10.0.0.1/tcp/1");
+  f.join(102, "/ip4/10.0.0.1/tcp/1");
+  f.machine.located(entry(103));
+  f.drain();
+  CHECK(f.told[number(1)].empty());
+  CHECK(f.told[number(103)].size() == introductions::told_at_once_max + 2); // a newcomer does not wait
+  f.machine.left(number(102));
+  f.told.clear();
+  f.largest = 0;
+  f.await_news();
+  CHECK(f.told[number(1)] == std::vector{number(101), number(103)});
+  CHECK(f.largest == 2);
+  CHECK(f.told[number(101)] == std::vector{number(103)});
+  CHECK(f.told[number(103)].empty());
+}
+
+TEST_CASE("introductions: other machines hear of a local peer once it has a public address", "[unit][peer]") {
+  fixture f;
+  f.join(1, "", true);
+  f.join(2);
+  f.join(3, "/ip4/127.0.0.1/tcp/1", true);
+  CHECK(f.told[number(2)].empty());
+  f.machine.located(entry(3));
+  f.drain();
+  CHECK(f.told[number(1)] == std::vector{number(3)});
+  CHECK(f.told[number(2)] == std::vector{number(3)});
 }
 
 TEST_CASE("introductions: the latest claim is tried however many false ones wait", "[unit][peer]") {
