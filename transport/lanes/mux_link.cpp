@@ -91,6 +91,7 @@ lane_slot& mux_link::add_slot(stream_id id) {
   auto& slot = slots_[id];
   slot.handle = std::make_shared<mux_lane>(shared_from_this(), id, setup_.loop);
   slot.negotiation_due = io_loop::now() + setup_.negotiation_timeout;
+  may_negotiate_ = true;
   return slot;
 }
 
@@ -181,9 +182,13 @@ void mux_link::settle() {
 }
 
 void mux_link::tick(time_point now) {
-  for (auto& [id, slot] : slots_)
+  if (!std::exchange(may_negotiate_, false))
+    return;
+  for (auto& [id, slot] : slots_) {
+    may_negotiate_ = may_negotiate_ || slot.negotiating();
     if (slot.negotiating() && !slot.ends && now >= slot.negotiation_due)
       lane_reset(id, transport_errc::phase_timeout);
+  }
 }
 
 void mux_link::detach() {

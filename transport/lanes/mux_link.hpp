@@ -114,6 +114,7 @@ private:
   stream_id prepared_id_ = 0;     ///< of the last prepare()
   lane_slot* prepared_ = nullptr; ///< null if those bytes are skipped
   bool remote_leaving_ = false;
+  bool may_negotiate_ = false; ///< false: no lane negotiates, so a tick need not visit any
   time_point quiet_since_;
 };
 
