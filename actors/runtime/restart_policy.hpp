@@ -3,12 +3,12 @@
 // are allowed (docs/concepts.md, "Supervision").
 #pragma once
 
+#include "messages/types/fifo.hpp"
 #include "messages/types/peer_id.hpp"
 #include "messages/types/time.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 
@@ -49,7 +49,7 @@ public:
 private:
   std::size_t intensity_;
   duration period_;
-  std::deque<time_point> at_;
+  fifo<time_point> at_;
 };
 
 } // namespace troupe

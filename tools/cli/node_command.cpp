@@ -179,10 +179,11 @@ expected<int, explained> run(const config_options& options, const node_config& c
 }
 
 /// Files pass through buffers of 1 MiB. By default glibc gives their pages back at once, and has to get them
-/// again for the next ones.
+/// again for the next ones. Each LMDB store allocates 2 MiB of zeros, which take no memory if they are
+/// mapped.
 void keep_freed_memory() {
 #ifdef __GLIBC__
-  ::mallopt(M_MMAP_THRESHOLD, 4 << 20);
+  ::mallopt(M_MMAP_THRESHOLD, 2 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 32 << 20);
 #endif
 }

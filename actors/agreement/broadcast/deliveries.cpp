@@ -115,7 +115,7 @@ void deliveries::deliver_in_order(const peer_id& source) {
 }
 
 void deliveries::on_page(const peer_id& from, const std::vector<certificate_ptr>& certificates) {
-  std::map<peer_id, std::deque<received>> by_source;
+  std::map<peer_id, fifo<received>> by_source;
   for (const auto& one : certificates)
     if (memory_.is_source(one->header.source))
       by_source[one->header.source].push_back({from, one});

@@ -37,8 +37,8 @@ private:
     std::set<std::uint64_t> verifying;
     std::map<std::uint64_t, certificate_ptr> verified;
     std::map<std::uint64_t, received> without_payload;
-    std::deque<received> parked;  ///< of unknown generations; at most parked_max
-    std::deque<received> backlog; ///< the rest of one page
+    std::vector<received> parked; ///< of unknown generations; at most parked_max
+    fifo<received> backlog;       ///< the rest of one page
   };
 
   void verify_signatures(const received& input, std::vector<signature_check> checks);
