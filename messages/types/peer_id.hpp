@@ -7,8 +7,10 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <compare>
 #include <cstdint>
+#include <cstring>
 #include <functional>
 #include <optional>
 #include <string>
@@ -36,11 +38,20 @@ public:
 
   friend bool operator==(const peer_id&, const peer_id&) = default;
   friend std::strong_ordering operator<=>(const peer_id& a, const peer_id& b) {
+    // Ids are the keys of many maps, and nearly all differ in their first 8 bytes. Unused bytes are zero.
+    if (const auto first = a.prefix() <=> b.prefix(); std::is_neq(first))
+      return first;
     return std::lexicographical_compare_three_way(a.data_.begin(), a.data_.begin() + a.size_, b.data_.begin(),
                                                   b.data_.begin() + b.size_);
   }
 
 private:
+  std::uint64_t prefix() const {
+    std::uint64_t word = 0;
+    std::memcpy(&word, data_.data(), sizeof word);
+    return std::endian::native == std::endian::little ? __builtin_bswap64(word) : word;
+  }
+
   std::array<std::uint8_t, size_max> data_{};
   std::uint8_t size_ = 0;
 };

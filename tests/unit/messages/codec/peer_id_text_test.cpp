@@ -80,4 +80,20 @@ TEST_CASE("peer id text: invalid text is refused with the reason", "[unit][messa
           std::string::npos);
 }
 
+TEST_CASE("peer ids are ordered as their bytes", "[unit][messages]") {
+  std::vector<bytes> all;
+  for (const std::uint8_t length : bytes{1, 5, 6, 7, 36})
+    for (std::size_t place = 0; place < length; ++place)
+      for (const std::uint8_t value : bytes{0, 1, 255}) {
+        auto& multihash = all.emplace_back(length + 2U);
+        multihash[1] = length;
+        multihash[place + 2] = value;
+      }
+  for (const auto& left : all)
+    REQUIRE(std::ranges::all_of(all, [&](const bytes& right) {
+      return (peer_id::from_multihash(left).value() <=> peer_id::from_multihash(right).value()) ==
+             (left <=> right);
+    }));
+}
+
 } // namespace peer_id_text_test
