@@ -133,14 +133,20 @@ std::vector<chunk_ptr> encode(const digest& file, std::uint32_t number, const fi
   for (std::size_t offset = 0; offset < what.data.size(); offset += piece_size) {
     with.Clear();
     const auto size = std::min(piece_size, what.data.size() - offset);
-    const auto data = with.CreateVector(what.data.data() + offset, size);
+    // The table only gets a gap for the content, which is then copied once: straight into the frame.
+    std::uint8_t* unused = nullptr;
+    const auto data = with.CreateUninitializedVector(size, &unused);
     flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>> path;
     const wire::PieceName name{prefix_of(file), number, static_cast<std::uint32_t>(offset)};
     if (offset == 0)
       path = with.CreateVector(joined(what.path));
     with.Finish(wire::CreateBlocksPiece(with, &name, path, data));
     frame_writer frame{frame_numbered, size == piece_size ? frame_writer::capacity_default : 0};
-    frame.append<wire::BlocksPiece>(with);
+    const byte_view table{with.GetBufferPointer(), with.GetSize()};
+    const auto gap = static_cast<std::size_t>(GetTemporaryPointer(with, data)->data() - table.data());
+    frame.append_joined(
+      frame_type_v<wire::BlocksPiece>,
+      {table.first(gap), byte_view{what.data}.subspan(offset, size), table.subspan(gap + size)});
     made.push_back(frame.take());
   }
   return made;

@@ -3,6 +3,7 @@
 
 #include "messages/types/assert.hpp"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 #include <utility>
@@ -12,9 +13,12 @@ namespace troupe {
 static_assert(std::endian::native == std::endian::little,
               "frames are written and read in place, little endian");
 
-bool frame_writer::append(std::uint16_t type, byte_view payload) {
-  TROUPE_ASSERT(payload.size() <= frame_length_max);
-  const frame_header header{static_cast<std::uint32_t>(payload.size()), type, flags_};
+bool frame_writer::append_joined(std::uint16_t type, std::initializer_list<byte_view> parts) {
+  std::size_t length = 0;
+  for (const auto part : parts)
+    length += part.size();
+  TROUPE_ASSERT(length <= frame_length_max);
+  const frame_header header{static_cast<std::uint32_t>(length), type, flags_};
   const std::size_t needed = frame_size(header);
   if (!chunk_)
     chunk_ = chunk::make(std::max(capacity_, needed));
@@ -24,9 +28,10 @@ bool frame_writer::append(std::uint16_t type, byte_view payload) {
   std::uint8_t* at = chunk_->data() + chunk_->size();
   std::memcpy(at, &header, sizeof header);
   std::memset(at + sizeof header, 0, prefix - sizeof header);
-  if (!payload.empty())
-    std::memcpy(at + prefix, payload.data(), payload.size());
-  std::memset(at + prefix + payload.size(), 0, needed - prefix - payload.size());
+  at += prefix;
+  for (const auto part : parts)
+    at = std::copy_n(part.data(), part.size(), at);
+  std::memset(at, 0, needed - prefix - length);
   chunk_->commit(needed);
   ++frames_;
   return true;

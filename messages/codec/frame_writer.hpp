@@ -21,7 +21,9 @@ public:
 
   /// Appends one frame. Returns false if the chunk is full: call take() and try again. A frame larger than
   /// the capacity gets a chunk of its own. The payload must not be longer than frame_length_max.
-  bool append(std::uint16_t type, byte_view payload);
+  bool append(std::uint16_t type, byte_view payload) { return append_joined(type, {payload}); }
+  /// The same for a payload that is in several parts.
+  bool append_joined(std::uint16_t type, std::initializer_list<byte_view> parts);
 
   template <class Table>
   bool append(const flatbuffers::FlatBufferBuilder& built) {
