@@ -87,16 +87,22 @@ void gossip::heard(const peer_id& from, const record_ptr& what) {
     knows.erase(knows.begin());
 }
 
-bool gossip::is_due(listener& to, time_point now) const {
+void gossip::release_spares() {
+  for (auto& [who, to] : listeners_)
+    to.holds_spares = false;
+}
+
+/// `allowed`: the number of records that the peer may get now.
+bool gossip::is_due(const listener& to, std::size_t allowed) const {
   return !to.waiting.empty() &&
-         (now >= to.spares_due || proximity(to.at, to.waiting.back()->at) >= to.depth.value_or(0) ||
-          std::min<std::size_t>(to.waiting.size(), to.out.left(now)) >= with_.records_per_message);
+         (!to.holds_spares || proximity(to.at, to.waiting.back()->at) >= to.depth.value_or(0) ||
+          std::min(to.waiting.size(), allowed) >= with_.records_per_message);
 }
 
 std::vector<gossip::message> gossip::flush(time_point now) {
   std::vector<message> made;
   for (auto& [who, to] : listeners_) {
-    if (!is_due(to, now))
+    if (!is_due(to, to.out.left(now)))
       continue;
     peers_message next;
     while (!to.waiting.empty() && next.records.size() < with_.records_per_message && to.out.left(now) > 0) {
@@ -112,14 +118,15 @@ std::vector<gossip::message> gossip::flush(time_point now) {
       to.waiting.shrink_to_fit();
     if (next.records.empty())
       continue;
-    to.spares_due = now + spare_delay;
+    to.holds_spares = true;
     made.push_back({who, std::move(next)});
   }
   return made;
 }
 
 bool gossip::has_more() const {
-  return std::ranges::any_of(listeners_, [](const auto& one) { return !one.second.waiting.empty(); });
+  return std::ranges::any_of(listeners_,
+                             [this](const auto& one) { return is_due(one.second, told_per_minute); });
 }
 
 } // namespace troupe::overlay

@@ -23,8 +23,8 @@ public:
   static constexpr std::size_t waiting_max = 1'024;                ///< records for one peer
   static constexpr std::size_t remembered_max = 8'192;             ///< that one peer knows
   static constexpr duration delay = std::chrono::milliseconds{20}; ///< collects records for one message
-  /// A peer has enough connections below its depth. Records from there wait so long after its last message,
-  /// unless they fill the next one, or it is sent anyway.
+  /// Spares are records below a peer's depth, where it has enough connections. After a message, they wait for
+  /// up to this time, unless they fill another message or one is sent anyway.
   static constexpr duration spare_delay = std::chrono::seconds{5};
 
   explicit gossip(const address& self, const gossip_options& with = {}) : self_(self), with_(with) {}
@@ -50,7 +50,10 @@ public:
   };
   /// What is to be sent now. The peers that are closest to the receiver come first.
   std::vector<message> flush(time_point now);
+  /// Spares that are held back do not count.
   bool has_more() const;
+  /// Must be called within spare_delay after each message.
+  void release_spares();
 
 private:
   struct listener {
@@ -61,9 +64,9 @@ private:
     std::vector<record_ptr> waiting = {}; ///< the closest to the listener comes last
     peer::minute_bucket out;
     peer::minute_bucket in;
-    time_point spares_due = {};
+    bool holds_spares = false;
   };
-  bool is_due(listener& to, time_point now) const;
+  bool is_due(const listener& to, std::size_t allowed) const;
   bool needs(const listener& who, const node_record& what) const;
   void add(listener& to, const record_ptr& what);
 

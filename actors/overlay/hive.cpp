@@ -9,6 +9,7 @@ constexpr timer_id gossip_timer{2};
 constexpr timer_id lookup_timer{3};
 constexpr timer_id save_timer{4};
 constexpr timer_id refresh_timer{5};
+constexpr timer_id spare_timer{6};
 constexpr std::uint64_t refresh_id = 0; // no lookup has it
 // Between messages to a peer. It gets the closest records first, and may not need the others after that.
 constexpr duration gossip_pause = std::chrono::milliseconds{200};
@@ -355,12 +356,19 @@ void hive::expire(timer_id timer, time_point now) {
     telling_ = false;
     if (std::exchange(depth_is_new_, false))
       tell_depth(nullptr);
-    for (const auto& one : gossip_.flush(now))
+    for (const auto& one : gossip_.flush(now)) {
       effects_.push(send{one.to, encode(one.what)});
+      if (!std::exchange(holds_spares_, true))
+        effects_.push(arm{spare_timer, gossip::spare_delay});
+    }
     if (gossip_.has_more()) {
       telling_ = true;
       effects_.push(arm{gossip_timer, gossip_pause});
     }
+    set_timers();
+  } else if (timer == spare_timer) {
+    holds_spares_ = false;
+    gossip_.release_spares();
     set_timers();
   } else if (timer == lookup_timer) {
     looking_ = false;

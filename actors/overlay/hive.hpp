@@ -177,6 +177,7 @@ private:
   bool depth_is_new_ = false; // and the peers do not know it yet
   bool ticking_ = false;
   bool telling_ = false;
+  bool holds_spares_ = false;
   bool looking_ = false;
   bool refreshing_ = false;
   std::set<peer_id> asked_; // for neighbours

@@ -199,7 +199,7 @@ bool introductions::make_room(const peer_id& from) {
 
 void introductions::heard(const peer_id& from, std::vector<known_peer> peers, time_point now) {
   const auto sender = members_.find(from);
-  if (sender == members_.end() || peers.empty())
+  if (sender == members_.end() || peers.empty()) // usually, all are connected already
     return;
   for (auto& what : peers) {
     ++counts_.heard;

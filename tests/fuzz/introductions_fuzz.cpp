@@ -37,7 +37,7 @@ void converse(byte_view steps) {
   std::uint32_t dialled = 0;
   for (std::size_t at = 0; at + 1 < steps.size(); at += 2) {
     const auto arg = steps[at + 1];
-    const auto who = number(arg & 15);
+    const auto who = number(arg & 31);
     known_peer told{number(arg >> 4), {*multiaddr::parse("/ip4/10.0.0.1/tcp/1")}, {}};
     switch (steps[at] % 8) {
     case 0:
@@ -63,6 +63,7 @@ void converse(byte_view steps) {
       break;
     case 6:
       machine.expire(introductions::tick_timer, now);
+      machine.expire(introductions::news_timer, now);
       break;
     default:
       now += std::chrono::milliseconds{arg * 16};

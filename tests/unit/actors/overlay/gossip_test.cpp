@@ -47,33 +47,34 @@ TEST_CASE("overlay gossip: what a peer knows is remembered up to the limit", "[u
 
 TEST_CASE("overlay gossip: records below the depth of a peer share a message", "[unit][overlay]") {
   gossip lists{address{255}};
-  const auto sent_at = [&](duration time) {
-    const auto messages = lists.flush(time_point{time});
+  const auto sent = [&] {
+    const auto messages = lists.flush({});
     return messages.empty() ? 0 : messages.front().what.records.size();
   };
   lists.joined({}, {}, {});
   lists.set_depth({}, 22); // the places 1 to 3
   lists.announce(record_at(10));
-  REQUIRE(sent_at({}) == 1);
+  REQUIRE(sent() == 1);
   lists.announce(record_at(11));
   lists.announce(record_at(12));
-  const auto early = gossip::spare_delay - duration{1};
-  REQUIRE(sent_at(early) == 0);
+  REQUIRE_FALSE(lists.has_more());
+  REQUIRE(sent() == 0);
   SECTION("when their time has come") {
-    CHECK(sent_at(gossip::spare_delay) == 2);
+    lists.release_spares();
+    CHECK(sent() == 2);
   }
   SECTION("with a record that it needs") {
     lists.announce(record_at(3));
-    CHECK(sent_at(early) == 3);
+    CHECK(sent() == 3);
   }
   SECTION("when it lowers its depth") {
     lists.set_depth({}, 0);
-    CHECK(sent_at(early) == 2);
+    CHECK(sent() == 2);
   }
   SECTION("when the message is full") {
     for (std::size_t place = 13; place < 11 + records_max; ++place)
       lists.announce(record_at(place));
-    CHECK(sent_at(early) == records_max);
+    CHECK(sent() == records_max);
   }
 }
 
