@@ -56,25 +56,25 @@ struct ordered_work::task {
 
 class ordered_work::threads {
 public:
-  /// Null if the system refuses to start them.
+  /// Null if the system refuses to start any.
   static std::shared_ptr<threads> of_process() {
     static std::mutex guard;
     static std::weak_ptr<threads> current;
     const std::scoped_lock lock{guard};
     auto running = current.lock();
-    try {
-      if (!running)
-        current = running = std::make_shared<threads>();
-    } catch (const std::system_error&) {
-      return nullptr;
-    }
-    return running;
+    if (!running)
+      current = running = std::make_shared<threads>();
+    return running->running_.empty() ? nullptr : running;
   }
 
   threads() {
     constexpr unsigned threads_max = 4; // they hash faster than the thread of a store can write
     while (running_.size() < std::clamp(std::thread::hardware_concurrency(), 1U, threads_max))
-      running_.emplace_back([this](const std::stop_token& stop) { serve(stop); });
+      try {
+        running_.emplace_back([this](const std::stop_token& stop) { serve(stop); });
+      } catch (const std::system_error&) {
+        break;
+      }
   }
 
   void add(std::weak_ptr<task> work) {

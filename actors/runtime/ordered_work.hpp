@@ -35,7 +35,7 @@ public:
   using slices = std::function<bool()>;
 
   /// `wake` is called on any thread, but never after the destructor. It must make the owner call go_on().
-  /// If it is null, there are no threads, and add() does everything at once.
+  /// If it is null, or no thread can start, add() does everything at once.
   ordered_work(step wake, std::shared_ptr<const node_clock> clock);
   ~ordered_work();
   ordered_work(const ordered_work&) = delete;
