@@ -81,7 +81,7 @@ public:
   void list(const std::optional<digest>& only, answer<std::vector<kept_file>> done) const;
   /// Deletes chunks of unpinned files, and those that have moved on to other nodes. `all`: also those that
   /// this node holds for others, even if they have no other copy. Answers with their bytes when the disk has
-  /// the space back.
+  /// the space back. Calls that are made before that answer may take effect first.
   void collect_garbage(bool all, answer<std::uint64_t> done) const;
   /// Reads and verifies all chunks, while `goes_on` is null or returns true. Peers send damaged ones again.
   void check(std::function<bool(const store::check_report&)> goes_on, answer<store::check_report> done) const;

@@ -180,7 +180,7 @@ expected<int, explained> run(const config_options& options, const node_config& c
 
 /// Files pass through buffers of 1 MiB. By default glibc gives their pages back at once, and has to get them
 /// again for the next ones. Each LMDB store allocates 2 MiB of zeros, which take no memory if they are
-/// mapped.
+/// mapped. So the threshold for that must be above 1 MiB, and at most 2.
 void keep_freed_memory() {
 #ifdef __GLIBC__
   ::mallopt(M_MMAP_THRESHOLD, 2 << 20);

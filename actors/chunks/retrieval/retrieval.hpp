@@ -100,7 +100,7 @@ public:
   void expire(timer_id, time_point) {}
   std::optional<effect> poll() { return effects_.poll(); }
   std::size_t snapshot() const { return fetches_.size(); }
-  /// False if the only fetches are those that remember a failed search.
+  /// Whether somebody waits for a chunk. Nobody does in a fetch that only remembers a failed search.
   bool expects_chunks() const { return !waiters_.empty(); }
   /// After this time without an answer, a chunk is late.
   duration patience() const { return times_.patience(); }

@@ -71,7 +71,7 @@ public:
   };
 
   /// Chunks of the peer's other streams are coming. They share the link, so this one may only wait for its
-  /// turn.
+  /// turn. Or its own chunks have come, and wait to be hashed.
   struct reassured {};
 
   // ---- effects

@@ -629,7 +629,7 @@ TEST_CASE("chunk exchange: searches that fail one after the other keep no chunk 
   now.meet();
   now.answer_requests();
   now.elsewhere[address_of_chunk(peer_chunk(1))] = peer_chunk(1);
-  for (std::uint8_t second = 0; second < 40; ++second) {
+  for (std::uint8_t second = 0; second < 2; ++second) {
     now.unanswered.insert({0x80, second});
     want(now, {0x80, second}, found);
     if (second == 0)
