@@ -41,7 +41,7 @@ void converse(byte_view steps) {
     known_peer told{number(arg >> 4), {*multiaddr::parse("/ip4/10.0.0.1/tcp/1")}, {}};
     switch (steps[at] % 8) {
     case 0:
-      machine.joined(who, (arg & 16) != 0);
+      machine.joined(who, (arg & 32) != 0);
       break;
     case 1:
       machine.left(who);
@@ -56,7 +56,7 @@ void converse(byte_view steps) {
       machine.heard(who, {told}, now);
       break;
     case 4:
-      machine.ended(who, (arg & 16) != 0, now);
+      machine.ended(who, (arg & 32) != 0, now);
       break;
     case 5:
       machine.linked(who);
