@@ -180,7 +180,14 @@ void replica::change_members(request_id id, const membership::reconfig& change, 
   const auto done = [this, id](std::optional<membership::membership_errc> wrong) {
     out_.push(answer{id, {std::string{wrong ? name(*wrong) : ""}}});
   };
-  forced ? done(voting_.force(change)) : voting_.propose(change, done);
+  if (!forced)
+    return voting_.propose(change, done);
+  if (const auto wrong = voting_.force(change))
+    return done(wrong);
+  // No other node has this change, so it only survives a crash once it is synced.
+  if (journal_.is_failing())
+    return out_.push(answer{id, {std::string{name(brb_errc::store_failed)}}});
+  journal_.when_synced([done] { done(std::nullopt); });
 }
 
 std::optional<brb_errc> replica::catch_up(const peer_id& peer) {

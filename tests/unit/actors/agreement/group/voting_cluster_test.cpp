@@ -94,6 +94,26 @@ TEST_CASE("voting group: onboarding_across_many_generations by one anti-entropy"
   REQUIRE(cluster[5].members() == cluster[0].members());
 }
 
+TEST_CASE("voting group: trust only succeeds once it is synced", "[unit][membership]") {
+  agreement_cluster cluster(3);
+  auto& driver = cluster[0].driver();
+  std::vector<std::string> answers;
+  driver.on_effect = [&answers, pass_on = driver.on_effect](const brb::effect& next) {
+    if (const auto* const answer = std::get_if<brb::answer>(&next))
+      answers.push_back(answer->errors.at(0));
+    pass_on(next);
+  };
+  driver.holds_writes = true;
+  cluster[0].trust(0);
+  CHECK(answers.empty());
+  driver.answer_write();
+  CHECK(std::exchange(answers, {}) == std::vector<std::string>{""});
+  cluster[0].trust(1);
+  driver.answer_write(false);
+  cluster[0].trust(2);
+  CHECK(answers == std::vector<std::string>{"StoreFailed"});
+}
+
 TEST_CASE("voting group: a restart at any record keeps its vote", "[unit][membership]") {
   for (const int moment : {1, 2})
     for (std::size_t at = 3; at < 7; ++at) {
