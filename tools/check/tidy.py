@@ -23,7 +23,7 @@ TIDY, SCAN_DEPS, COMPILER = PROGRAMS = ("clang-tidy-19", "clang-scan-deps-19", "
 CONFIGURATION = Path(__file__).resolve().parents[2] / ".clang-tidy"
 # The analyzer is slow, and the others look only at the file that is named on the command line.
 FULL_CHECKS = "clang-analyzer-*,-clang-analyzer-optin.*,misc-unused-alias-decls,misc-unused-using-decls"
-BATCH_FILES_MAX = 40  # bounds the memory of a run, and leaves work for each core
+BATCH_FILES_MAX = 100  # bounds the memory of a run, and leaves work for each core
 CACHE_SECONDS_MAX = 30 * 24 * 3600  # since the last use
 DIAGNOSTIC = re.compile(r"^(?:(\S.*?):\d+:\d+: )?(warning|error): .*(?:\n(?!(?:\S.*?: )?(?:warning|error): ).+)*", re.M)
 # A library or a schema has chosen the name of a class that is only declared.
