@@ -70,8 +70,10 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
   std::size_t waiting = 0;
   const auto call_next = [&](http_caller& caller) {
     const auto path = next_path();
-    if (path.empty())
+    if (path.empty()) {
+      caller.socket = {}; // The server may close it while other callers still wait, and that is no failure.
       return;
+    }
     const auto request = "POST " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 0\r\n\r\n";
     caller.sent_at = std::chrono::steady_clock::now();
     require_success(store::write_all(caller.socket.get(), as_bytes(request)) == 0, "send");
@@ -88,6 +90,8 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
     for (int i = 0; i < ready; ++i) {
       auto& caller = all[events[static_cast<std::size_t>(i)].data.u64];
       const auto size = ::recv(caller.socket.get(), piece.data(), piece.size(), 0);
+      if (size == 0)
+        throw std::runtime_error{"a server has closed a connection without an answer"};
       require_success(size > 0, "receive");
       caller.received.append(piece.data(), static_cast<std::size_t>(size));
       if (const auto body = body_of(caller.received)) {
