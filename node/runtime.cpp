@@ -3,6 +3,7 @@
 
 #include "actors/runtime/shell/clock.hpp"
 #include "actors/runtime/shell/system_config.hpp"
+#include "actors/runtime/shell/worker_pool.hpp"
 #include "actors/runtime/trace/actor_table.hpp"
 #include "actors/runtime/trace/recorder.hpp"
 #include "actors/store/posix_file.hpp"
@@ -30,6 +31,7 @@ struct configuration : caf::actor_system_config {
     configure(*this, options);
     if (more)
       more(*this);
+    use_worker_pool(*this);
   }
 };
 
