@@ -66,7 +66,7 @@ bool dispatcher::takes(const actor_name& actor, std::string_view table) const {
 }
 
 void dispatcher::drop_memory_actors(time_point unused_since) {
-  std::erase_if(memory_actors_, [&](const auto& keyed) { return keyed.second.used < unused_since; });
+  drop_records(memory_actors_, [&](const auto& entry) { return entry.used < unused_since; });
 }
 
 // ---- turns
@@ -76,7 +76,7 @@ dispatcher::call_result dispatcher::take_turn(shard_data& data, const letter& me
   const auto key = actor_key(message.to);
   const auto* const of = find_kind(*kinds_, message.to.kind);
   const bool in_memory = of != nullptr && !of->is_stored();
-  auto resident = in_memory ? memory_actors_.find(hashed_key(key)) : memory_actors_.end();
+  auto resident = in_memory ? memory_actors_.find(key) : memory_actors_.end();
   const bool is_new_resident = in_memory && resident == memory_actors_.end();
   if (is_new_resident && memory_actors_.size() >= shard_memory_actors_max)
     return {call_failed(call_errc::overloaded,
@@ -85,7 +85,7 @@ dispatcher::call_result dispatcher::take_turn(shard_data& data, const letter& me
   if (is_call && in_memory && std::max(data.head()->messages, data.head()->tasks) >= backlog_max)
     return {call_failed(call_errc::overloaded, backlog_text)};
   if (is_new_resident)
-    resident = memory_actors_.emplace(hashed_key(key), shard_data::actor_entry{}).first;
+    resident = memory_actors_.try_emplace(key).first;
   auto& entry = in_memory ? resident->second : *data.actor(key, now);
   entry.used = now;
   if (entry.is_damaged)
@@ -128,9 +128,8 @@ dispatcher::call_result dispatcher::answer(shard_data& data, const attempt& call
     return answer_once(data, call, has_room, now);
   if (request.asks == action::handle)
     return take_turn(data, request.message, true, now);
-  if (const auto found = memory_actors_.find(hashed_key(actor_key(request.message.to)));
-      found != memory_actors_.end() && request.asks == action::forget)
-    memory_actors_.erase(found);
+  if (request.asks == action::forget)
+    memory_actors_.erase(actor_key(request.message.to));
   return {encode(state_record{})};
 }
 

@@ -371,16 +371,16 @@ shard_status shard::snapshot() const {
 }
 
 std::vector<busy_actor> shard::busiest(std::size_t count) const {
-  std::vector<std::pair<std::uint64_t, const std::string*>> ranked;
+  std::vector<std::pair<std::uint64_t, std::string_view>> ranked;
   for (const auto* actors : {&tenure_.data.actors().entries(), &dispatcher_.memory_actors()})
     for (const auto& [key, entry] : *actors)
       if (entry.record.turns > 0)
-        ranked.emplace_back(entry.record.turns, &std::get<std::string>(key));
+        ranked.emplace_back(entry.record.turns, key);
   const auto end = ranked.begin() + static_cast<std::ptrdiff_t>(std::min(count, ranked.size()));
-  std::ranges::partial_sort(ranked, end, std::greater{}, [](const auto& each) { return each.first; });
+  std::ranges::partial_sort(ranked, end, std::greater{});
   std::vector<busy_actor> busy;
   for (auto at = ranked.begin(); at != end; ++at)
-    busy.push_back({actor_with(*at->second), at->first});
+    busy.push_back({actor_with(at->second), at->first});
   return busy;
 }
 

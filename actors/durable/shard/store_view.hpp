@@ -6,13 +6,13 @@
 #pragma once
 
 #include "actors/durable/records.hpp"
-#include "messages/coding/crc32c.hpp"
 #include "messages/types/assert.hpp"
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include <algorithm>
 #include <functional>
 #include <memory>
-#include <tuple>
 
 namespace troupe::durable {
 
@@ -27,11 +27,16 @@ struct job_result {
   std::vector<std::pair<std::string, record_page>> pages = {}; ///< with the keys at which they begin
 };
 
-/// A map by the key of a record. It is ordered by a hash first, so a lookup reads only one key's text.
+/// A map by the key of a record. Nothing may depend on its order, and an insertion moves the values.
 template <class Value>
-using record_map = std::map<std::tuple<std::uint32_t, std::string>, Value, std::less<>>;
-inline std::tuple<std::uint32_t, std::string_view> hashed_key(std::string_view key) {
-  return {crc32c(as_bytes(key)), key};
+using record_map = boost::unordered_flat_map<std::string, Value>;
+
+/// Erases the entries for which `is_dropped` is true, and shrinks the map if it is nearly empty then.
+template <class Value>
+void drop_records(record_map<Value>& records, const auto& is_dropped) {
+  boost::unordered::erase_if(records, [&](const auto& keyed) { return is_dropped(keyed.second); });
+  if (records.size() < records.bucket_count() / 8)
+    records.rehash(0);
 }
 
 /// Records that are loaded when they are needed, and written with the next job.
@@ -47,13 +52,12 @@ public:
     time_point used = {};
   };
 
-  /// Returns null until the record is loaded. One that does not exist is loaded as an empty one.
+  /// Returns null until the record is loaded. One that does not exist is loaded as an empty one. The pointer
+  /// is valid until another key is looked for, or records are dropped.
   entry* find(const std::string& key, store_job& next, time_point now) {
-    auto at = entries_.find(hashed_key(key));
-    if (at == entries_.end()) {
-      at = entries_.emplace(hashed_key(key), entry{}).first;
+    const auto [at, is_new] = entries_.try_emplace(key);
+    if (is_new)
       next.loads.push_back(key);
-    }
     at->second.used = now;
     return at->second.is_loaded ? &at->second : nullptr;
   }
@@ -84,13 +88,11 @@ public:
 
   /// Drops the records that were last used before this time.
   void drop_unused(time_point since) {
-    for (auto at = entries_.begin(); at != entries_.end();)
-      if (const auto& each = at->second; each.is_loaded && !each.is_dirty && each.used < since) {
-        bytes_ -= each.size;
-        at = entries_.erase(at);
-      } else {
-        ++at;
-      }
+    drop_records(entries_, [&](const entry& each) {
+      const bool is_unused = each.is_loaded && !each.is_dirty && each.used < since;
+      bytes_ -= is_unused ? each.size : 0;
+      return is_unused;
+    });
   }
   /// While there are more records or bytes, drops the quarter that has been unused for longest.
   void limit(std::size_t count_max, std::size_t bytes_max) {
@@ -110,8 +112,8 @@ public:
   const record_map<entry>& entries() const { return entries_; }
 
 private:
-  entry& known(std::string_view key) {
-    const auto found = entries_.find(hashed_key(key));
+  entry& known(const std::string& key) {
+    const auto found = entries_.find(key);
     TROUPE_ASSERT(found != entries_.end());
     return found->second;
   }

@@ -7,6 +7,7 @@
 #include "messages/crypto/random.hpp"
 #include "messages/types/assert.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
@@ -131,9 +132,18 @@ private:
     const bool is_logged = has_room && !is_in_doubt_ && journal_.append(entry);
     record_changes unlogged;
     for_each_change(commits, [&](std::string key, const auto& value) {
-      (is_logged ? recent_ : unlogged).insert_or_assign(std::move(key), value);
+      (is_logged ? recent_value(std::move(key)) : unlogged[std::move(key)]) = value;
     });
     return is_logged ? result<>{} : checkpoint(std::move(unlogged));
+  }
+
+  /// Adds the key if it is new.
+  std::optional<std::string>& recent_value(std::string key) {
+    if (const auto known = shortcuts_.find(key); known != shortcuts_.end())
+      return *known->second;
+    auto& [kept_key, value] = *recent_.try_emplace(std::move(key)).first;
+    shortcuts_.emplace(kept_key, &value);
+    return value;
   }
 
   static void for_each_change(std::span<const shard_commit* const> commits, const auto& visit) {
@@ -144,6 +154,7 @@ private:
 
   /// Writes the recent changes, these further ones and a new salt to the table, in one transaction.
   result<> checkpoint(record_changes further) {
+    shortcuts_.clear();
     auto salt = new_salt();
     const record_changes marker{{std::string{salt_key}, salt}};
     const auto written = table_.write({&recent_, &further, &marker});
@@ -164,7 +175,9 @@ private:
 
   lmdb_table table_;
   journal journal_;
-  record_changes recent_;    // what the table lacks, by its keys
+  record_changes recent_; // what the table lacks, by its keys
+  /// A hash index into recent_, which is slow to search. Clear it before erasing from recent_.
+  boost::unordered_flat_map<std::string_view, std::optional<std::string>*> shortcuts_;
   bool is_in_doubt_ = false; // it is unknown what the disk has, so nothing is written but a checkpoint
 };
 
