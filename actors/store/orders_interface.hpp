@@ -10,6 +10,7 @@
 //   broken_invariant()   empty if all is well
 #pragma once
 
+#include "actors/runtime/shell/mailbox_round.hpp"
 #include "actors/runtime/shell/promise.hpp"
 #include "actors/runtime/shell/supervisor.hpp"
 #include "messages/types/assert.hpp"
@@ -180,8 +181,11 @@ private:
   static constexpr std::chrono::minutes tidied_every{1};
 
   template <auto Method>
-  static auto handler(keeper<Store>& state) {
-    return [&state](order<Method>& next) { state.serve(next); };
+  static auto handler(self_ptr<inside, keeper<Store>> self) {
+    return [self](order<Method>& next) {
+      self->state.serve(next);
+      end_mailbox_round(*self);
+    };
   }
   static typename inside::behavior_type run(self_ptr<inside, keeper<Store>> self, node_context context,
                                             const std::shared_ptr<home<Store>>& from, std::uint64_t number) {
@@ -190,8 +194,10 @@ private:
       send_after(self, handle<takes<tidy_store>>{self}, pause, tidy_store{});
     };
     tidy_after(tidied_every);
-    return {handler<Methods>(self->state)...,
-            [=](tidy_store) { tidy_after(self->state.tidy() ? duration::zero() : tidied_every); }};
+    return {handler<Methods>(self)..., [=](tidy_store) {
+              tidy_after(self->state.tidy() ? duration::zero() : tidied_every);
+              end_mailbox_round(*self);
+            }};
   }
 };
 

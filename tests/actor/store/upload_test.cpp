@@ -27,6 +27,10 @@ struct text_store {
     return std::exchange(*uploads.find(upload), {});
   }
   expected<std::string, store_errc> list_undone() { return undone; }
+  expected<void, store_errc> call(const std::function<void()>& work) {
+    work();
+    return {};
+  }
   void settle() {
     uploads.sweep([this](const std::string& text) { undone += text; });
   }
@@ -36,7 +40,8 @@ struct text_store {
   store::upload_table<std::string> uploads;
   std::string undone;
 };
-using texts = store::store_actor<text_store, &text_store::add, &text_store::finish, &text_store::list_undone>;
+using texts = store::store_actor<text_store, &text_store::add, &text_store::finish, &text_store::list_undone,
+                                 &text_store::call>;
 
 struct problem {
   unsigned status;
@@ -145,6 +150,26 @@ TEST_CASE("upload: it is undone if the body breaks off, or the store fails", "[a
   REQUIRE_FALSE(now.told.value());
   CHECK(now.told->error().status == status);
   CHECK(now.undone() == "begun");
+}
+
+TEST_CASE("store actor: an urgent order only waits for the one that has begun", "[actor][store]") {
+  scene now;
+  now.start_store();
+  const auto urgent_orders = GENERATE(1, 7);
+  std::string served;
+  for (int write = 0; write < 3; ++write)
+    store::tell<&text_store::call>(
+      now.address, {[&] {
+        for (int read = 0; served.empty() && read < urgent_orders; ++read)
+          store::ask<&text_store::call>(now.address, {[&] { served += 'r'; }}, now.caller, [](auto) {}, true);
+        served += 'W';
+      }});
+  // A turn of the simulation has one message. This one has many, as on a real thread.
+  auto& jobs = dynamic_cast<caf::scheduler::test_coordinator&>(now.on.system().scheduler()).jobs;
+  REQUIRE(jobs.size() == 1);
+  const caf::intrusive_ptr<caf::resumable> turn{std::exchange(jobs, {}).front(), false};
+  REQUIRE(turn->resume(now.on.system().dummy_execution_unit(), 100) == caf::resumable::awaiting_message);
+  CHECK(served == (urgent_orders == 1 ? "WrWW" : "WrrrrrrWrW")); // many of them do not stop the others
 }
 
 TEST_CASE("store actor: an earlier run that begins late does not take the store", "[actor][store]") {
