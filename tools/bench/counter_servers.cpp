@@ -29,7 +29,7 @@ counter_server started(std::vector<std::string> command, counter_server server) 
 
 counter_server start_rival(const char* name, const std::string& folder) {
   return started({"node", in_source_tree("tools/bench/counter_rivals/serve.mjs"), name, folder},
-                 {.prefix = "/counter/", .add = "/add", .get = "/get"});
+                 {.prefix = "/counter/", .add = "/add", .get = "/get", .closes_idle_connections = true});
 }
 
 counter_server troupe_paths() {

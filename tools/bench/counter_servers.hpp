@@ -20,6 +20,8 @@ struct counter_server {
   std::string prefix;
   std::string add;
   std::string get;
+  /// workerd closes them after 15 s. If a call that is sent again counts twice, the check of the sum fails.
+  bool closes_idle_connections = false;
 };
 
 struct counter_system {

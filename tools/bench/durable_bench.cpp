@@ -100,7 +100,8 @@ call_tally call_over_http(const counter_server& server, const call_load& load) {
     [&](std::string_view body, duration taken) {
       tally.add(std::stoll(std::string{body.substr(std::min(body.find_first_of("0123456789"), body.size()))}),
                 taken);
-    });
+    },
+    server.closes_idle_connections);
   return tally;
 }
 
@@ -155,7 +156,7 @@ public:
     : options_(options),
       lasts_(std::chrono::duration_cast<duration>(std::chrono::duration<double>{options.seconds})) {}
 
-  void measure_http(const counter_system& system) {
+  void measure_http(const counter_system& system) try {
     const temporary_directory data;
     std::optional server{system.start(data.path())};
     const auto keys = std::min(system.keys, options_.keys);
@@ -166,6 +167,9 @@ public:
         server.reset();
         server = system.start(data.path());
       });
+  } catch (const std::runtime_error& failure) {
+    throw std::runtime_error{
+      fmt::format("{} with the store {}: {}", system.name, system.store, failure.what())};
   }
 
   /// An empty `store` is the embedded one.

@@ -18,7 +18,9 @@ namespace {
 constexpr int silence_max_ms = 60'000;
 
 struct http_caller {
-  store::unique_fd socket;
+  store::unique_fd socket = {};
+  bool is_used = false; ///< an answer has come on this socket
+  std::string request = {};
   std::string received = {};
   std::chrono::steady_clock::time_point sent_at = {};
 };
@@ -37,6 +39,10 @@ store::unique_fd connect_to_loopback(std::uint16_t port) {
   const int on = 1;
   ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   return socket;
+}
+
+void send_request(const http_caller& caller) {
+  require_success(store::write_all(caller.socket.get(), as_bytes(caller.request)) == 0, "send");
 }
 
 /// Nothing until all of it is there.
@@ -59,14 +65,17 @@ std::optional<std::string_view> body_of(std::string_view answer) {
 
 void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t callers,
               const std::function<std::string()>& next_path,
-              const std::function<void(std::string_view, std::chrono::nanoseconds)>& answered) {
+              const std::function<void(std::string_view, std::chrono::nanoseconds)>& answered,
+              bool reconnects) {
   const store::unique_fd poller{::epoll_create1(EPOLL_CLOEXEC)};
-  std::vector<http_caller> all;
-  for (std::size_t i = 0; i < callers; ++i) {
-    all.push_back({connect_to_loopback(loopback_ports[i % loopback_ports.size()])});
+  std::vector<http_caller> all(callers);
+  const auto connect = [&](std::size_t i) {
+    all[i].socket = connect_to_loopback(loopback_ports[i % loopback_ports.size()]);
     epoll_event event{EPOLLIN, {.u64 = i}};
-    require_success(::epoll_ctl(poller.get(), EPOLL_CTL_ADD, all.back().socket.get(), &event) == 0, "wait");
-  }
+    require_success(::epoll_ctl(poller.get(), EPOLL_CTL_ADD, all[i].socket.get(), &event) == 0, "wait");
+  };
+  for (std::size_t i = 0; i < callers; ++i)
+    connect(i);
   std::size_t waiting = 0;
   const auto call_next = [&](http_caller& caller) {
     const auto path = next_path();
@@ -74,9 +83,9 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
       caller.socket = {}; // The server may close it while other callers still wait, and that is no failure.
       return;
     }
-    const auto request = "POST " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 0\r\n\r\n";
+    caller.request = "POST " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 0\r\n\r\n";
     caller.sent_at = std::chrono::steady_clock::now();
-    require_success(store::write_all(caller.socket.get(), as_bytes(request)) == 0, "send");
+    send_request(caller);
     ++waiting;
   };
   for (auto& caller : all)
@@ -88,14 +97,21 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
       ::epoll_wait(poller.get(), events.data(), static_cast<int>(events.size()), silence_max_ms);
     require_success(ready > 0 || (ready < 0 && errno == EINTR), "get an answer");
     for (int i = 0; i < ready; ++i) {
-      auto& caller = all[events[static_cast<std::size_t>(i)].data.u64];
+      const auto index = events[static_cast<std::size_t>(i)].data.u64;
+      auto& caller = all[index];
       const auto size = ::recv(caller.socket.get(), piece.data(), piece.size(), 0);
+      if (size <= 0 && reconnects && caller.received.empty() && std::exchange(caller.is_used, false)) {
+        connect(index);
+        send_request(caller);
+        continue;
+      }
       if (size == 0)
         throw std::runtime_error{"a server has closed a connection without an answer"};
       require_success(size > 0, "receive");
       caller.received.append(piece.data(), static_cast<std::size_t>(size));
       if (const auto body = body_of(caller.received)) {
         --waiting;
+        caller.is_used = true;
         answered(*body, std::chrono::steady_clock::now() - caller.sent_at);
         caller.received.clear();
         call_next(caller);
