@@ -56,8 +56,8 @@ public:
   /// Introducers whose budget is stored. Full budgets need not be stored, and each other one has used a token
   /// of the node's budget. So this limit is enough.
   static constexpr std::size_t introducers_max = dials_of_node;
-  /// With more sessions, new peers are collected for news_delay, as each would cost a message to all others.
-  /// The new peers themselves hear of the others at once, and can dial them.
+  /// Up to this many sessions, all are told of a new peer at once. Above it, new peers are collected for
+  /// news_delay, as each would cost a message to all others. New peers still hear of the others at once.
   static constexpr std::size_t told_at_once_max = 24;
   static constexpr duration news_delay = std::chrono::seconds{5};
   static constexpr timer_id news_timer{~std::uint64_t{0} - 3};

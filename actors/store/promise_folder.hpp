@@ -13,7 +13,7 @@ namespace troupe::store {
 
 /// Deleted files that may still take space. Further ones are freed at once.
 constexpr std::size_t closing_files_max = 16;
-/// If the disk has fewer free bytes, deleted files are freed at once, as the log may need their space.
+/// Below this many free bytes on the disk, deleted files are freed at once, as the log may need their space.
 constexpr std::uintmax_t closing_room_min = 256U << 20U;
 
 class promise_folder final : public folder_storage {

@@ -13,7 +13,7 @@ public:
   /// A peer may send so many records in a row that bring no data.
   static constexpr std::size_t idle_records_max = 32;
   static constexpr std::size_t ticket_size_max = 64 * 1024;
-  /// Then we change our key. RFC 8446, section 5.5, allows 2^24.5 records for one key of AES-GCM.
+  /// We change our key after this many records. RFC 8446, section 5.5, allows 2^24.5 for AES-GCM.
   static constexpr std::uint32_t records_per_key_max = 1U << 24;
 
   /// Records are appended to `out`, and each has at most `content_max` bytes of content.
