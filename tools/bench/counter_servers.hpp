@@ -20,7 +20,8 @@ struct counter_server {
   std::string prefix;
   std::string add;
   std::string get;
-  /// workerd closes them after 15 s. If a call that is sent again counts twice, the check of the sum fails.
+  /// True for rivals: workerd closes a connection after 15 idle seconds. Callers then repeat their request,
+  /// and the final check of the sum catches a call that was counted twice.
   bool closes_idle_connections = false;
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The timeouts and delayed messages of an actor system. Unlike CAF's own clock, its thread sleeps until one
-// is due, however many are set or cancelled meanwhile (docs/decisions/0011-work-sharing.md). Thread-safe.
+// Delivers the timeouts and delayed messages of an actor system. Setting a timer only wakes the clock's
+// thread if that timer is the earliest (docs/decisions/0011-work-sharing.md). Thread-safe.
 #pragma once
 
 #include <caf/detail/simple_actor_clock.hpp>
@@ -35,8 +35,8 @@ private:
   template <class Entry, class... Parts>
   void add(time_point due, Parts&&... parts);
 
-  // Guards the members below and the schedule. No message is delivered or destroyed under it, as that can
-  // end an actor, which then cancels its timeouts.
+  // Guards the members below and the schedule. Never deliver or destroy a message while holding it: that can
+  // end an actor, which would take this lock again to cancel its timeouts.
   std::mutex guard_;
   std::condition_variable changed_;
   time_point wakes_at_ = time_point::min(); // run() looks at the schedule by then

@@ -21,7 +21,7 @@
 namespace troupe {
 namespace {
 
-/// Actors that are ready to run, in the order in which they became so. Thread-safe.
+/// Actors that are ready to run, first in, first out. Thread-safe.
 ///
 /// While a job waits and a worker sleeps, exactly one worker is waking up. That one wakes the next if it
 /// leaves jobs behind. So a burst costs its sender one system call, and no job waits for a busy worker.
@@ -62,7 +62,7 @@ public:
   }
 
 private:
-  /// In this order, as the worker often takes over this core at once, and would then wait for the lock.
+  /// Unlocks first, as the woken worker often takes over this core at once, and would wait for the lock.
   void unlock_and_wake(std::unique_lock<std::mutex>& lock) {
     const bool wakes = !jobs_.empty() && sleepers_ > 0 && !std::exchange(is_waking_, true);
     lock.unlock();

@@ -164,7 +164,7 @@ TEST_CASE("store actor: an urgent order only waits for the one that has begun", 
           store::ask<&text_store::call>(now.address, {[&] { served += 'r'; }}, now.caller, [](auto) {}, true);
         served += 'W';
       }});
-  // A turn of the simulation has one message. This one has many, as on a real thread.
+  // The simulation gives an actor one message at a time. Let it take many, as a real thread does.
   auto& jobs = dynamic_cast<caf::scheduler::test_coordinator&>(now.on.system().scheduler()).jobs;
   REQUIRE(jobs.size() == 1);
   const caf::intrusive_ptr<caf::resumable> turn{std::exchange(jobs, {}).front(), false};
