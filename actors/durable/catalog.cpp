@@ -180,7 +180,7 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
   // Compare again under the lease. Another process may have changed the catalog since the first look, and
   // this commit would otherwise overwrite its later version.
   const auto outcome = catalog_changes(kinds, store).map([&](record_changes changes) {
-    return store.commit(std::array{shard_commit{catalog_shard, epoch, std::move(changes)}}).front();
+    return store.commit(std::array{shard_commit{catalog_shard, epoch, std::move(changes), true}}).front();
   });
   // If the release fails, the lease expires by itself.
   static_cast<void>(store.release(owner, {&name, 1}));

@@ -31,8 +31,26 @@ void announce(const worker_state& service, const membership& before, const membe
     service.settings.changed();
 }
 
+/// Opens the store of a data directory, and migrates one that the release 0.3.0 has left. A program that does
+/// not fit the store must not migrate it, or the previous program could not start again.
 expected<std::shared_ptr<actor_store>, explained>
-open_store(const std::string& url, const service_links& links, const stored_state& state) {
+open_own_store(const std::filesystem::path& folder, const std::vector<kind>& kinds,
+               const node_context& context, const std::function<void(const std::string&)>& warn) {
+  auto records = open_embedded_store(folder, context.clock, warn);
+  if (!records || !needs_migration(folder) || !fit_kinds(kinds, **records))
+    return records;
+  records->reset();
+  context.line(log_level::info, "moving the durable actors to RocksDB, which the release 0.3.0 cannot open");
+  if (const auto migrated = migrate_embedded_store(folder); !migrated)
+    warn("the migration has failed, so the store stays on LMDB until the next start: " +
+         migrated.error().text);
+  return open_embedded_store(folder, context.clock, warn);
+}
+
+expected<std::shared_ptr<actor_store>, explained> open_store(const std::string& url,
+                                                             const std::vector<kind>& kinds,
+                                                             const service_links& links,
+                                                             const stored_state& state) {
   if (url.empty() && state.directory == nullptr)
     return std::make_shared<memory_store>(links.context.clock);
   // A node that switched to the database silently would seem to have lost all the actors in its folder.
@@ -46,7 +64,7 @@ open_store(const std::string& url, const service_links& links, const stored_stat
     context.line(log_level::warn, line);
   };
   return url.empty()
-           ? open_embedded_store(state.directory->path() / embedded_store_folder, links.context.clock)
+           ? open_own_store(state.directory->path() / embedded_store_folder, kinds, links.context, warn)
            : open_postgres_store(url, warn);
 }
 
@@ -94,7 +112,7 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
   auto around = make_surroundings(kinds, links, simulated.has_value());
   if (!around)
     return unexpected(around.error());
-  auto records = cluster.store ? cluster.store : open_store(with.text("store"), links, state);
+  auto records = cluster.store ? cluster.store : open_store(with.text("store"), kinds, links, state);
   if (!records)
     return unexpected(records.error());
   // A worker only checks its kinds here, and enters them when it gets shards. Entering newer versions now

@@ -60,9 +60,9 @@ public:
   }
 
 private:
-  using record_visitor = std::function<void(const std::string& key, const std::string& value)>;
+  using stored_visitor = std::function<void(const std::string& key, const std::string& value)>;
 
-  expected<void, explained> each_record(shard_id shard, key_range keys, const record_visitor& visit) {
+  expected<void, explained> each_record(shard_id shard, key_range keys, const stored_visitor& visit) {
     for (shard_range rest{shard, std::move(keys)}; rest.keys.from != rest.keys.until;) {
       const auto pages = store_.scan({&rest, 1});
       if (!pages)

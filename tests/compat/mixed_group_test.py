@@ -236,7 +236,7 @@ def check_equals(earlier: Path, troupe: Path, work: Path) -> None:
 
 
 def check_workers(earlier: Path, bank: Path, work: Path) -> None:
-    """An old and a new worker share the actors of a bank, and the new one takes over when the old one stops."""
+    """A new worker passes calls on to an old one, and only takes over when the old one stops."""
 
     def pay(workers: list[Worker], total: int) -> None:
         for worker in workers:
@@ -258,7 +258,7 @@ def check_workers(earlier: Path, bank: Path, work: Path) -> None:
         with Worker(earlier, store.folder, *store.flags) as old:
             wait_for_shards(old, [256])
             with Worker(bank, store.folder, *store.flags, name="worker-2") as new:
-                wait_for_shards(new, [128, 128])
+                wait_for_shards(new, [256, 0])
                 pay([old, new], 2 * len(ACCOUNTS))
                 old.stop()
                 wait_for_shards(new, [256])

@@ -19,6 +19,10 @@ foreach(name requests operated)
   add_dependencies(system_tests ${name})
 endforeach()
 
+add_library(power_cut MODULE power_cut.cpp)
+set_target_properties(power_cut PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:operated>)
+add_dependencies(system_tests power_cut)
+
 add_executable(only_topics only_topics.cpp)
 troupe_schema(only_topics ${PROJECT_SOURCE_DIR}/examples/bank/bank.fbs)
 target_link_libraries(only_topics PRIVATE troupe::durable_main troupe::pubsub)
@@ -47,6 +51,7 @@ durable_test("the examples, over HTTP and from a shell" examples_test.py $<TARGE
 durable_test("requests mean what they say" requests_test.py $<TARGET_FILE_DIR:bank>)
 durable_test("actors that crash or block, and calls from C++" trouble_test.py $<TARGET_FILE_DIR:trouble>)
 durable_test("stored work is seen and ended, and the context" operated_test.py $<TARGET_FILE_DIR:operated>)
+durable_test("the store on a full disk, after a power cut, and from 0.3.0" storage_test.py $<TARGET_FILE_DIR:operated>)
 durable_test("a program has only what it uses" programs_test.py $<TARGET_FILE_DIR:bank> OnlyDurableActors OneService)
 durable_test("a program with all services" programs_test.py $<TARGET_FILE_DIR:bank> AllServices)
 durable_test("a bank in PostgreSQL" postgres_test.py $<TARGET_FILE_DIR:bank>)

@@ -307,8 +307,7 @@ class Limits(Bank):
         node = self.node
         node.call("account/ada/Deposit", {"amount": 1000})
         room = resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE)
-        size = (node.folder / "durable/data.mdb").stat().st_size
-        resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (size + 50_000, room[1]))
+        resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (100_000, room[1]))
         wanted = {"ada": 1000}
         for number in itertools.count():
             self.assertLess(number, 1000, "the disk does not get full")

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <cstdlib>
 
 namespace {
 
@@ -22,11 +23,12 @@ struct greeter {
 
 struct counter {
   static constexpr auto kind = "counter";
-  using takes = troupe::messages<operated::AddT, operated::RefuseT, operated::FloodT, operated::ScatterT,
-                                 operated::RemindT, operated::HangT, operated::SendHangT,
-                                 operated::StartHangT, operated::StartKillT, operated::GreetT>;
+  using takes =
+    troupe::messages<operated::AddT, operated::RefuseT, operated::FloodT, operated::ScatterT,
+                     operated::RemindT, operated::HangT, operated::SendHangT, operated::StartHangT,
+                     operated::StartKillT, operated::GreetT, operated::FillT, operated::StartProgramT>;
   using internal = troupe::messages<troupe::refusal, troupe::done>;
-  using tasks = troupe::messages<operated::HangT, operated::KillT>;
+  using tasks = troupe::messages<operated::HangT, operated::KillT, operated::ProgramT>;
   operated::CountT state;
 
   operated::CountT on(const operated::AddT&, troupe::turn&) {
@@ -64,6 +66,12 @@ struct counter {
     turn.start(operated::HangT{}, "", {.within = std::chrono::milliseconds{start.within_ms}});
   }
   void on(const operated::StartKillT&, troupe::turn& turn) const { turn.start(operated::KillT{}); }
+  void on(const operated::FillT& fill, troupe::turn&) {
+    state.refusal.assign(static_cast<std::size_t>(fill.bytes), 'x');
+  }
+  void on(const operated::StartProgramT& start, troupe::turn& turn) const {
+    turn.start(operated::ProgramT{.line = start.line});
+  }
   operated::GreetingT on(const operated::GreetT&, troupe::turn& turn) const {
     turn.log("greets\nagain");
     return {.text = turn.context<greeter>().text, .secret = turn.secret()};
@@ -75,6 +83,11 @@ struct counter {
     task.log("hangs with " + task.context<greeter>().text);
     for (;;)
       ::pause();
+  }
+  static void run(const operated::ProgramT& program, troupe::task&) {
+    if (std::system(program.line.c_str()) !=
+        0) // NOLINT(cert-env33-c,concurrency-mt-unsafe): that is what it tests
+      throw troupe::refused{"the program has failed"};
   }
   static void run(const operated::KillT&, troupe::task&) { static_cast<void>(std::raise(SIGKILL)); }
 };

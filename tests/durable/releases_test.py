@@ -132,14 +132,25 @@ class Releases(Case):
         self.assertNotIn("s3cret", complaint("postgresql:/u:s3cret@h/db"))
         self.node.call("wallet/ada/Add", {"amount": 1})
         self.node.stop()
-        os.truncate(self.node.folder / "durable/data.mdb", 2 * os.sysconf("SC_PAGESIZE"))
-        self.assertIn("data.mdb is too short", complaint(self.node.folder))
+        os.truncate(max(self.node.folder.glob("durable/*.sst")), 100)
+        self.assertIn("are damaged", complaint(self.node.folder))
 
     def test_a_check_of_a_cluster_folder(self):
         worker = Worker(make_folder(self.program, self.folder / "cluster"), 1, "embedded", *LOOPBACK, "--workers", "1")
         self.addCleanup(worker.start(self.program).kill)
         worker.wait_until_ready().call("wallet/ada/Add", {"amount": 1})
         expect(self.check("widened", 0, worker.folder)["kinds"][0]["older_states"], 1)
+
+    def test_a_program_that_does_not_fit_leaves_the_store_on_lmdb(self):
+        worker = Worker(make_folder(self.program, self.folder / "cluster"), 1, "embedded", *LOOPBACK, "--workers", "1")
+        self.addCleanup(worker.start(self.program).kill)
+        worker.wait_until_ready().call("wallet/ada/Add", {"amount": 1})
+        self.node.stop()
+        store = self.node.folder / "durable"
+        store.rename(self.folder / "replaced")
+        self.run_release("first", "durable", "backup", "--data", worker.folder, store)
+        self.assertIn("does not fit", self.run_release("required", "node", "--data", self.node.folder).stderr)
+        expect((store / "format").read_text(), "troupe durable actors 1\n")
 
     def test_a_check_of_postgres(self):
         server = Server(self.folder / "server")

@@ -2,7 +2,9 @@
 """snapshot_test.py PROGRAMS [CLASS[.TEST]]: snapshots of durable actors (docs/guides/durable-actors.md#snapshots)."""
 
 import json
+import os
 import random
+import re
 import signal
 import socket
 import subprocess
@@ -155,12 +157,14 @@ class OneNode(Case):
             self.assertNotIn("actors", json.loads(node.command("snapshot", "--json")))
 
     def test_a_damaged_actor_gives_the_exit_code_3(self):
-        self.node.call("account/ada/Deposit", {"amount": int.from_bytes(b"findable", "little")})
-        self.node.process.terminate()
-        self.node.process.wait()
-        file = self.folder / "data/durable/data.mdb"
-        file.write_bytes(file.read_bytes().replace(b"findable", b"damaged!"))
-        command = [self.program, "durable", "snapshot", "--api", self.start().api]
+        """Only LMDB can name the damaged record. With RocksDB, the snapshot fails as a whole."""
+        worker = Worker(make_folder(self.program, self.folder / "cluster"), 1, "embedded", *LOOPBACK, "--workers", "1")
+        self.addCleanup(worker.start(self.program).kill)
+        worker.wait_until_ready().call("account/ada/Deposit", {"amount": int.from_bytes(b"findable", "little")})
+        with (worker.folder / "durable/data.mdb").open("r+b") as file:
+            for found in re.finditer(b"findable", file.read()):
+                os.pwrite(file.fileno(), b"damaged!", found.start())
+        command = [self.program, "durable", "snapshot", "--api", worker.api]
         for flags in ([], ["--json"]):
             done = subprocess.run(command + flags, capture_output=True, text=True, check=False)
             expect((done.returncode, "damaged actors: 1" in done.stdout), (3, True))

@@ -1,98 +1,28 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe bench durable`: callers add 1 to counters, and the sums are verified after a restart
 // (docs/reference/benchmarks.md).
-#include "actors/durable/api/actors.hpp"
 #include "actors/store/posix_file.hpp"
 #include "node/api/api_server.hpp"
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/worker.hpp"
-#include "node/node.hpp"
-#include "tools/bench/counter_kinds.hpp"
+#include "tools/bench/counter_load.hpp"
 #include "tools/bench/counter_servers.hpp"
 #include "tools/bench/http_load.hpp"
 #include "tools/bench/message_pair.hpp"
 #include "tools/bench/pgbench.hpp"
+#include "tools/bench/trouble_bench.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/progress_line.hpp"
-#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <fstream>
 #include <iostream>
-#include <latch>
 
 namespace troupe::bench {
 namespace {
-
-using bench_clock = std::chrono::steady_clock;
-
-constexpr std::size_t blocked_handlers = 8;
-constexpr std::size_t hanging_tasks = 1'000;
-
-std::unique_ptr<node> start_counters(runtime& shared, const std::string& folder,
-                                     const std::string& store = {}) {
-  node::options options{.kinds = durable::kinds<stored_counter, memory_counter, troublemaker>};
-  options.config.services["durable.task_threads"] = std::uint64_t{hanging_tasks};
-  options.config.data = folder + "/troupe";
-  options.config.services["durable.store"] = store;
-  auto started = node::start(shared, std::move(options));
-  if (!started)
-    throw std::runtime_error{started.error().text};
-  return *std::move(started);
-}
-
-/// Chooses the keys of one caller's calls: those of a range once each, or random ones until a time.
-class key_source {
-public:
-  key_source(std::size_t first, std::size_t step, std::size_t keys,
-             std::optional<bench_clock::time_point> until)
-    : next_(first), step_(step), keys_(keys), until_(until), rng_(first) {}
-
-  /// Empty at the end.
-  std::string next(bench_clock::time_point now) {
-    if (until_ ? now >= *until_ : next_ >= keys_)
-      return {};
-    return "k" + std::to_string(until_ ? rng_.below(keys_) : std::exchange(next_, next_ + step_));
-  }
-
-private:
-  std::size_t next_;
-  std::size_t step_;
-  std::size_t keys_;
-  std::optional<bench_clock::time_point> until_;
-  random_stream rng_;
-};
-
-struct call_load {
-  std::size_t callers;
-  std::size_t keys;
-  std::optional<duration> lasts = std::nullopt; ///< nothing: each key is called once
-  bool adds = true;
-
-  std::optional<bench_clock::time_point> until() const {
-    return lasts ? std::optional{bench_clock::now() + *lasts} : std::nullopt;
-  }
-};
-
-struct call_tally {
-  std::vector<float> times_ms;
-  std::int64_t sum = 0; ///< of the answers
-
-  void add(std::int64_t answer, duration taken) {
-    sum += answer;
-    times_ms.push_back(std::chrono::duration<float, std::milli>{taken}.count());
-  }
-  double quantile_ms(double share) {
-    const auto at =
-      times_ms.begin() + static_cast<std::ptrdiff_t>(share * static_cast<double>(times_ms.size() - 1));
-    std::ranges::nth_element(times_ms, at);
-    return *at;
-  }
-};
 
 call_tally call_over_http(const counter_server& server, const call_load& load) {
   call_tally tally;
@@ -109,79 +39,6 @@ call_tally call_over_http(const counter_server& server, const call_load& load) {
     },
     server.closes_idle_connections);
   return tally;
-}
-
-template <class Kind>
-struct process_caller {
-  durable::actors actors;
-  key_source keys;
-  bool adds;
-  std::latch* finished;
-  call_tally tally = {};
-  std::string error = {};
-  bench_clock::time_point begun = {};
-
-  void call_next(bench_clock::time_point now) {
-    auto key = error.empty() ? keys.next(now) : "";
-    if (key.empty())
-      return finished->count_down();
-    begun = now;
-    const auto answered = [this](const expected<CountT, durable::call_error>& count) {
-      const auto ended = bench_clock::now();
-      count ? tally.add(count->value, ended - begun) : void(error = count.error().text);
-      call_next(ended);
-    };
-    const auto counter = actors.at<Kind>(std::move(key));
-    adds ? counter.ask(AddT{}, std::chrono::minutes{1}, answered)
-         : counter.ask(GetT{}, std::chrono::minutes{1}, answered);
-  }
-};
-
-template <class Kind>
-call_tally call_in_process(const durable::actors& actors, const call_load& load) {
-  std::latch finished{static_cast<std::ptrdiff_t>(load.callers)};
-  std::vector<process_caller<Kind>> callers;
-  for (std::size_t i = 0; i < load.callers; ++i)
-    callers.push_back({actors, {i, load.callers, load.keys, load.until()}, load.adds, &finished});
-  for (auto& caller : callers)
-    caller.call_next(bench_clock::now());
-  finished.wait();
-  call_tally all;
-  for (const auto& caller : callers) {
-    if (!caller.error.empty())
-      throw std::runtime_error{"a call has failed: " + caller.error};
-    all.sum += caller.tally.sum;
-    all.times_ms.insert(all.times_ms.end(), caller.tally.times_ms.begin(), caller.tally.times_ms.end());
-  }
-  return all;
-}
-
-/// Sends the message to so many troublemakers, and waits for their answers.
-void tell_troublemakers(const durable::actors& actors, std::size_t count, const auto& message) {
-  constexpr std::size_t batch = 2'048;
-  for (std::size_t first = 0; first < count; first += batch) {
-    const auto size = std::min(batch, count - first);
-    std::latch answered{static_cast<std::ptrdiff_t>(size)};
-    std::atomic<bool> has_failed{false};
-    for (auto key = first; key < first + size; ++key)
-      actors.at<troublemaker>(std::to_string(key))
-        .ask(message, std::chrono::minutes{1}, [&](const auto& answer) {
-          if (!answer)
-            has_failed = true;
-          answered.count_down();
-        });
-    answered.wait();
-    if (has_failed)
-      throw std::runtime_error{"a call of a troublemaker has failed"};
-  }
-}
-
-double anonymous_mib(pid_t process) {
-  std::ifstream status{fmt::format("/proc/{}/status", process)};
-  for (std::string word; status >> word;)
-    if (double kib = 0; word == "RssAnon:" && status >> kib)
-      return kib / 1'024;
-  throw std::runtime_error{"the server has ended"};
 }
 
 class durable_bench {
@@ -243,67 +100,6 @@ public:
       [] {});
   }
 
-  /// The rate of calls before and while other actors block.
-  void measure_blocking() {
-    const temporary_directory data;
-    runtime shared;
-    const auto host = start_counters(shared, data.path());
-    const durable::actors actors{*host};
-    const auto rate = [&] {
-      const auto begun = bench_clock::now();
-      const auto calls = call_in_process<stored_counter>(actors, {64, options_.keys, lasts_}).times_ms.size();
-      return static_cast<double>(calls) / in_seconds(bench_clock::now() - begun);
-    };
-    call_in_process<stored_counter>(actors, {64, options_.keys});
-    trouble["calm_calls_s"] = rate();
-    tell_troublemakers(actors, hanging_tasks, StartT{});
-    for (std::size_t key = 0; key < blocked_handlers; ++key)
-      actors.at<troublemaker>(std::to_string(key)).ask(BlockT{}, std::chrono::hours{1}, [](const auto&) {});
-    await("blocking", [] { return troublemaker::blocked == blocked_handlers + hanging_tasks; });
-    trouble["blocked_calls_s"] = rate();
-    troublemaker::is_released = true;
-    troublemaker::is_released.notify_all();
-  }
-
-  /// The calls and the memory of a server that starts with an overdue timer in each of many actors.
-  void measure_overdue() {
-    const auto timers = 100 * options_.keys;
-    std::optional<temporary_directory> data;
-    // No timer may fire before the node has stopped, so a slow machine begins anew with later ones.
-    for (duration delay = std::chrono::microseconds{1'000'000 + 40 * timers};; delay *= 2) {
-      const auto due = std::chrono::system_clock::now() + delay;
-      {
-        runtime shared;
-        const auto host = start_counters(shared, data.emplace().path());
-        tell_troublemakers(durable::actors{*host}, timers,
-                           RemindT{.at_ms = due.time_since_epoch() / std::chrono::milliseconds{1}});
-      }
-      if (const auto left = due - std::chrono::system_clock::now(); left > duration::zero()) {
-        pause(std::chrono::ceil<std::chrono::milliseconds>(left));
-        break;
-      }
-    }
-
-    const auto begun = bench_clock::now();
-    auto server = troupe_counters.start(data->path());
-    call_tally tally;
-    double memory_mib = 0;
-    // The timers that were set last fire last. Their actors are asked until each has counted its timer.
-    auto key = timers - std::min<std::size_t>(timers, 1'000);
-    post_all(
-      server.ports, 1,
-      [&] { return key < timers ? fmt::format("/api/v1/durable/troublemaker/{}/Get", key) : ""; },
-      [&](std::string_view body, duration taken) {
-        tally.add(0, tally.times_ms.empty() ? bench_clock::now() - begun : taken);
-        memory_mib = std::max(memory_mib, anonymous_mib(server.processes.front().pid()));
-        key += body.find('1') == std::string_view::npos ? 0U : 1U;
-      });
-    trouble["overdue_timers"] = timers;
-    trouble["catch_up_s"] = in_seconds(bench_clock::now() - begun);
-    trouble["slowest_call_ms"] = tally.quantile_ms(1);
-    trouble["anonymous_mib"] = memory_mib;
-  }
-
   void measure_erlang() {
     message_pair nodes{erlang_member()};
     for (const std::size_t callers : {1'024U, 64U})
@@ -321,8 +117,9 @@ public:
     }
   }
 
+  duration lasts() const { return lasts_; }
+
   boost::json::array runs;
-  boost::json::object trouble;
 
 private:
   struct subject {
@@ -444,15 +241,14 @@ int run_bench_durable(const durable_bench_options& options) {
     else if (options.rivals)
       all.measure_erlang();
   }
-  if (!options.only.empty() && has_part("trouble")) {
-    all.measure_blocking();
-    all.measure_overdue();
-  }
+  const auto trouble = !options.only.empty() && has_part("trouble")
+                         ? bench::measure_trouble(options.keys, all.lasts())
+                         : boost::json::object{};
   if (options.json) {
-    std::cout << boost::json::object{{"runs", all.runs}, {"sync_ms", sync}, {"trouble", all.trouble}} << '\n';
+    std::cout << boost::json::object{{"runs", all.runs}, {"sync_ms", sync}, {"trouble", trouble}} << '\n';
   } else {
     bench::print_durable_runs(all.runs, sync);
-    for (const auto& each : all.trouble)
+    for (const auto& each : trouble)
       std::cout << fmt::format("{:<17}{:>10.1f}\n", each.key_c_str(), each.value().to_number<double>());
   }
   for (const auto& line : left_out)

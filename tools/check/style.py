@@ -37,6 +37,7 @@ THREAD_OWNERS = {
     "actors/durable/threads/task_pool.cpp": "a task is the user's code, which may block",
     "actors/durable/threads/crash_watch.cpp": "a thread that has crashed cannot safely send messages itself",
     "actors/durable/snapshot/cut_routes.cpp": "a snapshot reads the whole store, and waits for the disk or the database",
+    "actors/durable/store/rocks_table.cpp": "the compaction that frees a full disk must not hold up the commits",
     "actors/store/early_sync.cpp": "it syncs a file while the writer goes on",
     "actors/store/promises/promise_folder.cpp": "freeing the blocks of a segment would delay the syncs of the log",
     "actors/store/promises/shared_log.cpp": "it compacts the log while the store appends to it",

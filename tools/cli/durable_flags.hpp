@@ -16,7 +16,7 @@ struct durable_options : api_options {
   std::string message;
   std::string body = "{}"; ///< JSON; "-" reads standard input
   std::string idempotency_key;
-  std::string id; ///< of a dead letter, or of an actor's work
+  std::string id; ///< names a dead letter, or a piece of an actor's work
   bool takes_all = false;
   bool is_forced = false;
   bool with_work = false;

@@ -12,6 +12,7 @@
 #include "node/program.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/progress_line.hpp"
+#include "transport/address/interfaces.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -42,10 +43,12 @@ bool is_store_url(const std::string& place) {
 }
 
 expected<opened_actor_store, explained> open_actor_store(const std::string& place, bool must_exist) {
+  transport::raise_descriptor_limit(); // A store keeps all its files open.
+  const auto warn = [](const std::string& line) { complain("durable: " + line); };
   if (is_store_url(place))
-    return durable::open_postgres_store(
-             place, [](const std::string& line) { complain("durable: " + line); }, !must_exist)
-      .map([](auto records) { return opened_actor_store{std::nullopt, std::move(records)}; });
+    return durable::open_postgres_store(place, warn, !must_exist).map([](auto records) {
+      return opened_actor_store{std::nullopt, std::move(records)};
+    });
   const auto folder = std::filesystem::path{place} / durable::embedded_store_folder;
   if (std::error_code ignored; must_exist && !std::filesystem::exists(folder, ignored))
     return unexpected(explained{"there are no durable actors in " + printable(place)});
@@ -56,7 +59,7 @@ expected<opened_actor_store, explained> open_actor_store(const std::string& plac
   auto directory = store::data_directory::open(place);
   if (!directory)
     return unexpected(directory.error());
-  return durable::open_embedded_store(folder, std::make_shared<copy_clock>()).map([&](auto records) {
+  return durable::open_embedded_store(folder, std::make_shared<copy_clock>(), warn).map([&](auto records) {
     return opened_actor_store{*std::move(directory), std::move(records)};
   });
 }
@@ -120,9 +123,9 @@ void print_report(const durable::store_report& report) {
 } // namespace
 
 int run_durable_check(const durable_options& options) {
+  transport::raise_descriptor_limit();
   const std::filesystem::path place{options.data};
-  std::error_code ignored;
-  const bool is_backup = std::filesystem::exists(place / "data.mdb", ignored);
+  const bool is_backup = durable::is_store_folder(place);
   const auto records =
     is_store_url(options.data)
       ? durable::view_postgres_store(options.data)
@@ -162,8 +165,13 @@ int run_stored_pause(const std::string& command, const durable_options& options,
 }
 
 int run_durable_backup(const durable_options& options) {
+  transport::raise_descriptor_limit();
   const auto folder = std::filesystem::path{options.data} / durable::embedded_store_folder;
-  if (const auto copied = durable::copy_embedded_store(folder, options.copy); !copied)
+  progress_line progress{options.json ? "" : "durable backup", 0};
+  const auto copied =
+    durable::copy_embedded_store(folder, options.copy, [&](std::size_t size) { progress.add(size); });
+  progress.end();
+  if (!copied)
     return fail("durable backup", copied.error().text);
   if (options.json)
     std::cout << boost::json::object{{"copy", mended_utf8(options.copy)}} << '\n';

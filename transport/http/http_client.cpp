@@ -2,8 +2,8 @@
 #include "transport/http/http_client.hpp"
 
 #include "transport/http/request_target.hpp"
+#include "transport/tcp/acceptor_asio.hpp"
 
-#include <boost/asio/connect.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
@@ -41,9 +41,14 @@ public:
     if (failed)
       return unexpected(
         explained{fmt::format("{} is unknown: {} (check the name)", at_.host, failed.message())});
-    failed = await([&](auto done) {
-      asio::async_connect(socket_, found, [done](error_code result, const tcp::endpoint&) { done(result); });
-    });
+    for (const auto& each : found) {
+      socket_.close(failed);
+      failed = open_socket(socket_, each.endpoint().protocol());
+      if (!failed)
+        failed = await([&](auto done) { socket_.async_connect(each.endpoint(), done); });
+      if (!failed || failed == asio::error::timed_out)
+        break;
+    }
     if (failed)
       return unexpected(why(failed));
     may_have_happened_ = asked.method != "GET" && asked.method != "HEAD";

@@ -5,8 +5,6 @@
 
 #include <boost/asio/ip/v6_only.hpp>
 
-#include <fcntl.h>
-
 namespace troupe::transport {
 namespace {
 
@@ -16,10 +14,9 @@ constexpr std::chrono::milliseconds pause_after_error{50};
 } // namespace
 
 expected<acceptor::tcp::endpoint, explained> acceptor::open(const tcp::endpoint& at, const options& how) {
-  boost::system::error_code error;
-  socket_.open(at.protocol(), error);
-  if (!error) // a program that this one starts must not keep the port
-    ::fcntl(socket_.native_handle(), F_SETFD, FD_CLOEXEC);
+  auto error = open_socket(socket_, protocol_ = at.protocol());
+  if (!error)
+    socket_.non_blocking(true, error);
   if (!error && how.reuse_address)
     socket_.set_option(tcp::acceptor::reuse_address{true}, error);
   if (!error && at.protocol() == tcp::v6())
@@ -41,14 +38,28 @@ void acceptor::start(std::function<void(tcp::socket)> taken) {
   next();
 }
 
+/// Returns false after an error that would come again at once. Asio's accept would let programs inherit the
+/// connection (see open_socket()).
+bool acceptor::accept_one() {
+  const int made = ::accept4(socket_.native_handle(), nullptr, nullptr, SOCK_CLOEXEC);
+  if (made < 0)
+    return errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
+  tcp::socket socket{socket_.get_executor()};
+  boost::system::error_code failed;
+  socket.assign(protocol_, made, failed);
+  if (failed)
+    ::close(made);
+  else
+    taken_(std::move(socket));
+  return !failed;
+}
+
 void acceptor::next() {
-  socket_.async_accept([this](boost::system::error_code failed, tcp::socket socket) {
+  socket_.async_wait(tcp::acceptor::wait_read, [this](boost::system::error_code failed) {
     if (!socket_.is_open())
       return;
-    if (!failed) {
-      taken_(std::move(socket));
+    if (!failed && accept_one())
       return next();
-    }
     pause_.expires_after(pause_after_error);
     pause_.async_wait([this](boost::system::error_code) {
       if (socket_.is_open())

@@ -10,9 +10,26 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <functional>
 
 namespace troupe::transport {
+
+/// Opens a socket that programs which this process starts do not inherit. Asio's own sockets lack that flag,
+/// and setting it afterwards could be too late if another thread starts a program.
+boost::system::error_code open_socket(auto& socket, const boost::asio::ip::tcp& protocol) {
+  const int made = ::socket(protocol.family(), SOCK_STREAM | SOCK_CLOEXEC, protocol.protocol());
+  if (made < 0)
+    return {errno, boost::system::system_category()};
+  boost::system::error_code failed;
+  socket.assign(protocol, made, failed);
+  if (failed)
+    ::close(made);
+  return failed;
+}
 
 class acceptor {
 public:
@@ -35,8 +52,10 @@ public:
 
 private:
   void next();
+  bool accept_one();
 
   tcp::acceptor socket_;
+  tcp protocol_ = tcp::v4();
   boost::asio::steady_timer pause_;
   std::function<void(tcp::socket)> taken_;
 };

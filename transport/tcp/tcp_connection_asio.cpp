@@ -2,6 +2,7 @@
 #include "transport/tcp/tcp_connection_asio.hpp"
 
 #include "transport/mplex/mplex_muxer.hpp"
+#include "transport/tcp/acceptor_asio.hpp"
 #include "transport/yamux/yamux_muxer.hpp"
 
 #include <exception>
@@ -42,9 +43,7 @@ tcp_connection::tcp_connection(const connection_setup& setup, link_facts facts, 
 void tcp_connection::start() {
   if (facts().dialled == direction::inbound)
     return begin_upgrade();
-  boost::system::error_code failed;
-  socket_.open(peer_.protocol(), failed);
-  if (failed)
+  if (const auto failed = open_socket(socket_, peer_.protocol()))
     return fail(transport_errc::dial_failed, failed.message());
   socket_.async_connect(peer_, [self = shared_as<tcp_connection>()](boost::system::error_code error) {
     if (!self->alive())

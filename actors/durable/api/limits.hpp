@@ -11,7 +11,7 @@ namespace troupe::durable {
 /// stored actors would be looked for in the wrong shards.
 constexpr std::size_t shard_count = 256;
 
-// The kind and the key of an actor must fit into one key of LMDB, which has at most 511 bytes.
+// The kind and the key of an actor must fit into one key of the shared store, which has at most 511 bytes.
 constexpr std::size_t kind_name_max = 64;
 constexpr std::size_t key_max = 256;
 constexpr std::size_t tag_max = 256; ///< Also limits the name of a timer, and an idempotency key.

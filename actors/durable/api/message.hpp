@@ -37,7 +37,7 @@ constexpr auto internal_messages() {
 template <class Kind>
 using internal_of = decltype(internal_messages<Kind>());
 
-/// Whether actors, timers and tasks may send `Message` to `Kind`.
+/// Whether `Kind` lists `Message` in `takes` or in `internal`. Callers outside can only send the former.
 template <class Kind, class Message>
 inline constexpr bool can_receive =
   Kind::takes::template has<Message> || internal_of<Kind>::template has<Message>; // NOLINT(misc-redundant-*)

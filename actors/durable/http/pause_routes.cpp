@@ -83,7 +83,7 @@ void serve_pause(const worker_pointer& service, const http_request& request, con
   if (((pauses || name.kind.size() > kind_name_max) && kind_for(*service, name.kind, reply) == nullptr) ||
       !has_no_condition(request, "a pause", reply))
     return;
-  // An empty key, as from a variable that is not set, must not stand for the whole kind.
+  // A script with an unset variable sends an empty key. That must not pause the whole kind.
   if (!is_for_kind && (name.key.empty() || name.key.size() > key_max))
     return reply(rejection(400, fmt::format("a key has 1 to {} bytes", key_max)));
   const auto sweep = std::make_shared<pause_sweep>(service, reply);

@@ -193,7 +193,8 @@ void lease_keeper::take_claims(const sent_job& sent, const lease_job_result& res
       suspicion_.lease_claimed(was_abandoned, now);
     } else {
       leases_.shard_claimed(*shard, epoch);
-      effects_.push(to_shard<lease_granted>{*shard, {epoch, until, suspicion_.shard_claimed(now)}});
+      effects_.push(
+        to_shard<lease_granted>{*shard, {epoch, until, suspicion_.shard_claimed(now), was_abandoned}});
     }
   }
 }

@@ -168,7 +168,9 @@ void describe_kinds(const std::vector<kind>& kinds, member& of) {
     of.kinds += fmt::format("{}{} {}", of.kinds.empty() ? "" : ", ", name, version);
     of.versions += version;
   }
-  auto all = of.kinds;
+  // The release 0.3.0 ignores pauses, mailboxes and cancellations. With another build than that release has
+  // for the same kinds, shards cannot go back and forth between the two.
+  auto all = "records 2 " + of.kinds;
   for (const auto& message : messages)
     all += message;
   // The lowest bit is set because 0 stands for a worker without kinds.

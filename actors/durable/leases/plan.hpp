@@ -39,7 +39,8 @@ struct member {
   std::string machine = {}; ///< Equal for processes that share a loopback interface.
   std::uint32_t protocol_min = oldest_protocol;
   std::uint32_t protocol_max = newest_protocol;
-  /// A hash of the worker's kinds, their versions and their messages, or 0 if it has no kinds.
+  /// A hash of the sorts of records that the worker knows, and of its kinds, their versions and their
+  /// messages. It is 0 if the worker has no kinds.
   std::uint64_t build = 0;
   std::string kinds = {};     ///< For people, such as "account 2, order 1".
   std::uint64_t versions = 0; ///< The sum of the kinds' versions. It orders builds by age.

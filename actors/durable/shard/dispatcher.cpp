@@ -21,10 +21,6 @@ constexpr std::uint32_t handler_tries = 3;
 constexpr std::uint64_t first_task_pause_ms = 250;
 constexpr std::uint32_t task_pause_doublings = 10;
 
-unexpected<call_error> call_failed(call_errc code, std::string text) {
-  return unexpected(call_error{code, std::move(text)});
-}
-
 std::string hash_of(std::initializer_list<byte_view> parts) {
   constexpr std::size_t size = 16;
   return std::string{as_text(sha256(parts)).substr(0, size)};
@@ -225,6 +221,8 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
       return order.role == letter_role::cancel_timer || order.role == letter_role::forget;
     });
   data.apply(entry, ended);
+  if (is_change)
+    data.forbid_reserve();
   return {std::move(result.answer), is_change};
 }
 
@@ -329,6 +327,8 @@ void dispatcher::keep_answer(shard_data& data, const attempt& call, const std::s
   data.keep_answer(key, entry, has_key ? 0 : call.number, result.outcome,
                    has_key ? std::max(keys_kept_, repeated_for) : answers_kept);
   result.is_change = true;
+  if (call.request->asks == action::handle)
+    data.forbid_reserve();
 }
 
 // ---- stored letters
@@ -352,6 +352,7 @@ void dispatcher::begin_letter(shard_data& data, const std::string& key, const sh
     reason.empty() ? begin_turn(data, stored, false, now, job) : call_failed(call_errc::failed, reason);
   if (begun)
     return;
+  data.forbid_reserve();
   auto dead = *stored;
   // A timer that cannot reach its handler would make the same dead letter in each period.
   dead.is_stopped = entry != nullptr && dead.period_ms != 0;
@@ -365,6 +366,7 @@ void dispatcher::begin_letter(shard_data& data, const std::string& key, const sh
 void dispatcher::end_letter(shard_data& data, const std::string& key, turn_job& ended, time_point now) {
   const auto& stored = *ended.message;
   auto& entry = entry_after(data, ended, now);
+  data.forbid_reserve();
   // A repeating timer is set again before the turn's orders. The other order would bring back a timer that
   // the handler has cancelled or replaced.
   if (stored.role == letter_role::timer)
@@ -381,6 +383,7 @@ void dispatcher::end_letter(shard_data& data, const std::string& key, turn_job& 
 }
 
 void dispatcher::end_task(shard_data& data, const std::string& key, const letter& work, call_outcome result) {
+  data.forbid_reserve();
   if (!result && result.error().code == call_errc::failed) {
     auto again = work;
     const auto pause_ms = first_task_pause_ms << std::min(again.failures++, task_pause_doublings);

@@ -16,6 +16,10 @@ namespace troupe::durable {
 
 constexpr auto damaged_state_text = "its stored state is damaged: restore a backup, or delete the actor";
 
+inline unexpected<call_error> call_failed(call_errc code, std::string text) {
+  return unexpected(call_error{code, std::move(text)});
+}
+
 class dispatcher {
 public:
   struct call_result {

@@ -15,10 +15,6 @@ using request_action = call_request::action;
 
 constexpr auto removed_text = "an operator has removed it";
 
-unexpected<call_error> request_failed(call_errc code, std::string text) {
-  return unexpected(call_error{code, std::move(text)});
-}
-
 /// Whether the request has the key of a letter that it may touch. With any other key, it would erase a record
 /// that the counts in the head still include.
 bool names_letter(const call_request& request) {
@@ -34,13 +30,13 @@ bool names_letter(const call_request& request) {
 call_outcome end_dead_letter(shard_data& data, const call_request& request, time_point now) {
   auto& entry = *data.letter_at(request.message.tag, now);
   if (entry.is_damaged && request.asks == request_action::resend)
-    return request_failed(call_errc::failed, "this dead letter is damaged");
+    return call_failed(call_errc::failed, "this dead letter is damaged");
   if (!entry.is_damaged && entry.record.empty())
-    return request_failed(call_errc::not_found, "there is no such dead letter");
+    return call_failed(call_errc::not_found, "there is no such dead letter");
   if (request.asks == request_action::resend) {
     letter again = entry.record;
     if (again.is_answered && !request.is_forced)
-      return request_failed(
+      return call_failed(
         call_errc::refused,
         "the actor that waited for it has got a refusal, and would get no answer now (--force, or "
         "force=true over HTTP, sends it all the same)");
@@ -73,7 +69,7 @@ call_outcome inspect_actor(const shard_moment& at, const actor_name& actor,
   if (at.rules.is_in_memory(actor))
     return encode(state_record{});
   if (entry.is_damaged)
-    return request_failed(call_errc::failed, damaged_state_text);
+    return call_failed(call_errc::failed, damaged_state_text);
   state_record shown = entry.record;
   for (auto& [name, timer] : shown.timers) // Operators compare these times with the wall clock.
     timer.due_ms -= std::min(timer.due_ms, at.data.clock().lead_ms());
@@ -118,7 +114,7 @@ call_outcome set_pause(const shard_moment& at, const actor_name& name, bool is_p
     return {};
   // A whole kind can always be paused, as that is the way out when this limit is reached.
   if (is_paused && !name.key.empty() && paused.size() >= shard_pauses_max)
-    return request_failed(
+    return call_failed(
       call_errc::refused,
       fmt::format("{} actors of its shard are paused already (pause their kind instead)", shard_pauses_max));
   at.data.set_paused(name, is_paused);
@@ -129,7 +125,7 @@ call_outcome set_pause(const shard_moment& at, const actor_name& name, bool is_p
 call_outcome remove_timer(const shard_moment& at, turn_scheduler& turns, const letter& named) {
   const auto key = actor_key(named.to);
   if (!at.data.actor(key, at.now)->record.timers.contains(named.tag))
-    return request_failed(call_errc::not_found, "the actor has no such timer");
+    return call_failed(call_errc::not_found, "the actor has no such timer");
   if (const auto turn = turns.turn_of(named.to);
       turn && turn->message->role == letter_role::timer && turn->message->tag == named.tag)
     turns.abandon_turn_of(at, named.to, removed_text);
@@ -142,7 +138,7 @@ call_outcome remove_letter(const shard_moment& at, turn_scheduler& turns, const 
   const auto& key = request.message.tag;
   const letter removed = at.data.letter_at(key, at.now)->record;
   if (removed.table.empty() || removed.to != actor)
-    return request_failed(call_errc::not_found, "the actor has no such task or message");
+    return call_failed(call_errc::not_found, "the actor has no such task or message");
   if (key.front() == task_prefix) {
     at.tasks.stop(at, key);
     at.data.task_ended(key, removed);
@@ -175,7 +171,7 @@ call_outcome carry_out_request(const shard_moment& at, turn_scheduler& turns, co
     return set_pause(at, actor, false);
   case request_action::interrupt:
     if (!turns.turn_of(actor))
-      return request_failed(call_errc::not_found, "no handler of the actor is running");
+      return call_failed(call_errc::not_found, "no handler of the actor is running");
     turns.abandon_turn_of(at, actor, "an operator has interrupted the call");
     return {};
   case request_action::remove_timer:
@@ -184,7 +180,7 @@ call_outcome carry_out_request(const shard_moment& at, turn_scheduler& turns, co
     break;
   }
   if (!names_letter(request))
-    return request_failed(call_errc::not_found, "this worker knows no such request");
+    return call_failed(call_errc::not_found, "this worker knows no such request");
   return request.asks == request_action::remove_letter ? remove_letter(at, turns, request)
                                                        : end_dead_letter(at.data, request, at.now);
 }

@@ -3,10 +3,10 @@
 
 namespace troupe::durable {
 
-void output_gate::hold(effect waiting, bool is_change) {
+void output_gate::hold(effect waiting, change made) {
   if (const auto* ended = std::get_if<attempt_ended>(&waiting); ended != nullptr && *ended->outcome)
     held_bytes_ += (*ended->outcome)->size();
-  held_.push_back({std::move(waiting), is_change});
+  held_.push_back({std::move(waiting), made});
 }
 
 std::optional<output_gate::effect> output_gate::poll() {
@@ -23,6 +23,7 @@ std::optional<output_gate::effect> output_gate::poll() {
 void output_gate::send(store_job job) {
   TROUPE_ASSERT(!has_job_ && committing_.empty());
   has_job_ = true;
+  has_tried_reserve_ = job.commit.may_use_reserve;
   committing_.swap(held_);
   held_bytes_ = 0;
   emit(job_sent{++jobs_, std::move(job)});
@@ -36,15 +37,21 @@ void output_gate::open() {
 }
 
 void output_gate::drop(bool is_disk_full) {
-  // If the disk was full, it is certain that nothing was written, so a call that made a change can be
-  // refused. Every other call is repeated, and marked as doubtful because its turn may be in the store.
+  const auto end_of = [&](const attempt_ended& ended, change made) -> attempt_ended {
+    // A call is usually repeated, and marked as doubtful because its turn may be in the store. But if the
+    // disk was full, it is certain that nothing was written.
+    if (!is_disk_full || made == change::none)
+      return {ended.entry, ended.tries, std::nullopt, true};
+    // The repeat of an operator's request gets a job without the effects of handlers, which may use the
+    // reserve.
+    if (made == change::of_operator && !has_tried_reserve_)
+      return {ended.entry, ended.tries, std::nullopt};
+    return {ended.entry, ended.tries, unexpected(call_error{call_errc::no_space, "the disk is full"})};
+  };
   for (auto* effects : {&committing_, &held_})
-    for (const auto& [waiting, is_change] : std::exchange(*effects, {}))
+    for (const auto& [waiting, made] : std::exchange(*effects, {}))
       if (const auto* ended = std::get_if<attempt_ended>(&waiting))
-        emit(is_disk_full && is_change
-               ? attempt_ended{ended->entry, ended->tries,
-                               unexpected(call_error{call_errc::no_space, "the disk is full"})}
-               : attempt_ended{ended->entry, ended->tries, std::nullopt, true});
+        emit(end_of(*ended, made));
       else if (std::holds_alternative<task_recalled>(waiting))
         emit(waiting); // The commit may have erased the task, and then nobody would stop it.
   held_bytes_ = 0;

@@ -21,8 +21,12 @@ public:
 
   /// Lets the effect out at once.
   void emit(effect ready) { ready_.push_back(std::move(ready)); }
-  /// Keeps the effect back until the next job has succeeded. See dispatcher::call_result for `is_change`.
-  void hold(effect waiting, bool is_change = false);
+  /// Whether an answer rests on a change in its job (see dispatcher::call_result), and who has asked for
+  /// that.
+  enum class change : std::uint8_t { none, of_handler, of_operator };
+
+  /// Keeps the effect back until the next job has succeeded.
+  void hold(effect waiting, change made = change::none);
   std::optional<effect> poll();
 
   bool holds_any() const { return !held_.empty(); }
@@ -33,6 +37,8 @@ public:
   std::uint64_t next_job() const { return jobs_ + 1; }
 
   void send(store_job job);
+  /// Whether the last job was allowed to use the store's reserve.
+  bool has_tried_reserve() const { return has_tried_reserve_; }
   /// Whether this is the job at the store. Any other one belongs to records that the shard has dropped.
   bool waits_for(std::uint64_t job) const { return has_job_ && job == jobs_; }
   /// The job at the store has succeeded.
@@ -43,7 +49,7 @@ public:
 private:
   struct held_effect {
     effect waiting;
-    bool is_change;
+    change made;
   };
 
   // Not an effect_queue, which would allocate anew for each batch of calls.
@@ -53,6 +59,7 @@ private:
   std::vector<held_effect> committing_; // Effects that wait for the job at the store.
   std::size_t held_bytes_ = 0;
   bool has_job_ = false;
+  bool has_tried_reserve_ = false;
   std::uint64_t jobs_ = 0; // The number of the latest job.
 };
 

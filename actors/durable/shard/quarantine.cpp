@@ -44,8 +44,27 @@ void quarantine::moved(shard_data& data, letter_id from, letter_id to) {
   tried_ = tried_ == from ? to : tried_;
 }
 
-void quarantine::begin(time_point until, std::uint64_t wall_ms) {
-  if (std::exchange(until_, until) != until)
+std::chrono::milliseconds quarantine::take_delay(shard_data& data, std::uint64_t serial,
+                                                 const letter& task) const {
+  constexpr std::chrono::milliseconds first_delay = std::chrono::minutes{1};
+  constexpr int quadruplings_max = 5;
+  const auto found = data.head()->suspects.find(long_run_of(serial));
+  if (found == data.head()->suspects.end() || found->second.session == session_ || found->second.session == 0)
+    return {};
+  auto& ends = data.change_head().suspects.at(found->first);
+  // A process that has stopped in order, or has given the shard up, does not count.
+  ends = {0, static_cast<std::uint16_t>(ends.tries - (was_abandoned_ ? 0 : 1))};
+  if (!was_abandoned_ || ends.tries < crashes_max)
+    return {};
+  const auto longest = first_delay * (1 << 2 * std::min(ends.tries - crashes_max, quadruplings_max));
+  const auto drawn =
+    random_stream{task.task_id + ends.tries}.below(static_cast<std::uint64_t>(longest.count() / 4 * 3));
+  return longest - std::chrono::milliseconds{drawn};
+}
+
+void quarantine::begin(const lease_granted& granted, std::uint64_t wall_ms) {
+  was_abandoned_ = granted.was_abandoned;
+  if (std::exchange(until_, granted.quarantine_until) != granted.quarantine_until)
     suspect_until_ms_ = wall_ms;
 }
 
@@ -83,6 +102,8 @@ bool quarantine::admits(const shard_moment& at, letter_id id, const letter& cont
 void quarantine::ended(const shard_moment& at, letter_id id) {
   // The changed head also makes sure that the next job is sent. Without it, the permit would never return.
   at.data.change_head().suspects.erase(id);
+  if (id.first == id_)
+    at.data.change_head().suspects.erase(long_run_of(id.second));
   if (step_ != step::running || id != tried_)
     return;
   step_ = step::committing_end;
@@ -92,8 +113,11 @@ void quarantine::ended(const shard_moment& at, letter_id id) {
 void quarantine::watch(const shard_moment& at) {
   if (step_ != step::running || !is_task_ || at.now < until_)
     return;
-  ended(at, tried_);
+  // The task goes on, so the count of its long runs stays.
+  at.data.change_head().suspects.erase(tried_);
   clear(at.data, tried_);
+  step_ = step::committing_end;
+  job_ = at.out.next_job();
 }
 
 void quarantine::committed(output_gate& out, std::uint64_t job) {

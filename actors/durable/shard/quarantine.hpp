@@ -15,6 +15,11 @@
 // A task may run for longer than the quarantine lasts. It is then stored as cleared, and waits out later
 // quarantines. Otherwise a task that hangs would hold the permit each time, and the culprit would never be
 // found.
+//
+// A task may also end the process only after minutes, as when it slowly uses up the memory. Nothing then
+// tells it from the other tasks that were running, so none becomes a dead letter. Instead each long task
+// counts the processes that have ended while it ran, and from the third on waits for a random and growing
+// time. So the crashes become rare, and the other tasks get to run without the culprit.
 #pragma once
 
 #include "actors/durable/shard/shard_moment.hpp"
@@ -44,11 +49,21 @@ public:
   /// A message has got another id. Its count has to follow, or it would begin again with each move.
   void moved(shard_data& data, letter_id from, letter_id to);
 
+  // ---- long tasks
+
+  /// Counts this process for the task, unless the task ends first.
+  void record_long_run(shard_data& data, std::uint64_t serial) const {
+    record_try(data, long_run_of(serial));
+  }
+  /// Call this before a task is started. Returns how long the task has to wait instead, which it does once
+  /// for each process that has ended.
+  std::chrono::milliseconds take_delay(shard_data& data, std::uint64_t serial, const letter& task) const;
+
   // ---- trying letters alone
 
-  /// Until then, the letters that were sent or due by `wall_ms` are tried alone. Later ones cannot have
-  /// crashed the previous process.
-  void begin(time_point until, std::uint64_t wall_ms);
+  /// Until `quarantine_until`, the letters that were sent or due by `wall_ms` are tried alone. Later ones
+  /// cannot have crashed the previous process.
+  void begin(const lease_granted& granted, std::uint64_t wall_ms);
   /// The process is about to end, so no further letter should be committed as being tried.
   void stop_retries(time_point until) { no_retry_until_ = until; }
 
@@ -81,10 +96,13 @@ private:
     committing_end
   };
 
+  /// The counts of long runs are apart from those of tries, under a shard that has no letters.
+  static letter_id long_run_of(std::uint64_t serial) { return {UINT16_MAX, serial}; }
   bool is_suspect(const shard_moment& at, const letter& content) const;
 
   shard_id id_;
   std::uint64_t session_;
+  bool was_abandoned_ = false;
   time_point until_{};
   std::uint64_t suspect_until_ms_ = 0;
   time_point no_retry_until_{};

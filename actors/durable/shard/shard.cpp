@@ -64,7 +64,7 @@ void shard::handle(const lease_granted& granted, time_point now) {
   }
   epoch_ = last_epoch_ = granted.epoch;
   lease_until_ = granted.until;
-  suspects_.begin(granted.quarantine_until, wall_ms_());
+  suspects_.begin(granted, wall_ms_());
   flush(now);
 }
 
@@ -78,6 +78,7 @@ void shard::handle(const lease_renewed& renewed, time_point now) {
   // Renewals come regularly even to an idle shard, so they also serve as the timer for its housekeeping.
   turns_.watch(at(now));
   suspects_.watch(at(now));
+  tasks_.watch(at(now));
   look_after_records(now);
   report_backlog(now);
   flush(now);
@@ -176,7 +177,7 @@ void shard::flush_if_batch_is_full(time_point now) {
 /// A transfer that comes at a bad time is dropped. That is safe, as its sender probes until it gets a
 /// receipt.
 void shard::handle(const transfer& messages, time_point now) {
-  if (!at(now).is_serving || now < full_until_)
+  if (!at(now).is_serving || !may_move_messages(now))
     return;
   turns_.messages().add(*data_.head(), messages);
   // New messages bring a job with their turns. A job for the receipts alone would only delay that one.
@@ -185,7 +186,7 @@ void shard::handle(const transfer& messages, time_point now) {
 }
 
 void shard::handle(const receipt& received, time_point now) {
-  if (!at(now).is_serving || now < full_until_)
+  if (!at(now).is_serving || !may_move_messages(now))
     return;
   shipper_.handle(data_, received);
   flush(now);
@@ -231,6 +232,7 @@ void shard::handle(const job_ended& ended, time_point now) {
   if (!out_.waits_for(ended.number))
     return;
   if (ended.result.outcome == commit_outcome::no_space) {
+    has_reserve_ = !out_.has_tried_reserve();
     drop_records(true, false);
     full_until_ = now + full_disk_pause;
     return flush(now);
@@ -243,6 +245,11 @@ void shard::handle(const job_ended& ended, time_point now) {
   }
   out_.open();
   tasks_.committed(ended.number);
+  if (ended.result.is_damaged) {
+    drop_records(false, false);
+    data_.give_up();
+    return out_.emit(note{note::level::error, "the records of this shard are damaged: restore a backup"});
+  }
   const bool was_damaged = data_.is_head_damaged();
   const bool had_head = data_.head() != nullptr;
   for (const auto& key : data_.take_result(ended.result))
@@ -268,8 +275,9 @@ void shard::flush(time_point now) {
   batch_begun_ = now;
   if (epoch_ == 0 || out_.has_job())
     return set_alarm(now);
-  if (is_serving() && now >= full_until_) {
+  if (is_serving() && now >= full_until_)
     tasks_.start_due(at(now));
+  if (is_serving() && may_move_messages(now)) {
     for (const auto& owed : turns_.messages().take_receipts(*data_.head(), options_.id))
       out_.hold(owed);
     for (auto& messages : shipper_.take_transfers(data_, now))

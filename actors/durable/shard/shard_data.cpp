@@ -41,6 +41,8 @@ shard_data::shard_data(const letter_queue::filter& is_left_alone, const shard_cl
 // ---- the store
 
 bool shard_data::has_job() const {
+  if (is_head_damaged_)
+    return false;
   return outbox_.wants_refill() || agenda_.wants_refill() || tasks_.has_job() || !next_.loads.empty() ||
          !next_.commit.changes.empty() || is_head_dirty_ || actors_.has_changes() || answers_.has_changes() ||
          letters_.has_changes() || mailboxes_.has_job();
@@ -60,6 +62,7 @@ store_job shard_data::take_job() {
   agenda_.refill(next_);
   tasks_.refill(next_);
   unwritten_bytes_ = 0;
+  next_.commit.may_use_reserve = std::exchange(may_use_reserve_, true);
   return std::exchange(next_, {});
 }
 
@@ -76,9 +79,7 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
     } else if (key.front() != mailboxes_prefix) {
       letters_.take_loaded(key, value);
     } else if (!mailboxes_.take_list(value)) {
-      // Without the list, new messages would overtake the parked ones.
-      head_.reset();
-      is_head_damaged_ = true;
+      give_up(); // Without the list, new messages would overtake the parked ones.
     }
   for (const auto& key : result.left_out)
     if (key.front() == actor_prefix)

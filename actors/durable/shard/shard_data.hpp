@@ -44,6 +44,14 @@ public:
   store_job take_job();
   /// Takes in what a successful job has read. Returns the keys of damaged letters, for the log.
   std::vector<std::string> take_result(const job_result& result);
+  /// The next job has the effects of a handler or a task, so a full disk must refuse it. All other changes
+  /// erase or move records, or come from an operator.
+  void forbid_reserve() { may_use_reserve_ = false; }
+  /// Some of the shard's letters cannot be read, so the shard must neither serve nor load again.
+  void give_up() {
+    head_.reset();
+    is_head_damaged_ = true;
+  }
   /// About how many bytes the next job writes.
   std::size_t unwritten_bytes() const { return unwritten_bytes_; }
   /// Unloads the least recently used records until the caches are within their limits.
@@ -124,6 +132,7 @@ private:
 
   store_job next_; // The next job, as far as it is known.
   std::size_t unwritten_bytes_ = 0;
+  bool may_use_reserve_ = true;
   std::optional<head_record> head_;
   bool is_head_dirty_ = false;
   bool is_head_damaged_ = false;

@@ -31,6 +31,7 @@ struct job_result {
   /// The results of the scans, each with the key at which it began.
   std::vector<std::pair<std::string, record_page>> pages = {};
   std::vector<std::string> left_out = {}; ///< The loads that were beyond job_load_bytes_max.
+  bool is_damaged = false; ///< A scan has met damage, so the job has read nothing. Its commit is done.
 };
 
 /// Records that are loaded when they are needed, and written with the next job.

@@ -26,10 +26,13 @@ void task_starter::start_due(const shard_moment& at) {
       data.task_ended(key, *work);
       at.rules.add_dead_letter(data, *work,
                                fmt::format("the process has ended {} times while it ran", crashes_max));
+    } else if (put_off(at, key, *work)) {
+      next = window.upper_bound(key);
     } else if (!load.is_full() && !data.tasks().is_cancelled(key, *work, now_ms) &&
                at.suspects.admits(at, id, *work)) {
       load = {load.tasks + 1, load.bytes + work->body.size(), at.now};
       running_.emplace(key, work);
+      begun_.emplace(key, at.now);
       data.skip_task(key);
       at.out.hold(task_due{id_, key, work});
     }
@@ -40,6 +43,31 @@ void task_starter::start_due(const shard_moment& at) {
       stalled_.insert(name);
   if (stalled_.size() != stalled_before)
     leave_stalled_out(data);
+}
+
+/// Returns whether the task is stored under a later time, as it may be what keeps ending the process.
+bool task_starter::put_off(const shard_moment& at, const std::string& key, const letter& work) {
+  const auto delay = at.suspects.take_delay(at.data, serial_in(key), work);
+  if (delay.count() == 0)
+    return false;
+  auto later = work;
+  later.time_ms = at.data.clock().time_ms() + static_cast<std::uint64_t>(delay.count());
+  at.data.retry_task(key, std::move(later));
+  at.out.hold(
+    note{note::level::warn,
+         fmt::format("the task {} of {} waits for {} s, as the process has ended several times while it ran",
+                     short_name_of(work.table), text_of(work.to), delay / std::chrono::seconds{1})});
+  return true;
+}
+
+void task_starter::watch(const shard_moment& at) {
+  for (auto each = begun_.begin(); each != begun_.end();)
+    if (at.now - each->second >= long_after) {
+      at.suspects.record_long_run(at.data, serial_in(each->first));
+      each = begun_.erase(each);
+    } else {
+      ++each;
+    }
 }
 
 void task_starter::end_cancelled(const shard_moment& at) {
@@ -63,6 +91,7 @@ shared_letter task_starter::release(const shard_moment& at, const std::string& k
   const auto running = running_.extract(key);
   if (!running)
     return nullptr;
+  begun_.erase(key);
   const auto& work = *running.mapped();
   auto& load = loads_.at(work.to.kind);
   load = {load.tasks - 1, load.bytes - work.body.size(), at.now};
@@ -117,6 +146,7 @@ void task_starter::reset(bool is_disk_full) {
   if (!is_disk_full)
     unsaved_.clear();
   running_.clear();
+  begun_.clear();
   loads_.clear();
   stalled_.clear();
 }

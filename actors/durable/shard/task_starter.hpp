@@ -18,6 +18,9 @@ public:
   /// would start any. So when none of its tasks has ended for this time, they are left in the store.
   static constexpr duration stalled_after = std::chrono::seconds{2};
 
+  /// A task that has been started for so long is counted by quarantine::record_long_run().
+  static constexpr duration long_after = std::chrono::seconds{5};
+
   explicit task_starter(shard_id id) : id_(id) {}
 
   /// Ends the tasks that are cancelled, and lets those that may run now wait for the next commit.
@@ -29,6 +32,8 @@ public:
   void stop(const shard_moment& at, const std::string& key);
   /// Takes back the tasks of paused actors that still wait for a thread.
   void recall_paused(const shard_moment& at) const;
+  /// Call this about once a second.
+  void watch(const shard_moment& at);
   void committed(std::uint64_t job);
   /// Call this when the shard drops its records.
   void reset(bool is_disk_full);
@@ -47,6 +52,7 @@ private:
     bool is_full() const { return tasks >= shard_tasks_max || bytes >= kind_bytes_max; }
   };
 
+  static bool put_off(const shard_moment& at, const std::string& key, const letter& work);
   void end_cancelled(const shard_moment& at);
   shared_letter release(const shard_moment& at, const std::string& key);
   void end(const shard_moment& at, task_ran ran, const letter& work);
@@ -54,6 +60,7 @@ private:
 
   shard_id id_;
   std::map<std::string, shared_letter> running_;
+  std::map<std::string, time_point> begun_; // Those of running_ that are not counted as long yet.
   std::map<std::string, kind_load> loads_;
   std::set<std::string> stalled_;
   /// The results that are not committed yet, each with the number of the job that writes it.

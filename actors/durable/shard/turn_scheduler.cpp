@@ -39,12 +39,14 @@ attempt_ended late_attempt(const attempt& call) {
 /// The answers of kinds without a state leave at once, as nothing of them is committed.
 void let_out(output_gate& out, const attempt& call, dispatcher::call_result result, bool is_in_memory,
              const trace_context& trace = {}) {
+  using enum output_gate::change;
   const bool is_change = result.is_change;
+  const auto made = call.request->asks == call_request::action::handle ? of_handler : of_operator;
   attempt_ended answer{call.entry, call.tries, std::move(result.outcome), false, trace};
   if (is_in_memory)
     out.emit(std::move(answer));
   else
-    out.hold(std::move(answer), is_change);
+    out.hold(std::move(answer), is_change ? made : none);
 }
 
 } // namespace
@@ -103,7 +105,10 @@ bool turn_scheduler::try_source(const shard_moment& at, std::optional<turn_job>&
   if (source_ == from_aside)
     return calls_.offer_aside(
       [&](attempt& call) { return !is_busy(call.request->message.to) && try_call(at, call, job); });
-  if (!at.is_serving || at.is_disk_full || !has_room(at))
+  // On a full disk, messages are at most parked. An operator can only remove those that have reached a
+  // mailbox.
+  if (!at.is_serving || !has_room(at) ||
+      (at.is_disk_full && (source_ != from_messages || at.data.parked().list().paused.empty())))
     return false;
   return source_ == from_messages    ? try_messages(at, job)
          : source_ == from_mailboxes ? try_mailboxes(at, job)
@@ -222,7 +227,8 @@ bool turn_scheduler::try_messages(const shard_moment& at, std::optional<turn_job
     return false;
   stored_letter next{inbound_.queue().front().id, inbound_.queue().front().content};
   const auto& actor = next.content->to;
-  if (at.rules.is_active(at.data, actor) && !is_busy(actor) && !at.data.parked().has_one(actor)) {
+  if (!at.is_disk_full && at.rules.is_active(at.data, actor) && !is_busy(actor) &&
+      !at.data.parked().has_one(actor)) {
     if (!try_letter(at, std::move(next), job))
       return false;
   } else if (at.data.parked().is_full(actor)) {

@@ -56,6 +56,9 @@ struct shard_commit {
   shard_id shard = 0;
   std::uint64_t epoch = 0;
   record_changes changes = {}; ///< If there are no changes, the commit only checks the epoch.
+  /// The changes only erase or move records, apart from small ones. A store that keeps a reserve takes such a
+  /// commit on a full disk, as nobody could make room otherwise.
+  bool may_use_reserve = false;
 };
 enum class commit_outcome : std::uint8_t {
   done,     ///< The changes are written, and survive a crash.

@@ -79,9 +79,10 @@ public:
     return {};
   }
 
-  step commit(shard_id shard, record_changes changes) {
+  step commit(shard_id shard, record_changes changes, bool may_use_reserve = false) {
     const auto epoch = std::ranges::find(leases_, lease_of(shard), &lease::name)->epoch;
-    const auto outcome = store_.commit(std::array{shard_commit{shard, epoch, std::move(changes)}}).front();
+    const auto outcome =
+      store_.commit(std::array{shard_commit{shard, epoch, std::move(changes), may_use_reserve}}).front();
     if (outcome == commit_outcome::done)
       return {};
     return failure(outcome == commit_outcome::no_space ? "its disk is full"

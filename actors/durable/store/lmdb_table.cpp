@@ -6,6 +6,7 @@
 #include "messages/coding/crc32c.hpp"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <lmdb.h>
 
 #include <algorithm>
@@ -97,8 +98,8 @@ int put_all(MDB_txn* transaction, MDB_dbi table, const record_changes& changes) 
   return 0;
 }
 
-int walk_in(MDB_txn* transaction, MDB_dbi table, std::string_view from, const lmdb_table::visitor& visit) {
-  return lmdb::walk(transaction, table, as_bytes(from), [&](byte_view key, byte_view stored) {
+int walk_in(MDB_txn* transaction, MDB_dbi table, walked_keys keys, const record_visitor& visit) {
+  return lmdb::walk(transaction, table, as_bytes(keys.from), [&](byte_view key, byte_view stored) {
     return visit(as_text(key), without_checksum(as_text(key), as_text(stored)));
   });
 }
@@ -107,6 +108,53 @@ actor_store::result<> result_of_walk(int failed) {
   if (failed != 0)
     return unexpected(lmdb::is_damage(failed) ? store_errc::record_damaged : store_errc::io_failed);
   return {};
+}
+
+unexpected<table_error> lmdb_failure(std::string_view what, int code) {
+  if (code == EAGAIN)
+    return unexpected(table_error{store_errc::io_failed,
+                                  "are used by another process with the same process id, which LMDB does not "
+                                  "allow (run this command in the container of that process)"});
+  if (lmdb::is_damage(code) || code == MDB_INVALID)
+    return found_damage(::mdb_strerror(code));
+  return unexpected(table_error{lmdb::is_disk_full(code) ? store_errc::no_space : store_errc::io_failed,
+                                fmt::format("{}: {}", what, ::mdb_strerror(code))});
+}
+
+/// Returns whether the record's checksum would be right if one bit of its key were different.
+bool has_flipped_key(std::string key, std::string_view stored) {
+  for (auto& byte : key)
+    for (unsigned bit = 1; bit <= 0x80U; bit <<= 1U) {
+      const auto found = std::exchange(byte, static_cast<char>(static_cast<unsigned char>(byte) ^ bit));
+      if (!without_checksum(key, stored).empty())
+        return true;
+      byte = found;
+    }
+  return false;
+}
+
+/// Fails if a record is missing, out of order, or under a damaged key. A damaged value is no error here, as
+/// it only fails the actor that it belongs to.
+table_result<> check_keys(MDB_txn* transaction, MDB_dbi table) {
+  constexpr std::size_t lmdb_key_max = 511;
+  std::string last;
+  std::size_t count = 0;
+  int failed = lmdb::walk(transaction, table, {}, [&](byte_view name, byte_view value) {
+    const auto key = as_text(name);
+    if (key.size() > lmdb_key_max || key <= last ||
+        (without_checksum(key, as_text(value)).empty() && has_flipped_key(std::string{key}, as_text(value))))
+      return false;
+    last = key;
+    ++count;
+    return true;
+  });
+  MDB_stat about{};
+  if (failed == 0)
+    failed = ::mdb_stat(transaction, table, &about);
+  if (failed != 0)
+    return lmdb_failure("cannot be read", failed);
+  return count == about.ms_entries ? table_result<>{}
+                                   : found_damage("data.mdb has a wrong key, or lacks a record");
 }
 
 } // namespace
@@ -123,36 +171,37 @@ struct lmdb_table::long_read {
   }
 };
 
-expected<lmdb_table, std::string> lmdb_table::open(const fs::path& folder) {
+table_result<lmdb_table> lmdb_table::open(const fs::path& folder) {
   auto opened = lmdb::open(folder, 0, first_map_size);
   if (!opened)
-    return unexpected("cannot be opened: " + error_text(opened.error()));
+    return lmdb_failure("cannot be opened", opened.error());
   if (is_cut_short(opened->get(), folder))
-    return unexpected(std::string{"are damaged: data.mdb is too short (restore a backup)"});
+    return found_damage("data.mdb is too short");
   // If a commit of the previous process failed, LMDB may have taken it back only in the system's cache.
   // Without this sync, that commit could return after a power cut.
   if (const int failed = ::mdb_env_sync(opened->get(), 1))
-    return unexpected("cannot be synced: " + error_text(failed));
-  return lmdb_table{folder, *std::move(opened)};
+    return lmdb_failure("cannot be synced", failed);
+  lmdb_table table{folder, *std::move(opened)};
+  table_result<> checked;
+  if (const int failed = table.transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi records) {
+        checked = check_keys(transaction, records);
+        return 0;
+      }))
+    return lmdb_failure("cannot be read", failed);
+  return checked.map([&] { return std::move(table); });
 }
 
-int lmdb_table::create(const fs::path& folder) {
-  const auto opened = lmdb::open(folder, 0, first_map_size);
-  return opened ? 0 : opened.error();
+table_result<> lmdb_table::create(const fs::path& folder, const table_walker& records) {
+  return open(folder).and_then([&](lmdb_table table) {
+    return each_batch(records, [&](const record_changes& batch) {
+      return table.write(batch).map_error([](store_errc code) {
+        return table_error{code, fmt::format("cannot be written: {}", describe(code))};
+      });
+    });
+  });
 }
 
-int lmdb_table::copy(const fs::path& folder, const fs::path& to_folder) {
-  int code = MDB_MAP_RESIZED;
-  while (code == MDB_MAP_RESIZED) { // another process has enlarged the file since it was opened here
-    std::error_code ignored;
-    fs::remove(to_folder / file_name, ignored);
-    const auto opened = lmdb::open(folder, MDB_RDONLY, first_map_size);
-    code = opened ? ::mdb_env_copy2(opened->get(), to_folder.c_str(), MDB_CP_COMPACT) : opened.error();
-  }
-  return code;
-}
-
-expected<lmdb_table::walker, std::string> lmdb_table::view(const fs::path& folder) {
+table_result<table_walker> lmdb_table::view(const fs::path& folder) {
   struct reading {
     lmdb::environment opened;
     lmdb::transaction transaction = nullptr;
@@ -160,27 +209,26 @@ expected<lmdb_table::walker, std::string> lmdb_table::view(const fs::path& folde
   };
   auto opened = lmdb::open(folder, MDB_RDONLY, first_map_size);
   if (!opened)
-    return unexpected("cannot be opened: " + error_text(opened.error()));
+    return lmdb_failure("cannot be opened", opened.error());
   const auto read = std::make_shared<reading>(reading{*std::move(opened)});
   // is_cut_short() could tell whether the missing pages are in use, but it has to change the file for that.
   const auto needed = lmdb::extent_of(read->opened.get());
   if (std::error_code failed;
       needed && fs::file_size(folder / file_name, failed) < needed->pages * needed->page_size)
-    return unexpected(std::string{"may be damaged: data.mdb is too short (the next start of a node extends "
+    return unexpected(table_error{store_errc::record_damaged,
+                                  "may be damaged: data.mdb is too short (the next start of a node extends "
                                   "the file, or says that it is damaged)"});
   auto begun = lmdb::begin(read->opened.get(), MDB_RDONLY);
   while (!begun && begun.error() == MDB_MAP_RESIZED && ::mdb_env_set_mapsize(read->opened.get(), 0) == 0)
     begun = lmdb::begin(read->opened.get(), MDB_RDONLY);
   if (const int failed = begun ? ::mdb_dbi_open(begun->get(), nullptr, 0, &read->table) : begun.error())
-    return unexpected("cannot be read: " + error_text(failed));
+    return lmdb_failure("cannot be read", failed);
   read->transaction = *std::move(begun);
-  return [read](std::string_view from, const visitor& visit) {
-    return result_of_walk(walk_in(read->transaction.get(), read->table, from, visit));
-  };
-}
-
-std::string lmdb_table::error_text(int code) {
-  return ::mdb_strerror(code);
+  return check_keys(read->transaction.get(), read->table).map([&]() -> table_walker {
+    return [read](walked_keys keys, const record_visitor& visit) {
+      return result_of_walk(walk_in(read->transaction.get(), read->table, keys, visit));
+    };
+  });
 }
 
 void lmdb_table::end_long_read() {
@@ -220,18 +268,16 @@ int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_d
   failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
   if (failed == 0)
     failed = work(begun, table);
-  if (MDB_stat about{}; failed == 0 && ::mdb_stat(begun, table, &about) == 0)
-    pages_ = about.ms_leaf_pages;
   return failed != 0 || flags == MDB_RDONLY ? failed : lmdb::commit(std::move(transaction));
 }
 
-actor_store::result<> lmdb_table::walk(std::string_view from, const visitor& visit) {
+actor_store::result<> lmdb_table::walk(walked_keys keys, const record_visitor& visit) {
   return result_of_walk(transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi table) {
-    return walk_in(transaction, table, from, visit);
+    return walk_in(transaction, table, keys, visit);
   }));
 }
 
-expected<lmdb_table::walker, explained> lmdb_table::freeze() {
+expected<table_walker, explained> lmdb_table::freeze() {
   end_long_read();
   std::error_code no_size;
   const auto size = fs::file_size(folder_ / file_name, no_size);
@@ -247,28 +293,25 @@ expected<lmdb_table::walker, explained> lmdb_table::freeze() {
   if (failed == 0)
     failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
   if (failed != 0)
-    return unexpected(explained{error_text(failed)});
+    return unexpected(explained{::mdb_strerror(failed)});
   read->transaction = std::move(transaction);
   // The read ends with the last copy of the walker, although long_read_ still points to it.
   const std::shared_ptr<long_read> lent{read.get(), [read](long_read*) { read->end(); }};
-  return [lent, table](std::string_view from, const visitor& visit) -> actor_store::result<> {
+  return [lent, table](walked_keys keys, const record_visitor& visit) -> actor_store::result<> {
     const std::scoped_lock lock{lent->guard};
     if (!lent->transaction)
       return unexpected(store_errc::restarted);
-    return result_of_walk(walk_in(lent->transaction.get(), table, from, visit));
+    return result_of_walk(walk_in(lent->transaction.get(), table, keys, visit));
   };
 }
 
-actor_store::result<> lmdb_table::write(std::initializer_list<const record_changes*> changes) {
+actor_store::result<> lmdb_table::write(const record_changes& changes) {
   // A backup that was killed leaves its entry in LMDB's table of readers. Until that entry is cleared, no
   // freed page is used again, and the file grows with each commit.
   if (int cleared = 0; environment_)
     static_cast<void>(::mdb_reader_check(environment_.get(), &cleared));
   const auto apply_all = [&](MDB_txn* transaction, MDB_dbi table) {
-    int code = 0;
-    for (const auto* each : changes)
-      code = code != 0 ? code : put_all(transaction, table, *each);
-    return code;
+    return put_all(transaction, table, changes);
   };
   const auto before = last_transaction();
   int failed = transact(0, apply_all);
@@ -278,8 +321,10 @@ actor_store::result<> lmdb_table::write(std::initializer_list<const record_chang
       break;
     failed = transact(0, apply_all);
   }
-  if (failed == 0)
+  if (failed == 0) {
+    extend_file();
     return {};
+  }
   const bool is_full = lmdb::is_disk_full(failed) || (failed == EIO && !can_grow());
   // After some errors LMDB refuses all further transactions, so the environment is opened again.
   end_long_read();
@@ -288,6 +333,16 @@ actor_store::result<> lmdb_table::write(std::initializer_list<const record_chang
   const bool is_unchanged =
     before && last_transaction() == before && ::mdb_env_sync(environment_.get(), 1) == 0;
   return unexpected(is_full && is_unchanged ? store_errc::no_space : store_errc::io_failed);
+}
+
+/// Adds the free pages that LMDB has left out at the end of the file. view() would take their lack for
+/// damage. No other process may write meanwhile.
+void lmdb_table::extend_file() const {
+  std::error_code failed;
+  const auto file = folder_ / file_name;
+  if (const auto needed = lmdb::extent_of(environment_.get());
+      needed && fs::file_size(file, failed) < needed->pages * needed->page_size)
+    fs::resize_file(file, needed->pages * needed->page_size, failed);
 }
 
 /// Returns the number of the latest commit, or nullopt if the table cannot be read.

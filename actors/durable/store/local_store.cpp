@@ -5,6 +5,8 @@
 
 #include "actors/durable/store/records.hpp"
 
+#include <algorithm>
+
 namespace troupe::durable {
 namespace {
 
@@ -19,11 +21,6 @@ constexpr std::size_t lease_owner_at = lease_size + 8;
 constexpr duration shared_term_max = std::chrono::minutes{5};
 
 } // namespace
-
-std::string local_store::table_key(shard_id shard, std::string_view key) {
-  std::string joined{static_cast<char>(shard >> 8U), static_cast<char>(shard & 0xffU)};
-  return joined.append(key);
-}
 
 // ---- leases
 
@@ -59,7 +56,7 @@ actor_store::result<local_store::lease_state*> local_store::find_lease(const std
 /// Writes these leases from the cache to the table. For a single process, a full disk is not an error here:
 /// the epochs in its memory are enough for fencing, and without leases its actors could not even be read.
 actor_store::result<> local_store::save_leases(std::span<const std::string> names) {
-  shard_commit changed{leases_shard};
+  shard_commit changed{.shard = leases_shard, .may_use_reserve = true};
   for (const auto& name : names) {
     const auto& state = leases_.at(name);
     auto value = big_endian(state.epoch) + static_cast<char>(state.is_held);
@@ -165,24 +162,29 @@ actor_store::result<std::vector<std::optional<std::string>>>
 local_store::load(shard_id shard, std::span<const std::string> keys) {
   std::vector<std::optional<std::string>> values;
   for (const auto& key : keys) {
-    const auto wanted = table_key(shard, key);
-    auto& value = values.emplace_back();
-    const auto walked = walk(wanted, [&](std::string_view found, std::string_view content) {
-      if (found == wanted)
-        value = content;
-      return false;
-    });
-    if (!walked)
-      return unexpected(walked.error());
+    auto value = find(table_key(shard, key));
+    if (!value)
+      return unexpected(value.error());
+    values.push_back(*std::move(value));
   }
   return values;
 }
 
-actor_store::result<record_page> local_store::scan(shard_id shard, const key_range& range) {
-  return scan_table([this](auto from, const auto& visit) { return walk(from, visit); }, shard, range);
+actor_store::result<std::optional<std::string>> local_store::find(const std::string& key) {
+  std::optional<std::string> value;
+  const auto take = [&](std::string_view found, std::string_view content) {
+    if (found == key)
+      value = content;
+    return false;
+  };
+  return walk({key, all_keys.until}, take).map([&] { return std::move(value); });
 }
 
-actor_store::result<record_page> local_store::scan_table(const walker& table, shard_id shard,
+actor_store::result<record_page> local_store::scan(shard_id shard, const key_range& range) {
+  return scan_table([this](auto keys, const auto& visit) { return walk(keys, visit); }, shard, range);
+}
+
+actor_store::result<record_page> local_store::scan_table(const table_walker& table, shard_id shard,
                                                          const key_range& range) {
   const auto until = table_key(shard, range.until);
   record_page page{{}, range.until};
@@ -200,36 +202,12 @@ actor_store::result<record_page> local_store::scan_table(const walker& table, sh
     size += key.size() + value.size();
     return true;
   };
-  return table(table_key(shard, range.from), take).map([&] { return std::move(page); });
+  return table({table_key(shard, range.from), until}, take).map([&] { return std::move(page); });
 }
 
-actor_store::result<> local_store::walk_changed(const walker& table, const record_changes& changes,
-                                                std::string_view from, const visitor& visit) {
-  auto next = changes.lower_bound(from);
-  bool goes_on = true;
-  // Both sequences are sorted, so they are merged. This function visits the changes up to and including the
-  // key `last`, or all remaining changes for nullopt. It returns whether `last` itself was changed, in which
-  // case the table's record is out of date and must be skipped.
-  const auto visit_changed = [&](std::optional<std::string_view> last) {
-    bool has_last = false;
-    for (; goes_on && next != changes.end() && (!last || next->first <= *last); ++next) {
-      goes_on = !next->second || visit(next->first, *next->second);
-      has_last = next->first == last;
-    }
-    return has_last;
-  };
-  return table(from,
-               [&](std::string_view key, std::string_view value) {
-                 if (!visit_changed(key) && goes_on)
-                   goes_on = visit(key, value);
-                 return goes_on;
-               })
-    .map([&] { static_cast<void>(visit_changed(std::nullopt)); });
-}
-
-std::unique_ptr<frozen_store> local_store::frozen(walker table) {
+std::unique_ptr<frozen_store> local_store::frozen(table_walker table) {
   struct frozen_table final : frozen_store {
-    explicit frozen_table(walker source) : records(std::move(source)) {}
+    explicit frozen_table(table_walker source) : records(std::move(source)) {}
 
     expected<std::vector<record_page>, explained> scan(std::span<const shard_range> ranges) override {
       std::vector<record_page> pages;
@@ -244,7 +222,7 @@ std::unique_ptr<frozen_store> local_store::frozen(walker table) {
       return pages;
     }
 
-    walker records;
+    table_walker records;
   };
   return std::make_unique<frozen_table>(std::move(table));
 }
@@ -262,11 +240,23 @@ std::vector<commit_outcome> local_store::commit(std::span<const shard_commit> co
   }
   // One write, and so one sync, serves all commits. A commit without changes stays `done` even if that write
   // fails, so that reads are still answered on a full disk.
-  if (const auto written = accepted.empty() ? result<>{} : write(accepted); !written)
+  const auto write_accepted = [&] {
+    const auto written = accepted.empty() ? result<>{} : write(accepted);
+    const auto outcome = written                                          ? commit_outcome::done
+                         : written.error() == store::store_errc::no_space ? commit_outcome::no_space
+                                                                          : commit_outcome::unknown;
     for (const auto* each : accepted)
-      outcomes[static_cast<std::size_t>(each - commits.data())] =
-        written.error() == store::store_errc::no_space ? commit_outcome::no_space : commit_outcome::unknown;
+      outcomes[static_cast<std::size_t>(each - commits.data())] = outcome;
+    return outcome;
+  };
+  if (write_accepted() == commit_outcome::no_space &&
+      std::erase_if(accepted, [](const auto* each) { return !each->may_use_reserve; }) > 0)
+    write_accepted();
   return outcomes;
+}
+
+bool local_store::may_use_reserve(std::span<const shard_commit* const> commits) {
+  return std::ranges::all_of(commits, &shard_commit::may_use_reserve);
 }
 
 } // namespace troupe::durable

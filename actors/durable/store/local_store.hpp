@@ -10,10 +10,9 @@
 // Like any actor_store, it belongs to whoever opened it, and is used by one thread at a time.
 #pragma once
 
-#include "actors/durable/store/actor_store.hpp"
+#include "actors/durable/store/table.hpp"
 #include "actors/runtime/node_context.hpp"
 
-#include <functional>
 #include <memory>
 
 namespace troupe::durable {
@@ -34,29 +33,19 @@ public:
   result<record_page> scan(shard_id shard, const key_range& range) override;
   std::vector<commit_outcome> commit(std::span<const shard_commit> commits) override;
 
-protected:
-  /// Gets one record of a walk, and returns whether the walk should go on. A damaged record has an empty
-  /// value.
-  using visitor = std::function<bool(std::string_view key, std::string_view value)>;
-  /// Returns the key of a record in the table: the shard in two bytes, big endian, and then `key`. This keeps
-  /// the records of a shard together and in order.
-  static std::string table_key(shard_id shard, std::string_view key);
-  /// A function that does what walk() does, for some table or a view of one.
-  using walker = std::function<result<>(std::string_view from, const visitor& visit)>;
-  /// Walks `table` as if `changes` had been made to it: a change hides the table's record with the same key.
-  static result<> walk_changed(const walker& table, const record_changes& changes, std::string_view from,
-                               const visitor& visit);
   /// Makes a frozen_store from a walker. The walker must always show the same records, or a snapshot would
   /// mix several moments.
-  static std::unique_ptr<frozen_store> frozen(walker table);
+  static std::unique_ptr<frozen_store> frozen(table_walker table);
 
-  /// Visits the records of the table in ascending order, beginning with the first key that is not below
-  /// `from`.
-  virtual result<> walk(std::string_view from, const visitor& visit) = 0;
+protected:
+  virtual result<> walk(walked_keys keys, const record_visitor& visit) = 0;
+  /// Returns the value under a key of the table, as load() does. By default it calls walk().
+  virtual result<std::optional<std::string>> find(const std::string& key);
   /// Writes the changes of all commits durably, and either all or none. Their epochs were checked already.
   /// Return no_space only if it is certain that nothing was written, as callers are then told that their
-  /// calls had no effect.
+  /// calls had no effect. The commits may only use a reserve if may_use_reserve() says so.
   virtual result<> write(std::span<const shard_commit* const> commits) = 0;
+  static bool may_use_reserve(std::span<const shard_commit* const> commits);
   /// Drops the cached leases. A shared store must call this before each operation that uses leases, or it
   /// would accept commits with an epoch that another process has replaced.
   void forget_leases() { leases_.clear(); }
@@ -72,7 +61,7 @@ private:
     std::string note = {};
   };
 
-  static result<record_page> scan_table(const walker& table, shard_id shard, const key_range& range);
+  static result<record_page> scan_table(const table_walker& table, shard_id shard, const key_range& range);
   /// Returns the cached state of a lease, and loads it first if needed. A lease that was never claimed has
   /// epoch 0.
   result<lease_state*> find_lease(const std::string& name);

@@ -5,8 +5,8 @@
 
 namespace troupe::durable {
 
-actor_store::result<> memory_store::walk(std::string_view from, const visitor& visit) {
-  for (auto at = table_.lower_bound(from); at != table_.end() && visit(at->first, at->second);)
+actor_store::result<> memory_store::walk(walked_keys keys, const record_visitor& visit) {
+  for (auto at = table_.lower_bound(keys.from); at != table_.end() && visit(at->first, at->second);)
     ++at;
   return {};
 }
@@ -26,7 +26,8 @@ actor_store::result<> memory_store::write(std::span<const shard_commit* const> c
     if (value)
       used += entry_overhead + key.size() + value->size();
   }
-  if (used > quota_ && used > used_)
+  const auto reserve = may_use_reserve(commits) ? quota_ / 16 : 0;
+  if (used > quota_ + reserve && used > used_)
     return unexpected(store::store_errc::no_space);
   used_ = used;
   const auto undo = undo_;
@@ -51,9 +52,9 @@ actor_store::result<> memory_store::write(std::span<const shard_commit* const> c
 
 expected<std::unique_ptr<frozen_store>, explained> memory_store::freeze() {
   undo_ = std::make_shared<undo_log>();
-  return frozen([this, undo = undo_](std::string_view from, const visitor& visit) {
+  return frozen([this, undo = undo_](walked_keys keys, const record_visitor& visit) {
     const std::scoped_lock lock{undo->guard};
-    return walk_changed(std::bind_front(&memory_store::walk, this), undo->replaced, from, visit);
+    return walk_changed(std::bind_front(&memory_store::walk, this), undo->replaced, keys, visit);
   });
 }
 

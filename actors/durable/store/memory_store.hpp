@@ -15,7 +15,8 @@ public:
   static constexpr std::size_t usual_quota = 1U << 30U;
 
   /// A write that would make the store grow beyond `quota` bytes fails as on a full disk, so that the actors
-  /// cannot exhaust the memory. Writes that do not make it grow are always taken.
+  /// cannot exhaust the memory. Writes that do not make it grow are always taken. The reserve is a further
+  /// sixteenth of the quota.
   explicit memory_store(std::shared_ptr<const node_clock> clock, std::size_t quota = usual_quota)
     : local_store(std::move(clock)), quota_(quota) {}
 
@@ -30,7 +31,7 @@ private:
     record_changes replaced;
   };
 
-  result<> walk(std::string_view from, const visitor& visit) override;
+  result<> walk(walked_keys keys, const record_visitor& visit) override;
   result<> write(std::span<const shard_commit* const> commits) override;
 
   std::map<std::string, std::string, std::less<>> table_;

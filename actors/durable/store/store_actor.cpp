@@ -155,7 +155,10 @@ private:
   }
 
   /// Reports a failed read as an unknown outcome, which makes the shard claim a new epoch and load again.
+  /// That would not help against damage.
   job_result unreadable(store::store_errc why) {
+    if (why == store::store_errc::record_damaged)
+      return {.outcome = commit_outcome::done, .is_damaged = true};
     complain(why == store::store_errc::io_failed
                ? "the store cannot be read"
                : fmt::format("the store cannot be read: {}", describe(why)));

@@ -22,7 +22,7 @@ claimed_store::step change_pause(claimed_store& store, shard_id shard, const act
     if (is_paused && !name.key.empty() && list->paused.size() > shard_pauses_max)
       return unexpected(explained{fmt::format(
         "{} actors of its shard are paused already (pause their kind instead)", shard_pauses_max)});
-    return store.commit(shard, {{key, list->empty() ? std::nullopt : std::optional{encode(*list)}}});
+    return store.commit(shard, {{key, list->empty() ? std::nullopt : std::optional{encode(*list)}}}, true);
   });
 }
 

@@ -82,7 +82,7 @@ struct task_pool::state {
     known.erase({task->due.shard, task->due.key});
     running.erase(task);
   }
-  /// A shard hands over no task of a kind that the program lacks.
+  /// The task's kind is always found, because shards leave the tasks of unknown kinds in the store.
   user_code::task_counts& counts_of(const letter& task) const {
     return code->tasks.at(code->index_of(*find_kind(code->kinds, task.to.kind)));
   }

@@ -3,6 +3,8 @@
 
 #include "actors/store/posix_file.hpp"
 
+#include <fcntl.h>
+
 #include <cerrno>
 
 namespace troupe::store::lmdb {
@@ -20,6 +22,10 @@ expected<environment, int> open(const std::filesystem::path& folder, unsigned fl
   // NOTLS, as the actor of a store may change threads. NORDAHEAD, as reads are scattered.
   if (failed == 0)
     failed = ::mdb_env_open(created, folder.c_str(), flags | MDB_NOTLS | MDB_NORDAHEAD, 0600);
+  // LMDB leaves the data file open in programs that this process starts.
+  if (int data = -1;
+      failed == 0 && ::mdb_env_get_fd(created, &data) == 0 && ::fcntl(data, F_SETFD, FD_CLOEXEC) != 0)
+    failed = errno;
   if (failed != 0)
     return unexpected(failed);
   return opened;

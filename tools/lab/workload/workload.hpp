@@ -17,7 +17,7 @@ struct workload_options {
   agenda* plan = nullptr;
   random_stream rng{0};
   duration load_from{};
-  std::uint64_t seed = 0; ///< of the run
+  std::uint64_t seed = 0; ///< the seed of the whole run, from which `rng` is derived
 };
 
 class workload {

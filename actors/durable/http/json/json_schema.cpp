@@ -70,8 +70,9 @@ private:
       schema["description"] = text;
   }
 
-  /// Lets a schema allow a further type. Keywords such as `maximum` only apply to values of their own type.
-  /// Generators of clients take the first type as the usual one, so the new type comes last.
+  /// Adds a JSON type, such as "null", to the types that `schema` accepts. A keyword such as `maximum` can
+  /// stay, as it only applies to numbers. Generators of clients take the first type as the usual one, so the
+  /// new type comes last.
   static void add_type(object& schema, const char* further) {
     auto& type = schema.at("type");
     if (type.is_string())

@@ -20,16 +20,16 @@ struct calls_spec {
   duration first = {};
   duration every = std::chrono::milliseconds{20};
   duration timers_within = std::chrono::seconds{10}; ///< the end waits for timers that are due so soon
-  std::uint32_t message_bytes = 0;                   ///< added to each message between ledgers
-  std::uint32_t state_bytes = 0; ///< added to the state of each ledger, and so to its answers
+  std::uint32_t message_bytes = 0;                   ///< padding in each message between ledgers
+  std::uint32_t state_bytes = 0; ///< padding in the state of each ledger, and so in its answers
   // The first workload of this kind decides these for all.
   std::uint32_t shards = 4;
   std::uint32_t lost_answers = 0; ///< millionths
   duration store_delay = std::chrono::milliseconds{2};
-  std::uint32_t guilty = 0;                  ///< so many keys, from k1 on, are those of guilty actors
-  duration slow_turns = {};                  ///< the longest time for which their handlers block
-  duration hanging_tasks = {};               ///< the same for their tasks
-  duration within = std::chrono::seconds{1}; ///< for the check handled-in-time
+  std::uint32_t guilty = 0;                  ///< the number of guilty actors, whose keys begin at k1
+  duration slow_turns = {};                  ///< the longest time for which a guilty actor's handler blocks
+  duration hanging_tasks = {};               ///< the longest time for which a guilty actor's task hangs
+  duration within = std::chrono::seconds{1}; ///< the longest delay that handled-in-time accepts
 
   friend bool operator==(const calls_spec&, const calls_spec&) = default;
 };

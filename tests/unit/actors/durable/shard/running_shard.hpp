@@ -11,16 +11,17 @@ namespace shard_fixture {
 struct running_shard {
   explicit running_shard(stored_shard& records, std::uint64_t session = 1, duration quarantine = 0s,
                          std::vector<kind> all = kinds<adder, careful_adder, memory_adder>,
-                         std::uint64_t wall_start_ms = 1'000'000, std::set<std::string> blocking_keys = {})
+                         std::uint64_t wall_start_ms = 1'000'000, std::set<std::string> blocking_keys = {},
+                         bool was_abandoned = false)
     : disk(records), program(std::move(all)), wall_ms(wall_start_ms),
       machine(
         {0, shards, session}, program, [this] { return wall_ms; }, random_stream{1}),
       blocking(std::move(blocking_keys)) {
-    grant(quarantine);
+    grant(quarantine, was_abandoned);
   }
 
-  void grant(duration quarantine = 0s) {
-    feed(lease_granted{++epoch, now + 3s, now + quarantine});
+  void grant(duration quarantine = 0s, bool was_abandoned = false) {
+    feed(lease_granted{++epoch, now + 3s, now + quarantine, was_abandoned});
     settle();
   }
   void feed(auto input) {

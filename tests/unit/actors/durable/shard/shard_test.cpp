@@ -102,6 +102,81 @@ TEST_CASE("shard: a full disk refuses changes for a second, and reads go on", "[
   CHECK(number_of(one.answer()) == 5);
 }
 
+TEST_CASE("shard: only jobs without the effects of handlers may use the reserve of a full disk",
+          "[unit][durable]") {
+  stored_shard disk;
+  running_shard one{disk};
+  one.call(add(1, 5));
+  one.settle();
+  one.out.clear();
+  auto deletion = attempt_of(4, {.to = {"adder", "a"}});
+  deletion.request = std::make_shared<const call_request>(
+    call_request{.message = deletion.request->message, .asks = call_request::action::forget});
+  one.call(attempt_of(2, letter_with(PeekT{}))); // Its job keeps the next two calls together.
+  one.call(add(3, 1));
+  one.call(deletion);
+  one.end_job();
+  one.out.clear();
+  CHECK_FALSE(one.job->job.commit.may_use_reserve);
+  one.end_job(commit_outcome::no_space);
+  const auto ended = one.take<attempt_ended>();
+  REQUIRE(ended.size() == 2);
+  CHECK(error_of(ended[0].outcome.value()) == call_errc::no_space);
+  CHECK((!ended[1].outcome && !ended[1].is_doubtful));
+
+  one.call(deletion);
+  while (one.job->job.commit.changes.empty())
+    one.end_job();
+  CHECK(one.job->job.commit.may_use_reserve);
+  const bool has_reserve = GENERATE(true, false);
+  one.end_job(has_reserve ? commit_outcome::done : commit_outcome::no_space);
+  CHECK(one.answer().has_value() == has_reserve);
+  CHECK(disk.sum() == (has_reserve ? 0 : 5));
+}
+
+TEST_CASE("shard: once a scan has met damage, its calls fail at once", "[unit][durable]") {
+  stored_shard disk;
+  running_shard one{disk};
+  one.feed(lease_granted{++one.epoch, one.now + 3s, {}});
+  one.feed(job_ended{std::exchange(one.job, std::nullopt)->number,
+                     {.outcome = commit_outcome::done, .is_damaged = true}});
+  one.call(add(1, 5));
+  CHECK_THAT(one.answer().error().text, Catch::Contains("damaged"));
+  CHECK_FALSE(one.job.has_value());
+}
+
+TEST_CASE("shard: a long task waits longer and longer if processes keep ending while it runs",
+          "[unit][durable]") {
+  stored_shard disk;
+  {
+    running_shard first{disk};
+    first.call(add(1, 0, "task"));
+    first.settle();
+  }
+  const bool has_crashed = GENERATE(true, false);
+  std::uint64_t wall_ms = 1'000'000;
+  for (std::uint64_t ends = 0; ends <= 5; ++ends) {
+    running_shard one{disk, 2 + ends, 0s, kinds<adder>, wall_ms, {}, has_crashed};
+    const auto waits =
+      std::chrono::milliseconds{std::max(disk.letters(task_prefix).at(0).time_ms, wall_ms) - wall_ms};
+    const auto longest = has_crashed && ends >= 3 ? 1min * (1 << 2 * (ends - 3)) : 0min;
+    CHECK((waits >= std::chrono::milliseconds{longest} / 4 && waits <= longest));
+    one.pass(waits);
+    one.settle();
+    const auto key = one.only<task_due>().key;
+    one.pass(5s);
+    one.feed(lease_renewed{one.epoch, one.now + 3s});
+    one.settle();
+    wall_ms = one.wall_ms;
+    if (ends == 5) {
+      one.feed(task_ran{key, codec<NoteT>::pack({})});
+      one.settle();
+    }
+  }
+  CHECK(disk.letters(dead_prefix).empty());
+  CHECK(decode<head_record>(disk.records.at({head_prefix}))->suspects.empty());
+}
+
 TEST_CASE("shard: a call that has waited beyond its deadline is never begun", "[unit][durable]") {
   stored_shard disk;
   running_shard one{disk};

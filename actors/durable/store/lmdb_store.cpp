@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/store/lmdb_store.hpp"
+
+#include "actors/durable/store/lmdb_table.hpp"
+#include "actors/durable/store/local_store.hpp"
+#include "actors/durable/store/old_journal.hpp"
+#include "messages/types/assert.hpp"
+
+#include <fmt/format.h>
+#include <sys/file.h>
+
+#include <cerrno>
+
+namespace troupe::durable {
+namespace {
+
+/// Each group of commits is a transaction of LMDB.
+///
+/// A commit first checks its epoch and then writes. The lock covers both steps, or another process could
+/// claim the shard in between. Loads and scans need no lock, as each read sees one committed state of LMDB.
+class lmdb_store final : public local_store {
+public:
+  lmdb_store(lmdb_table table, store::unique_fd lock, std::shared_ptr<const node_clock> clock)
+    : local_store(std::move(clock), static_cast<bool>(lock)), table_(std::move(table)),
+      lock_(std::move(lock)) {}
+
+  result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
+                                          duration term) override {
+    if (names.empty())
+      return {};
+    const auto lock = take_turn();
+    return local_store::claim(owner, names, term);
+  }
+  result<std::vector<bool>> renew(std::span<const lease> leases, duration term) override {
+    if (leases.empty())
+      return {};
+    const auto lock = take_turn();
+    return local_store::renew(leases, term);
+  }
+  result<> release(const std::string& owner, std::span<const std::string> names) override {
+    if (names.empty())
+      return {};
+    const auto lock = take_turn();
+    return local_store::release(owner, names);
+  }
+  result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override {
+    const auto lock = take_turn();
+    return local_store::annotate(owner, name, note);
+  }
+  result<std::vector<std::string>> notes(const std::string& prefix) override {
+    const auto lock = take_turn();
+    return local_store::notes(prefix);
+  }
+  std::vector<commit_outcome> commit(std::span<const shard_commit> commits) override {
+    const auto lock = take_turn();
+    return local_store::commit(commits);
+  }
+  expected<std::unique_ptr<frozen_store>, explained> freeze() override {
+    return table_.freeze().map(&frozen);
+  }
+
+private:
+  /// Locks out the other processes, and drops the cached leases, which those processes may have changed.
+  folder_lock take_turn() {
+    if (lock_)
+      forget_leases();
+    return folder_lock{lock_};
+  }
+  result<> walk(walked_keys keys, const record_visitor& visit) override { return table_.walk(keys, visit); }
+  result<> write(std::span<const shard_commit* const> commits) override {
+    record_changes changes;
+    for (const auto* each : commits)
+      for (const auto& [key, value] : each->changes)
+        changes.insert_or_assign(table_key(each->shard, key), value);
+    return table_.write(changes);
+  }
+
+  lmdb_table table_;
+  store::unique_fd lock_;
+};
+
+/// LMDB would take a missing or empty data file for a new database, so all actors would silently be gone.
+table_result<> require_data_file(const std::filesystem::path& folder) {
+  std::error_code failed;
+  const auto size = std::filesystem::file_size(folder / lmdb_table::file_name, failed);
+  if (failed && failed != std::errc::no_such_file_or_directory)
+    return file_failure("cannot be opened", failed.value());
+  return failed || size == 0 ? found_damage("data.mdb is missing or empty") : table_result<>{};
+}
+
+} // namespace
+
+folder_lock::folder_lock(const store::unique_fd& folder) : folder_(folder.get()) {
+  while (folder_ >= 0 && ::flock(folder_, LOCK_EX) != 0)
+    TROUPE_ASSERT(errno == EINTR);
+}
+
+folder_lock::~folder_lock() {
+  if (folder_ >= 0)
+    ::flock(folder_, LOCK_UN);
+}
+
+table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem::path& folder,
+                                                           store::unique_fd shared_lock,
+                                                           std::shared_ptr<const node_clock> clock) {
+  auto table = require_data_file(folder).and_then([&] { return lmdb_table::open(folder); });
+  if (!table)
+    return unexpected(table.error());
+  const auto recent =
+    replay_old_journal(read_old_journal(folder), std::bind_front(&lmdb_table::walk, &*table));
+  if (!recent)
+    return unexpected(recent.error());
+  if (const auto written = recent->empty() ? actor_store::result<>{} : table->write(*recent); !written)
+    return unexpected(
+      table_error{written.error(), fmt::format("cannot be written: {}", describe(written.error()))});
+  return std::make_shared<lmdb_store>(*std::move(table), std::move(shared_lock), std::move(clock));
+}
+
+table_result<table_walker> view_lmdb_store(const std::filesystem::path& folder) {
+  const auto journal = read_old_journal(folder);
+  const auto table = require_data_file(folder).and_then([&] { return lmdb_table::view(folder); });
+  if (!table)
+    return unexpected(table.error());
+  return replay_old_journal(journal, *table).map([&](record_changes recent) -> table_walker {
+    return std::bind_front(walk_changed, *table, std::move(recent));
+  });
+}
+
+} // namespace troupe::durable

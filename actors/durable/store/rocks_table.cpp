@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/store/rocks_table.hpp"
+
+#include "actors/durable/store/commit_count.hpp"
+#include "actors/durable/store/rocks_options.hpp"
+
+#include <fmt/format.h>
+#include <rocksdb/db.h>
+
+#include <cerrno>
+#include <future>
+#include <mutex>
+
+namespace troupe::durable {
+namespace {
+
+using rocks_database = std::unique_ptr<rocksdb::DB>;
+
+/// RocksDB has no codes for a quota or for the limit of a file's size, so this function looks at the text.
+unexpected<table_error> rocks_failure(std::string_view what, const rocksdb::Status& status) {
+  const auto text = status.ToString();
+  const auto names = [&](int code) { return text.find(store::error_text(code)) != std::string::npos; };
+  if (status.IsCorruption() || status.IsNotFound() || status.IsNotSupported() || names(ENOENT))
+    return found_damage(text);
+  const bool is_full = status.IsNoSpace() || names(EDQUOT) || names(EFBIG);
+  return unexpected(table_error{is_full ? store::store_errc::no_space : store::store_errc::io_failed,
+                                fmt::format("{}: {}", what, text)});
+}
+
+table_result<> rocks_result(const rocksdb::Status& status) {
+  return status.ok() ? table_result<>{} : rocks_failure("cannot be written", status);
+}
+
+table_result<rocks_database> open_database(const rocksdb::Options& options,
+                                           const std::filesystem::path& folder, bool for_writing) {
+  rocksdb::DB* opened = nullptr;
+  try {
+    const auto status = for_writing ? rocksdb::DB::Open(options, folder, &opened)
+                                    : rocksdb::DB::OpenForReadOnly(options, folder, &opened);
+    if (!status.ok())
+      return rocks_failure("cannot be opened", status);
+  } catch (const std::bad_alloc&) {
+    // No checksum covers the sizes in the last bytes of a table file.
+    return found_damage("a file has a size in it that does not fit into memory");
+  }
+  return rocks_database{opened};
+}
+
+/// Returns the number of the last commit. Fails unless the database has all commits up to `confirmed`.
+table_result<std::uint64_t> check_commits(rocksdb::DB& database, std::uint64_t confirmed) {
+  std::string value;
+  const auto status = database.Get({}, commit_count::key, &value);
+  if (!status.ok() && !status.IsNotFound())
+    return rocks_failure("cannot be read", status);
+  const auto found = commit_count::decode(value).value_or(commit_count{});
+  if (const auto wanted = std::max(found.last, confirmed); found.counted != wanted)
+    return found_damage(fmt::format("their files have {} of {} commits", found.counted, wanted));
+  return found.last;
+}
+
+actor_store::result<> walk_database(rocksdb::DB& database, const rocksdb::Snapshot* moment, walked_keys keys,
+                                    const record_visitor& visit) {
+  const rocksdb::Slice until{keys.until};
+  rocksdb::ReadOptions options;
+  options.snapshot = moment;
+  options.iterate_upper_bound = &until;
+  const std::unique_ptr<rocksdb::Iterator> at{database.NewIterator(options)};
+  for (at->Seek(keys.from); at->Valid() && visit(at->key().ToStringView(), at->value().ToStringView());)
+    at->Next();
+  if (at->status().ok())
+    return {};
+  return unexpected(at->status().IsCorruption() ? store::store_errc::record_damaged
+                                                : store::store_errc::io_failed);
+}
+
+/// Keeps the first error of RocksDB's threads, and turns RocksDB's own recovery off.
+class error_listener final : public rocksdb::EventListener {
+public:
+  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* status) override {
+    const std::scoped_lock lock{guard_};
+    if (!first_)
+      first_ = rocks_failure("cannot be written", *status).value();
+  }
+  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status, bool* recovers) override {
+    *recovers = false;
+  }
+  std::optional<table_error> first() {
+    const std::scoped_lock lock{guard_};
+    return first_;
+  }
+
+private:
+  std::mutex guard_;
+  std::optional<table_error> first_;
+};
+
+/// The moment behind freeze(). The mutex keeps the store's thread from closing the database in the middle of
+/// a walk on another thread.
+struct rocks_moment {
+  std::mutex guard;
+  rocksdb::DB* database = nullptr; // Null once the moment has ended.
+  const rocksdb::Snapshot* snapshot = nullptr;
+
+  void end() {
+    const std::scoped_lock lock{guard};
+    if (database != nullptr)
+      std::exchange(database, nullptr)->ReleaseSnapshot(snapshot);
+  }
+};
+
+class open_table final : public rocks_table {
+public:
+  struct parts {
+    rocks_database database;
+    std::shared_ptr<error_listener> errors = std::make_shared<error_listener>();
+    std::optional<commit_mark> mark = {}; // Only a writable table has one.
+    std::uint64_t last_commit = 0;
+    bool had_unfinished_commit = false;
+  };
+
+  explicit open_table(parts opened) : own_(std::move(opened)) {}
+  open_table(const open_table&) = delete;
+  open_table& operator=(const open_table&) = delete;
+  ~open_table() override {
+    moment_->end();
+    if (compaction_.valid()) {
+      own_.database->DisableManualCompaction();
+      compaction_.wait();
+    }
+  }
+
+  bool is_writable() const override { return own_.mark.has_value(); }
+  std::uint64_t last_commit() const override { return own_.last_commit; }
+  bool had_unfinished_commit() const override { return own_.had_unfinished_commit; }
+  std::optional<table_error> background_error() const override { return own_.errors->first(); }
+  std::uint64_t size() const override {
+    std::uint64_t in_files = 0;
+    std::uint64_t in_memory = 0;
+    own_.database->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &in_files);
+    own_.database->GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &in_memory);
+    return in_files + in_memory;
+  }
+
+  actor_store::result<std::optional<std::string>> find(std::string_view key) override {
+    std::string value;
+    const auto status = own_.database->Get({}, key, &value);
+    if (status.IsNotFound())
+      return std::nullopt;
+    if (!status.ok() && !status.IsCorruption())
+      return unexpected(store::store_errc::io_failed);
+    return status.ok() ? std::move(value) : std::string{};
+  }
+
+  actor_store::result<> walk(walked_keys keys, const record_visitor& visit) override {
+    return walk_database(*own_.database, nullptr, keys, visit);
+  }
+
+  table_result<> write(std::span<const shard_commit* const> commits) override {
+    rocksdb::WriteBatch batch;
+    for (const auto* commit : commits)
+      for (const auto& [key, value] : commit->changes)
+        value ? batch.Put(table_key(commit->shard, key), *value)
+              : batch.Delete(table_key(commit->shard, key));
+    batch.Merge(commit_count::key, commit_count{1, own_.last_commit + 1}.encoded());
+    rocksdb::WriteOptions options;
+    options.sync = true;
+    // If the mark cannot be set, it only lags behind, as it may after a power cut.
+    return rocks_result(own_.database->Write(options, &batch)).map([this] {
+      own_.mark->set(++own_.last_commit);
+    });
+  }
+
+  table_walker freeze() override {
+    moment_->end();
+    moment_ = std::make_shared<rocks_moment>();
+    moment_->database = own_.database.get();
+    moment_->snapshot = own_.database->GetSnapshot();
+    // The moment ends with the last copy of the walker, although moment_ still points to it.
+    const std::shared_ptr<rocks_moment> lent{moment_.get(), [kept = moment_](rocks_moment*) { kept->end(); }};
+    return [lent](walked_keys keys, const record_visitor& visit) -> actor_store::result<> {
+      const std::scoped_lock lock{lent->guard};
+      if (lent->database == nullptr)
+        return unexpected(store::store_errc::restarted);
+      return walk_database(*lent->database, lent->snapshot, keys, visit);
+    };
+  }
+
+  table_result<> flush() override {
+    rocksdb::FlushOptions options;
+    options.allow_write_stall = true; // Otherwise the flush would wait for compactions.
+    return rocks_result(own_.database->Flush(options));
+  }
+
+  /// A compaction that is under way has missed the latest changes, so another one follows it.
+  void compact() override {
+    if (wanted_compactions_++ == 0)
+      compaction_ = std::async(std::launch::async, [this] {
+        rocksdb::CompactRangeOptions options;
+        options.allow_write_stall = true;
+        // An error reaches the listener, too.
+        for (auto served = wanted_compactions_.load(); served != 0; served = wanted_compactions_ -= served)
+          static_cast<void>(own_.database->CompactRange(options, nullptr, nullptr));
+      });
+  }
+  bool is_compacting() const override { return wanted_compactions_ != 0; }
+
+private:
+  parts own_;
+  std::shared_ptr<rocks_moment> moment_ = std::make_shared<rocks_moment>();
+  std::atomic<std::uint64_t> wanted_compactions_{0};
+  std::future<void> compaction_;
+};
+
+table_result<open_table::parts> open_for_reading(const std::filesystem::path& folder) {
+  // The mark is read first. A running node could otherwise move it beyond the commits that were read.
+  const auto confirmed = commit_mark::read(folder);
+  if (!confirmed)
+    return unexpected(confirmed.error());
+  const auto usual = rocks_options(folder);
+  auto strict = usual;
+  strict.wal_recovery_mode = rocksdb::WALRecoveryMode::kAbsoluteConsistency;
+  auto database = open_database(strict, folder, false);
+  const bool is_unfinished = !database;
+  if (is_unfinished)
+    database = open_database(usual, folder, false);
+  if (!database)
+    return unexpected(database.error());
+  return check_commits(**database, *confirmed).map([&](std::uint64_t last) {
+    return open_table::parts{
+      .database = *std::move(database), .last_commit = last, .had_unfinished_commit = is_unfinished};
+  });
+}
+
+/// Replaces the database in `table`, if it has one.
+table_result<> open_for_writing(open_table::parts& table, const std::filesystem::path& folder,
+                                rocksdb::Options options) {
+  table.database = nullptr;
+  options.listeners = {table.errors};
+  return open_database(options, folder, true)
+    .and_then([&](rocks_database opened) {
+      table.database = std::move(opened);
+      return check_commits(*table.database, table.last_commit);
+    })
+    .and_then([&](std::uint64_t last) { return commit_mark::open(folder, table.last_commit = last); })
+    .map([&](commit_mark mark) { table.mark = std::move(mark); });
+}
+
+} // namespace
+
+table_result<std::unique_ptr<rocks_table>> rocks_table::open(const std::filesystem::path& folder, mode how) {
+  // Even a writer checks the table without changing it. Opening it for writing deletes the files that a
+  // damaged manifest fails to list, and drops the rest of a damaged log, so nothing could be rescued
+  // afterwards.
+  auto table = open_for_reading(folder);
+  if (!table)
+    return unexpected(table.error());
+  if (how != mode::reading) {
+    auto options = rocks_options(folder);
+    options.disable_auto_compactions = how == mode::writing_without_compactions;
+    if (const auto opened = open_for_writing(*table, folder, options); !opened)
+      return unexpected(opened.error());
+  }
+  return std::make_unique<open_table>(*std::move(table));
+}
+
+table_result<> rocks_table::create(const std::filesystem::path& folder, const table_walker& records) {
+  auto options = rocks_options(folder);
+  options.create_if_missing = options.error_if_exists = true;
+  open_table::parts made;
+  if (const auto opened = open_for_writing(made, folder, options); !opened)
+    return opened;
+  auto& database = *made.database;
+  open_table table{std::move(made)};
+  const auto add = [&](const record_changes& changes) {
+    rocksdb::WriteBatch batch;
+    for (const auto& [key, value] : changes)
+      batch.Put(key, *value);
+    rocksdb::WriteOptions unlogged;
+    unlogged.disableWAL = true;
+    return rocks_result(database.Write(unlogged, &batch));
+  };
+  // The one commit comes after all records, so a table that lacks any of its files lacks that commit, too.
+  return each_batch(records, add)
+    .and_then([&] { return table.flush(); })
+    .and_then([&] { return table.write({}); })
+    .and_then([&] { return table.flush(); })
+    .and_then([&] { return commit_mark::open(folder, table.last_commit()).map([](const commit_mark&) {}); });
+}
+
+bool rocks_table::has_file(const std::string& name) {
+  return name.ends_with(".sst") || name.ends_with(".log") || name.ends_with(".dbtmp") ||
+         name.starts_with("MANIFEST-") || name.starts_with("OPTIONS-") || name == "CURRENT" ||
+         name == "IDENTITY" || name == "LOCK" || name == commit_mark::file_name;
+}
+
+} // namespace troupe::durable
