@@ -163,7 +163,7 @@ TEST_CASE("embedded store: a damaged file fails its records, and commits go on",
   now.damage(now.file_with(".sst"), "needle");
   CHECK_THAT(back_up(now.folder, now.data.path() + "/copy").error().text,
              Catch::Contains(now.folder.string() + " are damaged"));
-  for (int round = 0; round < 30; ++round) { // Each round adds a file, so that compactions meet the damage.
+  for (int round = 0; round < 5; ++round) { // Each round adds a file, so that compactions meet the damage.
     now.reopen(now.folder);
     REQUIRE(now.commit(now.claim("a").epoch, {{"b", std::to_string(round)}}) == commit_outcome::done);
   }

@@ -8,6 +8,7 @@
 #include <rocksdb/file_system.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/options.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <unistd.h>
 
@@ -105,6 +106,9 @@ rocksdb::Options rocks_options(const std::filesystem::path& folder) {
   options.compression = rocksdb::kNoCompression;
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.02;
+  // The first three bytes of a key are its shard and its sort. An insert then begins its search at the last
+  // one with these bytes, which is usually close.
+  options.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewCappedPrefixTransform(3));
   options.allow_concurrent_memtable_write = false;
 
   // The other modes refuse the half of a record that a power cut can leave. This one drops all that follows
