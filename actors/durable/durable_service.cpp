@@ -42,8 +42,7 @@ open_own_store(const std::filesystem::path& folder, const std::vector<kind>& kin
   records->reset();
   context.line(log_level::info, "moving the durable actors to RocksDB, which the release 0.3.0 cannot open");
   if (const auto migrated = migrate_embedded_store(folder); !migrated)
-    warn("the migration has failed, so the store stays on LMDB until the next start: " +
-         migrated.error().text);
+    warn("the migration has failed, and the next start tries it again: " + migrated.error().text);
   return open_embedded_store(folder, context.clock, warn);
 }
 

@@ -19,6 +19,12 @@ foreach(name requests operated)
   add_dependencies(system_tests ${name})
 endforeach()
 
+add_executable(global_node global_node.cpp)
+troupe_schema(global_node operated.fbs)
+target_link_libraries(global_node PRIVATE troupe::node)
+troupe_precompile(unoptimised global_node)
+add_dependencies(system_tests global_node)
+
 add_library(power_cut MODULE power_cut.cpp)
 set_target_properties(power_cut PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:operated>)
 add_dependencies(system_tests power_cut)

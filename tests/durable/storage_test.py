@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tarfile
 import time
+import unittest
 
 from durable_node import PATIENCE_S, REPOSITORY, Case, DurableNode, eventually, expect, run
 from programs import Node
@@ -129,7 +130,32 @@ class PowerCut(Storage):
                 shutil.copy(file, synced / str(file.stat().st_ino))
 
 
+class Mistakes(Storage):
+    def test_a_restore_under_a_running_node_fails_its_calls_and_stays_whole(self):
+        store = self.node.folder / "durable"
+        self.node.call("counter/ada/Add")
+        run(self.program, "durable", "backup", "--data", self.node.folder, self.folder / "copy")
+        self.node.call("counter/ada/Add")
+        store.rename(self.folder / "replaced")
+        shutil.copytree(self.folder / "copy", store)
+        self.assert_error(self.node.post("counter/ada/Add"), 503)
+        self.node.wait_for_line("(removed or replaced)")
+        self.node.stop()
+        expect(self.start().call("counter/ada/Add")["count"], 2)
+
+    @unittest.skipUnless(os.geteuid() == 0 and "--map-root-user" not in os.environ.get("OWN_MOUNTS", ""), "needs root")
+    def test_a_command_of_root_leaves_the_files_to_their_owner(self):
+        self.node.stop()
+        run("chown", "-R", "65534", self.node.folder)
+        run(self.program, "durable", "pause", "counter", "--data", self.node.folder)
+        expect({file.stat().st_uid for file in (self.node.folder / "durable").iterdir()}, {65534})
+
+
 class Programs(Storage):
+    def test_a_node_in_a_global_variable_ends_with_its_process(self):
+        for count in (1, 2):
+            expect(run(self.programs / "global_node", self.folder / "global"), f"{count}\n")
+
     def test_a_program_that_a_task_starts_inherits_no_descriptors(self):
         seen = self.folder / "seen"
         with contextlib.closing(self.node.connect()):
@@ -189,12 +215,13 @@ class Migration(Storage):
     def test_without_room_the_store_stays_as_it_is(self):
         disk = self.small_disk(4)
         store = self.unpack("disk/old")
-        fill_up(disk, left=200_000)
-        with self.start("disk/old") as node:
-            node.wait_for_line("(the store stays on LMDB)")
-            expect(node.get("account/early")["state"]["total"], 2**62)
-        expect(sorted(file.name for file in store.iterdir()), ["data.mdb", "format", "journal", "lock.mdb"])
-        (disk / "other").unlink()
+        for left in (0, 200_000):
+            fill_up(disk, left)
+            with self.start("disk/old") as node:
+                node.wait_for_line("(the migration has failed)")
+                expect(node.get("account/late")["state"]["total"], 5)
+            expect(sorted(file.name for file in store.iterdir()), ["data.mdb", "format", "journal", "lock.mdb"])
+            (disk / "other").unlink()
         self.check(self.start("disk/old"), store, 2)
 
 
@@ -202,7 +229,7 @@ def use_own_mounts():
     """Starts this script again in a namespace in which it can mount disks that nobody else sees."""
     unshare = ["unshare", "--mount"] if os.geteuid() == 0 else ["unshare", "--mount", "--map-root-user"]
     if not OWN_MOUNTS and subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode == 0:
-        os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], os.environ | {"OWN_MOUNTS": "1"})
+        os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], os.environ | {"OWN_MOUNTS": " ".join(unshare)})
 
 
 if __name__ == "__main__":

@@ -89,7 +89,7 @@ TEST_CASE("embedded store: only a commit that was not confirmed may be torn", "[
     const std::string text = GENERATE("first", "last", "");
     text.empty() ? void(fs::remove(now.folder / log)) : now.damage(log, text);
     const auto before = now.file_sizes();
-    CHECK_THAT(now.refusal(), Catch::Contains("of 4 commits (restore a backup)"));
+    CHECK_THAT(now.refusal(), Catch::Contains("lack some commits"));
     CHECK(now.file_sizes() == before);
     CHECK(back_up(now.folder, now.data.path() + "/copy").error().text == now.refusal());
     CHECK_FALSE(fs::exists(now.data.path() + "/copy"));
@@ -107,7 +107,7 @@ TEST_CASE("embedded store: a manifest that lacks a flush is noticed, although th
     REQUIRE(now.commit(epoch, {{i == 0 ? "first" : "k", std::string(100'000, 'x')}}) == commit_outcome::done);
   now.kill();
   fs::resize_file(now.folder / manifest, size);
-  CHECK_THAT(now.refusal(), Catch::Contains("commits (restore a backup)"));
+  CHECK_THAT(now.refusal(), Catch::Contains("lack some commits"));
 }
 
 TEST_CASE("embedded store: no flipped bit gives a wrong record", "[system][durable]") {
@@ -210,6 +210,19 @@ TEST_CASE("embedded store: a copy replaces nothing, and only opens whole", "[sys
       CHECK((now.store ? now.load("k") == "kept" : quarters < 4));
       now.store = nullptr;
     }
+}
+
+TEST_CASE("embedded store: a copy does not mix with another one, or with the files of a store",
+          "[system][durable]") {
+  store_scene now;
+  REQUIRE(now.commit(now.claim("a").epoch, {{"k", "kept"}}) == commit_outcome::done);
+  now.kill();
+  const auto copy = now.data.path() + "/copy";
+  CHECK(copy_embedded_store(now.folder, copy, [&](std::size_t) {
+    CHECK_THAT(back_up(now.folder, copy).error().text, Catch::Contains("another process"));
+  }));
+  fs::copy(copy, now.folder, fs::copy_options::overwrite_existing | fs::copy_options::recursive);
+  CHECK_THAT(now.refusal(), Catch::Contains("are damaged"));
 }
 
 TEST_CASE("embedded store: a copy has one moment, while commits and compactions go on", "[system][durable]") {

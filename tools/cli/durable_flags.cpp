@@ -127,15 +127,16 @@ void add_durable(CLI::App& app, std::function<int()>& chosen) {
   durable_command{durable, "backup", "copy the store of a data directory, also while its node runs",
                   run_durable_backup, chosen}
     .with("--data", &durable_options::data, "DIR", "the data directory")
-    .with("copy", &durable_options::copy, "DIR",
-          "a new folder; to restore it, put it in place of DATA/durable");
+    .with("copy", &durable_options::copy, "COPY",
+          "a new folder; to restore it, put it in place of DIR/durable");
   durable_command{durable, "check", "try this program against a store, and change nothing; a node may run",
                   run_durable_check, chosen}
     .with("--data,--store", &durable_options::data, "STORE",
           "a data directory, the folder of a cluster, or a URL of PostgreSQL");
   durable_command{durable, "copy", "copy all actors to another store, while no node uses either",
                   run_durable_copy, chosen}
-    .with("from", &durable_options::data, "STORE", "a data directory, or a URL of PostgreSQL")
+    .with("from", &durable_options::data, "STORE",
+          "a data directory, the folder of a cluster, or a URL of PostgreSQL")
     .with("to", &durable_options::copy, "STORE", "the same; it must have no durable actors");
   add_work_commands(durable, chosen);
   add_dead_commands(durable, chosen);

@@ -58,8 +58,9 @@ bool controller_role::lead(const cluster_plan& plan, const member& self, std::ve
   if (now < grace_until_ && std::ranges::any_of(plan.members, is_missing))
     return true;
   auto wishes = wishes_.value_or(plan_wishes{plan.drained});
-  auto next = next_plan(plan, {shards_, self.name, std::move(live), std::move(wishes.drained),
-                               std::move(wishes.forgotten), now < build_kept_until_});
+  auto next =
+    next_plan(plan, {shards_, self.name, std::move(live), std::move(wishes.drained),
+                     std::move(wishes.forgotten), !self.address.empty() && now < build_kept_until_});
   if (next != plan) {
     // Clients only take a plan with a higher version than theirs. A mere counter would go back when a backup
     // is restored, and clients would then ignore all new plans. So the version also follows the clock.

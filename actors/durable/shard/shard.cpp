@@ -232,7 +232,7 @@ void shard::handle(const job_ended& ended, time_point now) {
   if (!out_.waits_for(ended.number))
     return;
   if (ended.result.outcome == commit_outcome::no_space) {
-    has_reserve_ = !out_.has_tried_reserve();
+    may_try_reserve_ = !out_.has_tried_reserve();
     drop_records(true, false);
     full_until_ = now + full_disk_pause;
     return flush(now);

@@ -62,7 +62,7 @@ private:
   /// Without the head, the shard could neither give out serials nor recognise repeated messages.
   bool is_serving() const { return epoch_ != 0 && data_.head() != nullptr; }
   /// Messages only move from one record to another, so they go on while the store has a reserve.
-  bool may_move_messages(time_point now) const { return now >= full_until_ || has_reserve_; }
+  bool may_move_messages(time_point now) const { return now >= full_until_ || may_try_reserve_; }
   /// Sets the clock, and returns what the parts need to know.
   shard_moment at(time_point now);
   void flush(time_point now);
@@ -86,9 +86,9 @@ private:
   std::uint64_t epoch_ = 0;      // 0 while the shard waits for a lease.
   std::uint64_t last_epoch_ = 0; // Unlike epoch_, this stays when the lease is lost.
   time_point lease_until_{};
-  time_point full_until_{};     // The disk was full, so calls and letters wait or are refused until then.
-  bool has_reserve_ = false;    // The job that found the disk full did not try the store's reserve.
-  std::size_t batch_turns_ = 0; // The turns that have begun since the last flush().
+  time_point full_until_{};      // The disk was full, so calls and letters wait or are refused until then.
+  bool may_try_reserve_ = false; // The job that found the disk full did not try the store's reserve.
+  std::size_t batch_turns_ = 0;  // The turns that have begun since the last flush().
   time_point batch_begun_{};
   std::optional<time_point> alarm_;
   time_point clock_read_at_{};

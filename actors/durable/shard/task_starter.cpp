@@ -55,7 +55,8 @@ bool task_starter::put_off(const shard_moment& at, const std::string& key, const
   at.data.retry_task(key, std::move(later));
   at.out.hold(
     note{note::level::warn,
-         fmt::format("the task {} of {} waits for {} s, as the process has ended several times while it ran",
+         fmt::format("the task {} of {} waits for {} s, as the process has ended several times while that "
+                     "task ran or waited for a thread",
                      short_name_of(work.table), text_of(work.to), delay / std::chrono::seconds{1})});
   return true;
 }

@@ -18,7 +18,7 @@ public:
   /// would start any. So when none of its tasks has ended for this time, they are left in the store.
   static constexpr duration stalled_after = std::chrono::seconds{2};
 
-  /// A task that has been started for so long is counted by quarantine::record_long_run().
+  /// A task that was handed to the threads so long ago is counted by quarantine::record_long_run().
   static constexpr duration long_after = std::chrono::seconds{5};
 
   explicit task_starter(shard_id id) : id_(id) {}

@@ -12,6 +12,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -19,6 +20,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <set>
 
 namespace troupe::durable {
 namespace {
@@ -87,17 +89,22 @@ table_result<> write_format(const fs::path& folder, store_format format) {
   return failed == 0 ? table_result<>{} : file_failure("cannot be written", failed);
 }
 
-/// Removes what a conversion has left behind: the files that are not of the format `kept`.
-void remove_other_files(const fs::path& folder, store_format kept) {
+std::set<std::string> files_in(const fs::path& folder) {
+  std::set<std::string> names;
   std::error_code failed;
-  std::error_code ignored;
   for (fs::directory_iterator at{folder, failed}; !failed && at != fs::directory_iterator{};
        at.increment(failed))
-    if (const auto name = at->path().filename().string();
-        kept == store_format::lmdb
+    names.insert(at->path().filename());
+  return names;
+}
+
+/// Removes what a conversion has left behind: the files that are not of the format `kept`.
+void remove_other_files(const fs::path& folder, store_format kept) {
+  for (std::error_code ignored; const auto& name : files_in(folder))
+    if (kept == store_format::lmdb
           ? rocks_table::has_file(name) || name == reserve_file
           : name == lmdb_table::file_name || name == "lock.mdb" || name == old_journal_file)
-      fs::remove(at->path(), ignored);
+      fs::remove(folder / name, ignored);
 }
 
 table_result<table_walker> view_table(const fs::path& folder, store_format format) {
@@ -145,20 +152,36 @@ table_result<> convert_store(const fs::path& folder, store_format from, store_fo
 
 // ---- folders
 
+/// Makes the folder, or empties one that a crash has left, and returns a lock on it. Without the lock, two
+/// backups to the same name would mix their files.
+table_result<store::unique_fd> take_draft(const fs::path& draft) {
+  if (::mkdir(draft.c_str(), 0700) != 0 && errno != EEXIST)
+    return file_failure("cannot be written", errno);
+  auto folder = store::open_file(draft, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  if (!folder)
+    return file_failure("cannot be written", folder.error());
+  // Some network file systems have no such locks. The other process may also have just renamed the folder.
+  if ((::flock(folder->get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) || !is_file_at(*folder, draft))
+    return folder_refused("are being written by another process (wait for that, or name another folder)");
+  for (const auto& name : files_in(draft))
+    if (::unlinkat(folder->get(), name.c_str(), 0) != 0)
+      return file_failure("cannot be written", errno);
+  return *std::move(folder);
+}
+
 /// Builds the folder under a temporary name, so that a crash cannot leave half a store under the real name.
 table_result<> create_store(const fs::path& folder, store_format format, const table_walker& records) {
   const auto draft = folder.parent_path() / ("." + folder.filename().string() + ".new");
-  std::error_code ignored;
-  fs::remove_all(draft, ignored); // A crash may have left an earlier draft.
-  if (::mkdir(draft.c_str(), 0700) != 0)
-    return file_failure("cannot be written", errno);
+  const auto lock = take_draft(draft);
+  if (!lock)
+    return unexpected(lock.error());
   const auto created =
     create_table(draft, format, records).and_then([&] { return write_format(draft, format); }).and_then([&] {
       const int failed =
         ::rename(draft.c_str(), folder.c_str()) == 0 ? store::sync_folder(folder.parent_path()) : errno;
       return failed == 0 ? table_result<>{} : file_failure("cannot be written", failed);
     });
-  if (!created)
+  if (std::error_code ignored; !created)
     fs::remove_all(draft, ignored);
   return created;
 }
@@ -194,12 +217,19 @@ expected<std::pair<store_format, table_walker>, explained> view_running_store(co
       });
     });
   };
-  // Files that a node writes or deletes while they are opened here can look damaged.
-  constexpr int tries_max = 10;
-  auto view = try_view();
-  for (int tries = 1; !view && view.error().code == store_errc::record_damaged && tries < tries_max; ++tries)
-    view = try_view();
-  return explain(folder, std::move(view));
+  // Files that a node writes or deletes while they are opened here can look damaged. So the damage only
+  // counts if it stays while no file comes or goes.
+  constexpr int tries_max = 200;
+  constexpr int quiet_tries_max = 5;
+  for (int tries = 0, quiet_tries = 0; tries < tries_max; ++tries) {
+    const auto before = files_in(folder);
+    auto view = try_view();
+    quiet_tries = before == files_in(folder) ? quiet_tries + 1 : 0;
+    if (view || view.error().code != store_errc::record_damaged || quiet_tries == quiet_tries_max)
+      return explain(folder, std::move(view));
+  }
+  return unexpected(
+    explained{about_store(folder, "change faster than they can be opened (try again with less load)")});
 }
 
 } // namespace
@@ -236,19 +266,20 @@ expected<std::shared_ptr<actor_store>, explained> open_shared_store(const fs::pa
   if (const auto local = explain(folder, require_local_disk(folder)); !local)
     return unexpected(local.error());
   auto parent = store::open_file(folder.parent_path(), O_RDONLY | O_DIRECTORY);
-  store::unique_fd kept{parent ? ::fcntl(parent->get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1) : -1};
-  if (!kept)
-    return unexpected(explained{
-      about_store(folder, "cannot be locked: " + store::error_text(parent ? errno : parent.error()))});
-  // Workers that start together would otherwise each try to create or convert the folder.
-  const folder_lock lock{*parent};
-  return explain(folder, find_or_create_store(folder, store_format::lmdb)
-                           .and_then([&](store_format format) {
-                             return format == store_format::lmdb
-                                      ? table_result<>{}
-                                      : convert_store(folder, format, store_format::lmdb);
-                           })
-                           .and_then([&] { return open_lmdb_store(folder, std::move(kept), clock); }));
+  if (!parent)
+    return unexpected(
+      explained{about_store(folder, "cannot be locked: " + store::error_text(parent.error()))});
+  const auto prepare = [&] {
+    // Workers that start together would otherwise each try to create or convert the folder.
+    const folder_lock lock{*parent};
+    return find_or_create_store(folder, store_format::lmdb).and_then([&](store_format format) {
+      return format == store_format::lmdb     ? table_result<>{}
+             : rocks_table::is_in_use(folder) ? folder_refused("are used by a node (stop that node first)")
+                                              : convert_store(folder, format, store_format::lmdb);
+    });
+  };
+  return explain(folder,
+                 prepare().and_then([&] { return open_lmdb_store(folder, *std::move(parent), clock); }));
 }
 
 bool is_store_folder(const fs::path& folder) {

@@ -20,9 +20,10 @@ namespace {
 /// claim the shard in between. Loads and scans need no lock, as each read sees one committed state of LMDB.
 class lmdb_store final : public local_store {
 public:
-  lmdb_store(lmdb_table table, store::unique_fd lock, std::shared_ptr<const node_clock> clock)
+  lmdb_store(lmdb_table table, record_changes unwritten, store::unique_fd lock,
+             std::shared_ptr<const node_clock> clock)
     : local_store(std::move(clock), static_cast<bool>(lock)), table_(std::move(table)),
-      lock_(std::move(lock)) {}
+      unwritten_(std::move(unwritten)), lock_(std::move(lock)) {}
 
   result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
                                           duration term) override {
@@ -56,7 +57,8 @@ public:
     return local_store::commit(commits);
   }
   expected<std::unique_ptr<frozen_store>, explained> freeze() override {
-    return table_.freeze().map(&frozen);
+    return table_.freeze().map(
+      [this](const table_walker& table) { return frozen(std::bind_front(walk_changed, table, unwritten_)); });
   }
 
 private:
@@ -66,16 +68,19 @@ private:
       forget_leases();
     return folder_lock{lock_};
   }
-  result<> walk(walked_keys keys, const record_visitor& visit) override { return table_.walk(keys, visit); }
+  result<> walk(walked_keys keys, const record_visitor& visit) override {
+    return walk_changed(std::bind_front(&lmdb_table::walk, &table_), unwritten_, keys, visit);
+  }
   result<> write(std::span<const shard_commit* const> commits) override {
-    record_changes changes;
+    auto changes = unwritten_;
     for (const auto* each : commits)
       for (const auto& [key, value] : each->changes)
         changes.insert_or_assign(table_key(each->shard, key), value);
-    return table_.write(changes);
+    return table_.write(changes).map([this] { unwritten_.clear(); });
   }
 
   lmdb_table table_;
+  record_changes unwritten_; // The changes of the old journal, as long as the disk has no room for them.
   store::unique_fd lock_;
 };
 
@@ -103,17 +108,26 @@ folder_lock::~folder_lock() {
 table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem::path& folder,
                                                            store::unique_fd shared_lock,
                                                            std::shared_ptr<const node_clock> clock) {
+  std::optional<folder_lock> lock{std::in_place, shared_lock};
   auto table = require_data_file(folder).and_then([&] { return lmdb_table::open(folder); });
   if (!table)
     return unexpected(table.error());
-  const auto recent =
-    replay_old_journal(read_old_journal(folder), std::bind_front(&lmdb_table::walk, &*table));
+  auto recent = replay_old_journal(read_old_journal(folder), std::bind_front(&lmdb_table::walk, &*table));
   if (!recent)
     return unexpected(recent.error());
-  if (const auto written = recent->empty() ? actor_store::result<>{} : table->write(*recent); !written)
+  // A single process can keep the changes in memory, and still answer reads. Other processes would not see
+  // them.
+  if (const auto written = recent->empty() ? actor_store::result<>{} : table->write(*recent); written)
+    recent->clear();
+  else if (shared_lock || written.error() != store::store_errc::no_space)
     return unexpected(
       table_error{written.error(), fmt::format("cannot be written: {}", describe(written.error()))});
-  return std::make_shared<lmdb_store>(*std::move(table), std::move(shared_lock), std::move(clock));
+  lock.reset(); // The check reads the whole table, and the leases of the other processes could expire
+                // meanwhile.
+  return table->check().map([&]() -> std::shared_ptr<actor_store> {
+    return std::make_shared<lmdb_store>(*std::move(table), *std::move(recent), std::move(shared_lock),
+                                        std::move(clock));
+  });
 }
 
 table_result<table_walker> view_lmdb_store(const std::filesystem::path& folder) {

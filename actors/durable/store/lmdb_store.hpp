@@ -25,8 +25,7 @@ private:
   int folder_;
 };
 
-/// `shared_lock` is the folder that all processes lock to use the store, or closed for a single process. The
-/// caller must hold that lock during this call.
+/// `shared_lock` is the folder that all processes lock to use the store, or closed for a single process.
 table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem::path& folder,
                                                            store::unique_fd shared_lock,
                                                            std::shared_ptr<const node_clock> clock);

@@ -181,14 +181,16 @@ table_result<lmdb_table> lmdb_table::open(const fs::path& folder) {
   // Without this sync, that commit could return after a power cut.
   if (const int failed = ::mdb_env_sync(opened->get(), 1))
     return lmdb_failure("cannot be synced", failed);
-  lmdb_table table{folder, *std::move(opened)};
+  return lmdb_table{folder, *std::move(opened)};
+}
+
+table_result<> lmdb_table::check() {
   table_result<> checked;
-  if (const int failed = table.transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi records) {
-        checked = check_keys(transaction, records);
-        return 0;
-      }))
-    return lmdb_failure("cannot be read", failed);
-  return checked.map([&] { return std::move(table); });
+  const int failed = transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi table) {
+    checked = check_keys(transaction, table);
+    return 0;
+  });
+  return failed == 0 ? checked : lmdb_failure("cannot be read", failed);
 }
 
 table_result<> lmdb_table::create(const fs::path& folder, const table_walker& records) {

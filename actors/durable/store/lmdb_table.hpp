@@ -21,12 +21,14 @@ public:
 
   /// Makes the file, which must be missing, and fills it durably.
   static table_result<> create(const std::filesystem::path& folder, const table_walker& records);
-  /// Opening a table reads all of it, because a damaged key would later read as a record that does not exist.
   static table_result<lmdb_table> open(const std::filesystem::path& folder);
   /// Opens the file only to read it, and returns a walker over the table as it is now. While that walker
   /// exists, other processes use no freed page again.
   static table_result<table_walker> view(const std::filesystem::path& folder);
 
+  /// Reads all keys, because a damaged one would later read as a record that does not exist. view() does so,
+  /// too.
+  table_result<> check();
   actor_store::result<> walk(walked_keys keys, const record_visitor& visit);
   /// Applies the changes in one transaction, and syncs it. The error no_space means that nothing was written.
   /// After any other error, the whole transaction may have been committed.

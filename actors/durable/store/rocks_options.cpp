@@ -74,7 +74,7 @@ public:
 };
 
 rocksdb::Env* rocks_environment() {
-  // It is never destroyed, as RocksDB's threads may still use it while the process exits.
+  // It is never destroyed, as a table may stay open until the process ends.
   static auto* const made = rocksdb::NewCompositeEnv(std::make_shared<files_with_zeroed_logs>()).release();
   return made;
 }

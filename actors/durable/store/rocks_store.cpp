@@ -7,21 +7,41 @@
 // A file serves better than watching the free space. It also finds quotas, and other programs cannot take it.
 #include "actors/durable/store/rocks_store.hpp"
 
+#include "actors/durable/store/commit_count.hpp"
 #include "actors/durable/store/local_store.hpp"
 #include "actors/durable/store/rocks_options.hpp"
 #include "actors/durable/store/rocks_table.hpp"
 #include "actors/store/posix_file.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
+#include <cstdlib>
 
 namespace troupe::durable {
 namespace {
 
 /// The room for a new log and a new manifest, and the step by which the reserve grows.
 constexpr std::uint64_t reserve_step = 1U << 20U;
+
+/// Set once exit() has begun to destroy RocksDB's statics. A node in a global variable is only destroyed
+/// after that.
+std::atomic<bool> is_process_exiting{false};
+
+/// Gives the files that root has made to the owner of the folder. That user's node could not start otherwise,
+/// after root has run a command on its store.
+void give_files_to_owner(const std::filesystem::path& folder) {
+  struct stat owner{};
+  if (::geteuid() != 0 || ::stat(folder.c_str(), &owner) != 0 || owner.st_uid == 0)
+    return;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator at{folder, failed};
+       !failed && at != std::filesystem::directory_iterator{}; at.increment(failed)) [[maybe_unused]]
+    const auto changed = ::lchown(at->path().c_str(), owner.st_uid, owner.st_gid);
+}
 
 class reserved_space {
 public:
@@ -39,7 +59,7 @@ public:
   }
   /// Gives all of the reserve up if the disk lacks room for this size.
   bool resize(std::uint64_t size) {
-    const auto file = store::open_file(file_, O_WRONLY | O_CREAT);
+    const auto file = store::open_file(file_, O_RDWR | O_CREAT);
     if (!file || (size < size_ && ::ftruncate(file->get(), static_cast<off_t>(size)) != 0) ||
         ::posix_fallocate(file->get(), 0, static_cast<off_t>(size)) != 0) {
       release();
@@ -69,24 +89,31 @@ public:
   rocks_store(const rocks_store&) = delete;
   rocks_store& operator=(const rocks_store&) = delete;
   ~rocks_store() override {
+    if (!keeps_its_files())
+      return;
     // If this flush fails, nothing is lost: the next process reads the log.
     if (is_writable() && !table_->background_error())
       static_cast<void>(table_->flush());
+    table_ = nullptr;
+    give_files_to_owner(folder_);
   }
 
   table_result<> start() {
     open();
     if (!table_ || (!is_writable() && trouble_.code != store_errc::no_space))
       return unexpected(trouble_);
+    [[maybe_unused]] static const auto watches_exit = std::atexit([] { is_process_exiting = true; });
+    if (auto mark = store::open_file(folder_ / commit_mark::file_name, O_RDONLY))
+      own_file_ = *std::move(mark);
     if (table_->had_unfinished_commit())
       warn_("had an unfinished or damaged last commit, which is dropped");
     if (is_writable() && !hold_reserve())
-      table_->compact();
+      compact();
     return {};
   }
 
   expected<std::unique_ptr<frozen_store>, explained> freeze() override {
-    if (!table_)
+    if (!keeps_its_files() || !table_)
       return unexpected(explained{describe(store_errc::io_failed)});
     return frozen(table_->freeze());
   }
@@ -95,15 +122,17 @@ private:
   using store_errc = store::store_errc;
 
   result<> walk(walked_keys keys, const record_visitor& visit) override {
-    return table_ ? table_->walk(keys, visit) : unexpected(store_errc::io_failed);
+    return table_ && !is_process_exiting ? table_->walk(keys, visit) : unexpected(store_errc::io_failed);
   }
   result<std::optional<std::string>> find(const std::string& key) override {
-    if (!table_)
+    if (!table_ && keeps_its_files())
       open_now_and_then();
-    return table_ ? table_->find(key) : unexpected(store_errc::io_failed);
+    return table_ && !is_process_exiting ? table_->find(key) : unexpected(store_errc::io_failed);
   }
 
   result<> write(std::span<const shard_commit* const> commits) override {
+    if (!keeps_its_files())
+      return unexpected(store_errc::io_failed);
     if (const auto failed = is_writable() ? table_->background_error() : std::nullopt)
       recover(*failed);
     else if (!is_writable())
@@ -130,12 +159,26 @@ private:
 
   bool is_writable() const { return table_ && table_->is_writable(); }
 
+  /// Returns false for good once the folder was removed or replaced, as commits would go to files that no
+  /// start reads. The same holds while the process exits.
+  bool keeps_its_files() {
+    if (!is_abandoned_ && own_file_ && !is_file_at(own_file_, folder_ / commit_mark::file_name)) {
+      warn_("were removed or replaced while the node ran, so it takes no further calls (stop the node)");
+      is_abandoned_ = true;
+    }
+    is_abandoned_ = is_abandoned_ || is_process_exiting;
+    // Closing the table would delete the files that it does not know, such as those of a restored backup.
+    if (static std::atomic<rocks_table*> never_closed; is_abandoned_ && table_)
+      never_closed = table_.release();
+    return !is_abandoned_;
+  }
+
   void recover(const table_error& why) {
     table_ = nullptr;
     note_trouble(why);
     open();
     if (is_writable() && reserve_.size() == 0)
-      table_->compact();
+      compact();
   }
 
   void note_trouble(const table_error& why) {
@@ -182,8 +225,8 @@ private:
     return true;
   }
 
-  /// Callers must see no commit that a power cut could still take back. That rules out a commit whose sync
-  /// has failed, and the last process may have ended before a sync.
+  /// Callers must see no commit that a power cut could still take back. So after a failed write, the table
+  /// must lack that commit. At a start, syncfs() covers a commit that the last process had no time to sync.
   void open_for_reading() {
     auto opened = rocks_table::open(folder_, rocks_table::mode::reading);
     const auto folder = store::open_file(folder_, O_RDONLY | O_DIRECTORY);
@@ -195,7 +238,14 @@ private:
 
   // ---- the reserve
 
-  /// A compaction writes no more than the table has.
+  /// A compaction of a damaged table would fail, and make the store open the table again and again.
+  void compact() {
+    if (!is_damaged_)
+      table_->compact();
+  }
+
+  /// Returns the room for a compaction, which writes no more than the table has, and for a new log and
+  /// manifest.
   std::uint64_t reserve_wanted() const {
     return std::min(reserve_max_, (table_->size() / reserve_step + 2) * reserve_step);
   }
@@ -221,11 +271,11 @@ private:
       }
     if (reserve_.size() == 0) {
       if (has_erased)
-        table_->compact();
+        compact();
     } else if (unreserved_bytes_ >= reserve_step / 4) {
       unreserved_bytes_ = 0;
       if (reserve_wanted() > reserve_.size() && !hold_reserve())
-        table_->compact();
+        compact();
     }
   }
 
@@ -238,6 +288,8 @@ private:
   std::optional<std::uint64_t> last_certain_commit_; // Set while the commit after it may not be durable.
   bool has_opened_ = false;                          // Errors of the first opening are returned, not logged.
   bool is_damaged_ = false;
+  store::unique_fd own_file_; // A file of the table, by which the store recognises its folder.
+  bool is_abandoned_ = false;
   time_point next_opening_{};
 
   reserved_space reserve_;

@@ -2,11 +2,16 @@
 #include "actors/durable/store/rocks_table.hpp"
 
 #include "actors/durable/store/commit_count.hpp"
+#include "actors/durable/store/records.hpp"
 #include "actors/durable/store/rocks_options.hpp"
+#include "messages/crypto/random.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <rocksdb/db.h>
+#include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <future>
 #include <mutex>
@@ -53,8 +58,8 @@ table_result<std::uint64_t> check_commits(rocksdb::DB& database, std::uint64_t c
   if (!status.ok() && !status.IsNotFound())
     return rocks_failure("cannot be read", status);
   const auto found = commit_count::decode(value).value_or(commit_count{});
-  if (const auto wanted = std::max(found.last, confirmed); found.counted != wanted)
-    return found_damage(fmt::format("their files have {} of {} commits", found.counted, wanted));
+  if (found.counted != std::max(found.last, confirmed))
+    return found_damage("their files lack some commits, or are not all from the same store");
   return found.last;
 }
 
@@ -269,6 +274,13 @@ table_result<> rocks_table::create(const std::filesystem::path& folder, const ta
   open_table::parts made;
   if (const auto opened = open_for_writing(made, folder, options); !opened)
     return opened;
+  // The count begins at a random number. A backup that is copied over the files of another store could
+  // otherwise pass for the past of that store's log.
+  std::array<std::uint8_t, 7> random{};
+  fill_from_system(random);
+  made.last_commit = number_in(as_text(random));
+  const record_changes first_count{
+    {std::string{commit_count::key}, commit_count{made.last_commit, made.last_commit}.encoded()}};
   auto& database = *made.database;
   open_table table{std::move(made)};
   const auto add = [&](const record_changes& changes) {
@@ -279,12 +291,18 @@ table_result<> rocks_table::create(const std::filesystem::path& folder, const ta
     unlogged.disableWAL = true;
     return rocks_result(database.Write(unlogged, &batch));
   };
-  // The one commit comes after all records, so a table that lacks any of its files lacks that commit, too.
-  return each_batch(records, add)
+  // The one commit comes after all records, so a manifest that is cut short lacks that commit, too.
+  return add(first_count)
+    .and_then([&] { return each_batch(records, add); })
     .and_then([&] { return table.flush(); })
     .and_then([&] { return table.write({}); })
     .and_then([&] { return table.flush(); })
     .and_then([&] { return commit_mark::open(folder, table.last_commit()).map([](const commit_mark&) {}); });
+}
+
+bool rocks_table::is_in_use(const std::filesystem::path& folder) {
+  const auto file = store::open_file(folder / "LOCK", O_RDWR);
+  return file && ::lockf(file->get(), F_TEST, 0) != 0;
 }
 
 bool rocks_table::has_file(const std::string& name) {

@@ -30,6 +30,8 @@ public:
   static table_result<std::unique_ptr<rocks_table>> open(const std::filesystem::path& folder, mode how);
   /// Returns whether a file with this name is part of a table.
   static bool has_file(const std::string& name);
+  /// Returns whether another process has the table open for writing. This process must not have it open.
+  static bool is_in_use(const std::filesystem::path& folder);
 
   virtual ~rocks_table() = default;
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/store/table.hpp"
 
-#include "actors/store/posix_file.hpp"
-
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <cerrno>
 
@@ -59,6 +58,14 @@ table_result<> each_batch(const table_walker& table,
              : unexpected(
                  table_error{walked.error(), fmt::format("cannot be read: {}", describe(walked.error()))});
   return taken && !batch.empty() ? take(batch) : taken;
+}
+
+bool is_file_at(const store::unique_fd& file, const std::filesystem::path& path) {
+  struct stat opened{};
+  struct stat named{};
+  if (::fstat(file.get(), &opened) != 0 || ::stat(path.c_str(), &named) != 0)
+    return errno != ENOENT && errno != ENOTDIR; // Any other error says nothing.
+  return opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
 }
 
 unexpected<table_error> file_failure(std::string_view what, int code) {

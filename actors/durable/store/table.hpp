@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/durable/store/actor_store.hpp"
+#include "actors/store/posix_file.hpp"
 
 #include <functional>
 
@@ -39,6 +40,8 @@ actor_store::result<> walk_changed(const table_walker& table, const record_chang
 table_result<> each_batch(const table_walker& table,
                           const std::function<table_result<>(const record_changes&)>& take);
 
+/// Returns whether the path still leads to this open file or folder.
+bool is_file_at(const store::unique_fd& file, const std::filesystem::path& path);
 /// `what` says what has failed, as in "cannot be written". `code` is a value of errno.
 unexpected<table_error> file_failure(std::string_view what, int code);
 unexpected<table_error> found_damage(std::string_view what);

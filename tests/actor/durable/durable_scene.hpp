@@ -74,8 +74,8 @@ public:
   std::size_t writes = 0;
 
 private:
-  result<> walk(std::string_view from, const visitor& visit) override {
-    for (auto at = table.lower_bound(from); at != table.end() && visit(at->first, at->second);)
+  result<> walk(durable::walked_keys keys, const durable::record_visitor& visit) override {
+    for (auto at = table.lower_bound(keys.from); at != table.end() && visit(at->first, at->second);)
       ++at;
     return {};
   }
