@@ -5,6 +5,7 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/surroundings.hpp"
+#include "actors/durable/http/json/table_schema.hpp"
 #include "actors/durable/layout.hpp"
 #include "actors/durable/leases/lease_job.hpp"
 #include "actors/durable/store/store_copy.hpp"
@@ -80,6 +81,19 @@ expected<record_changes, catalog_error> changes_of(const std::vector<kind>& kind
 
 expected<record_changes, catalog_error> catalog_changes(const std::vector<kind>& kinds, actor_store& store) {
   return stored_layouts(kinds, store).and_then([&](const auto& stored) { return changes_of(kinds, stored); });
+}
+
+/// Returns whether the catalog at most lacks the notes on these kinds, as one of the release 0.3.0 does.
+bool lacks_only_notes(const std::vector<kind>& kinds, actor_store& store) {
+  const auto without_notes = [](kind_record layout) {
+    std::erase_if(layout.fields, [](const auto& entry) { return entry.first.starts_with(note_prefix); });
+    return encode(layout);
+  };
+  const auto stored = stored_layouts(kinds, store);
+  for (std::size_t i = 0; stored && i < kinds.size(); ++i)
+    if (next_layout(kinds[i], (*stored)[i]).map(without_notes).value_or("") != without_notes((*stored)[i]))
+      return false;
+  return stored.has_value();
 }
 
 /// Fails if one of the letters under `prefix` has a dropped table. `dropped` is by the names of the kinds.
@@ -184,6 +198,9 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
   });
   // If the release fails, the lease expires by itself.
   static_cast<void>(store.release(owner, {&name, 1}));
+  // An unchanged program must start on a full disk, too, and answer reads. The next start writes the notes.
+  if (outcome && *outcome == commit_outcome::no_space && lacks_only_notes(kinds, store))
+    return {};
   if (outcome && *outcome != commit_outcome::done)
     return catalog_unusable(*outcome == commit_outcome::no_space ? "the disk is full"
                                                                  : "the store does not take them");
