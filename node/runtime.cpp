@@ -14,6 +14,7 @@
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
+#include <caf/logger.hpp>
 
 #include <chrono>
 #include <csignal>
@@ -35,8 +36,16 @@ struct configuration : caf::actor_system_config {
   }
 };
 
+/// Empties the thread-local variable in which CAF refers to its logger. exit() destroys that variable before
+/// a runtime in a global variable, whose actor system would then release the logger a second time.
+struct logger_release {
+  ~logger_release() { caf::logger::set_current_actor_system(nullptr); }
+};
+
 struct own_system {
-  own_system(std::size_t threads, const configuration_hook& more) : config(threads, more), system(config) {}
+  own_system(std::size_t threads, const configuration_hook& more) : config(threads, more), system(config) {
+    static thread_local const logger_release release; // made after CAF's variable, and so destroyed before it
+  }
 
   configuration config;
   caf::actor_system system;

@@ -59,7 +59,7 @@ void add_standing(object& worker, const durable::member& entry, const durable::m
     break;
   case durable::standing::other_build:
     if (worker["state"] != "lost")
-      say(nullptr, "its kinds differ from those in use, so it only passes calls on");
+      say(nullptr, "its kinds or its release differ from those in use, so it only passes calls on");
     break;
   case durable::standing::cut_off:
     say("cut-off",
