@@ -13,12 +13,13 @@ namespace troupe::store {
 namespace {
 
 const std::string& mark_of_this_process() {
-  static const auto mark = [] {
+  // Never destroyed: a node in a global variable still writes while exit() destroys the statics.
+  static const auto* const mark = [] {
     std::array<std::uint8_t, 8> random{};
     fill_from_system(random);
-    return to_hex(byte_view{random}) + '\n';
+    return new std::string{to_hex(byte_view{random}) + '\n'};
   }();
-  return mark;
+  return *mark;
 }
 
 } // namespace
