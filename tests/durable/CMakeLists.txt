@@ -27,6 +27,9 @@ add_dependencies(system_tests global_node)
 
 add_library(power_cut MODULE power_cut.cpp)
 set_target_properties(power_cut PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:operated>)
+# A preloaded library must not bring a second runtime of a sanitizer.
+target_compile_options(power_cut PRIVATE -fno-sanitize=all)
+target_link_options(power_cut PRIVATE -fno-sanitize=all)
 add_dependencies(system_tests power_cut)
 
 add_executable(only_topics only_topics.cpp)
