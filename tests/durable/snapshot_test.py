@@ -164,7 +164,7 @@ class OneNode(Case):
         with (worker.folder / "durable/data.mdb").open("r+b") as file:
             for found in re.finditer(b"findable", file.read()):
                 os.pwrite(file.fileno(), b"damaged!", found.start())
-        command = [self.program, "durable", "snapshot", "--api", worker.api]
+        command = [self.program, "durable", "snapshot", "--api", worker.api, "--token", TOKEN]
         for flags in ([], ["--json"]):
             done = subprocess.run(command + flags, capture_output=True, text=True, check=False)
             expect((done.returncode, "damaged actors: 1" in done.stdout), (3, True))
