@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""storage_test.py PROGRAMS [CLASS[.TEST]]: the embedded store in real processes, on disks that are full or lose power."""
+"""storage_test.py PROGRAMS [CLASS[.TEST]]: the embedded store on disks that are full or lose power."""
 
 import contextlib
 import itertools
@@ -159,7 +159,8 @@ class Programs(Storage):
     def test_a_program_that_a_task_starts_inherits_no_descriptors(self):
         seen = self.folder / "seen"
         with contextlib.closing(self.node.connect()):
-            self.node.call("counter/ada/StartProgram", {"line": f"ls -l /proc/self/fd >{seen}.new && mv {seen}.new {seen}"})
+            line = f"ls -l /proc/self/fd >{seen}.new && mv {seen}.new {seen}"
+            self.node.call("counter/ada/StartProgram", {"line": line})
             eventually(lambda: expect(seen.exists(), True))
         descriptors = [line.split()[-3::2] for line in seen.read_text().splitlines() if "->" in line]
         expect([target for number, target in descriptors if int(number) > 2 and not target.startswith("/proc/")], [])
@@ -229,7 +230,8 @@ def use_own_mounts():
     """Starts this script again in a namespace in which it can mount disks that nobody else sees."""
     unshare = ["unshare", "--mount"] if os.geteuid() == 0 else ["unshare", "--mount", "--map-root-user"]
     if not OWN_MOUNTS and subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode == 0:
-        os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], os.environ | {"OWN_MOUNTS": " ".join(unshare)})
+        environment = os.environ | {"OWN_MOUNTS": " ".join(unshare)}
+        os.execvpe("unshare", [*unshare, sys.executable, "-B", *sys.argv], environment)
 
 
 if __name__ == "__main__":
