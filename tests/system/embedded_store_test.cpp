@@ -252,7 +252,8 @@ TEST_CASE("embedded store: a copy has one moment, while commits and compactions 
   }
   is_over = true;
   CHECK(writer.get());
-  CHECK(wrong == "");
+  INFO(wrong);
+  CHECK(wrong.empty());
 }
 
 TEST_CASE("embedded store: a migration keeps all records, also after one that was cut short",
