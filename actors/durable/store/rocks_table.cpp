@@ -169,10 +169,16 @@ public:
     batch.Merge(commit_count::key, commit_count{1, own_.last_commit + 1}.encoded());
     rocksdb::WriteOptions options;
     options.sync = true;
+    // RocksDB would wait for ever for a compaction that fails on a full disk, so this loop does the waiting.
+    options.no_slowdown = true;
+    auto status = own_.database->Write(options, &batch);
+    for (; status.IsIncomplete(); status = own_.database->Write(options, &batch)) {
+      if (auto failed = background_error())
+        return unexpected(*std::move(failed));
+      ::usleep(1'000);
+    }
     // If the mark cannot be set, it only lags behind, as it may after a power cut.
-    return rocks_result(own_.database->Write(options, &batch)).map([this] {
-      own_.mark->set(++own_.last_commit);
-    });
+    return rocks_result(status).map([this] { own_.mark->set(++own_.last_commit); });
   }
 
   table_walker freeze() override {
