@@ -13,6 +13,7 @@
 
 #include <array>
 #include <cerrno>
+#include <condition_variable>
 #include <future>
 #include <mutex>
 
@@ -85,6 +86,13 @@ public:
     const std::scoped_lock lock{guard_};
     if (!first_)
       first_ = rocks_failure("cannot be written", *status).value();
+    changed_.notify_all();
+  }
+  void OnStallConditionsChanged(const rocksdb::WriteStallInfo&) override { changed_.notify_all(); }
+  /// Waits for an error or for the end of a write stall. The time limit covers one that has just been missed.
+  void wait_for_change() {
+    std::unique_lock lock{guard_};
+    changed_.wait_for(lock, std::chrono::milliseconds{2});
   }
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status, bool* recovers) override {
     *recovers = false;
@@ -96,6 +104,7 @@ public:
 
 private:
   std::mutex guard_;
+  std::condition_variable changed_;
   std::optional<table_error> first_;
 };
 
@@ -175,7 +184,7 @@ public:
     for (; status.IsIncomplete(); status = own_.database->Write(options, &batch)) {
       if (auto failed = background_error())
         return unexpected(*std::move(failed));
-      ::usleep(1'000);
+      own_.errors->wait_for_change();
     }
     // If the mark cannot be set, it only lags behind, as it may after a power cut.
     return rocks_result(status).map([this] { own_.mark->set(++own_.last_commit); });
