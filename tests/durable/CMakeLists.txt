@@ -25,12 +25,12 @@ target_link_libraries(global_node PRIVATE troupe::node)
 troupe_precompile(unoptimised global_node)
 add_dependencies(system_tests global_node)
 
-add_library(power_cut MODULE power_cut.cpp)
-set_target_properties(power_cut PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:operated>)
+add_library(faulty_disk MODULE faulty_disk.cpp)
+set_target_properties(faulty_disk PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:operated>)
 # A preloaded library must not bring a second runtime of a sanitizer.
-target_compile_options(power_cut PRIVATE -fno-sanitize=all)
-target_link_options(power_cut PRIVATE -fno-sanitize=all)
-add_dependencies(system_tests power_cut)
+target_compile_options(faulty_disk PRIVATE -fno-sanitize=all)
+target_link_options(faulty_disk PRIVATE -fno-sanitize=all)
+add_dependencies(system_tests faulty_disk)
 
 add_executable(only_topics only_topics.cpp)
 troupe_schema(only_topics ${PROJECT_SOURCE_DIR}/examples/bank/bank.fbs)

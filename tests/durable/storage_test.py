@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """storage_test.py PROGRAMS [CLASS[.TEST]]: the embedded store on disks that are full or lose power."""
 
+import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -9,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import threading
 import time
 import unittest
 
@@ -19,10 +21,13 @@ OWN_MOUNTS = "OWN_MOUNTS" in os.environ
 RELEASE = REPOSITORY / "tests/compat/releases/a6ae209"
 
 
-class Started(DurableNode):
-    """A node that is started through another program."""
+class OnFaultyDisk(DurableNode):
+    """faulty_disk.cpp says which variables there are."""
 
-    def __init__(self, program, folder, prefix):
+    def __init__(self, program, folder, variable):
+        # A sanitizer's own library usually has to be the first one.
+        sanitizer = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')} verify_asan_link_order=0"
+        prefix = ["env", f"LD_PRELOAD={program.parent}/faulty_disk.so", variable, sanitizer]
         Node.__init__(self, program, folder, prefix=prefix)
         self.program = program
 
@@ -40,12 +45,15 @@ class Storage(Case):
         return disk
 
     def start(self, data="data"):
+        return super().start(self.link_to(data).name)
+
+    def link_to(self, data):
         """The log stays outside of a small disk, which would have no room for it."""
         link = self.folder / data.replace("/", "-")
         if "/" in data and not link.exists():
             (self.folder / data).mkdir(exist_ok=True)
             link.symlink_to(self.folder / data)
-        return super().start(link.name)
+        return link
 
 
 def fill_up(disk, left=0):
@@ -66,6 +74,14 @@ class FullDisk(Storage):
             time.sleep(1.1)
         return count
 
+    def start_with_paced_compactions(self):
+        """Compactions take one step for each byte that is written to the descriptor, until it is closed."""
+        os.mkfifo(self.folder / "pace")
+        pace = os.open(self.folder / "pace", os.O_RDWR | os.O_NONBLOCK)
+        node = OnFaultyDisk(self.program, self.link_to("disk/data"), f"COMPACTION_PACE={self.folder}/pace")
+        self.addCleanup(node.__exit__)
+        return node, pace
+
     def test_deleting_makes_room(self):
         self.small_disk(40)
         node = self.start("disk/data")
@@ -80,6 +96,42 @@ class FullDisk(Storage):
             eventually(lambda key=key: node.call(f"counter/new{key}/Fill", {"bytes": 100_000}))
         kept = [len(node.get(f"counter/k{key}")["state"]["refusal"]) for key in range(1, count, 2)]
         expect(kept, [100_000] * (count // 2))
+
+    def test_deleting_makes_room_when_compactions_lag_behind(self):
+        self.small_disk(40)
+        node, pace = self.start_with_paced_compactions()
+        is_full = threading.Event()
+
+        def feed():
+            while not is_full.wait(0.02):
+                os.write(pace, b"x")
+            os.close(pace)
+
+        threading.Thread(target=feed, daemon=True).start()
+        self.addCleanup(is_full.set)
+        count = 0
+        while (answer := node.post(f"counter/k{count}/Fill", {"bytes": 100_000}))[0] == 200:
+            count += 1
+        is_full.set()
+        self.assert_error(answer, 507, "full")
+        for key in range(count):
+            expect(node.request("DELETE", f"counter/k{key}")[0], 200)
+        for key in range(200):
+            eventually(lambda key=key: node.call(f"counter/new{key}/Fill", {"bytes": 100_000}))
+
+    def test_a_call_that_waits_for_a_compaction_ends_when_that_fails(self):
+        disk = self.small_disk(40)
+        node, pace = self.start_with_paced_compactions()
+        with concurrent.futures.ThreadPoolExecutor(1) as caller:
+            for key in range(150):
+                call = caller.submit(node.post, f"counter/k{key}/Fill", {"bytes": 100_000})
+                if not concurrent.futures.wait([call], 2).done:
+                    break
+            self.assertFalse(call.done(), "RocksDB has never stopped the writes")
+            fill_up(disk)
+            os.close(pace)
+            self.assertIn(call.result()[0], (200, 507))
+        expect(node.request("DELETE", "counter/k0")[0], 200)
 
     def test_a_flood_that_has_filled_the_disk_can_be_removed(self):
         disk = self.small_disk(16)
@@ -114,11 +166,8 @@ class PowerCut(Storage):
     def test_answered_calls_are_synced(self):
         synced = self.folder / "synced"
         synced.mkdir()
-        # A sanitizer's own library usually has to be the first one.
-        sanitizer = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')} verify_asan_link_order=0"
-        prefix = ["env", f"LD_PRELOAD={self.programs}/power_cut.so", f"SYNCED_FILES={synced}", sanitizer]
         for lives in range(3):
-            with Started(self.program, self.folder / "cut", prefix) as node:
+            with OnFaultyDisk(self.program, self.folder / "cut", f"SYNCED_FILES={synced}") as node:
                 for count in range(1, 21):
                     expect(node.call("counter/ada/Add")["count"], 20 * lives + count)
             for file in (self.folder / "cut/durable").iterdir():

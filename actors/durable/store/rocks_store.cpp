@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Erasing a record of RocksDB needs room twice: for a note in the log, and for the compaction that drops the
-// record. So the store holds a reserve, which is a file as large as a compaction can need. When the disk is
-// full, the store gives the reserve up, compacts, and only takes the commits that may use the reserve. It
-// takes all commits again once it has got the reserve back.
+// Erasing a record of RocksDB needs free space: first for a note in the log, and then for the compaction that
+// drops the record. To have that space on a full disk, the store keeps a large file without any content, the
+// reserve. When the disk is full, the store empties this file, and starts a compaction. From then on it takes
+// commits that delete something, and refuses those of handlers, until the disk has room for the reserve
+// again.
 //
 // A file serves better than watching the free space. It also finds quotas, and other programs cannot take it.
 #include "actors/durable/store/rocks_store.hpp"
@@ -85,7 +86,7 @@ public:
   rocks_store(const std::filesystem::path& folder, const std::shared_ptr<const node_clock>& clock,
               std::function<void(const std::string&)> warn)
     : local_store(clock), folder_(folder), clock_(clock), warn_(std::move(warn)), reserve_(folder),
-      reserve_max_(compacted_files_max * rocks_file_size(folder)) {}
+      file_size_(rocks_file_size(folder)) {}
   rocks_store(const rocks_store&) = delete;
   rocks_store& operator=(const rocks_store&) = delete;
   ~rocks_store() override {
@@ -247,7 +248,10 @@ private:
   /// Returns the room for a compaction, which writes no more than the table has, and for a new log and
   /// manifest.
   std::uint64_t reserve_wanted() const {
-    return std::min(reserve_max_, (table_->size() / reserve_step + 2) * reserve_step);
+    const auto with_room = [](std::uint64_t size) { return (size / reserve_step + 2) * reserve_step; };
+    const auto unflushed = 2 * file_size_;
+    return std::min(with_room(table_->size()), std::max(compacted_files_max * file_size_,
+                                                        with_room(table_->compaction_backlog() + unflushed)));
   }
   bool hold_reserve() { return reserve_.resize(reserve_wanted()); }
 
@@ -274,7 +278,7 @@ private:
         compact();
     } else if (unreserved_bytes_ >= reserve_step / 4) {
       unreserved_bytes_ = 0;
-      if (reserve_wanted() > reserve_.size() && !hold_reserve())
+      if (reserve_wanted() != reserve_.size() && !hold_reserve())
         compact();
     }
   }
@@ -293,7 +297,7 @@ private:
   time_point next_opening_{};
 
   reserved_space reserve_;
-  std::uint64_t reserve_max_;
+  std::uint64_t file_size_;
   std::uint64_t unreserved_bytes_ = 0; // What was written since the size of the reserve was checked.
   time_point next_reserving_{};
 };

@@ -155,6 +155,20 @@ public:
     return in_files + in_memory;
   }
 
+  std::uint64_t compaction_backlog() const override {
+    // Listing the files takes long in a large store, so the sum is kept until the files change.
+    std::uint64_t version = 0;
+    own_.database->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version);
+    if (std::exchange(backlog_version_, version) != version) {
+      std::uint64_t below = 0;
+      rocksdb::ColumnFamilyMetaData files;
+      own_.database->GetIntProperty(rocksdb::DB::Properties::kBaseLevel, &below);
+      own_.database->GetColumnFamilyMetaData(&files);
+      backlog_ = files.levels.front().size + (below < files.levels.size() ? files.levels[below].size : 0);
+    }
+    return backlog_;
+  }
+
   actor_store::result<std::optional<std::string>> find(std::string_view key) override {
     std::string value;
     const auto status = own_.database->Get({}, key, &value);
@@ -229,6 +243,8 @@ private:
   std::shared_ptr<rocks_moment> moment_ = std::make_shared<rocks_moment>();
   std::atomic<std::uint64_t> wanted_compactions_{0};
   std::future<void> compaction_;
+  mutable std::uint64_t backlog_version_ = UINT64_MAX;
+  mutable std::uint64_t backlog_ = 0;
 };
 
 table_result<open_table::parts> open_for_reading(const std::filesystem::path& folder) {

@@ -40,8 +40,11 @@ public:
   virtual std::uint64_t last_commit() const = 0;
   /// Whether the log ended with an incomplete commit when the table was opened. That commit is dropped.
   virtual bool had_unfinished_commit() const = 0;
-  /// About how much room the records take, including those that no compaction has dropped yet.
+  /// Estimates the bytes of all records. Erased and replaced ones count until a compaction drops them.
   virtual std::uint64_t size() const = 0;
+  /// The bytes in level 0 and in the level below it, which RocksDB has to compact in one piece. They pile up
+  /// while compactions lag behind the commits.
+  virtual std::uint64_t compaction_backlog() const = 0;
   /// The first error of a thread of RocksDB, after which the table must not be written to.
   virtual std::optional<table_error> background_error() const = 0;
 
@@ -51,8 +54,8 @@ public:
   /// Writes and syncs the changes as one commit. After an error, only opening the table again tells whether
   /// it has that commit.
   virtual table_result<> write(std::span<const shard_commit* const> commits) = 0;
-  /// Returns a walker over the table as it is now, which any thread may call. The walker fails with
-  /// `restarted` after the next freeze(), and once the table is closed.
+  /// Takes a snapshot, which later commits do not change. Any thread may read the snapshot through the
+  /// walker. Reading fails with `restarted` after the next freeze(), and once the table is closed.
   virtual table_walker freeze() = 0;
 
   /// Moves all records from the log to table files, whose damage cannot pass for a crash.

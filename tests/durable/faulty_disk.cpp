@@ -1,22 +1,43 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A library for LD_PRELOAD that lets storage_test.py imitate a power cut, as kill -9 leaves all that was
-// written. After each sync of a file, the library copies that file to the folder $SYNCED_FILES, under the
-// number of its inode. Those copies are what the disk would have.
+// A library for LD_PRELOAD that lets storage_test.py imitate two kinds of trouble with a disk.
+//
+// A power cut, as kill -9 leaves all that was written: after each sync of a file, the library copies that
+// file to the folder $SYNCED_FILES, under the number of its inode. Those copies are what the disk would have.
+//
+// Compactions that lag behind: before each sync, the thread of the compactions reads a byte from the FIFO
+// $COMPACTION_PACE.
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
 
 namespace {
 
+const char* variable(const char* name) {
+  return std::getenv(name); // NOLINT(concurrency-mt-unsafe): nothing sets variables
+}
+
+void pace_compactions() {
+  std::array<char, 16> thread{};
+  const auto* const pace = variable("COMPACTION_PACE");
+  if (pace == nullptr || ::prctl(PR_GET_NAME, thread.data()) != 0 ||
+      !std::string_view{thread.data()}.starts_with("rocksdb:low"))
+    return;
+  static const int fifo = ::open(pace, O_RDONLY | O_CLOEXEC);
+  if (char byte = 0; ::read(fifo, &byte, 1) < 0)
+    std::abort();
+}
+
 int sync_and_copy(long call, int file) {
-  const auto* const folder =
-    std::getenv("SYNCED_FILES"); // NOLINT(concurrency-mt-unsafe): nothing sets variables
+  pace_compactions();
+  const auto* const folder = variable("SYNCED_FILES");
   if (struct stat about{}; folder != nullptr && ::fstat(file, &about) == 0 && S_ISREG(about.st_mode)) {
     const auto name = std::string{folder} + "/" + std::to_string(about.st_ino);
     const auto draft = name + "." + std::to_string(::gettid());
