@@ -44,7 +44,7 @@ double anonymous_mib(pid_t process) {
   throw std::runtime_error{"the server has ended"};
 }
 
-/// Measures the rate of calls before and while other actors block.
+/// Measures the rate of calls before, while and after other actors block.
 void measure_blocking(std::size_t keys, duration lasts, boost::json::object& trouble) {
   const temporary_directory data;
   runtime shared;
@@ -56,7 +56,7 @@ void measure_blocking(std::size_t keys, duration lasts, boost::json::object& tro
     return static_cast<double>(calls) / in_seconds(bench_clock::now() - begun);
   };
   call_in_process<stored_counter>(actors, {64, keys});
-  trouble["calm_calls_s"] = rate();
+  const auto calm_before = rate();
   tell_troublemakers(actors, hanging_tasks, StartT{});
   for (std::size_t key = 0; key < blocked_handlers; ++key)
     actors.at<troublemaker>(std::to_string(key)).ask(BlockT{}, std::chrono::hours{1}, [](const auto&) {});
@@ -64,6 +64,9 @@ void measure_blocking(std::size_t keys, duration lasts, boost::json::object& tro
   trouble["blocked_calls_s"] = rate();
   troublemaker::is_released = true;
   troublemaker::is_released.notify_all();
+  // The store gets slower as it fills, so the calm rate is taken on both sides of the blocked one.
+  call_in_process<stored_counter>(actors, {64, keys});
+  trouble["calm_calls_s"] = (calm_before + rate()) / 2;
 }
 
 /// Measures the calls and the memory of a server that starts with an overdue timer in each of many actors.

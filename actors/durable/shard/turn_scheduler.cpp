@@ -17,8 +17,9 @@ namespace {
 constexpr std::size_t job_bytes_max = 4U << 20U;
 /// How many calls or letters of each source have their records loaded ahead of their turns.
 constexpr std::size_t loaded_ahead_max = 256;
-/// Fewer for timers, because after an outage all shards have a backlog of them at the same time.
-constexpr std::size_t timers_ahead_max = 64;
+/// Fewer for timers, because after an outage all shards have a backlog of them at the same time. A call then
+/// waits for the loads of all shards.
+constexpr std::size_t timers_ahead_max = 16;
 
 enum turn_origin : std::uint8_t {
   from_aside = waiting_calls::lane_count,

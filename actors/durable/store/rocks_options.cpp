@@ -93,7 +93,8 @@ std::uint64_t rocks_file_size(const std::filesystem::path& folder) {
 rocksdb::Options rocks_options(const std::filesystem::path& folder) {
   store::hold_standard_descriptors(); // RocksDB opens its files itself.
   rocksdb::BlockBasedTableOptions tables;
-  tables.block_cache = rocksdb::NewLRUCache(32U << 20U);
+  // A small cache is enough, as the files are not compressed and the system caches them, too.
+  tables.block_cache = rocksdb::NewLRUCache(8U << 20U);
   tables.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   tables.format_version = 5; // The RocksDB of Debian 12 reads no later one.
 

@@ -16,6 +16,9 @@ namespace {
 /// A group is committed as soon as its changes reach this size, so that one commit cannot grow without
 /// bounds.
 constexpr std::size_t group_bytes_max = 32U << 20U;
+/// The jobs of a group are read and answered in parts of about so many records. Otherwise the threads of the
+/// handlers would be idle until the last job of a large group has been read.
+constexpr std::size_t part_loads_max = 256;
 
 using store_inside = store_handle::extend<takes<resume>>;
 
@@ -103,28 +106,37 @@ private:
     commits.reserve(orders.size());
     std::size_t changes = 0;
     for (auto& order : orders)
-      changes += commits.emplace_back(std::move(order.job.commit)).changes.size();
+      changes +=
+        commits.emplace_back(std::exchange(order.job.commit, {order.job.commit.shard})).changes.size();
     const std::scoped_lock lock{service_->store->guard};
     const auto begun = context_->clock->now();
     const auto outcomes = service_->store->records->commit(commits);
     if (changes > 0)
       count_commit(outcomes, changes, context_->clock->now() - begun);
-    std::vector<std::size_t> readers;
-    std::vector<shard_reads> reads;
+    std::vector<job_order*> readers;
     for (std::size_t i = 0; i < orders.size(); ++i)
       if (const auto& job = orders[i].job;
-          outcomes[i] != commit_outcome::done || (job.loads.empty() && job.scans.empty())) {
+          outcomes[i] != commit_outcome::done || (job.loads.empty() && job.scans.empty()))
         answer<job_result>(orders[i].done, job_result{outcomes[i]});
-      } else {
-        readers.push_back(i);
-        reads.push_back({commits[i].shard, job.loads, job.scans, job_load_bytes_max});
-      }
-    auto found = service_->store->records->read(reads);
-    for (std::size_t i = 0; i < readers.size(); ++i) {
-      auto& order = orders[readers[i]];
-      answer<job_result>(order.done, found[i] ? result_of(order.job, *std::move(found[i]))
-                                              : unreadable(found[i].error()));
+      else
+        readers.push_back(&orders[i]);
+    for (std::span rest{readers}; !rest.empty();)
+      rest = rest.subspan(read_part(rest));
+  }
+
+  /// Reads and answers the first of these jobs, and returns their number.
+  std::size_t read_part(std::span<job_order* const> orders) {
+    std::vector<shard_reads> reads;
+    for (std::size_t loads = 0; reads.size() < orders.size() && loads < part_loads_max;) {
+      const auto& job = orders[reads.size()]->job;
+      reads.push_back({job.commit.shard, job.loads, job.scans, job_load_bytes_max});
+      loads += job.loads.size() + job.scans.size();
     }
+    auto found = service_->store->records->read(reads);
+    for (std::size_t i = 0; i < reads.size(); ++i)
+      answer<job_result>(orders[i]->done, found[i] ? result_of(orders[i]->job, *std::move(found[i]))
+                                                   : unreadable(found[i].error()));
+    return reads.size();
   }
 
   void count_commit(const std::vector<commit_outcome>& outcomes, std::size_t changes, duration taken) {

@@ -108,7 +108,7 @@ private:
   /// Makes sure that a thread is on its way to the queue. Only one is woken at a time, and that one wakes the
   /// next, so a burst of jobs costs its sender one system call.
   void unlock_and_staff(std::unique_lock<std::mutex>& lock) {
-    const bool needs_thread = !queue_.empty() && !is_waking_;
+    const bool needs_thread = !queue_.empty() && !is_waking_ && busy_ - blocked_ < options_.threads;
     const bool wakes = needs_thread && sleepers_ > 0;
     if (wakes)
       is_waking_ = true;
@@ -146,9 +146,7 @@ private:
     std::unique_lock lock{guard_};
     self->thread_id = ::gettid();
     is_waking_ = false;
-    // A thread that was blocked ends if it has been replaced. One with a lower priority always ends, because
-    // a process may not raise its priority again.
-    while (!self->is_lowered && workers_.size() - blocked_ <= options_.threads && wait_for_job(lock)) {
+    while (wait_for_job(*self, lock)) {
       auto first = std::move(queue_.front());
       queue_.pop_front();
       self->is_busy = true;
@@ -165,9 +163,24 @@ private:
     unlock_and_staff(lock);
   }
 
-  /// Returns false if the pool is gone and has no jobs left.
-  bool wait_for_job(std::unique_lock<std::mutex>& lock) {
-    while (queue_.empty() && !is_stopped_) {
+  /// When a blocked thread comes back, there is one too many, and the youngest ends. If the old one ended,
+  /// the actors would move from one thread's heap to the next, and each heap would keep its largest size.
+  bool is_surplus(const worker& self) const {
+    std::size_t older = 0;
+    for (auto each = workers_.begin(); workers_.size() - blocked_ > options_.threads && &*each != &self;
+         ++each)
+      older += each->is_blocked ? 0U : 1U;
+    return older >= options_.threads;
+  }
+
+  /// Returns false if the thread has to end. One with a lower priority always does, because a process may not
+  /// raise its priority again.
+  bool wait_for_job(const worker& self, std::unique_lock<std::mutex>& lock) {
+    while (!self.is_lowered && !is_surplus(self)) {
+      if (!queue_.empty() && (is_stopped_ || busy_ - blocked_ < options_.threads))
+        return true;
+      if (is_stopped_)
+        break;
       ++sleepers_;
       lock.unlock();
       while (::sem_wait(&wake_up_) != 0) // A signal has interrupted the wait.
@@ -176,7 +189,7 @@ private:
       --sleepers_;
       is_waking_ = false;
     }
-    return !queue_.empty();
+    return false;
   }
 
   void run_slice(worker& self, job next, std::uint64_t begun) {

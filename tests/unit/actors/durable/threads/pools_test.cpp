@@ -5,6 +5,7 @@
 #include "probe_generated.h"
 
 #include <catch2/catch.hpp>
+#include <unistd.h>
 
 #include <condition_variable>
 
@@ -62,6 +63,25 @@ TEST_CASE("handler pool: blocked jobs hold up neither queued jobs nor their foll
   seen->add("released");
   CHECK(pool.wait_until_idle(1min));
   CHECK(pool.blocked_threads() == 0);
+}
+
+TEST_CASE("handler pool: a thread that was blocked outlives its replacement", "[unit][durable]") {
+  const auto seen = std::make_shared<events>();
+  const auto threads = std::make_shared<std::array<pid_t, 3>>();
+  handler_pool pool{{1, nullptr}};
+  pool.post([=] {
+    (*threads)[0] = ::gettid();
+    seen->block();
+  });
+  pool.post([=] {
+    (*threads)[1] = ::gettid();
+    seen->add("released");
+  });
+  REQUIRE(pool.wait_until_idle(1min));
+  pool.post([=] { (*threads)[2] = ::gettid(); });
+  REQUIRE(pool.wait_until_idle(1min));
+  CHECK((*threads)[1] != (*threads)[0]);
+  CHECK((*threads)[2] != (*threads)[1]);
 }
 
 TEST_CASE("handler pool: an endless series of jobs lets others run", "[unit][durable]") {
