@@ -62,7 +62,7 @@ struct call_load {
 
 struct call_tally {
   std::vector<float> times_ms;
-  std::int64_t sum = 0; ///< of the answers
+  std::int64_t sum = 0; ///< The sum of the counts that the calls have returned.
 
   void add(std::int64_t answer, duration taken) {
     sum += answer;

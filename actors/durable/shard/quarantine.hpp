@@ -61,8 +61,8 @@ public:
 
   // ---- trying letters alone
 
-  /// Until `quarantine_until`, the letters that were sent or due by `wall_ms` are tried alone. Later ones
-  /// cannot have crashed the previous process.
+  /// Starts the quarantine that the grant asks for. It only covers letters that were sent or due by
+  /// `wall_ms`, as later ones cannot have crashed the previous process.
   void begin(const lease_granted& granted, std::uint64_t wall_ms);
   /// The process is about to end, so no further letter should be committed as being tried.
   void stop_retries(time_point until) { no_retry_until_ = until; }

@@ -96,8 +96,8 @@ struct lease_granted {
   /// Until then, the shard tries the messages, timers and tasks from before this grant alone, because one of
   /// them may have crashed the previous process (see quarantine.hpp).
   time_point quarantine_until;
-  bool was_abandoned =
-    false; ///< The shard's previous owner has not released the lease, and may have crashed.
+  /// The shard's previous owner has not released the lease, and may have crashed.
+  bool was_abandoned = false;
 };
 /// An epoch of 0 says that the lease is lost.
 struct lease_renewed {

@@ -3,9 +3,9 @@
 // "Damage"). RocksDB cannot tell that itself. It takes a log or a manifest that is cut short, or has a
 // damaged length, for the trace of a crash, and opens without the records behind that place.
 //
-// So each commit has a number, and merges a commit_count into one record. If a commit in the middle is lost,
-// that record has counted fewer commits than the last number. If the last commits are lost, the number is
-// below that in the file `commits`. The table owns these objects, and uses them on its thread.
+// So the table numbers its commits, and one record has both the last number and a count of the commits. If a
+// commit in the middle is lost, the count falls behind the number. If the last commits are lost, the number
+// falls behind its copy in the file `commits`. The table owns these objects, and uses them on its thread.
 #pragma once
 
 #include "actors/durable/store/table.hpp"

@@ -26,7 +26,7 @@ expected<std::shared_ptr<actor_store>, explained>
 open_embedded_store(const std::filesystem::path& folder, std::shared_ptr<const node_clock> clock,
                     const std::function<void(const std::string&)>& warn);
 
-/// Returns whether the folder has format 1, as the release 0.3.0 leaves it.
+/// Returns whether the store is still in LMDB (format 1), and not yet in RocksDB.
 bool needs_migration(const std::filesystem::path& folder);
 /// Moves a store that no process has open from format 1 to format 2. After an error or a crash, the folder
 /// has all records in one of the two formats.
@@ -45,8 +45,8 @@ bool is_store_folder(const std::filesystem::path& folder);
 expected<std::unique_ptr<frozen_store>, explained> view_embedded_store(const std::filesystem::path& folder);
 
 /// Makes a backup: copies such a view to the new folder `copy`, in the same format. Fails if any record is
-/// damaged. The copy gets its name only once it is durable and has been read again. `progress` is called with
-/// the size of each record.
+/// damaged. The backup is written under a temporary name, synced and read again before it is renamed, so a
+/// folder named `copy` is always complete. `progress` is called with the size of each record.
 expected<void, explained> copy_embedded_store(const std::filesystem::path& folder,
                                               const std::filesystem::path& copy,
                                               const std::function<void(std::size_t)>& progress);

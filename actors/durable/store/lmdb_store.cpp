@@ -122,8 +122,8 @@ table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem
   else if (shared_lock || written.error() != store::store_errc::no_space)
     return unexpected(
       table_error{written.error(), fmt::format("cannot be written: {}", describe(written.error()))});
-  lock.reset(); // The check reads the whole table, and the leases of the other processes could expire
-                // meanwhile.
+  // The check reads the whole table. Under the lock, it could let the leases of the other processes expire.
+  lock.reset();
   return table->check().map([&]() -> std::shared_ptr<actor_store> {
     return std::make_shared<lmdb_store>(*std::move(table), *std::move(recent), std::move(shared_lock),
                                         std::move(clock));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Reads the journal that a single node of the release 0.3.0 kept in front of LMDB (docs/protocols/durable.md,
-// "Format 1"). After a crash, that journal has answered commits which LMDB lacks. The function blocks, and
-// any thread may call it.
+// "Format 1"). After a crash, that journal has answered commits which LMDB lacks. The functions block, and
+// any thread may call them.
 #pragma once
 
 #include "actors/durable/store/table.hpp"

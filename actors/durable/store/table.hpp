@@ -11,7 +11,7 @@
 
 namespace troupe::durable {
 
-/// Gets one record of a walk, and returns whether the walk should go on. A damaged record has an empty value.
+/// A walk calls this function for each record, until it returns false. A damaged record has an empty value.
 using record_visitor = std::function<bool(std::string_view key, std::string_view value)>;
 
 struct walked_keys {

@@ -70,9 +70,8 @@ private:
       schema["description"] = text;
   }
 
-  /// Adds a JSON type, such as "null", to the types that `schema` accepts. A keyword such as `maximum` can
-  /// stay, as it only applies to numbers. Generators of clients take the first type as the usual one, so the
-  /// new type comes last.
+  /// Makes `schema` accept a further JSON type, such as "null". The new type comes last in the list, because
+  /// generators of clients take the first one as the usual type.
   static void add_type(object& schema, const char* further) {
     auto& type = schema.at("type");
     if (type.is_string())
