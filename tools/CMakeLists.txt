@@ -34,7 +34,7 @@ troupe_take(full_main sources cli/full_main)
 troupe_take(network sources conform/ testbed/ lab/audit/ lab/command/audit_ lab/gossip/)
 troupe_take(lab_commands sources lab/ process/)
 troupe_take(commands sources "cli/(cluster_|durable_|lab_|node_api|node_command|config_|snapshot_|trace_)"
-  "cli/(main|complain|completion|flag_values|help|manual|progress_line|reload)")
+  "cli/(main|complain|completion|flag_values|help|manual|progress_line|reload|store_wait)")
 troupe_part(troupe_lab_commands actor ${lab_commands})
 troupe_part(troupe_commands actor ${commands})
 troupe_part(troupe_network_commands actor ${network} ${sources} ${full_main})

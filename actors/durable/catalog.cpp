@@ -174,11 +174,18 @@ expected<void, catalog_error> fit_kinds(const std::vector<kind>& kinds, actor_st
   });
 }
 
-expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
-                                          const std::string& owner) {
-  // Most starts change nothing, and so need not compete for the catalog's lease.
-  if (const auto changes = catalog_changes(kinds, store); !changes || changes->empty())
-    return changes.map([](const auto&) {});
+expected<field_names, catalog_error> fields_beyond_catalog(const std::vector<kind>& kinds,
+                                                           actor_store& store) {
+  return stored_layouts(kinds, store).map([&](const auto& stored) {
+    field_names added;
+    for (std::size_t i = 0; i < kinds.size(); ++i)
+      add_new_fields(kinds[i], stored[i], added);
+    return added;
+  });
+}
+
+expected<commit_outcome, catalog_error> change_catalog(actor_store& store, const std::string& owner,
+                                                       const catalog_change& make) {
   // A process that starts at the same time holds the lease for only one commit, so the claim is repeated
   // without a pause.
   constexpr int claims_max = 2'000;
@@ -191,13 +198,22 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
                                       : describe(claimed.error()));
     epoch = claimed->front().epoch;
   }
-  // Compare again under the lease. Another process may have changed the catalog since the first look, and
-  // this commit would otherwise overwrite its later version.
-  const auto outcome = catalog_changes(kinds, store).map([&](record_changes changes) {
+  const auto outcome = make().map([&](record_changes changes) {
     return store.commit(std::array{shard_commit{catalog_shard, epoch, std::move(changes), true}}).front();
   });
   // If the release fails, the lease expires by itself.
   static_cast<void>(store.release(owner, {&name, 1}));
+  return outcome;
+}
+
+expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
+                                          const std::string& owner) {
+  // Most starts change nothing, and so need not compete for the catalog's lease.
+  if (const auto changes = catalog_changes(kinds, store); !changes || changes->empty())
+    return changes.map([](const auto&) {});
+  // Compare again under the lease. Another process may have changed the catalog since the first look, and
+  // this commit would otherwise overwrite its later version.
+  const auto outcome = change_catalog(store, owner, [&] { return catalog_changes(kinds, store); });
   // An unchanged program must start on a full disk, too, and answer reads. The next start writes the notes.
   if (outcome && *outcome == commit_outcome::no_space && lacks_only_notes(kinds, store))
     return {};

@@ -8,7 +8,10 @@
 #pragma once
 
 #include "actors/durable/api/kind.hpp"
+#include "actors/durable/http/json/unknown_fields.hpp"
 #include "actors/durable/store/actor_store.hpp"
+
+#include <functional>
 
 namespace troupe::durable {
 
@@ -36,5 +39,14 @@ expected<void, catalog_error> fit_kinds(const std::vector<kind>& kinds, actor_st
 /// from then on refuses older programs. `owner` names this process in the catalog's lease.
 expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
                                           const std::string& owner);
+
+/// Returns the fields that these kinds have added to the tables in the catalog.
+expected<field_names, catalog_error> fields_beyond_catalog(const std::vector<kind>& kinds,
+                                                           actor_store& store);
+
+using catalog_change = std::function<expected<record_changes, catalog_error>()>;
+/// Calls `make` while this process holds the catalog's lease, and commits the changes that it returns.
+expected<commit_outcome, catalog_error> change_catalog(actor_store& store, const std::string& owner,
+                                                       const catalog_change& make);
 
 } // namespace troupe::durable

@@ -46,10 +46,9 @@ open_own_store(const std::filesystem::path& folder, const std::vector<kind>& kin
   return open_embedded_store(folder, context.clock, warn);
 }
 
-expected<std::shared_ptr<actor_store>, explained> open_store(const std::string& url,
-                                                             const std::vector<kind>& kinds,
-                                                             const service_links& links,
-                                                             const stored_state& state) {
+expected<std::shared_ptr<actor_store>, explained>
+open_store(const std::string& url, const std::vector<kind>& kinds, const service_links& links,
+           const stored_state& state, std::optional<store_expectation>& expects) {
   if (url.empty() && state.directory == nullptr)
     return std::make_shared<memory_store>(links.context.clock);
   // A node that switched to the database silently would seem to have lost all the actors in its folder.
@@ -62,9 +61,29 @@ expected<std::shared_ptr<actor_store>, explained> open_store(const std::string& 
   const auto warn = [context = links.context](const std::string& line) {
     context.line(log_level::warn, line);
   };
-  return url.empty()
-           ? open_own_store(state.directory->path() / embedded_store_folder, kinds, links.context, warn)
-           : open_postgres_store(url, warn);
+  if (url.empty())
+    return open_own_store(state.directory->path() / embedded_store_folder, kinds, links.context, warn);
+  if (state.directory == nullptr)
+    return open_postgres_store(url, warn);
+  return store_expectation::of(state.directory->path(), {}).and_then([&](store_expectation noted) {
+    return open_postgres_store(url, warn, expects.emplace(std::move(noted)).objection_to_empty());
+  });
+}
+
+/// Checks that the program may run on this store, and returns the id of the store, if it needs one.
+expected<std::string, explained> enter_store(const std::vector<kind>& kinds, actor_store& records,
+                                             const cluster_options& cluster, const std::string& owner) {
+  if (const auto known = cluster.expects ? cluster.expects->check(records) : expected<void, explained>{};
+      !known)
+    return unexpected(known.error());
+  // A worker only checks its kinds here, and enters them when it gets shards. Entering newer versions now
+  // would lock out the older workers that still serve.
+  if (const auto fit = fit_kinds(kinds, records).and_then([&] {
+        return cluster.link ? expected<void, catalog_error>{} : enter_kinds(kinds, records, owner);
+      });
+      !fit)
+    return unexpected<explained>(fit.error());
+  return cluster.expects ? cluster.expects->settle(records, owner) : std::string{};
 }
 
 service_parts parts_of(const worker_pointer& service) {
@@ -111,18 +130,17 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
   auto around = make_surroundings(kinds, links, simulated.has_value());
   if (!around)
     return unexpected(around.error());
-  auto records = cluster.store ? cluster.store : open_store(with.text("store"), kinds, links, state);
+  auto records =
+    cluster.store ? cluster.store : open_store(with.text("store"), kinds, links, state, cluster.expects);
   if (!records)
     return unexpected(records.error());
-  // A worker only checks its kinds here, and enters them when it gets shards. Entering newer versions now
-  // would lock out the older workers that still serve. It also starts while the store is away, and checks
-  // then.
-  if (!simulated)
-    if (const auto fit = fit_kinds(kinds, **records).and_then([&] {
-          return cluster.link ? expected<void, catalog_error>{} : enter_kinds(kinds, **records, owner);
-        });
-        !fit && (fit.error().is_refusal || !cluster.link))
-      return unexpected<explained>(fit.error());
+  const auto store_id = simulated ? std::string{} : enter_store(kinds, **records, cluster, owner);
+  if (!store_id)
+    return unexpected(store_id.error());
+  const auto new_fields =
+    cluster.link && !simulated ? fields_beyond_catalog(kinds, **records) : field_names{};
+  if (!new_fields)
+    return unexpected<explained>(new_fields.error());
   for (const auto& each : kinds)
     if (!each.is_stored() && !simulated)
       links.context.line(
@@ -146,7 +164,9 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
                                                    .task_threads = with.number("task_threads"),
                                                    .around = *std::move(around),
                                                    .link = cluster.link,
-                                                   .changed = cluster.changed},
+                                                   .changed = cluster.changed,
+                                                   .store_id = *store_id,
+                                                   .new_fields = *new_fields},
                                    *std::move(records));
   const auto address = [&]<class Handle>(Handle& of, const std::string& name) {
     of = spawn_proxy<Handle>(*links.system, links.context.named("durable-" + name + "-address"));
@@ -163,7 +183,6 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
       for (const auto& each : shards)
         post(each, process_crashed{&culprit, hold});
     });
-
   return parts_of(service);
 }
 

@@ -6,6 +6,7 @@
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
 #include "actors/durable/shard/shared_status.hpp"
+#include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/guarded_store.hpp"
 #include "actors/durable/threads/turn_loop.hpp"
 
@@ -75,8 +76,10 @@ std::vector<metric> metrics_of(worker_state& service) {
     sum.messages += shared.status.messages;
     sum.tasks += shared.status.tasks;
     sum.dead_letters += shared.status.dead_letters;
+    sum.keys += shared.status.keys;
   }
   const auto& stored = *service.store;
+  const auto* const history = stored.records->history();
   const auto& calls = service.client->counters();
   const auto place = service.cluster->latest();
   std::vector<metric> all{
@@ -89,6 +92,7 @@ std::vector<metric> metrics_of(worker_state& service) {
     gauge("waiting_messages", "messages between actors that wait in an outbox or a mailbox", sum.messages),
     gauge("waiting_tasks", "tasks that run or wait", sum.tasks),
     gauge("dead_letters", "dead letters in the store", sum.dead_letters),
+    gauge("idempotency_keys", "idempotency keys in the store, except those of the release 0.3.0", sum.keys),
     gauge("waiting_call_bytes", "memory of the calls that have no answer yet",
           service.client->calls().waiting_bytes()),
     counter("turns_total", "messages that handlers were given", turns),
@@ -97,6 +101,8 @@ std::vector<metric> metrics_of(worker_state& service) {
     gauge("blocked_threads", "threads that a slow handler or callback holds now",
           service.handlers ? service.handlers->blocked_threads() : 0),
     counter("failed_commits_total", "commits that a shard could not count on", stored.failed_commits),
+    counter("store_rollbacks_total", "times that the store was found to have lost confirmed commits",
+            history != nullptr ? history->generation() : 0),
     calls.seconds.as_metric("call_seconds", "time from a call to its answer"),
     stored.commit_seconds.as_metric("commit_seconds", "time that a commit takes in the store"),
     stored.commit_records.as_metric("commit_records", "records that one commit writes or erases")};

@@ -4,14 +4,18 @@
 #include "actors/store/posix_file.hpp"
 #include "actors/store/text_file.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/utf8.hpp"
 #include "messages/crypto/random.hpp"
+#include "node/cluster/plane.hpp"
 #include "transport/tls/cluster_authority.hpp"
 #include "transport/tls/cluster_socket.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
+#include <cctype>
 #include <cerrno>
 
 #include <fcntl.h>
@@ -114,6 +118,24 @@ expected<void, explained> make_cluster(const fs::path& folder, std::size_t nodes
     if (const auto made = certify(folder / "certificates", fmt::format("worker-{}", i)); !made)
       return made;
   return {};
+}
+
+expected<void, explained> check_worker_name(std::string_view name) {
+  constexpr std::size_t name_max = 64; // of a common name in a certificate
+  const auto is_plain = [](unsigned char each) { return each < 0x80 && std::isalnum(each) != 0; };
+  if (is_worker_name(name) && name.size() <= name_max && is_plain(static_cast<unsigned char>(name.front())) &&
+      std::ranges::all_of(name, [&](unsigned char each) {
+        return is_plain(each) || each == '-' || each == '_' || each == '.';
+      }))
+    return {};
+  return unexpected(
+    explained{fmt::format("a worker cannot be called '{}' (use up to {} letters, digits, '-', '_' and "
+                          "'.', and not authority, controller or service)",
+                          printable(name), name_max)});
+}
+
+expected<void, explained> certify_worker(const fs::path& folder, const std::string& name) {
+  return check_worker_name(name).and_then([&] { return certify(folder / "certificates", name); });
 }
 
 std::set<std::string> read_drained(const fs::path& folder) {

@@ -23,6 +23,10 @@ expected<void, explained> replace_file(const std::filesystem::path& path, const 
 /// for example after an interruption.
 expected<void, explained> make_cluster(const std::filesystem::path& folder, std::size_t nodes,
                                        std::size_t workers);
+/// Makes the certificate of a worker with a name of the operator's choice, unless the worker has one.
+expected<void, explained> certify_worker(const std::filesystem::path& folder, const std::string& name);
+/// The error says which names a worker can have.
+expected<void, explained> check_worker_name(std::string_view name);
 
 /// The drained workers, which are remembered in the folder until an operator wants them to take nodes again.
 std::set<std::string> read_drained(const std::filesystem::path& folder);

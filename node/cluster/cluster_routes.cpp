@@ -30,6 +30,7 @@ std::vector<api_route> cluster_routes(const caller_handle& caller, const call_ta
   const std::string base = "/api/v1/cluster";
   std::vector<api_route> routes{{base, serve("status")},
                                 {base + "/balance", serve("balance"), "POST"},
+                                {base + "/upgrade", serve("upgrade"), "POST"},
                                 {base + "/end", serve("end"), "POST"}};
   for (const std::string order : {"drain", "resume", "kill", "add", "remove"})
     routes.push_back({base + "/" + order + "/*", serve(order), "POST"});

@@ -5,6 +5,7 @@
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -56,10 +57,15 @@ void add_standing(object& worker, const durable::member& entry, const durable::m
   worker["planned_shards"] = place.plan->shards_of(entry.name);
   switch (entry.standing) {
   case durable::standing::active:
+    if (entry.is_unstable)
+      say(nullptr,
+          "it keeps crashing, so it gets no shards for a while unless no other worker can take them");
     break;
   case durable::standing::other_build:
     if (worker["state"] != "lost")
-      say(nullptr, "its kinds or its release differ from those in use, so it only passes calls on");
+      say(nullptr, entry.keeps_shards
+                     ? "it still has the old version, and keeps only its own shards"
+                     : "its kinds or its release differ from those in use, so it only passes calls on");
     break;
   case durable::standing::cut_off:
     say("cut-off",
@@ -82,6 +88,25 @@ void add_standing(object& worker, const durable::member& entry, const durable::m
   }
 }
 
+/// Says what another version waits for. Empty if none waits.
+std::string pending_upgrade(const durable::membership& place, time_point now) {
+  const auto* const upgraded = place.plan->find_upgraded();
+  std::vector<std::string> holders;
+  for (const auto& each : place.plan->members)
+    if (const auto until = place.awaited_until.find(each.name); place.plan->holds_build(each))
+      holders.push_back(
+        until == place.awaited_until.end()
+          ? each.name
+          : fmt::format("{} (lost, and awaited for {} s more)", each.name,
+                        std::max(until->second - now, duration::zero()) / std::chrono::seconds{1}));
+  if (upgraded == nullptr || holders.empty())
+    return {};
+  return fmt::format(
+    "the version of {} ({}) waits for {}: stop, drain or remove each, or give up the way back "
+    "with `cluster upgrade --now`",
+    upgraded->name, upgraded->kinds, fmt::join(holders, ", "));
+}
+
 } // namespace
 
 std::string status_json(const cluster_view& view) {
@@ -89,6 +114,7 @@ std::string status_json(const cluster_view& view) {
   auto& nodes = status["nodes"].emplace_array();
   for (const auto& each : view.nodes.nodes)
     nodes.push_back(node_json(each));
+  const bool is_full = view.place && std::ranges::any_of(view.place->live, &durable::member::is_store_full);
   std::map<std::string, object> workers;
   for (const auto& each : view.nodes.workers)
     workers[each.name] = worker_json(each, view);
@@ -108,12 +134,16 @@ std::string status_json(const cluster_view& view) {
     status["controller"] = place->self.name;
     status["shards"] = place->plan->build == 0 && place->self.build == 0 ? 0 : durable::shard_count;
     status["shards_in_place"] = view.is_store_away ? 0 : held;
+    status["upgrade"] = pending_upgrade(*place, view.now);
+    status["store_full"] = is_full;
   }
   auto& listed = status["workers"].emplace_array();
   for (auto& [name, worker] : workers)
     listed.push_back(std::move(worker));
   status["connections_refused"] = view.connections_refused;
-  status["trouble"] = view.is_store_away ? "the controller does not reach the store" : view.save_error;
+  status["trouble"] = view.is_store_away ? "the controller does not reach the store"
+                      : is_full ? "the disk of the store is full, so calls that change an actor are refused"
+                                : view.save_error;
   return boost::json::serialize(status);
 }
 

@@ -21,6 +21,7 @@ struct cluster_view {
   std::string save_error;
   std::optional<durable::membership> place = std::nullopt; ///< nothing without a store
   bool is_store_away = false;
+  time_point now = {};
 };
 
 std::string status_json(const cluster_view& view);

@@ -52,6 +52,7 @@ struct controller_state {
   std::string join(self_pointer self, const wire::ClusterJoin& who);
   std::string obey(self_pointer self, const std::string& order, const std::string& subject);
   std::string remove(const std::string& subject);
+  std::string upgrade();
   reply<flat<wire::ClusterAnswer>> administer(self_pointer self, const std::string& order,
                                               const std::string& subject);
   void save(self_pointer self);
@@ -146,6 +147,7 @@ reply<flat<wire::ClusterAnswer>> controller_state::administer(self_pointer self,
     if (setup->member)
       view.place = setup->member->place();
     view.is_store_away = view.place && view.place->lease_until < core->now();
+    view.now = core->now();
     return call_succeeded(status_json(view));
   }
   if (order == "verify")
@@ -170,6 +172,8 @@ std::string controller_state::obey(self_pointer self, const std::string& order, 
     return core->feed(placement::add{subject});
   if (order == "remove")
     return remove(subject);
+  if (order == "upgrade")
+    return upgrade();
   if (order == "resume" && !core->machine().is_drained(subject))
     return fmt::format("{} is not drained (see troupe cluster status)", subject);
   if ((order == "drain" || order == "kill") && !workers.contains(subject))
@@ -195,18 +199,32 @@ std::string controller_state::obey(self_pointer self, const std::string& order, 
 }
 
 std::string controller_state::remove(const std::string& subject) {
-  if (!subject.starts_with("worker-"))
-    return core->feed(placement::remove{subject});
   const auto plan = setup->member ? setup->member->place().plan : durable::membership{}.plan;
   const auto* const entry = plan->find(subject);
+  const bool is_worker = entry != nullptr || std::ranges::count(core->snapshot().workers, subject,
+                                                                &placement::worker_view::name) > 0;
+  if (core->machine().has_node(subject) || (!is_worker && !subject.starts_with("worker-")))
+    return core->feed(placement::remove{subject});
   if (workers.contains(subject) || (entry != nullptr && !entry->is_gone()))
     return fmt::format("{} still runs: stop it first", subject);
-  if (entry == nullptr &&
-      std::ranges::count(core->snapshot().workers, subject, &placement::worker_view::name) == 0)
+  if (!is_worker)
     return fmt::format("there is no worker '{}' (see troupe cluster status)", subject);
   core->feed(placement::forget{subject});
   if (setup->member)
     setup->member->wish({core->machine().wanted_roster().drained, {subject}});
+  return {};
+}
+
+std::string controller_state::upgrade() {
+  const auto plan = setup->member ? setup->member->place().plan : durable::membership{}.plan;
+  const auto* const upgraded = plan->find_upgraded();
+  if (upgraded == nullptr)
+    return "no worker waits with another version (start one with the new program first)";
+  if (const auto* const old = plan->find_old_release())
+    return fmt::format(
+      "{} runs troupe 0.3.0, which cannot have shards beside a later release (stop that worker first)",
+      old->name);
+  setup->member->wish({core->machine().wanted_roster().drained, {}, upgraded->build});
   return {};
 }
 

@@ -33,9 +33,9 @@ bool has_room(const Calls& waiting, const flat<wire::ClusterCall>& next) {
 /// Calls `done` once, on any thread, unless the node ends before. Does not block.
 void carry_out(node& on, const flat<wire::ClusterCall>& what, const call_answer& done);
 
-/// An order of the operator for the controller: "status", "balance" and "end", or with the name of a worker
-/// or node as its subject "drain", "resume", "kill", "add" and "remove". With "verify", a worker asks
-/// whether it still counts as joined.
+/// An order of the operator for the controller: "status", "balance", "upgrade" and "end", or with the name of
+/// a worker or node as its subject "drain", "resume", "kill", "add" and "remove". With "verify", a worker
+/// asks whether it still counts as joined.
 flat<wire::ClusterCall> order_call(const std::string& order, const std::string& subject = {});
 
 flat<wire::ClusterAnswer> call_failed(const std::string& why,

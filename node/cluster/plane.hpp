@@ -19,9 +19,9 @@ namespace troupe::cluster {
 /// For the constructor of the runtime: loads the middleman and registers the messages.
 void configure(caf::actor_system_config& config);
 
-/// Whether a certificate has the name of a worker.
+/// Whether a certificate has the name of a worker. That is any name but those of the other three.
 inline bool is_worker_name(std::string_view name) {
-  return name.starts_with("worker-");
+  return !name.empty() && name != "authority" && name != "controller" && name != "service";
 }
 
 class plane {

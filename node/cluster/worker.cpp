@@ -131,6 +131,7 @@ struct worker::impl {
   std::atomic<bool> is_joined{false};
   std::atomic<bool> is_leaving{false};
   std::atomic<bool> answered{true};
+  std::atomic<std::chrono::steady_clock::time_point> watched_until{};
   std::chrono::steady_clock::time_point probed;
 };
 
@@ -141,7 +142,9 @@ expected<void, explained> worker::impl::open_gateway(runtime& on, const node_con
   door = std::make_shared<gateway_link>(on.actors(), context.named("gateway"), *through);
   return through
     ->publish(door->address(), {with.accept.host.empty() ? shown_host : with.accept.host, with.accept.port})
-    .map([&](std::uint16_t port) { address = http_address{shown_host, port}.text(); });
+    .map([&](std::uint16_t port) {
+      address = (with.announce.host.empty() ? http_address{shown_host, port} : with.announce).text();
+    });
 }
 
 expected<void, explained> worker::impl::start_own_node(runtime& on, const node_context& context) {
@@ -152,11 +155,15 @@ expected<void, explained> worker::impl::start_own_node(runtime& on, const node_c
   node::options options{.config = *std::move(config), .log = with.log, .services = {metrics_service()}};
   options.gave_up = [ended = with.ended](const std::string& why) { ended("the worker gave up: " + why); };
   if (!with.store.empty()) {
-    const auto records =
-      with.store == embedded_store
-        ? durable::open_shared_store(with.folder / durable::embedded_store_folder, context.clock)
-        : durable::open_postgres_store(
-            with.store, [context](const std::string& line) { context.line(log_level::warn, line); });
+    const auto expects =
+      durable::store_expectation::of(with.folder, through->cluster(), with.takes_new_store);
+    const auto records = expects.and_then([&](const auto& noted) {
+      return with.store == embedded_store
+               ? durable::open_shared_store(with.folder / durable::embedded_store_folder, context.clock)
+               : durable::open_postgres_store(
+                   with.store, [context](const std::string& line) { context.line(log_level::warn, line); },
+                   noted.objection_to_empty());
+    });
     if (const auto opened = records.and_then([&](const auto&) { return open_gateway(on, context); }); !opened)
       return opened;
     const auto changed = [to = news] {
@@ -166,7 +173,7 @@ expected<void, explained> worker::impl::start_own_node(runtime& on, const node_c
     };
     options.services.push_back(durable::clustered_service(
       with.kinds.value_or(this_program().kinds),
-      {{with.name, 0, address, host_name(), machine_id()}, door, *records, changed}));
+      {{with.name, 0, address, host_name(), machine_id()}, door, *records, changed, *expects}));
   }
   return node::start(on, std::move(options)).map([&](std::unique_ptr<node> started) {
     own = std::move(started);
@@ -288,10 +295,14 @@ expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options 
       return unexpected(running.error());
   parts.start_actors(on, context);
   if (with.api != "off") {
+    const auto answer_probe = [&parts] {
+      parts.watched_until = std::chrono::steady_clock::now() + std::chrono::minutes{1};
+      return parts.is_ready();
+    };
     auto api = api_server::start(on, {parts.own.get()},
                                  {with.api, parts.api_token,
-                                  cluster_routes(parts.own->links().caller, parts.news->worker),
-                                  [&parts] { return parts.is_ready(); }, cluster_page_path, keeps_no_files});
+                                  cluster_routes(parts.own->links().caller, parts.news->worker), answer_probe,
+                                  cluster_page_path, keeps_no_files});
     if (!api)
       return unexpected(api.error());
     parts.api = *std::move(api);
@@ -329,6 +340,10 @@ worker::~worker() {
   parts.news->role = role_handle{};
 }
 
+bool worker::is_watched() const {
+  return std::chrono::steady_clock::now() < impl_->watched_until.load();
+}
+
 bool worker::is_responsive() {
   const auto now = std::chrono::steady_clock::now();
   if (impl_->answered.exchange(false)) {
@@ -346,7 +361,9 @@ std::string worker::api_url() const {
   if (!impl_->api)
     return {};
   auto address = transport::parse_http_address(impl_->api->url().substr(std::strlen("http://"))).value();
-  if (is_wildcard(address.host))
+  if (is_wildcard(address.host) && !impl_->with.announce.host.empty())
+    address.host = impl_->with.announce.host;
+  else if (is_wildcard(address.host))
     address.host = impl_->with.address.empty() ? outward_address() : impl_->with.address;
   return "http://" + address.text();
 }

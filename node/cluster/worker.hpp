@@ -31,6 +31,10 @@ public:
     std::string api = "off"; ///< as in api_server
     std::size_t workers = 0; ///< as in controller::options, for a new cluster with a store
     std::optional<std::vector<durable::kind>> kinds = std::nullopt; ///< in place of those of the program
+    /// What other workers and clients dial, if that is not where this one listens, as behind a published
+    /// port.
+    http_address announce = {};
+    bool takes_new_store = false; ///< the store need not be the one that the folder has noted
   };
 
   /// `on` must have been made with cluster::configure.
@@ -42,6 +46,9 @@ public:
   /// Lets other workers take its shards, and waits up to five seconds for that. Call it before the
   /// destructor, unless the whole cluster ends.
   void hand_over();
+  /// Whether /readyz was asked in the last minute. A load balancer may then send further calls after
+  /// hand_over(), until it asks again.
+  bool is_watched() const;
   /// False if its actor has not answered for 30 seconds. Call it regularly, from one thread. Does not block.
   bool is_responsive();
 

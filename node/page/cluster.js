@@ -48,7 +48,7 @@ function draw(now) {
     make("td", {class: node.state === "running" ? "ok" : "doubt"}, node.why ? `${node.state}: ${node.why}` : node.state),
     make("td", {}, node.worker), make("td", {}, node.moved_why), make("td", {}, String(node.moves)),
     make("td", {}, make("code", {}, node.address)))));
-  place("store-trouble").textContent = now.trouble ?? "";
+  place("store-trouble").textContent = now.trouble || (now.upgrade ?? "");
   place("nodes-section").hidden = !now.nodes.length;
   place("own-node").hidden = place("cut-link").hidden = !now.shards;
   document.title = `${several(connected, "worker")} - troupe cluster`;

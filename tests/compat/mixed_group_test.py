@@ -9,12 +9,15 @@ A release with durable actors also runs in one cluster with today's. Its `bank` 
 
 from __future__ import annotations
 
+import http.client
 import os
 import random
 import re
 import subprocess
 import sys
 import tempfile
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -265,6 +268,48 @@ def check_workers(earlier: Path, bank: Path, work: Path) -> None:
                 pay([new], 3 * len(ACCOUNTS))
 
 
+def check_rolling_upgrade(earlier: Path, later: Path, work: Path) -> None:
+    """Callers repeat each deposit with its key on the next worker. `later` has a further field in a deposit."""
+    work.mkdir()
+    with postgres(work) as server, ExitStack() as stack:
+        store = Store(work, "bank-cluster-postgres", server)
+        run(earlier, "cluster", "init", "--folder", store.folder, "--workers", "3")
+
+        def start(program: Path, index: int) -> Worker:
+            return stack.enter_context(Worker(program, store.folder, *store.flags, name=f"worker-{index + 1}"))
+
+        def deposit(account: int, key: int) -> int:
+            def on_any_worker() -> int:
+                try:
+                    return random.choice(workers).call(f"account/{account}/Deposit", {"amount": 1}, str(key))["total"]
+                except (OSError, http.client.HTTPException) as failure:
+                    raise AssertionError from failure
+
+            return eventually(on_any_worker)
+
+        def keep_depositing(account: int) -> int:
+            count = 0
+            while not is_over.wait(0.005):
+                count += 1
+                expect(deposit(account, count), count)
+            return count
+
+        workers, is_over = [start(earlier, index) for index in range(3)], threading.Event()
+        with ThreadPoolExecutor(8) as threads:
+            callers = [threads.submit(keep_depositing, account) for account in range(8)]
+            try:
+                for index in range(3):
+                    eventually(lambda: expect(workers[2].get("/api/v1/cluster")["shards_in_place"], 256))
+                    workers[index].stop()
+                    workers[index] = start(later, index)
+                    status, answer = workers[index].post("account/other/Deposit", {"amount": 1, "bonus": 1})
+                    expect((status, answer.get("total")), (200, 2) if index == 2 else (503, None))
+            finally:
+                is_over.set()
+        for account, caller in enumerate(callers):  # the first key is one that the earlier release has stored
+            expect((deposit(account, 1), deposit(account, 0)), (1, caller.result() + 1))
+
+
 def check_upgrade(earlier: Path, troupe: Path, folder: Path) -> None:
     """The largest file has several groups of chunks in a bin. No peer is there to supply what was misread."""
     files: dict[str, bytes] = {}
@@ -312,6 +357,7 @@ def main() -> None:
         else:
             check_equals(earlier, troupe, Path(work, "equals"))
             check_workers(earlier.with_name("bank"), troupe.with_name("bank"), Path(work))
+            check_rolling_upgrade(earlier.with_name("bank"), troupe.with_name("counting_bank"), Path(work, "rolling"))
         check_upgrade(earlier, troupe, Path(work, "upgraded"))
 
 

@@ -6,20 +6,23 @@ import itertools
 import json
 import os
 import re
+import select
 import shutil
 import signal
 import socket
+import socketserver
 import subprocess
 import tempfile
 import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
+from unittest import mock
 
 from durable_node import PATIENCE_S, Case, eventually, exchange, expect, run
-from workers import PASSWORD, Server, Worker, make_folder, wait_until_even
+from workers import PASSWORD, TOKEN, Server, Worker, make_folder, wait_until_even
 
 LOOPBACK = ("--listen", "127.0.0.1:0", "--api", "127.0.0.1:0")
 
@@ -29,6 +32,31 @@ def workers_listed_by(worker):
     status, text = worker.text("/api/v1/cluster")
     assert status == 200, text
     return json.loads(text)["workers"]
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        return free.getsockname()[1]
+
+
+@contextmanager
+def published_port(target):
+    """Forwards a free port to the target, as the engine of containers does."""
+
+    class Forward(socketserver.BaseRequestHandler):
+        def handle(self):
+            self.server.connections += 1
+            with suppress(OSError), socket.create_connection(("127.0.0.1", target)) as inner:
+                while data := (source := select.select([inner, self.request], [], [])[0][0]).recv(65536):
+                    (self.request if source is inner else inner).sendall(data)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Forward) as server:
+        server.connections, server.daemon_threads = 0, True
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
 
 
 class ClusterCase(unittest.TestCase):
@@ -160,6 +188,98 @@ class Moves(ClusterCase):
         expect(workers[1].get("notebook/victim")["state"], {"count": 2})
 
 
+class Upgrades(ClusterCase):
+    def replace(self, worker):
+        worker.stop()
+        return worker.start(Case.programs / "counting_bank").wait_until_ready()
+
+    def key_on(self, worker):
+        owners = [shard["worker"] for shard in worker.get("")["shards"]]
+        return next(key for key in itertools.count() if owners[worker.get(f"account/{key}")["shard"]] == worker.name)
+
+    def test_a_lost_old_worker_holds_the_new_version_up_until_it_is_removed(self):
+        old, new = self.start_workers(2)
+        old.call("account/ada/Deposit", {"amount": 5})
+        self.replace(new)
+        self.assertIn("waits for worker-1:", eventually(lambda: new.obey("upgrade")))
+        old.kill()
+        eventually(lambda: self.assertRegex(new.order("status").stdout, r"worker-1 \(lost, and awaited for 59\d s"))
+        expect(new.order("status").returncode, 3)
+        new.obey("remove", "worker-1")
+        expect(new.call("account/ada/Deposit", {"amount": 1}), {"total": 6, "deposits": 1})
+
+    def test_a_cluster_that_was_down_awaits_no_old_worker(self):
+        first, second = self.start_workers(2)
+        first.obey("down")
+        expect([worker.process.wait(PATIENCE_S) for worker in self.workers], [0, 0])
+        wait_until_even([second.start(Case.programs / "counting_bank").wait_until_ready()])
+
+    def test_upgrade_now_shares_the_shards_and_no_field_is_dropped(self):
+        workers = self.start_workers()
+        self.assertIn("no worker waits", workers[0].order("upgrade", "--now").stderr)
+        new, old = self.replace(workers[0]), workers[1]
+        with self.calling("account/{}/Deposit", {"amount": 1}) as answers:
+            new.obey("upgrade", "--now")
+            wait_until_even(workers)
+        for history in answers.values():
+            expect([each["total"] for each in history], list(range(1, len(history) + 1)))
+        on_new, on_old = self.key_on(new), self.key_on(old)
+        status, refusal = new.post(f"account/{on_old}/Deposit", {"amount": 1, "bonus": 100})
+        expect((status, "lacks a field" in refusal["error"], "it has not happened" in refusal["error"]), (503, True, True))
+        totals = lambda: [new.call(f"account/{key}/Balance")["total"] for key in (on_new, on_old)]  # noqa: E731
+        new.call(f"account/{on_old}/Deposit", {"amount": 10})
+        new.call(f"account/{on_old}/Pay", {"to": str(on_new), "amount": 5})
+        new.call(f"account/{on_new}/Pay", {"to": str(on_old), "amount": 1})
+        new.call(f"account/{on_new}/Pay", {"to": str(on_old), "amount": 1, "bonus": 100})
+        eventually(lambda: expect(totals(), [3, 6]))  # the last payment waits for a worker that knows its bonus
+        for worker in workers[1:]:
+            self.replace(worker)
+        eventually(lambda: expect(totals(), [3, 107]))
+
+
+class Restarts(ClusterCase):
+    def test_a_stopping_worker_fails_readyz_and_goes_on_taking_calls(self):
+        _, worker = self.start_workers(2)
+        worker.stop()
+        worker.stop_delay = ("--stop-delay", "3")
+        wait_until_even([self.workers[0], worker.start(self.bank).wait_until_ready()])
+        begun = time.monotonic()
+        worker.process.terminate()
+        eventually(lambda: expect(worker.text("/readyz")[0], 503))
+        wait_until_even(self.workers[:1])
+        expect(worker.call("account/ada/Deposit", {"amount": 1}), {"total": 1})
+        expect((worker.process.wait(PATIENCE_S), time.monotonic() - begun >= 3), (0, True))
+
+    def test_down_names_a_worker_that_waits_for_the_store(self):
+        workers = self.start_workers(2)
+        victim, other = sorted(workers, key=lambda each: each.metric("controller"))
+        self.server.kill()
+        os.kill(int(Path(f"/proc/{victim.process.pid}/task/{victim.process.pid}/children").read_text()), signal.SIGKILL)
+        victim.wait_for_line("(waits for up to)")
+        refusal = other.order("down")
+        expect((refusal.returncode, f"{victim.name} may still run" in refusal.stderr), (1, True))
+
+    def test_workers_have_any_name_and_announce_a_published_port(self):
+        url, folder = self.start_server().url, self.folder / "original"
+        run(self.bank, "cluster", "init", "--folder", folder, "--name", "bank-0", "--name", "bank-1.eu")
+        with self.assertRaisesRegex(AssertionError, "cannot be called"):
+            run(self.bank, "cluster", "init", "--folder", folder, "--name", "../service")
+        port = free_port()
+        published = self.enterContext(published_port(port))
+        flags = ("--listen", f"127.0.0.1:{port}", "--announce", f"localhost:{published.server_address[1]}")
+        workers = [Worker(folder, "bank-0", url, *LOOPBACK), Worker(folder, "bank-1.eu", url, *flags, *LOOPBACK[2:])]
+        for worker in workers:
+            self.addCleanup(worker.start(self.bank).kill)
+        wait_until_even([worker.wait_until_ready() for worker in workers])
+        for key in range(12):
+            workers[0].call(f"account/{key}/Deposit", {"amount": 1})
+        self.assertGreater(published.connections, 0)
+        with mock.patch.dict(os.environ, TROUPE_NODE_API_TOKEN=TOKEN):
+            expect(json.loads(workers[1].command("call", "account", "1", "Balance")), {"total": 1})
+        workers[1].stop()
+        eventually(lambda: workers[0].obey("remove", "bank-1.eu"))
+
+
 class Operations(ClusterCase):
     def test_calls_wait_for_the_store_and_say_whether_they_have_happened(self):
         workers = self.start_workers(2)
@@ -267,8 +387,7 @@ class Operations(ClusterCase):
             shutil.copy(certificates / name, data / target)
             shutil.chown(data / target, data.stat().st_uid)
         (data / "pg_hba.conf").write_text("hostssl all all 127.0.0.1/32 scram-sha-256\n")
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
+        port = free_port()
         self.server = self.start_server("-c", "ssl=on", "-c", "listen_addresses=127.0.0.1", "-p", str(port))
         url = f"postgresql://postgres:{PASSWORD}@127.0.0.1:1,127.0.0.1:{port}/postgres"
         (worker,) = self.start_workers(1, store=f"{url}?sslmode=verify-ca&sslrootcert={certificates}/authority.pem")

@@ -12,13 +12,13 @@ struct account {
   bank::AccountT state;
 
   bank::AccountT on(const bank::DepositT& deposit, troupe::turn&) {
-    state.total += deposit.amount;
+    state.total += deposit.amount + deposit.bonus;
     ++state.deposits;
     return state;
   }
   bank::AccountT on(const bank::PayT& payment, troupe::turn& turn) {
     state.total -= payment.amount;
-    turn.send<account>(payment.to, bank::DepositT{.amount = payment.amount});
+    turn.send<account>(payment.to, bank::DepositT{.amount = payment.amount, .bonus = payment.bonus});
     return state;
   }
   bank::AccountT on(const bank::BalanceT&, troupe::turn&) const { return state; }

@@ -22,7 +22,7 @@ TOKEN = "a-token-for-the-workers-of-this-test"
 
 class Server:
     def __init__(self, folder: Path, *options: str, prefix: Sequence[str] = ()) -> None:
-        self.folder = folder
+        self.folder, self.options = folder, options
         self.command = [*prefix, str(REPOSITORY / "tools/process/postgres_server"), str(folder), *options]
         self.url = f"postgresql://postgres:{PASSWORD}@/postgres?host={folder}"
         self.start()
@@ -33,7 +33,7 @@ class Server:
         def try_once() -> None:  # the processes of a killed server need a moment to notice
             with log.open("w") as output:
                 self.process = subprocess.Popen(self.command, stderr=output, env=os.environ | {"PGPASSWORD": PASSWORD})
-            is_ready = lambda: "ready to accept connections" in log.read_text()  # noqa: E731
+            is_ready = lambda: "ready to accept " in log.read_text()  # noqa: E731
             eventually(lambda: expect(self.process.poll() is not None or is_ready(), True))
             assert is_ready(), log.read_text()
 
@@ -42,6 +42,15 @@ class Server:
     def kill(self, how: int = signal.SIGQUIT) -> None:
         self.process.send_signal(how)
         self.process.wait(PATIENCE_S)
+
+    def sql(self, text: str) -> str:
+        return run("psql", "--no-psqlrc", "-qAt", "--set", "ON_ERROR_STOP=1", self.url, typed=text).strip()
+
+    def new_standby(self, folder: Path) -> Server:
+        shutil.rmtree(folder, ignore_errors=True)
+        run("pg_basebackup", "-d", self.url, "-D", folder / "data", "--write-recovery-conf", "-c", "fast", "--no-sync")
+        run("chown", "-R", f"--reference={self.folder}/data", folder)
+        return Server(folder, *self.options)
 
 
 class WithToken(http.client.HTTPConnection):
@@ -53,8 +62,10 @@ class WithToken(http.client.HTTPConnection):
 class Worker(DurableNode):
     """Its folder is a copy of `original` with no other key than its own. start() runs it."""
 
-    def __init__(self, original: Path, number: int, store: str, *flags: str, prefix: Sequence[str] = ()) -> None:
-        self.name, self.store, self.flags, self.prefix = f"worker-{number}", store, flags, prefix
+    def __init__(self, original: Path, name: int | str, store: str, *flags: str, prefix: Sequence[str] = ()) -> None:
+        self.name = name if isinstance(name, str) else f"worker-{name}"
+        self.store, self.flags, self.prefix = store, flags, prefix
+        self.stop_delay = ("--stop-delay", "0")  # the tests ask /readyz, but have no balancer
         self.folder = original.with_name(self.name)
         self.log = self.folder.with_suffix(".log")
         shutil.copytree(original, self.folder)
@@ -65,7 +76,7 @@ class Worker(DurableNode):
     def start(self, program: Path) -> Worker:
         self.program = program
         command = [*self.prefix, program, "cluster", "worker", "--folder", self.folder, "--name", self.name]
-        flags = ["--store", self.store, *self.flags]
+        flags = ["--store", self.store, *self.stop_delay, *self.flags]
         environment = os.environ | {"TROUPE_NODE_API_TOKEN": TOKEN}
         with self.log.open("a") as log:
             self.log_start = log.tell()

@@ -101,3 +101,10 @@ troupe_mutation(time_limit_ignored SOURCE actors/durable/shard/stored_tasks.cpp
 troupe_mutation(timers_follow_wall_clock SOURCE actors/durable/shard/turn_scheduler.cpp
   FIND "due->time_ms > at.data.clock().time_ms()" REPLACE "due->time_ms > at.data.clock().wall_ms()"
   SCENARIO durable-clock-steps CHECK handled-in-time SEEDS 20)
+# A store that has gone back in time: a worker must notice its own loss, and that of a message's sender.
+troupe_mutation(own_loss_unnoticed SOURCE actors/durable/store/bookmarks.cpp
+  FIND "required_[written.writer] = written.number;" REPLACE "return;"
+  SCENARIO durable-rollbacks CHECK exactly-once SEEDS 20)
+troupe_mutation(senders_loss_unnoticed SOURCE actors/durable/store/bookmarks.cpp
+  FIND "std::max(required_[writer], number)" REPLACE "0 * number"
+  SCENARIO durable-rollbacks CHECK exactly-once SEEDS 200)

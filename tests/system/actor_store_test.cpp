@@ -2,6 +2,7 @@
 // The contract of the stores of durable actors, and what only the store in PostgreSQL does.
 #include "actors/durable/catalog.hpp"
 #include "actors/durable/snapshot/spooled_body.hpp"
+#include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/store_copy.hpp"
 #include "tests/system/store_scene.hpp"
 
@@ -44,9 +45,59 @@ TEST_CASE("actor store: notes are those of the leases that run", "[system][durab
   }
   CHECK(now.store->annotate("stranger", "worker/a", "ignored"));
   CHECK(now.store->release("worker/c", texts{"worker/c"}));
-  CHECK(now.store->notes("worker/") == texts{"worker/a" + binary, "worker/b" + binary});
+  CHECK(now.store->notes("worker/", lease_state::running) == texts{"worker/a" + binary, "worker/b" + binary});
   now.pass(2min);
-  CHECK(now.store->notes("worker/") == texts{"worker/a" + binary});
+  CHECK(now.store->notes("worker/", lease_state::running) == texts{"worker/a" + binary});
+  CHECK(now.store->notes("worker/", lease_state::released) == texts{"worker/c" + binary});
+}
+
+TEST_CASE("actor store: a lease can run for as long as its owner is a member", "[system][durable]") {
+  store_scene now{GENERATE("embedded", "shared", "memory", "simulated", "postgres")};
+  const std::array<std::string, 1> name{"worker/a"};
+  REQUIRE(now.store->claim("a", name, 3min).value().at(0).epoch == 1);
+  REQUIRE(now.store->claim("a", std::array{lease_of(1)}, while_member).value().at(0).epoch == 1);
+  REQUIRE(now.claim("a", 2).epoch == 1);
+  const std::array shards{lease{lease_of(1), 1}, lease{lease_of(2), 1}, lease{lease_of(3), 1}};
+  CHECK(now.store->renew(shards, while_member) == std::vector{true, true, false});
+  now.pass(2min);
+  REQUIRE(now.store->renew(std::array{lease{name[0], 1}}, 3min).value().at(0));
+  now.pass(2min);
+  CHECK((now.claim("b", 1).epoch == 0 && now.claim("b", 2).epoch == 0));
+  now.pass(2min);
+  CHECK((now.claim("b", 1).was_abandoned && now.claim("b", 2).epoch == 2));
+  CHECK(now.store->renew(shards, while_member) == std::vector{false, false, false});
+}
+
+TEST_CASE("postgres store: one that has gone back ends all epochs, also those that it gives out again",
+          "[system][durable]") {
+  store_scene now{"postgres"};
+  auto admin = now.server->connect();
+  const auto other = open_postgres_store(now.server->url, [](const auto&) {}).value();
+  const auto of_other = other->claim("b", std::array{lease_of(2)}, 3min).value().at(0).epoch;
+  const auto epoch = now.claim("a").epoch;
+  const int commits = GENERATE(1, 200);
+  for (int i = 0; i < commits; ++i) // within one row of bookmarks, and across several
+    REQUIRE(now.commit(epoch, {{"k", "kept"}}) == commit_outcome::done);
+  CHECK(sql_number(admin.run("SELECT count(*) FROM troupe_leases").value().at(0).at(0)) == 4);
+  REQUIRE(admin.run_script("CREATE TABLE saved AS TABLE troupe_leases"));
+  REQUIRE(now.commit(epoch, {{"k", "lost"}}) == commit_outcome::done);
+  const auto with_message = now.store->history()->own().marks;
+  REQUIRE(admin.run_script("TRUNCATE troupe_leases; INSERT INTO troupe_leases TABLE saved; "
+                           "UPDATE troupe_records SET value = 'kept'"));
+
+  const std::array others_commit{shard_commit{2, of_other, {{"k", "of b"}}}};
+  CHECK(other->commit(others_commit).at(0) == commit_outcome::done); // it has lost nothing
+  other->history()->require(with_message);
+  CHECK(other->commit(others_commit).at(0) == commit_outcome::unknown);
+  CHECK(other->commit(others_commit).at(0) == commit_outcome::fenced);
+
+  CHECK(now.commit(epoch) == commit_outcome::fenced);
+  CHECK(now.commit(epoch, {{"k", "after the lost one"}}) == commit_outcome::unknown);
+  CHECK_FALSE(now.renew(epoch));
+  CHECK(now.load("k") == "kept");
+  const auto again = now.claim("a").epoch;
+  CHECK(generation_of(again) == 1);
+  CHECK(now.commit(again, {{"k", "later"}}) == commit_outcome::done);
 }
 
 TEST_CASE("shared store: processes fence each other, also after the table has grown", "[system][durable]") {
@@ -98,7 +149,7 @@ TEST_CASE("postgres store: the tables of format 1 are migrated", "[system][durab
   now.store = open_postgres_store(now.server->url, [](const auto&) {}).value();
   CHECK(now.load("k") == "old");
   CHECK(now.store->annotate("a", lease_of(1), "a note"));
-  CHECK(now.store->notes("shard-").value().size() == 1);
+  CHECK(now.store->notes("shard-", lease_state::running).value().size() == 1);
 }
 
 TEST_CASE("actor store: each shard of a commit needs its own epoch", "[system][durable]") {
@@ -225,13 +276,36 @@ TEST_CASE("postgres store: a claim and a commit wait for each other", "[system][
   }
 }
 
-TEST_CASE("postgres store: a commit with a warning is unknown", "[system][durable]") {
-  const store_scene now{"postgres"};
+TEST_CASE("postgres store: a warning is logged once, and fails no commit", "[system][durable]") {
+  store_scene now{"postgres"};
+  std::vector<std::string> lines;
+  now.store = open_postgres_store(now.server->url, [&](const auto& line) { lines.push_back(line); }).value();
   const auto epoch = now.claim("a").epoch;
   REQUIRE(now.server->connect().run_script(R"(
-    CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE WARNING ''no replica''; RETURN NULL; END';
+    CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE WARNING ''vacuum %'', random(); RETURN NULL; END';
     CREATE TRIGGER warns AFTER INSERT ON troupe_records EXECUTE FUNCTION warn())"));
-  CHECK(now.commit(epoch, {{"k", "written"}}) == commit_outcome::unknown);
+  CHECK(now.commit(epoch, {{"k", "written"}}) == commit_outcome::done);
+  CHECK(now.commit(epoch, {{"k", "again"}}) == commit_outcome::done);
+  REQUIRE(lines.size() == 1);
+  CHECK_THAT(lines.front(), Catch::Contains("vacuum"));
+}
+
+TEST_CASE("postgres store: a commit that has not reached its replica is unknown", "[system][durable]") {
+  const store_scene now{"postgres"};
+  const auto epoch = now.claim("a").epoch;
+  auto admin = now.server->connect();
+  REQUIRE(admin.run_script("ALTER SYSTEM SET synchronous_standby_names = 'absent'"));
+  REQUIRE(admin.run_script("SELECT pg_reload_conf()"));
+  // The server needs a moment for the new setting. Until then, commits do not wait.
+  for (bool is_cancelled = false; !is_cancelled;) {
+    auto committed = std::async(std::launch::async, [&] { return now.commit(epoch, {{"k", "written"}}); });
+    while (committed.wait_for(5ms) == std::future_status::timeout)
+      is_cancelled |=
+        !admin.run("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
+           .value()
+           .empty();
+    REQUIRE(committed.get() == (is_cancelled ? commit_outcome::unknown : commit_outcome::done));
+  }
 }
 
 TEST_CASE("postgres store: a table that has grown is not read as a whole", "[system][durable]") {

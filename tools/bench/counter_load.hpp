@@ -7,6 +7,7 @@
 #include "tools/bench/counter_kinds.hpp"
 
 #include <algorithm>
+#include <fstream>
 #include <latch>
 
 namespace troupe::bench {
@@ -25,6 +26,14 @@ inline std::unique_ptr<node> start_counters(runtime& shared, const std::string& 
   if (!started)
     throw std::runtime_error{started.error().text};
   return *std::move(started);
+}
+
+inline double anonymous_mib(pid_t process) {
+  std::ifstream status{"/proc/" + std::to_string(process) + "/status"};
+  for (std::string word; status >> word;)
+    if (double kib = 0; word == "RssAnon:" && status >> kib)
+      return kib / 1'024;
+  throw std::runtime_error{"the server has ended"};
 }
 
 /// Chooses the keys of one caller's calls: those of a range once each, or random ones until a time.
@@ -54,6 +63,7 @@ struct call_load {
   std::size_t keys;
   std::optional<duration> lasts = std::nullopt; ///< nothing: each key is called once
   bool adds = true;
+  bool is_idempotent = false; ///< only over HTTP
 
   std::optional<bench_clock::time_point> until() const {
     return lasts ? std::optional{bench_clock::now() + *lasts} : std::nullopt;

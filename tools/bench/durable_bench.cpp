@@ -37,7 +37,7 @@ call_tally call_over_http(const counter_server& server, const call_load& load) {
       tally.add(std::stoll(std::string{body.substr(std::min(body.find_first_of("0123456789"), body.size()))}),
                 taken);
     },
-    server.closes_idle_connections);
+    server.closes_idle_connections, load.is_idempotent);
   return tally;
 }
 
@@ -51,9 +51,14 @@ public:
     const temporary_directory data;
     std::optional server{system.start(data.path())};
     const auto keys = std::min(system.keys, options_.keys);
+    std::vector<call_load> loads{{64, keys}, {64, 1}, {1, keys}};
+    if (system.name == troupe_counters.name)
+      loads.push_back({.callers = 64, .keys = keys, .is_idempotent = true});
+    const bool is_own_process = &system == &troupe_counters;
     measure(
-      {system.name, system.store, "http", system.workers}, {{64, keys}, {64, 1}, {1, keys}},
-      [&](const call_load& load) { return call_over_http(*server, load); },
+      {system.name, system.store, "http", system.workers,
+       is_own_process ? server->processes.front().pid() : 0},
+      loads, [&](const call_load& load) { return call_over_http(*server, load); },
       [&] {
         server.reset();
         server = system.start(data.path());
@@ -70,7 +75,7 @@ public:
     auto host = start_counters(shared, data.path(), store);
     const auto keys = options_.keys;
     measure(
-      {"troupe", store.empty() ? "embedded" : "postgres", "process"},
+      {"troupe", store.empty() ? "embedded" : "postgres", "process", 1, ::getpid()},
       {{1'024, keys}, {64, keys}, {1'024, 1}, {1, keys}},
       [&](const call_load& load) { return call_in_process<stored_counter>(durable::actors{*host}, load); },
       [&] {
@@ -127,6 +132,7 @@ private:
     std::string_view store;
     std::string_view via;
     std::size_t workers = 1;
+    pid_t process = 0; ///< The one whose memory is reported, if any.
   };
 
   void add_run(const subject& of, const call_load& load, double calls_s, call_tally tally) {
@@ -139,9 +145,12 @@ private:
                                        {"workers", of.workers},
                                        {"callers", load.callers},
                                        {"keys", load.keys},
+                                       {"idempotent", load.is_idempotent},
                                        {"calls_s", calls_s},
                                        {"p50_ms", quantile(0.5)},
                                        {"p99_ms", quantile(0.99)}});
+    if (of.process != 0)
+      runs.back().as_object()["anonymous_mib"] = anonymous_mib(of.process);
   }
 
   /// The first load has the most keys. Each of these is called once before.
@@ -188,10 +197,10 @@ double sync_ms() {
 }
 
 void print_durable_runs(const boost::json::array& runs, double sync) {
-  constexpr std::string_view columns = "{:<9}{:<10}{:<9}{:>7}{:>9}{:>9}{:>11}{:>9}{:>9}\n";
+  constexpr std::string_view columns = "{:<9}{:<10}{:<9}{:>7}{:>9}{:>9}{:>11}{:>9}{:>9}{}\n";
   if (!runs.empty())
     std::cout << fmt::format(columns, "system", "store", "via", "workers", "callers", "keys", "calls/s",
-                             "p50 ms", "p99 ms");
+                             "p50 ms", "p99 ms", "");
   for (const auto& run : runs) {
     const auto text = [&](const char* name) { return std::string_view{run.at(name).as_string()}; };
     const auto number = [&](const char* name, int digits) {
@@ -199,7 +208,8 @@ void print_durable_runs(const boost::json::array& runs, double sync) {
     };
     std::cout << fmt::format(columns, text("system"), text("store"), text("via"), number("workers", 0),
                              number("callers", 0), number("keys", 0), number("calls_s", 0),
-                             number("p50_ms", 2), number("p99_ms", 2));
+                             number("p50_ms", 2), number("p99_ms", 2),
+                             run.at("idempotent").as_bool() ? "  with idempotency keys" : "");
   }
   std::cout << fmt::format("a sync of the disk takes {:.2f} ms\n", sync);
 }

@@ -66,7 +66,9 @@ std::optional<std::string_view> body_of(std::string_view answer) {
 void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t callers,
               const std::function<std::string()>& next_path,
               const std::function<void(std::string_view, std::chrono::nanoseconds)>& answered,
-              bool reconnects) {
+              bool reconnects, bool is_idempotent) {
+  const auto run = std::chrono::system_clock::now().time_since_epoch().count();
+  std::uint64_t requests = 0;
   const store::unique_fd poller{::epoll_create1(EPOLL_CLOEXEC)};
   std::vector<http_caller> all(callers);
   const auto connect = [&](std::size_t i) {
@@ -83,7 +85,10 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
       caller.socket = {}; // The server may close it while other callers still wait, and that is no failure.
       return;
     }
-    caller.request = "POST " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 0\r\n\r\n";
+    caller.request = "POST " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 0\r\n";
+    if (is_idempotent)
+      caller.request += "Idempotency-Key: " + std::to_string(run) + '-' + std::to_string(++requests) + "\r\n";
+    caller.request += "\r\n";
     caller.sent_at = std::chrono::steady_clock::now();
     send_request(caller);
     ++waiting;

@@ -9,8 +9,6 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
-#include <fstream>
-
 namespace troupe::bench {
 namespace {
 
@@ -34,14 +32,6 @@ void tell_troublemakers(const durable::actors& actors, std::size_t count, const 
     if (has_failed)
       throw std::runtime_error{"a call of a troublemaker has failed"};
   }
-}
-
-double anonymous_mib(pid_t process) {
-  std::ifstream status{fmt::format("/proc/{}/status", process)};
-  for (std::string word; status >> word;)
-    if (double kib = 0; word == "RssAnon:" && status >> kib)
-      return kib / 1'024;
-  throw std::runtime_error{"the server has ended"};
 }
 
 /// Measures the rate of calls before, while and after other actors block.

@@ -46,8 +46,9 @@ void print_workers(const json::object& now) {
   if (!are_shards_in_place(now))
     std::cout << fmt::format("\nonly {} of {} shards are in place\n", *number_in(now, "shards_in_place"),
                              *number_in(now, "shards"));
-  if (!field(now, "trouble").empty())
-    std::cout << '\n' << field(now, "trouble") << '\n';
+  for (const auto* remark : {"trouble", "upgrade"})
+    if (!field(now, remark).empty())
+      std::cout << '\n' << field(now, remark) << '\n';
 }
 
 void print_nodes(const json::object& now) {
@@ -122,15 +123,20 @@ int run_cluster_init(const cluster_options& options) {
     return refuse_whole_nodes();
   const bool is_new = !fs::exists(fs::path{options.folder} / "cluster.json");
   const auto nodes = options.nodes.value_or(is_new && this_program().kinds.empty() ? usual_nodes : 0);
-  const auto made = cluster::make_cluster(options.folder, nodes, options.workers).and_then([&] {
-    return cluster::read_cluster_file(options.folder);
-  });
+  for (const auto& name : options.names)
+    if (const auto valid = cluster::check_worker_name(name); !valid)
+      return usage_error("cluster", valid.error().text);
+  const auto numbered = options.names.empty() || options.has_workers ? options.workers : 0;
+  auto certified = cluster::make_cluster(options.folder, nodes, numbered);
+  for (const auto& name : options.names)
+    certified = certified.and_then([&] { return cluster::certify_worker(options.folder, name); });
+  const auto made = certified.and_then([&] { return cluster::read_cluster_file(options.folder); });
   if (!made)
     return cluster_failed(made.error().text);
   const auto other_folder =
     options.folder == cluster_options{}.folder ? std::string{} : " --folder " + options.folder;
   std::cout << fmt::format("{} has {} nodes, and certificates for {} workers ({}: {} cluster up{})\n",
-                           options.folder, made->nodes.size(), options.workers,
+                           options.folder, made->nodes.size(), numbered + options.names.size(),
                            is_new ? "start it with" : "new nodes run from the next start", program_path(),
                            other_folder);
   return exit_ok;
@@ -163,7 +169,33 @@ int run_cluster_status(const cluster_options& options) {
     print_workers(*now);
   if (!options.json && nodes > 0)
     print_nodes(*now);
-  return running_nodes(*now) == nodes && are_shards_in_place(*now) ? exit_ok : exit_partial;
+  const bool is_full = now->contains("store_full") && now->at("store_full").as_bool();
+  return running_nodes(*now) == nodes && are_shards_in_place(*now) && !is_full ? exit_ok : exit_partial;
+}
+
+int run_cluster_upgrade(const cluster_options& options) {
+  const auto pending = [](const json::object& now) {
+    return now.contains("upgrade") ? text_in(now, "upgrade") : "";
+  };
+  cluster_line line{options};
+  auto now = line.ask();
+  if (now && now->contains("shards") && !now->contains("upgrade"))
+    return cluster_failed(
+      "the controller runs troupe 0.3.0, which knows no such command (stop that worker first)");
+  if (now && options.upgrades_now)
+    now = line.ask("upgrade").and_then([&](const auto&) {
+      return wait_for_status(line, "upgrade", move_limit, [&](const json::object& later) {
+        return pending(later).empty() && !are_shards_in_place(later) ? "not all shards have moved"
+                                                                     : pending(later);
+      });
+    });
+  if (!now)
+    return cluster_failed(now.error().text);
+  std::cout << (options.upgrades_now    ? "the new version is in use: go on to replace the other workers"
+                : pending(*now).empty() ? "no worker waits with another version"
+                                        : pending(*now))
+            << '\n';
+  return exit_ok;
 }
 
 int run_cluster_drain(const cluster_options& options) {

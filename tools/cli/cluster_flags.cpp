@@ -38,6 +38,11 @@ void add_worker_name(const cluster_command& to) {
   to.first->add_option("worker", to.second->name, "such as worker-2")->required()->type_name("WORKER");
 }
 
+void add_new_store(const cluster_command& to) {
+  to.first->add_flag("--new-store", to.second->takes_new_store,
+                     "accept an empty store, or another one than this folder has used");
+}
+
 void add_worker_flags(const cluster_command& to) {
   const auto& [command, options] = to;
   options->listen.clear();
@@ -63,6 +68,17 @@ void add_worker_flags(const cluster_command& to) {
                  "where other machines reach this one, such as 10.0.0.2; default: that which leads to the "
                  "store or controller")
     ->type_name("IP");
+  command
+    ->add_option("--announce", options->announce,
+                 "what other workers and services dial, if that is not --listen, as with a published port")
+    ->type_name("HOST:PORT");
+  command
+    ->add_option("--stop-delay", options->stop_delay,
+                 "if /readyz is being asked, fail it for so long after SIGTERM, and go on taking calls")
+    ->type_name("SECONDS")
+    ->check(CLI::Range(0U, 3'600U))
+    ->capture_default_str();
+  add_new_store(to);
   add_workers(
     to, "in a new cluster with a store, wait for so many workers, but at most 10 s, before nodes start");
   // For the commands that start workers themselves.
@@ -113,10 +129,14 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
     ->type_name("N")
     ->check(CLI::Range(std::size_t{0}, std::size_t{10'000}));
   add_workers(init, "how many workers get a certificate");
+  init.first
+    ->add_option("--name", init.second->names, "make a certificate for a worker with this name; repeatable")
+    ->type_name("WORKER");
 
   const auto up = add("up", "start a cluster on this machine, in the background", run_cluster_up);
   add_workers(up, "how many workers to start; with a store, by default as many as before");
   add_store(up, "a database of PostgreSQL; default: the folder");
+  add_new_store(up);
   add_listen(up);
   add_json(up);
 
@@ -134,6 +154,13 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
   add_snapshot_flags(add_order("snapshot", "show all durable actors at one moment", nullptr), chosen);
   add_worker_name(add_order("drain", "move all shards and nodes of a worker to others", run_cluster_drain));
   add_worker_name(add_order("resume", "let a drained worker take work again", run_cluster_resume));
+  const auto upgrade =
+    add_order("upgrade", "say what a new version waits for, or put it into use", run_cluster_upgrade);
+  upgrade.first->add_flag("--now", upgrade.second->upgrades_now,
+                          "give the new workers their share of the shards; the old version cannot come back");
+  add_store(
+    add("adopt", "give the store of another cluster to this one, while no worker runs", run_cluster_adopt),
+    "a database of PostgreSQL; default: the folder");
   add_order("balance", "move nodes from workers with many to those with few", run_cluster_balance);
   add_worker_name(add_order("kill", "kill a worker, to see what happens", run_cluster_kill));
   add_order("down", "end all workers and the controller", run_cluster_down);

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe cluster controller` and `worker`: the processes of a cluster, in the foreground.
 #include "actors/durable/store/postgres_store.hpp"
+#include "actors/durable/store_identity.hpp"
 #include "actors/store/posix_file.hpp"
 #include "node/cluster/controller.hpp"
+#include "node/cluster/folder_probe.hpp"
 #include "node/cluster/worker.hpp"
 #include "node/console/console.hpp"
 #include "node/repl/line_source.hpp"
 #include "tools/cli/cluster_api.hpp"
+#include "tools/cli/store_wait.hpp"
 #include "tools/lab/services/durable/durable.hpp"
 #include "tools/process/heart.hpp"
+#include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -30,7 +34,6 @@ namespace fs = std::filesystem;
 
 constexpr unsigned worker_threads_min = 2;
 constexpr unsigned worker_threads_max = 4; // as for a single node
-constexpr std::chrono::seconds store_awaited_for{20};
 
 /// The controller, in this process.
 expected<void, explained> control(const cluster_options& options) {
@@ -135,12 +138,19 @@ expected<cluster::worker::options, explained> worker_options(const cluster_optio
   cluster::worker::options with{
     fs::absolute(flags.folder), flags.name, {}, {}, nullptr, nullptr, flags.store, flags.address};
   for (const auto& [flag, text, address] : {std::tuple{"--join ", flags.join, &with.controller},
-                                            std::tuple{"--listen ", flags.listen, &with.accept}}) {
+                                            std::tuple{"--listen ", flags.listen, &with.accept},
+                                            std::tuple{"--announce ", flags.announce, &with.announce}}) {
     const auto parsed = text.empty() ? cluster::http_address{} : transport::parse_http_address(text);
     if (!parsed)
       return unexpected(explained{flag + parsed.error().text});
     *address = *parsed;
   }
+  if (!flags.announce.empty() &&
+      (flags.store.empty() || with.announce.port == 0 || cluster::is_wildcard(with.announce.host)))
+    return unexpected(explained{"--announce needs --store, and a host and a port that others can dial"});
+  if (!flags.announce.empty() && with.accept.port == 0) // A published port leads to a fixed one.
+    with.accept = {flags.listen.empty() ? "0.0.0.0" : with.accept.host, with.announce.port};
+  with.takes_new_store = flags.takes_new_store;
   if (!flags.address.empty() && !cluster::is_wildcard(flags.address))
     with.listen = fmt::format("/{}/{}/tcp/0", flags.address.find(':') == std::string::npos ? "ip4" : "ip6",
                               flags.address);
@@ -151,28 +161,64 @@ expected<cluster::worker::options, explained> worker_options(const cluster_optio
   return with;
 }
 
+/// Takes the port of a worker that waits for its store, and closes each connection at once. `cluster down`
+/// would otherwise take the worker for one that has ended.
+class waiting_port {
+public:
+  explicit waiting_port(const cluster::http_address& at) {
+    addrinfo wanted{};
+    wanted.ai_flags = AI_PASSIVE;
+    wanted.ai_socktype = SOCK_STREAM;
+    addrinfo* found = nullptr;
+    if (at.port == 0 || ::getaddrinfo(at.host.empty() ? nullptr : at.host.c_str(),
+                                      std::to_string(at.port).c_str(), &wanted, &found) != 0)
+      return;
+    socket_ = store::unique_fd{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+    const int on = 1;
+    if (::setsockopt(socket_.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+        ::bind(socket_.get(), found->ai_addr, found->ai_addrlen) != 0 ||
+        ::listen(socket_.get(), SOMAXCONN) != 0)
+      socket_ = {}; // The worker reports a port that is in use when it starts.
+    ::freeaddrinfo(found);
+  }
+
+  void turn_away() const {
+    while (socket_ && store::unique_fd{::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC)})
+      continue;
+  }
+
+private:
+  store::unique_fd socket_;
+};
+
 /// Returns false if the database is still away after some time.
-bool await_store(const std::string& url, const repl::stop_signal& stop, console& out) {
-  const auto until = std::chrono::steady_clock::now() + store_awaited_for;
-  for (bool is_first = true; durable::is_postgres_away(url); is_first = false) {
-    if (is_first)
-      out.say(
-        fmt::format("[CLUSTER] PostgreSQL does not answer: waits for up to {} s", store_awaited_for.count()));
+bool wait_for_store(const cluster::worker::options& with, const repl::stop_signal& stop, console& out) {
+  if (with.store.empty() || with.store == cluster::embedded_store)
+    return true;
+  const cluster::folder_probe probe{with.folder, with.name};
+  const waiting_port port{with.accept};
+  const auto is_stopped = [&] {
+    port.turn_away();
     if (is_stopped_soon(stop.descriptor()))
       stop.raise();
-    if (stop.raised() || std::chrono::steady_clock::now() >= until)
-      return false;
-  }
-  return true;
+    return stop.raised();
+  };
+  return await_store(with.store, is_stopped, [&](const std::string& line) { out.say("[CLUSTER] " + line); });
+}
+
+/// Fails /readyz, hands the shards over, and goes on passing calls on until a load balancer has noticed.
+void leave(cluster::worker& worker, std::chrono::seconds delay) {
+  const auto until =
+    std::chrono::steady_clock::now() + (worker.is_watched() ? delay : std::chrono::seconds{0});
+  worker.hand_over();
+  if (const auto left = until - std::chrono::steady_clock::now(); left > duration::zero())
+    pause(std::chrono::ceil<std::chrono::milliseconds>(left));
 }
 
 /// A worker, in this process. Returns the exit code.
 int work(const cluster_options& flags, cluster::worker::options with) {
   const repl::stop_signal stop;
   const auto out = std::make_shared<console>(log_level::info, [&stop] { return stop.raised(); });
-  const bool has_store = await_store(with.store, stop, *out);
-  if (stop.raised())
-    return exit_ok;
   std::mutex guard;
   std::optional<std::string> ending; // why, if it was not a signal
   // With one thread, a blocked actor would stop all nodes, and nobody could report it.
@@ -188,15 +234,24 @@ int work(const cluster_options& flags, cluster::worker::options with) {
   auto preferred = with;
   if (!with.store.empty()) {
     preferred.api = file.as_before(with.api, "api");
-    if (const auto last = transport::parse_http_address(file.as_before(flags.listen, "listen")))
+    if (const auto last = transport::parse_http_address(file.as_before(flags.listen, "listen"));
+        last && flags.announce.empty())
       preferred.accept = {with.accept.host, last->port};
   }
-  auto running = cluster::worker::start(shared, preferred);
-  if (!running && (preferred.api != with.api || preferred.accept.port != with.accept.port))
-    running = cluster::worker::start(shared, with);
+  // The second try does without the ports of the last run, and covers a database that has failed just then.
+  expected<std::unique_ptr<cluster::worker>, explained> running;
+  bool has_store = true;
+  for (const auto* tried : {&preferred, &with}) {
+    has_store = wait_for_store(*tried, stop, *out);
+    if (stop.raised())
+      return exit_ok;
+    running = cluster::worker::start(shared, *tried);
+    if (running || !has_store)
+      break;
+  }
   if (!running) {
     cluster_failed(running.error().text);
-    return has_store && !durable::is_postgres_away(with.store) ? exit_failed : exit_try_again;
+    return has_store && !durable::why_postgres_is_away(with.store) ? exit_failed : exit_try_again;
   }
   auto& worker = **running;
   if (!with.store.empty())
@@ -211,7 +266,7 @@ int work(const cluster_options& flags, cluster::worker::options with) {
   const auto why = ending;
   hold.unlock();
   if (!why)
-    worker.hand_over();
+    leave(worker, std::chrono::seconds{flags.stop_delay});
   running->reset();
   return why.value_or("").empty() ? exit_ok : cluster_failed(*why);
 }
@@ -240,13 +295,21 @@ int run_cluster_worker(const cluster_options& options) {
                                     {"--listen", options.listen},
                                     {"--api", options.api},
                                     {"--address", options.address},
+                                    {"--announce", options.announce},
+                                    {"--stop-delay", std::to_string(options.stop_delay)},
                                     {"--workers", std::to_string(options.workers)},
                                     {"--kinds", options.kinds}})
     if (!value.empty())
       again.insert(again.end(), {flag, value});
-  const int code =
-    keep_alive(again, stop.descriptor(), [](const std::string& line) { complain("cluster: " + line); },
-               {{store_variable, options.store}});
+  // Without the note, the flag need not be passed on, and a restart after a crash refuses an empty store
+  // again.
+  if (std::error_code failed; options.takes_new_store &&
+                              !fs::remove(with->folder / durable::store_expectation::file_name, failed) &&
+                              failed)
+    again.emplace_back("--new-store");
+  const int code = keep_alive(
+    again, stop.descriptor(), [](const std::string& line) { complain("cluster: " + line); },
+    {{store_variable, options.store}}, std::chrono::seconds{options.stop_delay});
   return code == exit_try_again ? exit_failed : code;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe cluster up` and `down`: the processes of this machine, in the background.
 // FOLDER/processes.json lists them.
+#include "actors/durable/store_identity.hpp"
 #include "actors/store/posix_file.hpp"
 #include "node/cluster/cluster_file.hpp"
 #include "node/cluster/folder_probe.hpp"
@@ -217,14 +218,16 @@ std::set<std::string> end_remote_workers(const cluster_options& options, const j
 /// Returns the processes that may still run.
 std::set<std::string> wait_for_ends(const cluster_options& options, const json::object& status) {
   const auto until = std::chrono::steady_clock::now() + cluster_stop_limit;
-  // A worker that has just crashed does not listen until it is started again.
-  const bool may_come_back = std::ranges::any_of(status.at("workers").as_array(), [](const auto& each) {
+  // A worker that has just crashed does not listen until it is started again, and the status may be older
+  // than the crash. So a worker only counts as ended once it has stayed silent for some time.
+  const auto is_doubtful = [](const auto& each) {
     const auto& worker = each.as_object();
-    return text_in(worker, "state") == "lost" && worker.contains("stopped") &&
+    return text_in(worker, "state") != "connected" && worker.contains("stopped") &&
            !worker.at("stopped").as_bool();
-  });
-  const auto earliest = std::chrono::steady_clock::now() + std::chrono::seconds{may_come_back ? 3 : 0};
-  for (;;) {
+  };
+  const std::chrono::seconds silence{std::ranges::any_of(status.at("workers").as_array(), is_doubtful) ? 3
+                                                                                                       : 0};
+  for (auto heard_at = std::chrono::steady_clock::now();;) {
     pause(status.contains("shards") ? 10 * between_looks : between_looks);
     auto running = cluster::probing_processes(options.folder);
     running.erase("controller");
@@ -233,7 +236,8 @@ std::set<std::string> wait_for_ends(const cluster_options& options, const json::
       for (const auto& each : now->at("workers").as_array())
         if (text_in(each.as_object(), "state") != "lost")
           running.insert(text_in(each.as_object(), "name"));
-    if (std::chrono::steady_clock::now() >= (running.empty() ? earliest : until))
+    heard_at = running.empty() ? heard_at : std::chrono::steady_clock::now();
+    if (std::chrono::steady_clock::now() >= (running.empty() ? heard_at + silence : until))
       return running;
   }
 }
@@ -270,6 +274,8 @@ int run_cluster_up(const cluster_options& given) {
       "{} is up already (see troupe cluster status, or end it with: troupe cluster down)", options.folder));
   if (const auto made = cluster::make_cluster(options.folder, 0, options.workers); !made)
     return cluster_failed(made.error().text);
+  if (std::error_code ignored; options.takes_new_store) // If the note stays, the workers say what is wrong.
+    fs::remove(fs::path{options.folder} / durable::store_expectation::file_name, ignored);
   all.clear();
   if (const auto ready = start_all(options, all); !ready) {
     end_all(all);

@@ -122,7 +122,16 @@ struct cluster_options {
   std::vector<std::string> words;
   bool beating = false; ///< the process that runs the nodes, below the one that keeps it alive
   bool json = false;
+  std::string announce = {};
+  std::vector<std::string> names = {}; ///< of further workers that get a certificate
+  bool takes_new_store = false;
+  bool upgrades_now = false;
+  /// For so many seconds after SIGTERM, a worker whose /readyz is being asked still takes calls. The default
+  /// is longer than HAProxy needs with its defaults, and shorter than Docker waits.
+  unsigned stop_delay = 7;
 };
+int run_cluster_adopt(const cluster_options& options);
+int run_cluster_upgrade(const cluster_options& options);
 int run_cluster_init(const cluster_options& options);
 int run_cluster_up(const cluster_options& options);
 int run_cluster_controller(const cluster_options& options);

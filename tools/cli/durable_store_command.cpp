@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The commands of `durable` that open the stores themselves: `backup`, `check`, `copy`, and `pause --data`.
+// The commands that open a store themselves: `durable backup`, `check`, `copy` and `pause --data`, and
+// `cluster adopt`.
 #include "tools/cli/durable_flags.hpp"
 
 #include "actors/durable/store/embedded_store.hpp"
@@ -7,9 +8,13 @@
 #include "actors/durable/store/store_copy.hpp"
 #include "actors/durable/store/stored_pause.hpp"
 #include "actors/durable/store_check.hpp"
+#include "actors/durable/store_identity.hpp"
 #include "actors/store/data_directory.hpp"
 #include "messages/codec/utf8.hpp"
+#include "node/cluster/cluster_file.hpp"
+#include "node/cluster/worker.hpp"
 #include "node/program.hpp"
+#include "tools/cli/cluster_api.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/progress_line.hpp"
 #include "transport/address/interfaces.hpp"
@@ -46,9 +51,8 @@ expected<opened_actor_store, explained> open_actor_store(const std::string& plac
   transport::raise_descriptor_limit(); // A store keeps all its files open.
   const auto warn = [](const std::string& line) { complain("durable: " + line); };
   if (is_store_url(place))
-    return durable::open_postgres_store(place, warn, !must_exist).map([](auto records) {
-      return opened_actor_store{std::nullopt, std::move(records)};
-    });
+    return durable::open_postgres_store(place, warn, must_exist ? "it has no tables of troupe" : "")
+      .map([](auto records) { return opened_actor_store{std::nullopt, std::move(records)}; });
   const auto folder = std::filesystem::path{place} / durable::embedded_store_folder;
   if (std::error_code ignored; must_exist && !std::filesystem::exists(folder, ignored))
     return unexpected(explained{"there are no durable actors in " + printable(place)});
@@ -161,6 +165,22 @@ int run_stored_pause(const std::string& command, const durable_options& options,
   if (!changed)
     return fail(command, changed.error().text);
   std::cout << (options.json ? "{}\n" : "");
+  return exit_ok;
+}
+
+int run_cluster_adopt(const cluster_options& options) {
+  const bool is_embedded = options.store.empty() || options.store == cluster::embedded_store;
+  if (!is_embedded && !is_store_url(options.store))
+    return usage_error("cluster", "--store needs a URL of PostgreSQL, or the word embedded");
+  const auto adopted = cluster::read_cluster_file(options.folder).and_then([&](const auto& own) {
+    return open_actor_store(is_embedded ? options.folder : options.store, true)
+      .and_then([&](const auto& store) {
+        return durable::give_store_to(*store.records, own.id, lease_owner("adopt"));
+      });
+  });
+  if (!adopted)
+    return cluster_failed(adopted.error().text);
+  std::cout << fmt::format("the store {} belongs to the cluster {} now\n", adopted->id, adopted->cluster);
   return exit_ok;
 }
 

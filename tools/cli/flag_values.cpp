@@ -104,7 +104,9 @@ void add_api_options(CLI::App& command, api_options& to) {
   command.add_option("--api", to.api, "address of the node's HTTP API")
     ->type_name("HOST:PORT")
     ->capture_default_str();
-  command.add_option("--token", to.token, "the node's api_token")->type_name("TOKEN");
+  command.add_option("--token", to.token, "the node's api_token")
+    ->type_name("TOKEN")
+    ->envname("TROUPE_NODE_API_TOKEN");
 }
 
 std::string refuse_path(const std::string& value) {

@@ -81,6 +81,8 @@ constexpr command_example command_examples[] = {
   {"cluster snapshot", "troupe cluster snapshot"},
   {"cluster drain", "troupe cluster drain worker-2"},
   {"cluster resume", "troupe cluster resume worker-2"},
+  {"cluster upgrade", "troupe cluster upgrade"},
+  {"cluster adopt", "troupe cluster adopt --store postgresql://bank@db/bank"},
   {"cluster balance", "troupe cluster balance"},
   {"cluster kill", "troupe cluster kill worker-2"},
   {"cluster down", "troupe cluster down"},

@@ -13,6 +13,7 @@
 #include "node/unsent_messages.hpp"
 #include "tools/cli/reload.hpp"
 #include "tools/cli/signal_watch.hpp"
+#include "tools/cli/store_wait.hpp"
 #include "tools/process/pause.hpp"
 #include "tools/process/service_manager.hpp"
 
@@ -23,6 +24,7 @@
 #include <optional>
 
 #include <malloc.h>
+#include <poll.h>
 #include <unistd.h>
 
 namespace troupe::cli {
@@ -119,6 +121,17 @@ expected<int, explained> run(const config_options& options, const node_config& c
   const bool reloads = !config.repl && ::isatty(STDIN_FILENO) == 0;
   const repl::stop_signal stop{!reloads};
   const auto out = std::make_shared<console>(parse_log_level(config.log), [&stop] { return stop.raised(); });
+  if (const auto store = config.services.find("durable.store"); store != config.services.end()) {
+    const auto is_stopped = [&stop] {
+      pollfd signal{stop.descriptor(), POLLIN, 0};
+      return ::poll(&signal, 1, 200) > 0;
+    };
+    // If the database stays away, the start below says so.
+    await_store(std::get<std::string>(store->second), is_stopped,
+                [&](const std::string& line) { out->say(line); });
+    if (stop.raised())
+      return exit_ok;
+  }
   std::promise<std::string> why_it_gave_up; // outlives the threads that may set it
   auto gave_up = why_it_gave_up.get_future();
   runtime shared;

@@ -74,7 +74,8 @@ bool wait_readable(int descriptor, std::chrono::milliseconds within) {
 }
 
 /// Follows the program until it ends or freezes. Returns nothing if this process should stop.
-std::optional<program_end> follow(const beating_program& one, int stop_descriptor, bool& has_beaten) {
+std::optional<program_end> follow(const beating_program& one, int stop_descriptor,
+                                  std::chrono::seconds end_max, bool& has_beaten) {
   auto limit = heart_start_max;
   for (;;) {
     pollfd both[2]{{one.socket, POLLIN, 0}, {stop_descriptor, POLLIN, 0}};
@@ -90,7 +91,7 @@ std::optional<program_end> follow(const beating_program& one, int stop_descripto
       continue;
     }
     if (ready > 0)
-      return wait_for_end(one.pid, orderly_end_max);
+      return wait_for_end(one.pid, end_max);
     wait_for_end(one.pid, std::chrono::seconds{0});
     return program_end{"it was frozen"};
   }
@@ -100,7 +101,8 @@ std::optional<program_end> follow(const beating_program& one, int stop_descripto
 
 int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
                const std::function<void(const std::string&)>& say,
-               const std::map<std::string, std::string>& environment) {
+               const std::map<std::string, std::string>& environment, std::chrono::seconds stop_delay) {
+  const auto end_max = orderly_end_max + stop_delay;
   bool has_beaten = false;
   backoff pause{{.min = std::chrono::milliseconds{100}}, random_stream{seed_from_system()}};
   for (;;) {
@@ -108,7 +110,7 @@ int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
     const auto program = start_beating(arguments, environment);
     if (program.pid <= 0)
       return 1;
-    auto end = follow(program, stop_descriptor, has_beaten);
+    auto end = follow(program, stop_descriptor, end_max, has_beaten);
     if (!end)
       tell_service_manager("STOPPING=1");
     else if (has_beaten && end->code == exit_try_again)
@@ -117,7 +119,7 @@ int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
       end->crash = fmt::format("{} cannot be run", arguments.front());
     ::close(program.socket); // tells it to end, if it has not
     if (!end)
-      wait_for_end(program.pid, orderly_end_max);
+      wait_for_end(program.pid, end_max);
     if (!end)
       return 0;
     if (end->crash.empty())

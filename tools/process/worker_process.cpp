@@ -13,7 +13,8 @@ namespace troupe {
 
 worker_process::worker_process(const std::string& folder, const std::string& name, const std::string& store,
                                const std::string& kinds) {
-  start(folder, name, {"--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", "--kinds", kinds},
+  start(folder, name,
+        {"--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", "--kinds", kinds, "--stop-delay", "0"},
         {{cli::store_variable, store}});
 }
 

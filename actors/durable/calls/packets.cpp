@@ -73,7 +73,12 @@ void packet_writer::add(const receipt& received) {
   lost_transfers_.push_back(received.lost_transfer);
 }
 
-flat<wire::WorkerPacket> packet_writer::finish(const packet_header& header) {
+flat<wire::WorkerPacket> packet_writer::finish(const packet_header& header, std::span<const bookmark> marks) {
+  std::vector<wire::WorkerBookmark> needed;
+  if (!transfers_.empty() || !receipts_.empty())
+    for (const auto& [writer, number] : marks)
+      needed.emplace_back(writer, number);
+  const auto covering = out_.CreateVectorOfStructs(needed);
   const auto calls = out_.CreateVector(calls_);
   const auto answers = out_.CreateVector(answers_);
   const auto transfers = out_.CreateVector(transfers_);
@@ -81,7 +86,7 @@ flat<wire::WorkerPacket> packet_writer::finish(const packet_header& header) {
   const auto lost = out_.CreateVector(lost_transfers_);
   out_.Finish(wire::CreateWorkerPacket(out_, header.session, header.run, header.build, header.plan_version,
                                        header.wants_plan, plan_, calls, answers, transfers, receipts,
-                                       header.level, lost, transfer_bytes_, arrived_bytes_));
+                                       header.level, lost, transfer_bytes_, arrived_bytes_, covering));
   auto finished = flat<wire::WorkerPacket>::of(out_);
   *this = {};
   return finished;
@@ -150,6 +155,14 @@ std::vector<receipt> read_receipts(const wire::WorkerPacket& content) {
                         lost != nullptr && i < lost->size() ? lost->Get(i) : receipt::any_transfer});
   }
   return receipts;
+}
+
+std::vector<bookmark> read_bookmarks(const wire::WorkerPacket& content) {
+  std::vector<bookmark> marks;
+  if (content.bookmarks() != nullptr)
+    for (const auto* each : *content.bookmarks())
+      marks.push_back({each->writer(), each->number()});
+  return marks;
 }
 
 } // namespace troupe::durable

@@ -3,14 +3,13 @@
 // shards and open_calls work with. Pure.
 #pragma once
 
+#include "actors/durable/leases/plan.hpp"
 #include "actors/durable/shard/shard_messages.hpp"
+#include "actors/durable/store/bookmarks.hpp"
 #include "messages/types/flat.hpp"
 #include "wire/workers_generated.h"
 
 namespace troupe::durable {
-
-/// See WorkerPacket.level.
-constexpr std::uint8_t packet_level = 1;
 
 struct packet_header {
   std::uint64_t session; ///< Identifies the sending process.
@@ -18,7 +17,7 @@ struct packet_header {
   std::uint64_t build;   ///< See member::build.
   std::uint64_t plan_version;
   bool wants_plan; ///< The sender is a client, which cannot read the plan from the store.
-  std::uint8_t level = packet_level;
+  std::uint8_t level = own_level;
 };
 
 class packet_writer {
@@ -36,8 +35,8 @@ public:
   bool is_full() const {
     return out_.GetSize() + receipts_.size() * sizeof(wire::WorkerReceipt) >= bytes_max;
   }
-  /// The writer is empty again afterwards.
-  flat<wire::WorkerPacket> finish(const packet_header& header);
+  /// The writer is empty again afterwards. `marks` must cover the commits of its transfers and receipts.
+  flat<wire::WorkerPacket> finish(const packet_header& header, std::span<const bookmark> marks = {});
 
 private:
   static constexpr std::size_t bytes_max = 1U << 20U;
@@ -69,5 +68,6 @@ attempt_ended read_answer(const wire::WorkerAnswer& answer);
 /// Returns nullopt if any letter is damaged. Delivering only the others would skip that letter for good.
 std::optional<transfer> read_transfer(const wire::WorkerTransfer& messages);
 std::vector<receipt> read_receipts(const wire::WorkerPacket& content);
+std::vector<bookmark> read_bookmarks(const wire::WorkerPacket& content);
 
 } // namespace troupe::durable

@@ -9,6 +9,8 @@
 #include "actors/durable/calls/packets.hpp"
 #include "actors/durable/calls/transfer_window.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
+#include "actors/durable/shard/turn_runner.hpp"
+#include "actors/durable/store/guarded_store.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
 
 namespace troupe::durable {
@@ -112,6 +114,8 @@ public:
 
   void flush() {
     auto mail = service_->client->take_mail();
+    // The bookmarks are taken after the mail, so they cover its commits, unless the store has lost those.
+    own_marks_ = history() != nullptr ? history()->own() : bookmarks::of_generation{};
     for (const auto shard : mail.shards)
       forward_calls(shard);
     for (const auto& [channel, shard, ended] : mail.answers)
@@ -120,16 +124,20 @@ public:
     for (auto& messages : mail.transfers)
       if (const auto channel = routes_[messages.to]; channel != 0 && !messages.letters.empty())
         windows_[channel].add(std::move(messages));
-      else if (channel != 0 && !windows_[channel].holds(messages.from, messages.to))
+      else if (channel != 0 && !windows_[channel].holds(messages.from, messages.to) && is_covered(messages))
         add_to(channel, messages);
     for (auto& [channel, window] : windows_)
       while (const auto messages = window.take(level_of(channel) > 0)) {
+        if (!is_covered(*messages)) {
+          window.arrived(transfer_bytes(*messages));
+          continue;
+        }
         for (const auto& [serial, content] : messages->letters)
           record_forwarding(content->trace, messages->to);
         add_to(channel, *messages);
       }
     for (const auto& received : mail.receipts)
-      if (const auto channel = routes_[received.to])
+      if (const auto channel = routes_[received.to]; channel != 0 && is_covered(received))
         add_to(channel, received);
     for (auto& [channel, draft] : drafts_)
       send_draft(channel, draft);
@@ -148,28 +156,21 @@ public:
     const auto now = context_.clock->now();
     for_each_in(content.calls(), [&](const wire::WorkerCall& call) {
       auto asked = read_call(call, content.session(), now);
-      if (is_own(call.shard()))
-        calls().admit(call.shard(), arrived.channel, std::move(asked));
-      else
+      if (!is_own(call.shard()))
         add_to(arrived.channel, call.shard(), attempt_ended{call.number(), call.tries(), std::nullopt});
+      else if (const auto& message = asked.request->message;
+               content.build() != service_->settings.self.build &&
+               has_unknown_field(message.table, message.body))
+        add_to(arrived.channel, call.shard(), attempt_ended{call.number(), call.tries(), field_unknown()});
+      else
+        calls().admit(call.shard(), arrived.channel, std::move(asked));
     });
     for_each_in(content.answers(), [&](const wire::WorkerAnswer& answer) {
       if (answer.is_returned())
         pause(answer.shard());
       calls().end(answer.shard(), read_answer(answer));
     });
-    // Transfers from another build are dropped, because a handler here could lose fields that it does not
-    // know. The sender probes until one of the two builds has gone.
-    if (content.build() == service_->settings.self.build)
-      for_each_in(content.transfers(), [&](const wire::WorkerTransfer& messages) {
-        if (auto read = read_transfer(messages); read && is_own(read->to)) {
-          const auto& shard = service_->addresses.shards[read->to];
-          send(self_, shard, *std::move(read));
-        }
-      });
-    for (const auto& received : read_receipts(content))
-      if (is_own(received.to))
-        send(self_, service_->addresses.shards[received.to], received);
+    take_messages(content);
     if (content.transfer_bytes() > 0)
       drafts_[arrived.channel].confirm(content.transfer_bytes());
     if (content.arrived_bytes() > 0)
@@ -183,6 +184,14 @@ private:
       for (const auto* part : *parts)
         visit(*part);
   }
+  static call_outcome field_unknown() {
+    return unexpected(call_error{
+      call_errc::unavailable, "the actor is on a worker whose program lacks a field of this message", true});
+  }
+  bookmarks* history() const {
+    return service_->settings.is_client ? nullptr : service_->store->records->history();
+  }
+  bool is_covered(const auto& message) const { return message.generation == own_marks_.generation; }
   void after(duration delay, std::function<void()> work) {
     const trace_scope none{{}};
     send_after(self_, asker{self_}, delay, resume{std::move(work)});
@@ -275,6 +284,51 @@ private:
     }
   }
 
+  /// Gives the transfers and receipts of a packet to their shards.
+  void take_messages(const wire::WorkerPacket& content) {
+    const auto generation = history() != nullptr ? history()->require(read_bookmarks(content)) : 0;
+    for_each_in(content.transfers(), [&](const wire::WorkerTransfer& messages) {
+      auto read = read_transfer(messages);
+      if (!read || !is_own(read->to) ||
+          (content.build() != service_->settings.self.build && !keep_known(*read)))
+        return;
+      read->generation = generation;
+      const auto& shard = service_->addresses.shards[read->to];
+      send(self_, shard, *std::move(read));
+    });
+    for (auto& received : read_receipts(content))
+      if (is_own(received.to)) {
+        received.generation = generation;
+        send(self_, service_->addresses.shards[received.to], received);
+      }
+  }
+
+  /// Cuts a transfer from another build off before the first message that this program would not handle in
+  /// full. The sender keeps probing for the rest until the shard has another owner. Returns false if all
+  /// messages were cut off.
+  bool keep_known(transfer& messages) const {
+    auto& letters = messages.letters;
+    const auto unknown = std::ranges::find_if(letters, [this](const auto& each) {
+      const auto& message = *each.second;
+      return !find_handler(service_->settings.kinds, message) ||
+             has_unknown_field(message.table, message.body);
+    });
+    const bool keeps_any = unknown != letters.begin() || letters.empty();
+    letters.erase(unknown, letters.end());
+    return keeps_any;
+  }
+
+  /// The release 0.3.0 would ignore a condition, and make a change that the caller has ruled out. It would
+  /// answer a request that it does not know as if it had carried it out, and would drop a new field.
+  std::optional<call_outcome> objection_of_old_release(const call_request& request) const {
+    if (!request.if_match.empty() || request.asks > call_request::action::discard)
+      return unexpected(call_error{
+        call_errc::unavailable, "the actor is on a worker whose release is too old for this request", true});
+    if (has_unknown_field(request.message.table, request.message.body, service_->settings.new_fields))
+      return field_unknown();
+    return std::nullopt;
+  }
+
   /// Forwards no calls for this shard until returned_pause is over.
   void pause(shard_id shard) {
     if (paused_.empty())
@@ -293,13 +347,8 @@ private:
     calls().hand_over(shard, channel, forwarded_);
     const auto now = context_.clock->now();
     for (const auto& call : forwarded_) {
-      // An earlier release would ignore the condition, and make a change that the caller has ruled out. It
-      // would also answer a request that it does not know, as if it had carried it out.
-      if ((!call.request->if_match.empty() || call.request->asks > call_request::action::discard) &&
-          level_of(channel) == 0) {
-        const call_error error{call_errc::unavailable,
-                               "the actor is on a worker whose release is too old for this request", true};
-        calls().end(shard, {call.entry, call.tries, unexpected(error)});
+      if (auto error = level_of(channel) == 0 ? objection_of_old_release(*call.request) : std::nullopt) {
+        calls().end(shard, {call.entry, call.tries, std::move(error)});
         continue;
       }
       record_forwarding(call.request->message.trace, shard);
@@ -328,7 +377,8 @@ private:
     const trace_scope none{{}};
     service_->settings.link->send(channel,
                                   draft.finish({calls().session(), run_, service_->settings.self.build,
-                                                plan_->version, service_->settings.is_client}));
+                                                plan_->version, service_->settings.is_client},
+                                               own_marks_.marks));
   }
 
   router_inside::pointer self_ = nullptr;
@@ -343,6 +393,7 @@ private:
   std::map<channel_id, packet_header> last_headers_;
   std::vector<channel_id> routes_; // The channel to each shard's owner. With 0, its calls stay here.
   std::set<shard_id> paused_;
+  bookmarks::of_generation own_marks_; // As of the last flush().
   std::map<channel_id, transfer_window> windows_;
   std::map<channel_id, packet_writer> drafts_;         // The packets that the next flush() sends.
   std::vector<attempt> forwarded_;                     // A member only so that its memory is reused.

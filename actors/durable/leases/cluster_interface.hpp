@@ -6,6 +6,7 @@
 #include "actors/durable/calls/link_interface.hpp"
 #include "actors/durable/durable_interface.hpp"
 #include "actors/durable/leases/keeper_messages.hpp"
+#include "actors/durable/store_identity.hpp"
 
 namespace troupe::durable {
 
@@ -20,6 +21,7 @@ struct cluster_options {
   /// Called when the result of place() or has_left() may have changed. It runs within an actor of the
   /// service, so it must not block.
   std::function<void()> changed = [] {};
+  std::optional<store_expectation> expects = std::nullopt;
 };
 service clustered_service(std::vector<kind> kinds, cluster_options cluster,
                           std::optional<simulation> simulated = std::nullopt);

@@ -6,13 +6,6 @@
 #include <algorithm>
 
 namespace troupe::durable {
-namespace {
-
-/// A worker may need so long to find the store again. The controller waits for it before it changes the
-/// build, because that change cannot be taken back: the catalog refuses older kinds afterwards.
-constexpr duration reconnect_time = std::chrono::seconds{12};
-
-} // namespace
 
 void controller_role::add_lease(lease_job& job, bool renews, time_point now) const {
   if (!is_held() && now >= no_candidacy_until_)
@@ -23,6 +16,7 @@ void controller_role::add_lease(lease_job& job, bool renews, time_point now) con
 
 bool controller_role::resign() {
   live_.clear();
+  losses_ = {};
   next_plan_.reset();
   wishes_.reset();
   return std::exchange(epoch_, 0) != 0;
@@ -30,24 +24,27 @@ bool controller_role::resign() {
 
 void controller_role::store_answered(time_point now) {
   const auto before = std::exchange(answered_at_, now);
-  const bool was_away = before && now - *before > 2 * renew_every;
+  if (!before || now - *before <= 2 * renew_every)
+    return;
   // If the store was away for all workers, all their leases have expired. Without time to renew them, the
-  // first worker that comes back would take every shard, and then have to give most of them back.
-  if (was_away)
-    grace_until_ = now + lease_term / 2;
-  if (was_away || !before)
-    build_kept_until_ = now + reconnect_time;
+  // first worker that comes back would take every shard, and then have to give most of them back. Nor is the
+  // outage the fault of any worker.
+  grace_until_ = now + lease_term / 2;
+  losses_ = {};
 }
 
 void controller_role::wish(plan_wishes wishes) {
-  if (wishes_)
+  if (wishes_) {
     wishes.forgotten.merge(wishes_->forgotten);
+    wishes.forced_build = wishes.forced_build != 0 ? wishes.forced_build : wishes_->forced_build;
+  }
   wishes_ = std::move(wishes);
 }
 
-bool controller_role::lead(const cluster_plan& plan, const member& self, std::vector<member> live,
+bool controller_role::lead(const cluster_plan& plan, const member& self, const member_notes& notes,
                            std::uint64_t wall_ms, time_point now) {
   // The controller's own note in the store can be a round old.
+  auto live = notes.live;
   std::erase_if(live, [&](const member& each) { return each.name == self.name; });
   live.push_back(self);
   live_ = live;
@@ -58,10 +55,19 @@ bool controller_role::lead(const cluster_plan& plan, const member& self, std::ve
   if (now < grace_until_ && std::ranges::any_of(plan.members, is_missing))
     return true;
   auto wishes = wishes_.value_or(plan_wishes{plan.drained});
-  auto next =
-    next_plan(plan, {shards_, self.name, std::move(live), std::move(wishes.drained),
-                     std::move(wishes.forgotten), !self.address.empty() && now < build_kept_until_});
-  if (next != plan) {
+  plan_inputs round{.shards = shards_,
+                    .controller = self.name,
+                    .live = std::move(live),
+                    .drained = std::move(wishes.drained),
+                    .forgotten = std::move(wishes.forgotten),
+                    .stopped = notes.stopped,
+                    .forced_build = wishes.forced_build};
+  losses_.observe(plan, round, now);
+  if (self.address
+        .empty()) // A node that runs alone takes over from a cluster, and awaits none of its workers.
+    std::ranges::transform(plan.members, std::inserter(round.given_up, round.given_up.end()), &member::name);
+  // A new controller always stores a plan. The store may have lost a later one, which clients would keep.
+  if (auto next = next_plan(plan, std::move(round)); !std::exchange(has_planned_, true) || next != plan) {
     // Clients only take a plan with a higher version than theirs. A mere counter would go back when a backup
     // is restored, and clients would then ignore all new plans. So the version also follows the clock.
     next.version = std::max(plan.version + 1, wall_ms);

@@ -70,6 +70,14 @@ public:
         job.renew.push_back({lease_of(shard), epochs_[shard]});
   }
 
+  /// Adds the releases of all shards that are neither held nor planned. The worker may have such a lease
+  /// without knowing, as after a claim whose answer was lost, and with the term while_member it would stay.
+  void add_strays(lease_job& job, const auto& is_planned) const {
+    for (shard_id shard = 0; shard < shards(); ++shard)
+      if (epochs_[shard] == 0 && !is_planned(shard) && !to_release_.contains(lease_of(shard)))
+        job.release.push_back(lease_of(shard));
+  }
+
   // ---- releases. Each one is repeated until a round with it has succeeded. Otherwise the next holder would
   // have to wait for the lease to expire.
   void release(const std::string& name) { to_release_.insert(name); }

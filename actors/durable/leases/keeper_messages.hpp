@@ -23,6 +23,7 @@ struct links_broken {
 struct plan_wishes {
   std::set<std::string> drained;        ///< All workers that should have no shards.
   std::set<std::string> forgotten = {}; ///< Workers to remove from the plan if they are gone.
+  std::uint64_t forced_build = 0;       ///< See plan_inputs.
 };
 
 /// What a worker knows about the cluster, and about its own role in it.
@@ -33,6 +34,8 @@ struct membership {
   std::uint64_t controller_epoch = 0; ///< 0 unless this worker is the controller.
   std::vector<member> live = {};      ///< The latest notes of all live workers. Only the controller has them.
   std::string refusal = {};           ///< Why the catalog has refused this worker's kinds, if it has.
+  /// When each missing worker stops holding up an upgrade. Only the controller knows that.
+  std::map<std::string, time_point> awaited_until = {};
 
   /// Returns this process's entry in the plan, or null. An entry of an earlier process with the same name
   /// does not count.

@@ -2,9 +2,12 @@
 #include "actors/durable/leases/lease_job.hpp"
 
 #include "actors/durable/catalog.hpp"
+#include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/records.hpp"
 
+#include <algorithm>
 #include <charconv>
+#include <functional>
 
 namespace troupe::durable {
 namespace {
@@ -22,16 +25,32 @@ actor_store::result<std::string> load_cluster_record(actor_store& store, const s
   });
 }
 
+/// Calls `change(leases, term)` for the leases before the first shard, and then for the shards.
+template <class Lease, class Result>
+job_step with_terms(const std::vector<Lease>& all, const auto& name_of, duration shard_term,
+                    std::vector<Result>& results, const auto& change) {
+  const auto shards = std::ranges::find_if(
+    all, [](const std::string& name) { return shard_with_lease(name).has_value(); }, name_of);
+  const auto add = [&](const std::vector<Result>& more) {
+    results.insert(results.end(), more.begin(), more.end());
+  };
+  return change(std::span{all.begin(), shards}, lease_term).map(add).and_then([&] {
+    return change(std::span{shards, all.end()}, shard_term).map(add);
+  });
+}
+
 job_step change_leases(const lease_job& job, actor_store& store, const std::string& owner,
                        lease_job_result& result) {
   return store.release(owner, job.release)
-    .and_then([&] { return store.renew(job.renew, lease_term); })
-    .and_then([&](std::vector<bool> renewed) {
-      result.renewed = std::move(renewed);
-      return store.claim(owner, job.claim, lease_term);
+    .and_then([&] {
+      return with_terms(job.renew, &lease::name, job.shard_term, result.renewed,
+                        std::bind_front(&actor_store::renew, &store));
     })
-    .and_then([&](std::vector<claim_result> claimed) {
-      result.claimed = std::move(claimed);
+    .and_then([&] {
+      return with_terms(job.claim, std::identity{}, job.shard_term, result.claimed,
+                        std::bind_front(&actor_store::claim, &store, owner));
+    })
+    .and_then([&] {
       return job.note ? store.annotate(owner, member_lease(job.note->name), encode(*job.note)) : job_step{};
     });
 }
@@ -70,12 +89,18 @@ job_step exchange_plans(const lease_job& job, actor_store& store, lease_job_resu
   });
 }
 
-job_step list_members(actor_store& store, lease_job_result& result) {
-  return store.notes(std::string{member_lease_prefix}).map([&](const std::vector<std::string>& notes) {
-    for (const auto& note : notes)
-      if (auto live = decode_member(note))
-        result.live.push_back(*std::move(live));
-  });
+job_step list_members(actor_store& store, member_notes& members) {
+  for (const auto state : {lease_state::running, lease_state::released}) {
+    const auto notes = store.notes(std::string{member_lease_prefix}, state);
+    if (!notes)
+      return unexpected(notes.error());
+    for (const auto& note : *notes)
+      if (auto worker = decode_member(note); worker && state == lease_state::running)
+        members.live.push_back(*std::move(worker));
+      else if (worker)
+        members.stopped.insert(worker->process);
+  }
+  return {};
 }
 
 } // namespace
@@ -103,13 +128,15 @@ actor_store::result<cluster_plan> read_plan(actor_store& store) {
 actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_store& store,
                                                     const std::string& owner,
                                                     const std::vector<kind>& kinds) {
-  lease_job_result result;
+  lease_job_result result{.generation = store.history() != nullptr ? store.history()->generation() : 0};
+  if (result.generation != job.generation)
+    return result;
   return change_leases(job, store, owner, result)
     .and_then([&] {
       check_claimed_shards(job, store, owner, kinds, result);
       return exchange_plans(job, store, result);
     })
-    .and_then([&] { return job.controller_epoch != 0 ? list_members(store, result) : job_step{}; })
+    .and_then([&] { return job.controller_epoch != 0 ? list_members(store, result.members) : job_step{}; })
     .map([&] { return std::move(result); });
 }
 

@@ -9,9 +9,6 @@
 namespace troupe::durable {
 
 constexpr duration lease_term = std::chrono::seconds{3};
-/// Each worker holds the lease with this prefix and its name. The notes on these leases are the list of live
-/// workers.
-constexpr std::string_view member_lease_prefix = "worker/";
 inline std::string member_lease(const std::string& name) {
   return std::string{member_lease_prefix} + name;
 }
@@ -40,6 +37,16 @@ struct lease_job {
   std::uint64_t controller_epoch = 0;
   std::optional<cluster_plan> plan = std::nullopt;
   std::uint64_t known_version = 0; ///< The plan is only read if the stored version is another one.
+  /// The term for the leases of shards, which come last in `renew` and in `claim`. All others get lease_term.
+  duration shard_term = lease_term;
+  /// If the store has another generation (see store/bookmarks.hpp), the round only reports that.
+  std::uint64_t generation = 0;
+};
+
+/// What the notes on the workers' leases say.
+struct member_notes {
+  std::vector<member> live = {};
+  std::set<std::uint64_t> stopped = {}; ///< The processes that have released their names.
 };
 
 struct lease_job_result {
@@ -48,7 +55,9 @@ struct lease_job_result {
   std::string refusal = {};               ///< Why the worker's kinds do not fit the store. Empty if they do.
   bool had_room = true;                   ///< False if the disk was too full for the plan.
   std::optional<cluster_plan> plan = std::nullopt;
-  std::vector<member> live = {};
+  member_notes members = {};
+  std::uint64_t generation = 0;
+  bool is_store_full = false; ///< The store's actor fills this in. See member::is_store_full.
 };
 
 actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_store& store,

@@ -78,12 +78,15 @@ void lease_keeper::expire(timer_id, time_point now) {
 void lease_keeper::send_job(time_point now) {
   next_job_at_.reset();
   is_hurried_ = false;
-  lease_job job{.controller_epoch = controller_.epoch(), .known_version = stored_version_};
+  lease_job job{.controller_epoch = controller_.epoch(),
+                .known_version = stored_version_,
+                .shard_term = plan_->find_old_release() == nullptr ? while_member : lease_term,
+                .generation = generation_};
+  job.release.assign(leases_.to_release().begin(), leases_.to_release().end());
   if (leases_.has_name())
     add_leases(job, now);
   else
     job.claim = {leases_.name().name};
-  job.release.assign(leases_.to_release().begin(), leases_.to_release().end());
   // A claim keeps the note of the lease's previous holder, so the claim of the name brings a new note along.
   if (!leases_.has_name() || stored_note_ != self_)
     job.note = self_;
@@ -104,6 +107,10 @@ void lease_keeper::add_leases(lease_job& job, time_point now) {
   if (!claims_shards && suspicion_.end_probation(now))
     leases_.release(newcomer_lease(self_.name));
   leases_.add_shards(job, renews, std::bind_front(&lease_keeper::is_planned, this));
+  if (now >= strays_due_) {
+    strays_due_ = now + lease_term;
+    leases_.add_strays(job, std::bind_front(&lease_keeper::is_planned, this));
+  }
 }
 
 // ---- the end of a round
@@ -119,6 +126,11 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
   }
   const auto& result = *ended.result;
   controller_.store_answered(now);
+  if (result.generation != generation_) {
+    start_over(result.generation);
+    return send_job(now);
+  }
+  self_.is_store_full = result.is_store_full;
   leases_.released(sent.job.release);
   take_renewals(sent, result);
   take_claims(sent, result, now);
@@ -129,7 +141,7 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
   // Only a round that began under the controller's lease has read the notes. After any other round, all
   // workers would seem to be lost.
   if (sent.job.controller_epoch != 0 && controller_.is_held() &&
-      !controller_.lead(*plan_, self_, result.live, ended.wall_ms, now))
+      !controller_.lead(*plan_, self_, result.members, ended.wall_ms, now))
     resign();
 
   // A new plan is stored at once, unless this round has just tried that. A full disk would otherwise be asked
@@ -212,6 +224,21 @@ void lease_keeper::take_plan(const sent_job& sent, const lease_job_result& resul
     if (!is_planned(shard))
       give_up(shard);
   self_.shards = leases_.shards_held();
+}
+
+/// The store has gone back in time, so all that the worker knows of its leases and of the plan may be wrong.
+void lease_keeper::start_over(std::uint64_t generation) {
+  generation_ = generation;
+  stored_version_ = UINT64_MAX;
+  leases_.name_lost();
+  suspicion_.lease_lost();
+  resign();
+  // A shard that already waits for a new epoch is told, too, as its tasks may come from lost commits.
+  for (shard_id shard = 0; shard < leases_.shards(); ++shard) {
+    leases_.give_up(shard);
+    effects_.push(to_shard<lease_renewed>{shard, {0, {}}});
+  }
+  self_.shards = 0;
 }
 
 /// Logs a trouble once, and not with each round. An empty text says that the trouble is over.

@@ -40,7 +40,13 @@ public:
   void expire(timer_id, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
   membership snapshot() const {
-    return {plan_, self_, leases_.name_until(), controller_.epoch(), controller_.live(), refusal_};
+    return {plan_,
+            self_,
+            leases_.name_until(),
+            controller_.epoch(),
+            controller_.live(),
+            refusal_,
+            controller_.losses().awaited_until()};
   }
 
 private:
@@ -56,6 +62,7 @@ private:
   void take_renewals(const sent_job& sent, const lease_job_result& result);
   void take_claims(const sent_job& sent, const lease_job_result& result, time_point now);
   void take_plan(const sent_job& sent, const lease_job_result& result);
+  void start_over(std::uint64_t generation);
   void warn(const std::string& text);
   bool is_planned(shard_id shard) const;
   bool lacks_shards() const;
@@ -74,6 +81,8 @@ private:
   std::uint64_t stored_version_ = 0;  // The version of the plan that was last read from the store.
   std::optional<member> stored_note_; // This worker's note is only written when it differs from this one.
   std::string refusal_;
+  std::uint64_t generation_ = 0;
+  time_point strays_due_{}; // When a round next releases the leases that the worker does not know of.
 
   std::optional<sent_job> sent_; // The round that is at the store.
   bool is_hurried_ = false;      // The next round follows that round without a pause.

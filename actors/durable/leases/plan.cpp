@@ -49,8 +49,9 @@ void keep_best(member_list& members, const auto& rank) {
   std::erase_if(members, [&](const member* each) { return rank(*each) != best; });
 }
 
-/// Sets the standing of each live worker, and returns those that should have shards.
-member_list choose_hosts(plan_inputs& now, bool keeps_build, std::uint64_t& build) {
+/// Sets the standing of the live workers that cannot work with the others, and returns those that can have
+/// shards.
+member_list find_candidates(plan_inputs& now) {
   const auto controller = *std::ranges::find(now.live, now.controller, &member::name);
   member_list hosts;
   for (auto& each : now.live)
@@ -59,47 +60,64 @@ member_list choose_hosts(plan_inputs& now, bool keeps_build, std::uint64_t& buil
     else if (each.name == controller.name || (!each.address.empty() && !controller.address.empty()))
       hosts.push_back(&each);
   mark_cut_off(hosts, controller.name);
-  std::erase_if(hosts, [&](const member* each) {
-    return each->build == 0 || (keeps_build && each->build != build) || each->is_refused || each->is_retired;
-  });
-  keep_best(hosts, [&](const member& each) {
-    return std::tuple{each.is_leaving, each.standing == standing::cut_off, now.drained.contains(each.name)};
-  });
-  // The build in use stays while a candidate has it. Otherwise the oldest build comes next, because the
-  // catalog would refuse its workers once a newer build had been in use.
-  keep_best(hosts,
-            [&](const member& each) { return std::tuple{each.build != build, each.versions, each.build}; });
-  const auto old_build = std::exchange(build, hosts.empty() ? build : hosts.front()->build);
-  for (auto& each : now.live) {
-    each.is_retired |= each.build == old_build && old_build != build && !each.address.empty();
-    if (each.is_leaving)
-      each.standing = standing::leaving;
-    else if (each.standing == standing::active && (each.build != build || each.is_retired))
-      each.standing = standing::other_build;
-  }
+  std::erase_if(hosts,
+                [](const member* each) { return each->build == 0 || each->is_refused || each->is_retired; });
   return hosts;
 }
 
-/// Returns the name of the owner of each shard.
-std::vector<std::string> spread_shards(const cluster_plan& before, member_list hosts, std::size_t shards) {
-  std::vector<std::string> owners(shards);
-  if (hosts.empty())
-    return owners;
+/// Adds the workers of the previous plan that are not live any more.
+void add_gone(const cluster_plan& before, const plan_inputs& now, cluster_plan& plan) {
+  for (auto each : before.members)
+    if (!std::ranges::binary_search(now.live, each.name, {}, &member::name) && !each.address.empty() &&
+        !now.forgotten.contains(each.name) && now.live.size() + plan.members.size() < plan_members_max) {
+      const bool has_stopped = each.standing == standing::leaving || each.standing == standing::ended ||
+                               now.stopped.contains(each.process);
+      each.standing = has_stopped ? standing::ended : standing::lost;
+      each.is_given_up |= now.given_up.contains(each.name);
+      each.keeps_shards = each.is_unstable = false;
+      plan.members.push_back(std::move(each));
+    }
+}
+
+/// The build in use stays while any worker holds it, because the change cannot be taken back: the catalog
+/// refuses older kinds afterwards. For the same reason, the oldest build comes next. `gone` is the next plan
+/// without its live workers.
+std::uint64_t choose_build(member_list candidates, const plan_inputs& now, const cluster_plan& gone) {
+  if (std::ranges::count(candidates, now.forced_build, &member::build) > 0)
+    return now.forced_build;
+  if (std::ranges::any_of(gone.members, [&](const member& each) { return gone.holds_build(each); }))
+    return gone.build;
+  keep_best(candidates, [&](const member& each) {
+    return std::tuple{each.is_leaving, now.drained.contains(each.name), each.build != gone.build,
+                      each.versions, each.build};
+  });
+  return candidates.empty() ? gone.build : candidates.front()->build;
+}
+
+/// Returns the name of the owner of each shard. The workers in `retired` keep up to their share of their own
+/// shards, and get no others: those may have states of the new build already.
+std::vector<std::string> spread_shards(const cluster_plan& before, member_list hosts,
+                                       const member_list& retired, std::size_t shards) {
   std::map<std::string, std::size_t> had;
   for (shard_id shard = 0; shard < static_cast<shard_id>(shards); ++shard)
     if (const auto* owner = before.owner_of(shard))
       ++had[owner->name];
+  std::map<std::string, std::size_t> room;
+  auto rest = shards;
+  for (const auto* each : retired)
+    rest -= room[each->name] =
+      std::min(had[each->name], hosts.empty() ? shards : shards / (hosts.size() + retired.size()));
   // The shards that do not divide evenly go to the workers that have the most already, so fewer have to move.
   std::ranges::stable_sort(hosts, std::greater{}, [&](const member* each) { return had[each->name]; });
-  std::map<std::string, std::size_t> room;
   for (std::size_t i = 0; i < hosts.size(); ++i)
-    room[hosts[i]->name] = shards / hosts.size() + (i < shards % hosts.size() ? 1 : 0);
+    room[hosts[i]->name] = rest / hosts.size() + (i < rest % hosts.size() ? 1 : 0);
+  std::vector<std::string> owners(shards);
   for (shard_id shard = 0; shard < static_cast<shard_id>(shards); ++shard)
     if (const auto* owner = before.owner_of(shard); owner != nullptr && room[owner->name] > 0)
       --room[owners[shard] = owner->name];
   auto next = room.begin();
   for (auto& owner : owners)
-    if (owner.empty()) {
+    if (owner.empty() && !hosts.empty()) {
       while (next->second == 0)
         ++next;
       owner = next->first;
@@ -108,11 +126,31 @@ std::vector<std::string> spread_shards(const cluster_plan& before, member_list h
   return owners;
 }
 
+/// Marks the workers whose build `plan` has replaced, and returns those that keep shards all the same. A lost
+/// worker may only be frozen, and come back as the same process, so it is retired like a live one.
+member_list retire(std::uint64_t old_build, plan_inputs& now, cluster_plan& plan) {
+  for (auto* members : {&now.live, &plan.members})
+    for (auto& each : *members)
+      if (each.build == old_build && old_build != plan.build && !each.address.empty() && !each.is_retired) {
+        each.is_retired = true;
+        each.keeps_shards = plan.build == now.forced_build && !each.is_gone();
+      }
+  member_list keeping;
+  for (auto& each : now.live) {
+    each.keeps_shards &= each.standing == standing::active && !each.is_leaving && !each.is_refused &&
+                         !now.drained.contains(each.name);
+    if (each.keeps_shards)
+      keeping.push_back(&each);
+  }
+  return keeping;
+}
+
 auto write_member(flatbuffers::FlatBufferBuilder& out, const member& of) {
   return wire::CreateWorkerMemberDirect(
     out, of.name.c_str(), of.process, of.address.c_str(), of.host.c_str(), of.machine.c_str(),
     of.protocol_min, of.protocol_max, of.build, of.kinds.c_str(), of.versions, of.is_leaving, of.is_refused,
-    of.shards, &of.unreachable, static_cast<std::uint8_t>(of.standing), of.is_retired);
+    of.shards, &of.unreachable, static_cast<std::uint8_t>(of.standing), of.is_retired, of.level,
+    of.is_store_full, of.is_given_up, of.is_unstable, of.keeps_shards);
 }
 
 member read_member(const wire::WorkerMember& from) {
@@ -134,6 +172,11 @@ member read_member(const wire::WorkerMember& from) {
     read.unreachable.assign(processes->begin(), processes->end());
   read.standing = std::min(static_cast<standing>(from.standing()), standing::ended);
   read.is_retired = from.is_retired();
+  read.level = from.level();
+  read.is_store_full = from.is_store_full();
+  read.is_given_up = from.is_given_up();
+  read.is_unstable = from.is_unstable();
+  read.keeps_shards = from.keeps_shards();
   return read;
 }
 
@@ -187,33 +230,57 @@ std::size_t cluster_plan::shards_of(std::string_view name) const {
   return found == nullptr ? 0 : static_cast<std::size_t>(std::ranges::count(owners, found - members.data()));
 }
 
+const member* cluster_plan::find_old_release() const {
+  const auto found =
+    std::ranges::find_if(members, [](const member& each) { return each.level == 0 && !each.is_gone(); });
+  return found == members.end() ? nullptr : &*found;
+}
+
+const member* cluster_plan::find_upgraded() const {
+  const member* found = nullptr;
+  for (const auto& each : members)
+    if (each.standing == standing::other_build && each.build != 0 && !each.is_retired &&
+        !drained.contains(each.name) && (found == nullptr || each.versions > found->versions))
+      found = &each;
+  return found;
+}
+
+bool cluster_plan::holds_build(const member& worker) const {
+  return worker.build == build && build != 0 && !worker.is_retired && !worker.is_given_up &&
+         worker.standing != standing::leaving && worker.standing != standing::ended &&
+         !drained.contains(worker.name);
+}
+
 cluster_plan next_plan(const cluster_plan& before, plan_inputs now) {
-  cluster_plan plan{before.version, now.controller, before.build};
+  cluster_plan plan{
+    .version = before.version, .controller = now.controller, .build = before.build, .drained = now.drained};
   std::ranges::sort(now.live, {}, &member::name);
-  for (auto& each : now.live)
-    if (const auto* was = before.find(each.name); was != nullptr && was->process == each.process)
+  for (auto& each : now.live) {
+    if (const auto* was = before.find(each.name); was != nullptr && was->process == each.process) {
       each.is_retired = was->is_retired;
-  const bool keeps_build = now.awaits_lost && std::ranges::any_of(before.members, [&](const member& was) {
-                             return was.build == before.build && !was.address.empty() &&
-                                    was.standing != standing::leaving && was.standing != standing::ended &&
-                                    !std::ranges::binary_search(now.live, was.name, {}, &member::name);
-                           });
-  const auto owners = spread_shards(before, choose_hosts(now, keeps_build, plan.build), now.shards);
-  plan.drained = std::move(now.drained);
-  plan.members = now.live;
-  for (auto each : before.members)
-    if (!std::ranges::binary_search(now.live, each.name, {}, &member::name) && !each.address.empty() &&
-        !now.forgotten.contains(each.name) && plan.members.size() < plan_members_max) {
-      each.standing = each.standing == standing::leaving || each.standing == standing::ended ? standing::ended
-                                                                                             : standing::lost;
-      // A lost worker may only be frozen, and come back as the same process. So it is retired like a live
-      // one.
-      each.is_retired |= each.build == before.build && before.build != plan.build;
-      plan.members.push_back(std::move(each));
+      each.keeps_shards = was->keeps_shards;
     }
+    each.is_unstable = now.unstable.contains(each.name);
+  }
+  add_gone(before, now, plan);
+  auto hosts = find_candidates(now);
+  plan.build = choose_build(hosts, now, plan);
+  std::erase_if(hosts, [&](const member* each) { return each->build != plan.build; });
+  keep_best(hosts, [&](const member& each) {
+    return std::tuple{each.is_leaving, each.standing == standing::cut_off, now.drained.contains(each.name),
+                      each.is_unstable};
+  });
+  const auto owners = spread_shards(before, hosts, retire(before.build, now, plan), now.shards);
+  for (auto& each : now.live) {
+    if (each.is_leaving)
+      each.standing = standing::leaving;
+    else if (each.standing == standing::active && (each.build != plan.build || each.is_retired))
+      each.standing = standing::other_build;
+    plan.members.push_back(std::move(each));
+  }
   std::ranges::sort(plan.members, {}, &member::name);
   for (auto& each : plan.members) {
-    each.is_leaving = each.is_refused = false;
+    each.is_leaving = each.is_refused = each.is_store_full = false;
     each.shards = 0;
     each.unreachable.clear();
   }

@@ -14,6 +14,8 @@ namespace troupe::durable {
 // The versions of the protocol between the processes of a cluster that this build speaks.
 constexpr std::uint32_t oldest_protocol = 1;
 constexpr std::uint32_t newest_protocol = 1;
+/// What this release understands beyond that protocol. The release 0.3.0 has the level 0.
+constexpr std::uint8_t own_level = 1;
 
 /// A plan with so many members forgets the workers that are gone. Otherwise it would grow with every new
 /// name.
@@ -44,16 +46,22 @@ struct member {
   std::uint64_t build = 0;
   std::string kinds = {};     ///< For people, such as "account 2, order 1".
   std::uint64_t versions = 0; ///< The sum of the kinds' versions. It orders builds by age.
-  // The next four are only in the note. They change often, and each change would otherwise make a new plan.
+  // The next five are only in the note. They change often, and each change would otherwise make a new plan.
   bool is_leaving = false;
   bool is_refused = false;                     ///< The worker's kinds do not fit the store.
   std::uint64_t shards = 0;                    ///< How many leases of shards the worker holds.
   std::vector<std::uint64_t> unreachable = {}; ///< The `process` of each worker that it cannot reach.
-  // The last two are only in the plan.
+  bool is_store_full = false; ///< The store has lately refused a commit of this worker for lack of room.
+  // The next five are only in the plan.
   durable::standing standing = standing::active;
   /// The worker's build was replaced while it ran. It gets no shards again, as it may not know the messages
   /// that the other build has stored.
   bool is_retired = false;
+  /// The worker is retired by `cluster upgrade --now`, and keeps its share of the shards that it already has.
+  bool keeps_shards = false;
+  bool is_given_up = false; ///< The worker has been lost for so long that it no longer holds up an upgrade.
+  bool is_unstable = false; ///< The worker keeps being lost, so it only gets shards if no other one can.
+  std::uint8_t level = own_level;
 
   bool is_gone() const { return standing >= standing::lost; }
   bool has_loopback_address() const;
@@ -66,7 +74,7 @@ void describe_kinds(const std::vector<kind>& kinds, member& of);
 struct cluster_plan {
   std::uint64_t version = 0; ///< Grows with each change.
   std::string controller = {};
-  std::uint64_t build = 0;          ///< The build in use. Only workers with this build get shards.
+  std::uint64_t build = 0;          ///< The build in use. Only workers with this build are given shards.
   std::vector<member> members = {}; ///< Sorted by name, which find() relies on.
   /// For each shard, the index of its owner in `members`. Any larger number means that it has no owner.
   std::vector<std::uint16_t> owners = {};
@@ -78,6 +86,12 @@ struct cluster_plan {
     return shard < owners.size() && owners[shard] < members.size() ? &members[owners[shard]] : nullptr;
   }
   std::size_t shards_of(std::string_view name) const;
+  /// Returns a worker of the release 0.3.0 that is not gone, or null.
+  const member* find_old_release() const;
+  /// Returns the worker with the highest versions among those that wait for their build, or null.
+  const member* find_upgraded() const;
+  /// Whether the worker has to stop, be drained or be removed before another build can come into use.
+  bool holds_build(const member& worker) const;
   friend bool operator==(const cluster_plan&, const cluster_plan&) = default;
 };
 
@@ -87,7 +101,10 @@ struct plan_inputs {
   std::vector<member> live; ///< The workers whose leases have not expired.
   std::set<std::string> drained = {};
   std::set<std::string> forgotten = {}; ///< Workers to leave out if they are gone.
-  bool awaits_lost = false;             ///< Lost workers may be back soon, so their build stays in use.
+  std::set<std::uint64_t> stopped = {}; ///< The processes that have released the leases on their names.
+  std::set<std::string> given_up = {};  ///< See member::is_given_up.
+  std::set<std::string> unstable = {};  ///< See member::is_unstable.
+  std::uint64_t forced_build = 0;       ///< Comes into use although workers with the old one remain.
 };
 /// Spreads the shards evenly, and moves as few as it can, because each move stalls the shard's calls. The
 /// result has the version of `before`, so it equals `before` if nothing has to change.

@@ -74,8 +74,9 @@ unexpected<call_error> actor_paused() {
 
 /// Returns the outcome of a call that must not be carried out: the first answer if it is a repeat, or an
 /// error. `fingerprint` gets what keep_answer() needs.
-std::optional<call_outcome> earlier_outcome(shard_data::answers_entry& entry, const attempt& call,
-                                            const kind::handler* handler, message_hashes& fingerprint) {
+std::optional<call_outcome> earlier_outcome(const shard_clock& clock, shard_data::answers_entry& entry,
+                                            const attempt& call, const kind::handler* handler,
+                                            message_hashes& fingerprint) {
   const auto& message = call.request->message;
   auto& kept = entry.record;
   if (entry.is_damaged)
@@ -87,7 +88,9 @@ std::optional<call_outcome> earlier_outcome(shard_data::answers_entry& entry, co
     const auto meaning = meaning_of(message.table, message.body);
     fingerprint = {fingerprint_of(message, handler, message.body),
                    meaning ? fingerprint_of(message, handler, *meaning) : ""};
-    if (!kept.empty() && !kept.fingerprint.matches(fingerprint))
+    if (kept.empty() || clock.expiry_of(kept) <= clock.time_ms())
+      return std::nullopt;
+    if (!kept.fingerprint.matches(fingerprint))
       return call_failed(call_errc::key_reused, "this idempotency key was used for another message");
   } else {
     kept.lowest_open = std::max(kept.lowest_open, call.lowest_open);
@@ -262,7 +265,7 @@ std::optional<dispatcher::call_result> dispatcher::begin_once(shard_data& data, 
   auto& entry = *data.answers(key, now);
   const auto* const handler = find_handler(*kinds_, request.message).value_or(nullptr);
   message_hashes fingerprint;
-  if (auto outcome = earlier_outcome(entry, call, handler, fingerprint))
+  if (auto outcome = earlier_outcome(data.clock(), entry, call, handler, fingerprint))
     return call_result{*std::move(outcome)};
   if (data.is_paused(request.message.to))
     return call_result{actor_paused()};
@@ -290,8 +293,8 @@ dispatcher::call_result dispatcher::answer_once(shard_data& data, const attempt&
   const auto key = answers_key(call);
   auto& entry = *data.answers(key, now);
   message_hashes fingerprint;
-  if (auto outcome =
-        earlier_outcome(entry, call, find_handler(*kinds_, request.message).value_or(nullptr), fingerprint))
+  if (auto outcome = earlier_outcome(data.clock(), entry, call,
+                                     find_handler(*kinds_, request.message).value_or(nullptr), fingerprint))
     return {*std::move(outcome)};
   call_result result{holds_condition(data, request, now) ? carry_out() : condition_failed()};
   if ((request.asks != action::inspect && request.asks != action::activity) ||
@@ -324,7 +327,7 @@ void dispatcher::keep_answer(shard_data& data, const attempt& call, const std::s
   // long.
   const auto repeated_for = 2 * std::min<duration>(call.deadline - now, call_timeout_max);
   entry.record.fingerprint = std::move(fingerprint);
-  data.keep_answer(key, entry, has_key ? 0 : call.number, result.outcome,
+  data.keep_answer(key, entry, has_key ? std::nullopt : std::optional{call.number}, result.outcome,
                    has_key ? std::max(keys_kept_, repeated_for) : answers_kept);
   result.is_change = true;
   if (call.request->asks == action::handle)

@@ -2,6 +2,7 @@
 #include "actors/durable/shard/shard.hpp"
 
 #include "actors/durable/api/limits.hpp"
+#include "actors/durable/store/bookmarks.hpp"
 #include "messages/codec/hex.hpp"
 
 #include <fmt/format.h>
@@ -24,6 +25,8 @@ constexpr duration clock_saved_every = std::chrono::minutes{10};
 constexpr duration lead_saved_every = std::chrono::seconds{2};
 constexpr duration clock_read_every = std::chrono::microseconds{50};
 constexpr duration backlog_reported_every = std::chrono::minutes{1};
+/// More sweeps would read each idempotency key more often, and fewer would keep expired ones for longer.
+constexpr int sweeps_per_key = 8;
 constexpr timer_id alarm_timer{1};
 
 } // namespace
@@ -93,15 +96,26 @@ void shard::look_after_records(time_point now) {
   clock_saved_at_ = clock_saved_at_.value_or(now);
   if (!is_serving())
     return;
+  sweep_if_due();
   const auto& agenda = data_.agenda().window();
   const auto is_timer = [](const auto& each) { return each.second->role == letter_role::timer; };
   const bool needs_lead =
     data_.clock().lead_ms() > 0 && (data_.head()->tasks > 0 || std::ranges::any_of(agenda, is_timer));
   if (const auto unsaved = now - *clock_saved_at_;
-      needs_lead ? unsaved >= lead_saved_every : unsaved >= clock_saved_every && !agenda.empty()) {
+      needs_lead ? unsaved >= lead_saved_every
+                 : unsaved >= clock_saved_every && (!agenda.empty() || data_.head()->keys > 0)) {
     clock_saved_at_ = now;
     data_.change_head();
   }
+}
+
+/// Each shard waits for another share of the pause, or all would sweep at the same time.
+void shard::sweep_if_due() {
+  const auto pause = std::chrono::milliseconds{options_.keys_kept} / sweeps_per_key;
+  const auto offset_ms = static_cast<std::uint64_t>(pause.count()) * options_.id / options_.shards;
+  if (const auto& head = *data_.head(); head.keys > 0 && may_sweep_ && !data_.is_sweeping() &&
+                                        data_.clock().time_ms() >= head.sweep_at_ms + offset_ms)
+    data_.begin_sweep(pause);
 }
 
 /// Names the actor that most of the waiting messages are for. Nothing else would tell an operator why the
@@ -177,7 +191,7 @@ void shard::flush_if_batch_is_full(time_point now) {
 /// A transfer that comes at a bad time is dropped. That is safe, as its sender probes until it gets a
 /// receipt.
 void shard::handle(const transfer& messages, time_point now) {
-  if (!at(now).is_serving || !may_move_messages(now))
+  if (!at(now).is_serving || messages.generation != generation_of(epoch_) || !may_move_messages(now))
     return;
   turns_.messages().add(*data_.head(), messages);
   // New messages bring a job with their turns. A job for the receipts alone would only delay that one.
@@ -186,7 +200,7 @@ void shard::handle(const transfer& messages, time_point now) {
 }
 
 void shard::handle(const receipt& received, time_point now) {
-  if (!at(now).is_serving || !may_move_messages(now))
+  if (!at(now).is_serving || received.generation != generation_of(epoch_) || !may_move_messages(now))
     return;
   shipper_.handle(data_, received);
   flush(now);
@@ -245,6 +259,12 @@ void shard::handle(const job_ended& ended, time_point now) {
   }
   out_.open();
   tasks_.committed(ended.number);
+  if (ended.result.is_damaged && data_.is_sweeping()) { // The damage may only concern some keys.
+    may_sweep_ = false;
+    drop_records(false, false);
+    out_.emit(note{note::level::error, "expired idempotency keys cannot be erased, as the store is damaged"});
+    return flush(now);
+  }
   if (ended.result.is_damaged) {
     drop_records(false, false);
     data_.give_up();
@@ -278,10 +298,14 @@ void shard::flush(time_point now) {
   if (is_serving() && now >= full_until_)
     tasks_.start_due(at(now));
   if (is_serving() && may_move_messages(now)) {
-    for (const auto& owed : turns_.messages().take_receipts(*data_.head(), options_.id))
+    for (auto& owed : turns_.messages().take_receipts(*data_.head(), options_.id)) {
+      owed.generation = generation_of(epoch_);
       out_.hold(owed);
-    for (auto& messages : shipper_.take_transfers(data_, now))
+    }
+    for (auto& messages : shipper_.take_transfers(data_, now)) {
+      messages.generation = generation_of(epoch_);
       out_.hold(std::move(messages));
+    }
   }
   // Log lines wait for the commit, too, or the log could report a dead letter that was never stored.
   for (auto& line : dispatcher_.take_notes())
@@ -331,9 +355,11 @@ void shard::set_alarm(time_point now) {
 shard_status shard::snapshot() const {
   const auto* const head = data_.head();
   const auto loaded = data_.actors().entries().size() + dispatcher_.memory_actors().size();
-  return head == nullptr ? shard_status{epoch_, loaded}
-                         : shard_status{epoch_, loaded, head->messages + data_.parked().messages(),
-                                        head->tasks, head->dead_letters};
+  return head == nullptr
+           ? shard_status{epoch_, loaded}
+           : shard_status{
+               epoch_,    loaded, head->messages + data_.parked().messages(), head->tasks, head->dead_letters,
+               head->keys};
 }
 
 std::vector<busy_actor> shard::busiest(std::size_t count) const {

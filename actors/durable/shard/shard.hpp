@@ -69,6 +69,7 @@ private:
   void flush_if_batch_is_full(time_point now);
   void set_alarm(time_point now);
   void look_after_records(time_point now);
+  void sweep_if_due();
   void report_backlog(time_point now);
   void drop_records(bool is_disk_full, bool has_lost_lease);
   shard_data new_data(const shard_clock& clock) const;
@@ -89,6 +90,7 @@ private:
   time_point full_until_{};      // The disk was full, so calls and letters wait or are refused until then.
   bool may_try_reserve_ = false; // The job that found the disk full did not try the store's reserve.
   std::size_t batch_turns_ = 0;  // The turns that have begun since the last flush().
+  bool may_sweep_ = true;
   time_point batch_begun_{};
   std::optional<time_point> alarm_;
   time_point clock_read_at_{};

@@ -45,7 +45,7 @@ bool shard_data::has_job() const {
     return false;
   return outbox_.wants_refill() || agenda_.wants_refill() || tasks_.has_job() || !next_.loads.empty() ||
          !next_.commit.changes.empty() || is_head_dirty_ || actors_.has_changes() || answers_.has_changes() ||
-         letters_.has_changes() || mailboxes_.has_job();
+         letters_.has_changes() || mailboxes_.has_job() || sweep_;
 }
 
 store_job shard_data::take_job() {
@@ -61,6 +61,8 @@ store_job shard_data::take_job() {
   outbox_.refill(next_);
   agenda_.refill(next_);
   tasks_.refill(next_);
+  if (sweep_)
+    next_.scans.push_back(sweep_->next_page());
   unwritten_bytes_ = 0;
   next_.commit.may_use_reserve = std::exchange(may_use_reserve_, true);
   return std::exchange(next_, {});
@@ -90,12 +92,23 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
       letters_.cancel_load(key);
   std::vector<std::string> damaged;
   for (const auto& [from, page] : result.pages)
-    std::ranges::move(from.front() == outbox_prefix   ? outbox_.take_page(from, page, next_)
-                      : from.front() == agenda_prefix ? agenda_.take_page(from, page, next_)
-                      : from.front() == parked_prefix ? mailboxes_.take_page(from, page, next_)
-                                                      : tasks_.take_page(from, page, next_),
-                      std::back_inserter(damaged));
+    if (from.front() == answers_prefix)
+      take_keys(page);
+    else
+      std::ranges::move(from.front() == outbox_prefix   ? outbox_.take_page(from, page, next_)
+                        : from.front() == agenda_prefix ? agenda_.take_page(from, page, next_)
+                        : from.front() == parked_prefix ? mailboxes_.take_page(from, page, next_)
+                                                        : tasks_.take_page(from, page, next_),
+                        std::back_inserter(damaged));
   return damaged;
+}
+
+void shard_data::take_keys(const record_page& page) {
+  const auto keys_before = head_->keys;
+  if (!sweep_->take_page(page, clock_, answers_, *head_, next_))
+    sweep_.reset();
+  if (!sweep_ || head_->keys != keys_before)
+    change_head();
 }
 
 void shard_data::limit_memory(std::size_t actors_max) {
@@ -246,18 +259,27 @@ void shard_data::timer_fired(const std::string& key, const letter& timer, actor_
   set_timer(entry.record, std::move(again));
 }
 
-void shard_data::keep_answer(const std::string& key, answers_entry& entry, std::uint64_t number,
-                             const call_outcome& outcome, duration kept_for) {
+void shard_data::keep_answer(const std::string& key, answers_entry& entry,
+                             std::optional<std::uint64_t> number, const call_outcome& outcome,
+                             duration kept_for) {
   auto& kept = entry.record;
   const auto expires_ms =
     clock_.time_ms() + static_cast<std::uint64_t>(kept_for / std::chrono::milliseconds{1});
-  // A record has one expiry in the agenda, which expiry_reached() puts off. Moving it with every answer would
-  // cost each call two more changes.
-  if (kept.empty())
+  if (!number) {
+    auto& head = change_head();
+    head.sweep_at_ms = head.keys == 0 ? expires_ms : std::min(head.sweep_at_ms, expires_ms);
+    head.keys += std::exchange(kept.is_counted_key, true) ? 0U : 1U;
+  } else if (kept.empty()) {
+    // A session has one expiry in the agenda, which expiry_reached() puts off. Moving it with every answer
+    // would cost each call two more changes.
     plan_expiry(key, expires_ms);
+  }
   kept.expires_ms = expires_ms;
   kept.unobserved_ms = clock_.unobserved_ms();
-  kept.answers.emplace(number, outcome);
+  if (number)
+    kept.answers.emplace(*number, outcome);
+  else
+    kept.answers = {{0, outcome}};
   const auto size = outcome ? outcome->size() : outcome.error().text.size();
   unwritten_bytes_ += size;
   answers_.mark_changed(key, entry);
@@ -270,6 +292,8 @@ void shard_data::plan_expiry(const std::string& key, std::uint64_t at_ms) {
 
 void shard_data::expiry_reached(const std::string& key, const letter& expiry, answers_entry& entry) {
   agenda_.erase(key, next_);
+  if (entry.record.is_counted_key) // A key of the release 0.3.0 has expired, and was then used again.
+    return;
   // An answer was added since this expiry was planned, or some of the time has not been observed.
   if (const auto at_ms = clock_.expiry_of(entry.record); !entry.record.empty() && at_ms > clock_.time_ms())
     return plan_expiry(expiry.tag, at_ms);

@@ -4,16 +4,13 @@
 // job fails, the shard throws this object away and loads the records again. Pure.
 #pragma once
 
+#include "actors/durable/shard/key_sweep.hpp"
 #include "actors/durable/shard/mailboxes.hpp"
-#include "actors/durable/shard/shard_clock.hpp"
 #include "actors/durable/shard/stored_tasks.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 
 namespace troupe::durable {
 
-struct kept_answers : answers_record {
-  using stored = answers_record;
-};
 /// A letter that an operator has named by its key: a dead letter, a task or a parked message.
 struct loaded_letter : letter {
   using stored = letter;
@@ -69,6 +66,8 @@ public:
   /// Leaves the timers of these actors and kinds in the store. Otherwise they could fill the window of the
   /// agenda, and stall all later timers for as long as a handler is blocked.
   void set_blocked(std::set<actor_name> names);
+  void begin_sweep(std::chrono::milliseconds pause) { sweep_.emplace(pause); }
+  bool is_sweeping() const { return sweep_.has_value(); }
   // See stored_tasks.
   void reload_tasks() { tasks_.reload(); }
   void reload_tasks(letter_queue::filter is_left_out) { tasks_.reload(std::move(is_left_out)); }
@@ -109,7 +108,8 @@ public:
   void remove_timer(const std::string& key, actor_entry& entry, const std::string& name);
   /// Sets a timer again that had stopped. The actor must have no timer of that name.
   void restart_timer(actor_entry& entry, letter timer);
-  void keep_answer(const std::string& key, answers_entry& entry, std::uint64_t number,
+  /// `number` is that of the call in its session, or nullopt if the record is that of an idempotency key.
+  void keep_answer(const std::string& key, answers_entry& entry, std::optional<std::uint64_t> number,
                    const call_outcome& outcome, duration kept_for);
   void add_dead_letter(letter dead, std::string reason);
   void erase_dead(const std::string& key, letter_entry& entry);
@@ -125,6 +125,7 @@ public:
   void retry_task(const std::string& key, letter again);
 
 private:
+  void take_keys(const record_page& page);
   void set_timer(loaded_actor& actor, letter timer);
   void cancel_timer(loaded_actor& actor, const std::string& name);
   void plan_expiry(const std::string& key, std::uint64_t at_ms);
@@ -143,6 +144,7 @@ private:
   letter_queue outbox_{std::string{outbox_prefix}};
   letter_queue agenda_; ///< Timers, and the expiries of recorded answers.
   stored_tasks tasks_;
+  std::optional<key_sweep> sweep_;
   shard_clock clock_;
 };
 

@@ -24,6 +24,7 @@ struct shard_status {
   std::uint64_t messages = 0; ///< Those of the outbox, and those of the mailboxes.
   std::uint64_t tasks = 0;
   std::uint64_t dead_letters = 0;
+  std::uint64_t keys = 0; ///< Idempotency keys.
 };
 struct busy_actor {
   actor_name name;
@@ -69,6 +70,9 @@ struct transfer {
   // A probe names the earlier transfer by its number and by its last serial.
   std::uint64_t probed_number = 0;
   std::uint64_t probed_serial = 0;
+  /// A shard whose epoch has another generation drops the transfer, as the store may have lost the commit
+  /// that the transfer comes from (see store/bookmarks.hpp). The number only counts within one process.
+  std::uint64_t generation = 0;
 };
 /// The shard `from` has committed all messages of the shard `to` up to this serial.
 struct receipt {
@@ -80,6 +84,7 @@ struct receipt {
   std::uint64_t serial;
   /// The number of a transfer that the receiver has lost or never got, or 0. Only then is it sent again.
   std::uint64_t lost_transfer = 0;
+  std::uint64_t generation = 0; ///< As in a transfer.
 };
 
 // ---- with the keeper of the leases

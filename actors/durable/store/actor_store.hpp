@@ -35,6 +35,16 @@ inline std::string lease_of(shard_id shard) {
   return shard == cluster_shard ? controller_lease : "shard-" + std::to_string(shard);
 }
 
+/// Each worker holds the lease with this prefix and its name. The notes on these leases are the list of
+/// workers.
+constexpr std::string_view member_lease_prefix = "worker/";
+/// A lease with this term runs for as long as its owner's lease with member_lease_prefix does, and renewing
+/// it writes nothing. An idle cluster would otherwise replace a row for each shard in each second. The
+/// release 0.3.0 takes such a lease for an expired one.
+constexpr duration while_member = duration::zero();
+
+enum class lease_state : std::uint8_t { running, released };
+
 struct lease {
   std::string name;
   std::uint64_t epoch;
@@ -110,6 +120,8 @@ public:
   virtual expected<std::vector<record_page>, explained> scan(std::span<const shard_range> ranges) = 0;
 };
 
+class bookmarks;
+
 class actor_store {
 public:
   template <class T = void>
@@ -134,8 +146,9 @@ public:
   /// Replaces the note on a lease, if `owner` holds that lease. A claim leaves the note as it is. Workers use
   /// notes to describe themselves to the controller.
   virtual result<> annotate(const std::string& owner, const std::string& name, const std::string& note) = 0;
-  /// Returns the notes on the leases whose names begin with `prefix`, except for released and expired leases.
-  virtual result<std::vector<std::string>> notes(const std::string& prefix) = 0;
+  /// Returns the notes on the leases that have this state, and whose names begin with `prefix`. A lease that
+  /// has expired has neither state.
+  virtual result<std::vector<std::string>> notes(const std::string& prefix, lease_state state) = 0;
 
   /// Returns one value for each key, or nullopt if there is no such record. A damaged record has an empty
   /// value, here and in a page, so that it is not mistaken for a missing one.
@@ -154,6 +167,10 @@ public:
   /// Returns a view for a snapshot. The previous view must have been destroyed. The default implementation
   /// returns an error, so a store that cannot keep a moment offers no snapshots.
   virtual expected<std::unique_ptr<frozen_store>, explained> freeze();
+
+  /// Returns null if the store cannot go back in time while this process has it open. Any thread may call
+  /// this function.
+  virtual bookmarks* history() { return nullptr; }
 };
 
 } // namespace troupe::durable

@@ -48,9 +48,9 @@ public:
     const auto lock = take_turn();
     return local_store::annotate(owner, name, note);
   }
-  result<std::vector<std::string>> notes(const std::string& prefix) override {
+  result<std::vector<std::string>> notes(const std::string& prefix, lease_state state) override {
     const auto lock = take_turn();
-    return local_store::notes(prefix);
+    return local_store::notes(prefix, state);
   }
   std::vector<commit_outcome> commit(std::span<const shard_commit> commits) override {
     const auto lock = take_turn();

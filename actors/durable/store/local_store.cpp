@@ -30,7 +30,7 @@ time_point local_store::now() const {
   return is_shared_ ? time_point{std::chrono::milliseconds{clock_->wall_ms()}} : clock_->now();
 }
 
-actor_store::result<local_store::lease_state*> local_store::find_lease(const std::string& name) {
+actor_store::result<local_store::held_lease*> local_store::find_lease(const std::string& name) {
   if (const auto known = leases_.find(name); known != leases_.end())
     return &known->second;
   const auto values = local_store::load(leases_shard, {&name, 1});
@@ -72,16 +72,25 @@ actor_store::result<> local_store::save_leases(std::span<const std::string> name
 
 actor_store::result<bool> local_store::is_current(const std::string& name, std::uint64_t epoch) {
   return find_lease(name).map(
-    [&](const lease_state* state) { return !state->owner.empty() && state->epoch == epoch; });
+    [&](const held_lease* state) { return !state->owner.empty() && state->epoch == epoch; });
 }
 
-bool local_store::is_running(const lease_state& state) const {
-  return !state.owner.empty() && state.until > now() &&
-         (!is_shared_ || state.until < now() + shared_term_max);
+bool local_store::is_running(const held_lease& state) const {
+  if (state.owner.empty())
+    return false;
+  if (state.until != time_point{})
+    return state.until > now() && (!is_shared_ || state.until < now() + shared_term_max);
+  for (auto at = leases_.lower_bound(member_lease_prefix);
+       at != leases_.end() && at->first.starts_with(member_lease_prefix); ++at)
+    if (at->second.owner == state.owner && at->second.until != time_point{} && is_running(at->second))
+      return true;
+  return false;
 }
 
 actor_store::result<std::vector<claim_result>>
 local_store::claim(const std::string& owner, std::span<const std::string> names, duration term) {
+  if (const auto members = find_leases(std::string{member_lease_prefix}); !members)
+    return unexpected(members.error());
   std::vector<claim_result> results;
   std::vector<std::string> taken;
   for (const auto& name : names) {
@@ -94,7 +103,7 @@ local_store::claim(const std::string& owner, std::span<const std::string> names,
       continue;
     }
     results.push_back({state.epoch + 1, state.is_held && state.owner != owner});
-    state = {state.epoch + 1, true, owner, now() + term, state.note};
+    state = {state.epoch + 1, true, owner, end_of(term), state.note};
     taken.push_back(name);
   }
   return save_leases(taken).map([&] { return std::move(results); });
@@ -108,9 +117,8 @@ actor_store::result<std::vector<bool>> local_store::renew(std::span<const lease>
     if (!is_own)
       return unexpected(is_own.error());
     renewed.push_back(*is_own);
-    if (*is_own)
-      leases_.at(name).until = now() + term;
-    if (*is_own && is_shared_)
+    if (const auto until = end_of(term);
+        *is_own && std::exchange(leases_.at(name).until, until) != until && is_shared_)
       changed.push_back(name);
   }
   return save_leases(changed).map([&] { return std::move(renewed); });
@@ -132,7 +140,7 @@ actor_store::result<> local_store::release(const std::string& owner, std::span<c
 
 actor_store::result<> local_store::annotate(const std::string& owner, const std::string& name,
                                             const std::string& note) {
-  return find_lease(name).and_then([&](lease_state* state) {
+  return find_lease(name).and_then([&](held_lease* state) {
     if (state->owner != owner)
       return result<>{};
     state->note = note;
@@ -140,7 +148,7 @@ actor_store::result<> local_store::annotate(const std::string& owner, const std:
   });
 }
 
-actor_store::result<std::vector<std::string>> local_store::notes(const std::string& prefix) {
+actor_store::result<> local_store::find_leases(const std::string& prefix) {
   const auto stored =
     is_shared_ ? local_store::scan(leases_shard, range_of(prefix, SIZE_MAX)) : record_page{};
   if (!stored)
@@ -149,9 +157,17 @@ actor_store::result<std::vector<std::string>> local_store::notes(const std::stri
     // A damaged lease, which has an empty value, is skipped. Otherwise it would hide the notes of all others.
     if (const auto found = find_lease(name); !found && !value.empty())
       return unexpected(found.error());
+  return {};
+}
+
+actor_store::result<std::vector<std::string>> local_store::notes(const std::string& prefix,
+                                                                 lease_state state) {
+  if (const auto loaded = find_leases(prefix); !loaded)
+    return unexpected(loaded.error());
   std::vector<std::string> found;
   for (auto at = leases_.lower_bound(prefix); at != leases_.end() && at->first.starts_with(prefix); ++at)
-    if (is_running(at->second) && !at->second.note.empty())
+    if ((state == lease_state::running ? is_running(at->second) : !at->second.is_held) &&
+        !at->second.note.empty())
       found.push_back(at->second.note);
   return found;
 }

@@ -27,7 +27,7 @@ public:
   result<std::vector<bool>> renew(std::span<const lease> leases, duration term) override;
   result<> release(const std::string& owner, std::span<const std::string> names) override;
   result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override;
-  result<std::vector<std::string>> notes(const std::string& prefix) override;
+  result<std::vector<std::string>> notes(const std::string& prefix, lease_state state) override;
   result<std::vector<std::optional<std::string>>> load(shard_id shard,
                                                        std::span<const std::string> keys) override;
   result<record_page> scan(shard_id shard, const key_range& range) override;
@@ -51,31 +51,35 @@ protected:
   void forget_leases() { leases_.clear(); }
 
 private:
-  struct lease_state {
+  struct held_lease {
     std::uint64_t epoch = 0;
     bool is_held = false; ///< The lease was claimed and not released, perhaps by an earlier process.
     /// Empty if the lease is free. In a store that is not shared, also empty if an earlier process had the
     /// lease.
     std::string owner = {};
-    time_point until = {};
+    time_point until = {}; ///< 0 for the term while_member.
     std::string note = {};
   };
 
   static result<record_page> scan_table(const table_walker& table, shard_id shard, const key_range& range);
   /// Returns the cached state of a lease, and loads it first if needed. A lease that was never claimed has
   /// epoch 0.
-  result<lease_state*> find_lease(const std::string& name);
+  result<held_lease*> find_lease(const std::string& name);
   result<> save_leases(std::span<const std::string> names);
   /// Returns whether the lease is held with this epoch. Its expiry does not matter: as long as nobody has
   /// claimed the lease, nobody else can have changed its shard.
   result<bool> is_current(const std::string& name, std::uint64_t epoch);
-  /// Returns whether the lease has an owner and has not expired, so that others cannot claim it.
-  bool is_running(const lease_state& state) const;
+  /// Puts all leases with this prefix into the cache.
+  result<> find_leases(const std::string& prefix);
+  /// Returns whether the lease has an owner and has not expired, so that others cannot claim it. For the term
+  /// while_member, the leases of the members must be in the cache.
+  bool is_running(const held_lease& state) const;
+  time_point end_of(duration term) const { return term == while_member ? time_point{} : now() + term; }
   time_point now() const;
 
   std::shared_ptr<const node_clock> clock_;
   bool is_shared_;
-  std::map<std::string, lease_state, std::less<>> leases_; // A cache of the leases that were looked up.
+  std::map<std::string, held_lease, std::less<>> leases_; // A cache of the leases that were looked up.
 };
 
 } // namespace troupe::durable

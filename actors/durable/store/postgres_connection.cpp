@@ -5,6 +5,7 @@
 
 #include "actors/durable/store/records.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/crypto/random.hpp"
 
 #include <fmt/format.h>
 #include <libpq-fe.h>
@@ -13,6 +14,8 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdlib>
+#include <ranges>
 
 namespace troupe::durable {
 namespace {
@@ -21,6 +24,12 @@ namespace {
 /// so a server that is only slow reports its own error first.
 constexpr int server_silence_max_ms = 7'000;
 
+/// The pauses between tries to connect stay below the controller's grace after an outage. Otherwise the first
+/// worker that is back would take the shards of the others.
+constexpr backoff_options connect_pauses{.min = std::chrono::milliseconds{50},
+                                         .max = std::chrono::milliseconds{600}};
+constexpr int permanent_pause_factor = 8;
+
 /// The store relies on these settings, so they override those of the server and the URL:
 /// - Without synchronous_commit, a crash of the server could lose answered calls. remote_apply is stronger
 ///   than `on`, and so is kept.
@@ -28,7 +37,7 @@ constexpr int server_silence_max_ms = 7'000;
 /// - The timeouts keep one stuck statement from holding up all shards.
 /// - Each statement is planned only once, perhaps while its table is empty. Sequential and bitmap scans are
 ///   off, or such a plan would stay in use after the table has grown.
-/// - Notices are not sent, as finish() takes any such message of the server for a failure.
+/// - Warnings must be sent, as only a warning says that a commit has not reached its replica.
 constexpr auto session_settings_sql = R"(
   SELECT set_config(name, value, false) FROM (VALUES
     ('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END),
@@ -44,6 +53,22 @@ std::string sql_int32(std::size_t number) {
 std::string first_line_of(const char* message) {
   const std::string_view text = message == nullptr ? "" : message;
   return printable(text.substr(0, text.find('\n')), 400);
+}
+
+/// libpq has a line for each host that it has tried, and indented lines with hints. It gives no SQLSTATE
+/// here, so only the text tells a permanent error. One in another language counts as passing, and is tried
+/// again.
+sql_error connection_error(std::string_view message) {
+  constexpr std::array permanent{"password",    "authentication",    "pg_hba.conf",
+                                 "certificate", "permission denied", "does not exist",
+                                 "invalid ",    "not permitted",     "does not support SSL"};
+  sql_error error;
+  for (const auto line : std::views::split(message, '\n'))
+    if (!line.empty() && line.front() != '\t')
+      error.text += (error.text.empty() ? "" : "; ") + printable({line.begin(), line.end()}, 400);
+  error.is_permanent =
+    std::ranges::any_of(permanent, [&](const char* words) { return message.find(words) != message.npos; });
+  return error;
 }
 
 } // namespace
@@ -69,7 +94,8 @@ std::string sql_array::encoded() const {
 }
 
 postgres_connection::postgres_connection(std::string url, std::string name)
-  : url_(std::move(url)), name_(std::move(name)), link_(nullptr, ::PQfinish) {}
+  : url_(std::move(url)), name_(std::move(name)), link_(nullptr, ::PQfinish),
+    pauses_(connect_pauses, random_stream{seed_from_system()}) {}
 
 expected<postgres_connection, explained> postgres_connection::to(const std::string& url) {
   const auto malformed = unexpected(
@@ -96,33 +122,94 @@ expected<postgres_connection, explained> postgres_connection::to(const std::stri
   return postgres_connection{url, printable(name, 200)};
 }
 
-bool postgres_connection::is_server_away() const {
-  const std::array<const char*, 3> keywords{"connect_timeout", "dbname", nullptr};
-  const std::array<const char*, 3> values{"3", url_.c_str(), nullptr};
-  const auto state = ::PQpingParams(keywords.data(), values.data(), 1);
-  return state == PQPING_NO_RESPONSE || state == PQPING_REJECT;
-}
+// ---- connecting
 
 expected<void, sql_error> postgres_connection::connect() {
-  if (link_)
+  if (link_ && !was_closed_meanwhile())
     return {};
+  if (steady::now() < next_try_)
+    return unexpected(refusal_);
+  const auto opened = log_in().and_then([this] { return refuse_pooler(); }).and_then([this] {
+    return finish(::PQsendQuery(link_.get(), session_settings_sql));
+  });
+  if (opened) {
+    pauses_.reset();
+    return {};
+  }
+  refusal_ = opened.error();
+  next_try_ = steady::now() + pauses_.failed_after({}) * (refusal_.is_permanent ? permanent_pause_factor : 1);
+  return disconnect(refusal_);
+}
+
+/// The server sends nothing on an idle connection, except to end it. A statement on such a connection would
+/// have an unknown outcome. Within a transaction, a new connection would silently leave that transaction.
+bool postgres_connection::was_closed_meanwhile() const {
+  pollfd socket{::PQsocket(link_.get()), POLLIN, 0};
+  return steady::now() - used_at_ > std::chrono::seconds{1} &&
+         ::PQtransactionStatus(link_.get()) == PQTRANS_IDLE && ::poll(&socket, 1, 0) > 0;
+}
+
+expected<void, sql_error> postgres_connection::log_in() {
+  const bool has_timeout = std::getenv("PGCONNECT_TIMEOUT") != nullptr; // NOLINT(concurrency-mt-unsafe)
   // The URL is passed as `dbname`, and overrides the keywords before it, but not the one after it. So a user
-  // can change the timeout, but cannot choose a replica, which would return old states.
-  const std::array<const char*, 5> keywords{"connect_timeout", "fallback_application_name", "dbname",
-                                            "target_session_attrs", nullptr};
-  const std::array<const char*, 5> values{"3", "troupe", url_.c_str(), "read-write", nullptr};
+  // can change the times, but cannot choose a replica, which would return old states. Keepalives stop a
+  // firewall from forgetting an idle connection, and end one that it has forgotten.
+  const std::array<std::array<const char*, 2>, 7> settings{{{"connect_timeout", has_timeout ? "" : "3"},
+                                                            {"keepalives_idle", "5"},
+                                                            {"keepalives_interval", "2"},
+                                                            {"keepalives_count", "3"},
+                                                            {"fallback_application_name", "troupe"},
+                                                            {"dbname", url_.c_str()},
+                                                            {"target_session_attrs", "read-write"}}};
+  std::array<const char*, settings.size() + 1> keywords{};
+  std::array<const char*, settings.size() + 1> values{};
+  std::ranges::copy(std::views::elements<0>(settings), keywords.begin());
+  std::ranges::copy(std::views::elements<1>(settings), values.begin());
   link_.reset(::PQconnectdbParams(keywords.data(), values.data(), 1));
   prepared_.clear();
   if (::PQstatus(link_.get()) != CONNECTION_OK || ::PQsetnonblocking(link_.get(), 1) != 0)
-    return disconnect({first_line_of(::PQerrorMessage(link_.get()))});
-  const auto keep_warning = [](void* warning, const char* text) {
-    *static_cast<std::string*>(warning) = first_line_of(text);
+    return unexpected(connection_error(::PQerrorMessage(link_.get())));
+  const auto keep_notice = [](void* kept, const PGresult* notice) {
+    auto& notices = *static_cast<server_notices*>(kept);
+    notices.warning = first_line_of(::PQresultErrorMessage(notice));
+    // This warning has no SQLSTATE of its own, and its text depends on the server's language.
+    notices.is_unreplicated |=
+      first_line_of(::PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION)) == "SyncRepWaitForLSN";
   };
-  ::PQsetNoticeProcessor(link_.get(), keep_warning, warning_.get());
-  if (const auto set = finish(::PQsendQuery(link_.get(), session_settings_sql)); !set)
-    return disconnect(set.error());
+  ::PQsetNoticeReceiver(link_.get(), keep_notice, notices_.get());
   return {};
 }
+
+expected<sql_rows, sql_error> postgres_connection::ask_for_backend() {
+  return finish(::PQsendQuery(link_.get(), "SELECT pg_backend_pid()"));
+}
+
+/// Fails if a pooler gives each transaction to any process of the server. Our settings would then stay with
+/// other clients, and be missing for us. A pooler that keeps one process for each client does no harm. Behind
+/// the other sort, two clients that take turns soon get the same process, or one of them gets another.
+expected<void, sql_error> postgres_connection::refuse_pooler() {
+  const auto own = ask_for_backend();
+  if (!own)
+    return unexpected(own.error());
+  auto other = twin();
+  // A proxy announces a process id of its own invention.
+  if (*own == sql_rows{{std::to_string(::PQbackendPID(link_.get()))}} || !other.log_in())
+    return {};
+  for (int turn = 0; turn < 4; ++turn) {
+    const auto others = other.ask_for_backend();
+    const auto again = ask_for_backend();
+    if (!again || !others) // A pool for sessions may have no room for a second one.
+      return again.map([](const sql_rows&) {});
+    if (*others == *own || *again != *own)
+      return unexpected(
+        sql_error{.text = "it is behind a pooler in transaction mode, which does not keep the settings of a "
+                          "session (connect to the server itself, or to a pool in session mode)",
+                  .is_permanent = true});
+  }
+  return {};
+}
+
+// ---- statements
 
 expected<void, sql_error> postgres_connection::run_script(const char* sql) {
   return connect().and_then([&] { return finish(::PQsendQuery(link_.get(), sql)); }).map([](const auto&) {});
@@ -169,7 +256,7 @@ expected<void, sql_error> postgres_connection::flush() {
 expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
   auto* const link = link_.get();
   std::optional<sql_error> failure;
-  warning_->clear();
+  notices_->is_unreplicated = false;
   const auto broken = [&] {
     const auto said = first_line_of(::PQerrorMessage(link));
     // Leave out the SQLSTATE. The error may have come after the commit, and a caller must not conclude from
@@ -201,16 +288,17 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
   }
   if (::PQstatus(link) != CONNECTION_OK)
     return broken();
-  // This SQLSTATE says that the server has become read-only. Another host may be the primary now, and only a
-  // new connection finds that host.
-  if (failure && failure->state == "25006")
+  used_at_ = steady::now();
+  // After the first SQLSTATE, the server is read-only, and only a new connection finds the primary. The other
+  // two say that the prepared statements are no longer those of prepared_.
+  if (failure && (failure->state == "25006" || failure->state == "26000" || failure->state == "42P05"))
     return disconnect(*failure);
   if (failure)
     return unexpected(*failure);
   // If its wait for a synchronous replica is cancelled, the server commits and only warns. A failover could
   // lose that commit, so it must not count as a success.
-  if (!warning_->empty())
-    return unexpected(sql_error{*warning_});
+  if (notices_->is_unreplicated)
+    return unexpected(sql_error{take_warning()});
   return rows;
 }
 

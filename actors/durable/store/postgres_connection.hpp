@@ -7,12 +7,15 @@
 // s whenever the server is silent. Only the lookup of a host name has no time limit.
 #pragma once
 
+#include "actors/runtime/backoff.hpp"
 #include "messages/types/expected.hpp"
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 struct pg_conn;
@@ -22,6 +25,8 @@ namespace troupe::durable {
 struct sql_error {
   std::string text;       ///< One line for people. It never contains the password.
   std::string state = {}; ///< The SQLSTATE, or empty if there is none that tells the statement's outcome.
+  /// A connection has failed for a reason that does not pass by itself, such as a wrong password.
+  bool is_permanent = false;
 };
 /// The rows of a result, each with its columns in binary. NULL cannot be told from an empty value.
 using sql_rows = std::vector<std::vector<std::string>>;
@@ -56,10 +61,9 @@ public:
   /// Returns the hosts and the database. Use this name in messages, as the URL may contain a password.
   const std::string& name() const { return name_; }
 
-  /// Returns whether no server answers at the URL, or the server takes no connections now. A wrong password
-  /// does not count as away.
-  bool is_server_away() const;
-  /// Opens the connection and sets up its session. Does nothing if the connection is open.
+  /// Opens the connection and sets up its session. Does nothing if the connection is open. After a failure,
+  /// it returns the same error for a growing time, so that a server which refuses is not asked in a tight
+  /// loop.
   expected<void, sql_error> connect();
   /// Returns another connection to the same database, which is not open yet.
   postgres_connection twin() const { return {url_, name_}; }
@@ -77,9 +81,22 @@ public:
   /// Runs several statements without parameters in one transaction.
   expected<void, sql_error> run_script(const char* sql);
 
+  /// Returns the last warning of the server since the previous call, or an empty text.
+  std::string take_warning() { return std::exchange(notices_->warning, {}); }
+
 private:
+  using steady = std::chrono::steady_clock;
+  struct server_notices {
+    std::string warning;
+    bool is_unreplicated = false; ///< The server has committed without waiting for its synchronous replica.
+  };
+
   postgres_connection(std::string url, std::string name);
 
+  expected<void, sql_error> log_in();
+  bool was_closed_meanwhile() const;
+  expected<void, sql_error> refuse_pooler();
+  expected<sql_rows, sql_error> ask_for_backend();
   /// Waits for the result of the statement that was sent last. `is_sent` is what libpq's PQsend function
   /// returned.
   expected<sql_rows, sql_error> finish(int is_sent);
@@ -89,12 +106,16 @@ private:
 
   std::string url_;
   std::string name_;
-  // The last warning of the server. It is on the heap because libpq keeps its address, and this object can
-  // move.
-  std::unique_ptr<std::string> warning_ = std::make_unique<std::string>();
+  // On the heap because libpq keeps the address, and this object can move.
+  std::unique_ptr<server_notices> notices_ = std::make_unique<server_notices>();
   std::unique_ptr<pg_conn, void (*)(pg_conn*)> link_;
   // The statements that are prepared on the open connection. Each is named after its index here.
   std::vector<const char*> prepared_;
+  steady::time_point used_at_{};
+
+  backoff pauses_;
+  steady::time_point next_try_{};
+  sql_error refusal_; // Why the last try to connect has failed.
 };
 
 } // namespace troupe::durable

@@ -4,11 +4,13 @@
 //
 // Each change is a single statement, and so one transaction and one round trip. The rows of a batch travel as
 // arrays, which unnest() turns into a table. Leases expire by the server's clock, so the clocks of the
-// workers need not agree. The comment on commit_sql explains the fencing.
+// workers need not agree. The comment on commit_steps explains the fencing.
 #include "actors/durable/store/postgres_store.hpp"
 
-#include "actors/durable/store/postgres_connection.hpp"
+#include "actors/durable/store/bookmarks.hpp"
+#include "actors/durable/store/postgres_tables.hpp"
 #include "actors/durable/store/records.hpp"
+#include "messages/crypto/random.hpp"
 
 #include <fmt/format.h>
 
@@ -19,73 +21,96 @@
 namespace troupe::durable {
 namespace {
 
-constexpr std::int64_t postgres_format = 2;
-constexpr auto no_tables_text = "it has no tables of troupe";
-constexpr auto unknown_format_text =
-  "its tables have a format that this program does not know (use the newer one)";
+// ---- bookmarks (see bookmarks.hpp)
+//
+// A bookmark is a row of troupe_leases, with its number as the epoch. A writer moves on to a new row after
+// some writes. While somebody has a long transaction open, the server keeps all versions of a row, and each
+// write to a single row would have to read through all earlier ones.
+constexpr std::uint64_t bookmarks_per_row = 64;
 
-// ---- tables
+std::string writer_name(std::uint64_t writer) {
+  return fmt::format("bookmark/{:016x}/", writer);
+}
+std::string row_of(bookmark mark) {
+  return fmt::format("{}{:016x}", writer_name(mark.writer), mark.number / bookmarks_per_row);
+}
 
-constexpr auto inspect_server_sql = R"(
-  SELECT current_setting('server_version_num')::bigint, (to_regclass('troupe_format') IS NOT NULL)::int)";
+// Finds the required bookmarks that the store lacks. Each has the name of its row, the end of its writer's
+// names, and its number.
+constexpr auto lacking_sql = R"(
+  SELECT low FROM unnest(${0}::text[], ${1}::text[], ${2}::bigint[]) required(low, high, number)
+  WHERE (SELECT 1 FROM troupe_leases WHERE name >= low AND name < high AND epoch >= number LIMIT 1) IS NULL)";
 
-// The advisory lock makes processes that start together take turns, as concurrent CREATE TABLE statements can
-// fail in spite of IF NOT EXISTS. The fill factors leave room in each page, so that an update can stay in its
-// page and need not touch the index.
-constexpr auto create_tables_sql = R"(
-  SELECT pg_advisory_xact_lock(hashtext('troupe_format'));
-  CREATE TABLE IF NOT EXISTS troupe_leases (
-    name text COLLATE "C" PRIMARY KEY, owner text, epoch bigint NOT NULL, expires timestamptz NOT NULL,
-    was_abandoned boolean NOT NULL) WITH (fillfactor = 30);
-  CREATE TABLE IF NOT EXISTS troupe_records (
-    shard int, key bytea, value bytea NOT NULL, PRIMARY KEY (shard, key)) WITH (fillfactor = 70);
-  CREATE TABLE IF NOT EXISTS troupe_format (version bigint NOT NULL);
-  INSERT INTO troupe_format SELECT 1 WHERE NOT EXISTS (SELECT FROM troupe_format))";
+// Plain SQL cannot raise an error. So a lacking bookmark is turned into a text that is no number, which
+// undoes the whole statement.
+constexpr std::string_view gone_back_state = "22P02";
+constexpr auto bookmarked_sql = R"(
+  WITH {steps},
+  marked AS (
+    INSERT INTO troupe_leases AS mark SELECT ${0}::text, NULL, ${1}::bigint, clock_timestamp(), false
+    WHERE CASE WHEN (SELECT 'the store has gone back in time, and lacks ' || low FROM ({lacking}) gone LIMIT 1)::bigint IS NULL
+               THEN EXISTS (SELECT FROM owned) END
+    ON CONFLICT (name) DO UPDATE SET epoch = greatest(mark.epoch, excluded.epoch), expires = excluded.expires),
+  moved_on AS (DELETE FROM troupe_leases WHERE name = ${2}::text AND EXISTS (SELECT FROM owned))
+  SELECT * FROM owned)";
 
-// A new database gets the tables of version 1 above, and is then migrated like an old one. So both end up
-// with the same tables.
-constexpr auto migrate_to_2_sql = R"(
-  SELECT pg_advisory_xact_lock(hashtext('troupe_format'));
-  ALTER TABLE troupe_leases ADD COLUMN IF NOT EXISTS note bytea;
-  UPDATE troupe_format SET version = 2 WHERE version = 1)";
+std::string lacking_after(int parameters) {
+  return fmt::format(lacking_sql, parameters + 1, parameters + 2, parameters + 3);
+}
 
-constexpr auto read_format_sql = "SELECT coalesce(max(version), 0) FROM troupe_format";
+/// Makes a statement that runs `steps`, returns the rows of the step `owned`, and fails if the store lacks a
+/// required bookmark. If there are such rows, the statement also leaves a new bookmark. `parameters` is the
+/// number of those that the steps have.
+std::string with_bookmarks(const char* steps, int parameters) {
+  return fmt::format(fmt::runtime(bookmarked_sql), parameters + 4, parameters + 5, parameters + 6,
+                     fmt::arg("steps", steps), fmt::arg("lacking", lacking_after(parameters)));
+}
 
-constexpr auto risky_settings_sql = R"(
-  SELECT name || ' is off, so a power failure can lose or damage commits' FROM pg_settings
-  WHERE name IN ('fsync', 'full_page_writes') AND setting = 'off'
-  UNION ALL
-  SELECT 'its replicas are asynchronous, so promoting one loses commits (set synchronous_standby_names)'
-  WHERE current_setting('synchronous_standby_names') = '' AND EXISTS (SELECT FROM pg_stat_replication))";
+// Returns the time of the last write that the store has of the writers with the names $1.
+constexpr auto last_write_sql = R"(
+  SELECT to_char(max(expires) AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS') FROM troupe_leases
+  WHERE name >= 'bookmark/' AND name < 'bookmark0' AND name ^@ ANY($1::text[]))";
 
 // ---- leases
 //
 // All statements lock leases in the order of their names. Otherwise two statements could each hold a lease
-// that the other waits for.
+// that the other waits for. A lease with the term while_member has the end '-infinity'.
 
 // Takes the leases $1 for the owner $2, for $3 milliseconds, and returns those that it has won. The WHERE
-// clause of the update decides, as it is evaluated under the row's lock. NOT EXISTS only saves a write: ON
-// CONFLICT would lock the row of a lease that somebody else holds, even without updating it.
-constexpr auto claim_sql = R"(
-  INSERT INTO troupe_leases AS held
-  SELECT name, $2::text, 1, clock_timestamp() + $3::bigint * interval '1 ms', false
-  FROM unnest($1::text[]) wanted(name)
-  WHERE NOT EXISTS (SELECT FROM troupe_leases WHERE name = wanted.name COLLATE "C" AND owner <> $2 AND expires > clock_timestamp())
-  ORDER BY name COLLATE "C"
-  ON CONFLICT (name) DO UPDATE
-  SET owner = $2, epoch = held.epoch + 1, expires = excluded.expires, was_abandoned = coalesce(held.owner <> $2, false)
-  WHERE held.owner IS NULL OR held.owner = $2 OR held.expires <= clock_timestamp()
-  RETURNING name, epoch, was_abandoned::int)";
+// clause of the update decides, as it is evaluated under the row's lock. It also locks the lease that another
+// one depends on, or that could be renewed meanwhile. The first NOT EXISTS only saves a write: ON CONFLICT
+// would lock the row of a lease that somebody else holds, even without updating it.
+constexpr auto claim_steps = R"(
+  owned AS (
+    INSERT INTO troupe_leases AS held
+    SELECT name, $2::text, 1,
+           CASE $3::bigint WHEN 0 THEN '-infinity' ELSE clock_timestamp() + $3 * interval '1 ms' END, false
+    FROM unnest($1::text[]) wanted(name)
+    WHERE NOT EXISTS (
+      SELECT FROM troupe_leases WHERE name = wanted.name COLLATE "C" AND owner <> $2
+      AND (expires > clock_timestamp() OR expires = '-infinity' AND owner = ANY(ARRAY(
+        SELECT owner FROM troupe_leases WHERE name >= 'worker/' AND name < 'worker0' AND expires > clock_timestamp()))))
+    ORDER BY name COLLATE "C"
+    ON CONFLICT (name) DO UPDATE
+    SET owner = $2, epoch = held.epoch + 1, expires = excluded.expires, was_abandoned = coalesce(held.owner <> $2, false)
+    WHERE CASE WHEN held.owner IS NULL OR held.owner = $2 THEN true
+               WHEN held.expires > '-infinity' THEN held.expires <= clock_timestamp()
+               ELSE NOT EXISTS (
+                 SELECT FROM (SELECT expires FROM troupe_leases WHERE name >= 'worker/' AND name < 'worker0'
+                              AND owner = held.owner OFFSET 0 FOR SHARE) member
+                 WHERE expires > clock_timestamp()) END
+    RETURNING name, epoch, was_abandoned::int))";
+static_assert(member_lease_prefix == "worker/");
 
-constexpr auto renew_sql = R"(
-  WITH owned AS MATERIALIZED (
-    SELECT name, place FROM troupe_leases
+constexpr auto renew_steps = R"(
+  owned AS MATERIALIZED (
+    SELECT place, name FROM troupe_leases
     JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
     WHERE owner IS NOT NULL ORDER BY troupe_leases.name FOR UPDATE OF troupe_leases),
   renewed AS (
-    UPDATE troupe_leases SET expires = clock_timestamp() + $3::bigint * interval '1 ms'
-    WHERE name = ANY(ARRAY(SELECT name FROM owned)))
-  SELECT place FROM owned)";
+    UPDATE troupe_leases
+    SET expires = CASE $3::bigint WHEN 0 THEN '-infinity' ELSE clock_timestamp() + $3 * interval '1 ms' END
+    WHERE name = ANY(ARRAY(SELECT name FROM owned))))";
 
 constexpr auto release_sql = R"(
   UPDATE troupe_leases SET owner = NULL WHERE name = ANY(ARRAY(
@@ -96,7 +121,8 @@ constexpr auto annotate_sql =
 
 constexpr auto notes_sql = R"(
   SELECT note FROM troupe_leases WHERE name >= $1::text AND name < $2::text
-  AND owner IS NOT NULL AND note IS NOT NULL AND expires > clock_timestamp() ORDER BY name)";
+  AND note IS NOT NULL AND CASE $3::bigint WHEN 0 THEN owner IS NOT NULL AND expires > clock_timestamp() ELSE owner IS NULL END
+  ORDER BY name)";
 
 // Ends the connections of this role that have had leases locked for more than a second while the server waits
 // for their client. A client that freezes just before the end of a statement keeps its locks, and no timeout
@@ -122,8 +148,8 @@ constexpr auto evict_frozen_sql = R"(
 // $1 and $2 have the lease and the epoch of each commit, and `place` is a commit's index in these arrays. $3
 // to $6 have one element for each change, where an empty value erases the record. IS TRUE makes the planner
 // run the IN as a hashed subplan instead of a join.
-constexpr auto commit_sql = R"(
-  WITH owned AS MATERIALIZED (
+constexpr auto commit_steps = R"(
+  owned AS MATERIALIZED (
     SELECT place FROM troupe_leases
     JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
     WHERE owner IS NOT NULL ORDER BY troupe_leases.name FOR SHARE OF troupe_leases),
@@ -136,15 +162,28 @@ constexpr auto commit_sql = R"(
   erased AS (
     DELETE FROM troupe_records WHERE ctid = ANY(ARRAY(
       SELECT (SELECT ctid FROM troupe_records WHERE shard = changes.shard::int AND key = changes.key)
-      FROM changes WHERE value = '')))
-  SELECT place FROM owned)";
+      FROM changes WHERE value = ''))))";
 
 // Checks the epochs of commits that have no changes. Such commits need no lock, as there is nothing that
 // could be written too late. Locking a row is itself a write, so it would make each read wait for a sync.
+// The second column says whether the lease has the term while_member.
 constexpr auto check_epochs_sql = R"(
-  SELECT place FROM troupe_leases
+  SELECT place, (expires = '-infinity')::int FROM troupe_leases
   JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
-  WHERE owner IS NOT NULL)";
+  WHERE owner IS NOT NULL AND NOT EXISTS ({}))";
+
+// A connection recognises its prepared statements by their addresses, so these are made once, and are never
+// destroyed: a node in a global variable still uses them during exit().
+struct statements {
+  std::string claim = with_bookmarks(claim_steps, 3);
+  std::string renew = with_bookmarks(renew_steps, 3);
+  std::string commit = with_bookmarks(commit_steps, 6);
+  std::string check_epochs = fmt::format(check_epochs_sql, lacking_after(2));
+};
+const statements& sql_for() {
+  static const auto* const all = new statements;
+  return *all;
+}
 
 // Returns one row for each key, in the order of the arrays. A missing record gives NULL. The second column is
 // 0 for a record that is left out, because the values before it in its shard have reached $3 bytes. OFFSET 0
@@ -196,11 +235,12 @@ public:
                                           duration term) override {
     if (names.empty())
       return {};
-    return run(claim_sql, std::array{sql_names(names), owner, sql_milliseconds(term)})
+    return write(sql_for().claim, {sql_names(names), owner, sql_milliseconds(term)})
       .map([&](const sql_rows& rows) {
         std::map<std::string_view, claim_result> won;
         for (const auto& row : rows)
-          won[row[0]] = {static_cast<std::uint64_t>(sql_number(row[1])), sql_number(row[2]) != 0};
+          won[row[0]] = {history_.from_store(static_cast<std::uint64_t>(sql_number(row[1]))),
+                         sql_number(row[2]) != 0};
         std::vector<claim_result> results;
         for (const auto& name : names)
           results.push_back(won[name]);
@@ -215,15 +255,18 @@ public:
     sql_array epochs{sql_array::of::bigint};
     for (const auto& [name, epoch] : leases) {
       names.add(name);
-      epochs.add(epoch);
+      epochs.add(history_.to_store(epoch));
     }
-    return run(renew_sql, std::array{names.encoded(), epochs.encoded(), sql_milliseconds(term)})
-      .map([&](const sql_rows& rows) {
-        std::vector<bool> renewed(leases.size());
-        for (const auto& row : rows)
-          renewed.at(index_in(row)) = true;
-        return renewed;
-      });
+    auto owned = term == while_member ? check_epochs(names.encoded(), epochs.encoded()) : sql_rows{};
+    const auto has_own_end = [](const auto& row) { return sql_number(row[1]) == 0; };
+    if (owned && (term != while_member || std::ranges::any_of(*owned, has_own_end)))
+      owned = write(sql_for().renew, {names.encoded(), epochs.encoded(), sql_milliseconds(term)});
+    return owned.map([&](const sql_rows& rows) {
+      std::vector<bool> renewed(leases.size());
+      for (const auto& row : rows)
+        renewed.at(index_in(row)) = true;
+      return renewed;
+    });
   }
 
   result<> release(const std::string& owner, std::span<const std::string> names) override {
@@ -236,8 +279,9 @@ public:
     return run(annotate_sql, std::array{name, owner, note}).map([](const sql_rows&) {});
   }
 
-  result<std::vector<std::string>> notes(const std::string& prefix) override {
-    return run(notes_sql, std::array{prefix, range_of(prefix, 0).until}).map([](sql_rows rows) {
+  result<std::vector<std::string>> notes(const std::string& prefix, lease_state state) override {
+    const auto is_released = big_endian(state == lease_state::released ? 1 : 0);
+    return run(notes_sql, std::array{prefix, range_of(prefix, 0).until, is_released}).map([](sql_rows rows) {
       std::vector<std::string> found;
       for (auto& row : rows)
         found.push_back(std::move(row.front()));
@@ -291,8 +335,81 @@ public:
   }
 
   expected<std::unique_ptr<frozen_store>, explained> freeze() override;
+  bookmarks* history() override { return &history_; }
 
 private:
+  /// The parameters of a statement from with_bookmarks(), and what its result says about the bookmarks.
+  struct marked_write {
+    std::vector<std::string> parameters;
+    std::vector<bookmark> checked;
+    bookmark written;
+  };
+
+  static void add_required(std::vector<std::string>& parameters, std::span<const bookmark> required) {
+    using enum sql_array::of;
+    sql_array lows{text}, highs{text}, numbers{bigint};
+    for (const auto& each : required) {
+      lows.add(row_of(each));
+      highs.add(range_of(writer_name(each.writer), 0).until);
+      numbers.add(each.number);
+    }
+    parameters.insert(parameters.end(), {lows.encoded(), highs.encoded(), numbers.encoded()});
+  }
+
+  marked_write mark(std::vector<std::string> parameters, std::size_t connection) {
+    marked_write made{std::move(parameters), history_.required(), history_.next(connection)};
+    const auto [writer, number] = made.written;
+    add_required(made.parameters, made.checked);
+    made.parameters.insert(made.parameters.end(), {row_of(made.written), big_endian(number),
+                                                   row_of({writer, number - bookmarks_per_row})});
+    return made;
+  }
+
+  result<sql_rows> end_write(const marked_write& sent, expected<sql_rows, sql_error> rows) {
+    if (!rows && rows.error().state == gone_back_state)
+      return went_back(sent);
+    if (rows && !rows->empty())
+      history_.confirm(sent.written, sent.checked);
+    return judge(std::move(rows));
+  }
+
+  result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters) {
+    const auto sent = mark(std::move(parameters), 0);
+    return end_write(sent, connection_.run(sql.c_str(), sent.parameters));
+  }
+
+  /// If the store lacks a bookmark, no epoch counts as current. The claim that follows then reports the loss.
+  result<sql_rows> check_epochs(std::string names, std::string epochs) {
+    std::vector parameters{std::move(names), std::move(epochs)};
+    add_required(parameters, history_.required());
+    return run(sql_for().check_epochs.c_str(), parameters);
+  }
+
+  unexpected<store::store_errc> went_back(const marked_write& refused) {
+    history_.begin_generation();
+    second_.reset();
+    sql_array writers{sql_array::of::text};
+    for (const auto& each : refused.checked)
+      writers.add(writer_name(each.writer));
+    const auto last = connection_.run(last_write_sql, std::array{writers.encoded()});
+    const auto time = last ? last->at(0).at(0) : "";
+    warn_(
+      fmt::format("PostgreSQL at {} has gone back in time, as after a failover or a restore: the commits "
+                  "{} may be lost, and this process loads its actors again",
+                  connection_.name(),
+                  time.empty() ? "of this process, and perhaps earlier ones," : "after " + time + " UTC"));
+    return unexpected(store::store_errc::io_failed);
+  }
+
+  /// A server may add the same warning to each write, with other numbers in it.
+  void pass_warning_on() {
+    const auto text = connection_.take_warning();
+    if (text.empty() || std::chrono::steady_clock::now() < quiet_until_)
+      return;
+    quiet_until_ = std::chrono::steady_clock::now() + std::chrono::minutes{1};
+    warn_(fmt::format("PostgreSQL at {}: {}", connection_.name(), text));
+  }
+
   result<sql_rows> run(const char* sql, std::span<const std::string> parameters) {
     return judge(connection_.run(sql, parameters));
   }
@@ -303,12 +420,13 @@ private:
     constexpr std::string_view disk_full = "53100";
     constexpr std::string_view lock_not_available = "55P03";
     if (rows) {
+      pass_warning_on();
       last_trouble_.clear();
       return *std::move(rows);
     }
     // Whatever has broken one connection may have broken the second, too, which would fail a later commit.
     second_.reset();
-    const auto& [text, state] = rows.error();
+    const auto& [text, state, is_permanent] = rows.error();
     if (std::exchange(last_trouble_, text) != text)
       warn_(fmt::format("PostgreSQL at {}: {}", connection_.name(), text));
     // A frozen client may hold the lock. The statement is not repeated here, as the caller tries again
@@ -326,18 +444,22 @@ private:
     std::size_t changes = 0;
     for (const auto& each : commits)
       changes += each.changes.size();
-    if (changes < split_from || commits.size() < 2 || !has_second_connection()) {
-      const auto parameters = commit_parameters(commits);
-      return outcomes_of(commits, changes > 0 ? run(commit_sql, parameters)
-                                              : run(check_epochs_sql, std::span{parameters}.first(2)));
-    }
+    if (changes < split_from || commits.size() < 2 || !has_second_connection())
+      return outcomes_of(commits, changes > 0 ? write(sql_for().commit, commit_parameters(commits))
+                                              : check_epochs_of(commits));
     const auto first = commits.first(commits.size() / 2);
     const auto rest = commits.subspan(first.size());
-    const auto is_sent = second_->send(commit_sql, commit_parameters(rest));
-    auto first_rows = connection_.run(commit_sql, commit_parameters(first));
+    const auto* const sql = sql_for().commit.c_str();
+    const std::array sent{mark(commit_parameters(first), 0), mark(commit_parameters(rest), 1)};
+    const auto is_sent = second_->send(sql, sent[1].parameters);
+    auto first_rows = connection_.run(sql, sent[0].parameters);
     auto rest_rows = is_sent.and_then([this] { return second_->receive(); });
-    auto outcomes = outcomes_of(first, judge(std::move(first_rows)));
-    std::ranges::copy(outcomes_of(rest, judge(std::move(rest_rows))), std::back_inserter(outcomes));
+    const auto generation = history_.generation();
+    auto outcomes = outcomes_of(first, end_write(sent[0], std::move(first_rows)));
+    // The second connection may still lead to the former primary.
+    const auto of_rest = generation == history_.generation() ? end_write(sent[1], std::move(rest_rows))
+                                                             : unexpected(store::store_errc::io_failed);
+    std::ranges::copy(outcomes_of(rest, of_rest), std::back_inserter(outcomes));
     return outcomes;
   }
 
@@ -354,13 +476,18 @@ private:
     return second_.has_value();
   }
 
-  /// Returns the parameters of commit_sql. The first two are also the parameters of check_epochs_sql.
-  static std::array<std::string, 6> commit_parameters(std::span<const shard_commit> commits) {
+  result<sql_rows> check_epochs_of(std::span<const shard_commit> commits) {
+    auto parameters = commit_parameters(commits);
+    return check_epochs(std::move(parameters[0]), std::move(parameters[1]));
+  }
+
+  /// Returns the parameters of commit_steps.
+  std::vector<std::string> commit_parameters(std::span<const shard_commit> commits) const {
     using enum sql_array::of;
     sql_array names{text}, epochs{bigint}, places{bigint}, shards{bigint}, keys{bytea}, values{bytea};
     for (std::size_t i = 0; i < commits.size(); ++i) {
       names.add(lease_of(commits[i].shard));
-      epochs.add(commits[i].epoch);
+      epochs.add(history_.to_store(commits[i].epoch));
       for (const auto& [key, value] : commits[i].changes) {
         places.add(i + 1);
         shards.add(commits[i].shard);
@@ -378,10 +505,8 @@ private:
     const bool is_full = !owned && owned.error() == store::store_errc::no_space;
     // Check the epochs again without writing, so that commits without changes still succeed, and reads are
     // answered on a full disk.
-    if (is_full) {
-      const auto parameters = commit_parameters(commits);
-      owned = run(check_epochs_sql, std::span{parameters}.first(2));
-    }
+    if (is_full)
+      owned = check_epochs_of(commits);
     std::vector outcomes(commits.size(), owned ? commit_outcome::fenced : commit_outcome::unknown);
     for (const auto& row : owned.value_or(sql_rows{}))
       outcomes.at(index_in(row)) =
@@ -437,6 +562,8 @@ private:
   std::size_t groups_without_second_ = 0;
   std::function<void(const std::string&)> warn_;
   std::string last_trouble_; // The text of the last error, which is not logged twice in a row.
+  std::chrono::steady_clock::time_point quiet_until_{};
+  bookmarks history_{random_stream{seed_from_system()}};
 };
 
 /// A view for a snapshot: one REPEATABLE READ transaction, in which all scans see the same moment. It has a
@@ -476,42 +603,6 @@ expected<std::unique_ptr<frozen_store>, explained> postgres_store::freeze() {
   return std::make_unique<frozen_postgres>(connection_.twin());
 }
 
-/// Checks the server's version, and creates or migrates the tables. Returns one row with a warning for each
-/// setting that can lose commits.
-expected<sql_rows, sql_error> prepare_database(postgres_connection& connection, bool may_create) {
-  constexpr std::int64_t oldest_server = 150'000;
-  const auto server = connection.run(inspect_server_sql);
-  if (!server)
-    return unexpected(server.error());
-  if (sql_number(server->at(0).at(0)) < oldest_server)
-    return unexpected(sql_error{"it is older than version 15"});
-  if (sql_number(server->at(0).at(1)) == 0 && !may_create)
-    return unexpected(sql_error{no_tables_text});
-  // Only create the tables if they are missing, so that a role without the right to create tables can use
-  // existing ones.
-  if (sql_number(server->at(0).at(1)) == 0)
-    if (const auto created = connection.run_script(create_tables_sql); !created)
-      return unexpected(created.error());
-  auto format = connection.run(read_format_sql);
-  if (format && sql_number(format->at(0).at(0)) == 1)
-    format =
-      connection.run_script(migrate_to_2_sql).and_then([&] { return connection.run(read_format_sql); });
-  if (format && sql_number(format->at(0).at(0)) != postgres_format)
-    return unexpected(sql_error{unknown_format_text});
-  return format ? connection.run(risky_settings_sql) : format;
-}
-
-/// Fails unless the database has records that this program can scan. They are the same in both formats.
-expected<void, sql_error> require_records(postgres_connection& connection) {
-  const auto server = connection.run(inspect_server_sql);
-  if (server && sql_number(server->at(0).at(1)) == 0)
-    return unexpected(sql_error{no_tables_text});
-  const auto format = server ? connection.run(read_format_sql) : server;
-  if (format && sql_number(format->at(0).at(0)) > postgres_format)
-    return unexpected(sql_error{unknown_format_text});
-  return format.map([](const sql_rows&) {});
-}
-
 } // namespace
 
 expected<std::unique_ptr<frozen_store>, explained> view_postgres_store(const std::string& url) {
@@ -524,9 +615,12 @@ expected<std::unique_ptr<frozen_store>, explained> view_postgres_store(const std
   return std::make_unique<frozen_postgres>(*std::move(connection));
 }
 
-bool is_postgres_away(const std::string& url) {
-  const auto connection = postgres_connection::to(url);
-  return connection && connection->is_server_away();
+std::optional<explained> why_postgres_is_away(const std::string& url) {
+  auto connection = postgres_connection::to(url);
+  const auto opened = connection ? connection->connect() : expected<void, sql_error>{};
+  if (opened || opened.error().is_permanent)
+    return std::nullopt;
+  return explained{fmt::format("PostgreSQL at {}: {}", connection->name(), opened.error().text)};
 }
 
 std::string postgres_host(const std::string& url) {
@@ -535,11 +629,12 @@ std::string postgres_host(const std::string& url) {
 }
 
 expected<std::shared_ptr<actor_store>, explained>
-open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn, bool may_create) {
+open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn,
+                    std::string_view if_empty) {
   auto connection = postgres_connection::to(url);
   if (!connection)
     return unexpected(connection.error());
-  const auto warnings = prepare_database(*connection, may_create);
+  const auto warnings = prepare_database(*connection, if_empty);
   if (!warnings)
     return unexpected(explained{
       fmt::format("PostgreSQL at {} cannot be used: {}", connection->name(), warnings.error().text)});

@@ -12,21 +12,22 @@
 namespace troupe::durable {
 
 /// Connects to the database, and creates or migrates the tables. Fails if the tables are those of a later
-/// release, or if they are missing and `may_create` is false.
+/// release. If `if_empty` has a text, missing tables are not created, and that text says why.
 ///
 /// `warn` gets a line for each setting of the server that can lose commits. The store keeps the function, and
 /// later calls it for each new error. No text contains the password.
 expected<std::shared_ptr<actor_store>, explained>
 open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn,
-                    bool may_create = true);
+                    std::string_view if_empty = {});
 
 /// Returns a view of the store in a transaction that may only read. Unlike open_postgres_store(), it creates
 /// and migrates no table.
 expected<std::unique_ptr<frozen_store>, explained> view_postgres_store(const std::string& url);
 
-/// Returns whether the URL is valid, but no server takes connections there now. Unlike a wrong URL or
-/// password, that is worth waiting for. It may block for some seconds.
-bool is_postgres_away(const std::string& url);
+/// Returns the error if the URL is valid, but the server takes no connection for a reason that may pass: it
+/// is down, still a standby, or full. Unlike a wrong password, that is worth waiting for. It may block for
+/// some seconds.
+std::optional<explained> why_postgres_is_away(const std::string& url);
 /// Returns the first host of the URL, or an empty text for a socket in the file system or an invalid URL.
 std::string postgres_host(const std::string& url);
 

@@ -54,6 +54,39 @@ void each_of(const Vector* entries, const auto& visit) {
       visit(*entry);
 }
 
+// A store has far more idempotency keys than other records, and a table of FlatBuffers would be several times
+// as large as its content. So the record of a key is this mark, the error, two times, two hashes and the
+// answer. No table begins with the mark, as its first number is a multiple of 4.
+constexpr char key_mark = 1;
+constexpr std::size_t key_time_size = 6;
+constexpr std::size_t key_header_size = 2 + 2 * key_time_size + 2 * message_hashes::stored_size;
+
+std::string encode_key(const answers_record& record) {
+  const auto& outcome = record.answers.at(0);
+  const auto& [of_bytes, of_meaning] = record.fingerprint;
+  std::string value{key_mark, outcome ? '\0' : static_cast<char>(outcome.error().code)};
+  for (const auto time : {record.expires_ms, record.unobserved_ms})
+    value += big_endian(time).substr(sizeof time - key_time_size);
+  for (const auto* hash : {&of_bytes, of_meaning.empty() ? &of_bytes : &of_meaning})
+    value.append(*hash, 0, message_hashes::stored_size);
+  return value += outcome ? *outcome : outcome.error().text;
+}
+
+answers_record decode_key(std::string_view value) {
+  const auto take = [&](std::size_t size) {
+    return std::exchange(value, value.substr(size)).substr(0, size);
+  };
+  const auto error = static_cast<call_errc>(take(2).back());
+  answers_record record{.is_counted_key = true};
+  for (auto* time : {&record.expires_ms, &record.unobserved_ms})
+    *time = number_in(take(key_time_size));
+  for (auto* hash : {&record.fingerprint.bytes, &record.fingerprint.meaning})
+    *hash = take(message_hashes::stored_size);
+  record.answers[0] =
+    error == call_errc{} ? call_outcome{value} : unexpected(call_error{error, std::string{value}});
+  return record;
+}
+
 } // namespace
 
 // ---- keys
@@ -165,6 +198,8 @@ std::optional<state_record> decode(const std::string& value) {
 }
 
 std::string encode(const answers_record& record) {
+  if (record.is_counted_key)
+    return encode_key(record);
   record_builder out;
   std::vector<flatbuffers::Offset<wire::DurableAnswer>> answers;
   answers.reserve(record.answers.size());
@@ -179,6 +214,8 @@ std::string encode(const answers_record& record) {
 
 template <>
 std::optional<answers_record> decode(const std::string& value) {
+  if (value.size() >= key_header_size && value.front() == key_mark)
+    return decode_key(value);
   const auto* root = verified_root<wire::DurableAnswers>(value);
   if (root == nullptr)
     return std::nullopt;
@@ -207,7 +244,7 @@ std::string encode(const head_record& record) {
   return out.finish(wire::CreateDurableHeadDirect(out, record.serial, record.messages, record.tasks,
                                                   record.dead_letters, received.empty() ? nullptr : &received,
                                                   suspects.empty() ? nullptr : &suspects, record.time_ms,
-                                                  record.unobserved_ms));
+                                                  record.unobserved_ms, record.keys, record.sweep_at_ms));
 }
 
 template <>
@@ -215,8 +252,8 @@ std::optional<head_record> decode(const std::string& value) {
   const auto* root = verified_root<wire::DurableHead>(value);
   if (root == nullptr)
     return std::nullopt;
-  head_record record{root->serial(), root->messages(),  root->tasks(), root->dead_letters(), {}, {},
-                     root->time(),   root->unobserved()};
+  head_record record{root->serial(), root->messages(),   root->tasks(), root->dead_letters(), {}, {},
+                     root->time(),   root->unobserved(), root->keys(),  root->sweep_at()};
   each_of(root->received(),
           [&](const wire::DurableReceived& last) { record.received[last.shard()] = last.serial(); });
   each_of(root->suspects(), [&](const wire::DurableSuspect& suspect) {

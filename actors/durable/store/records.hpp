@@ -77,14 +77,19 @@ struct state_record {
 std::string state_tag(std::string_view state);
 
 /// Reveals an idempotency key that is used again for another message. One message has many encodings, so its
-/// meaning counts. But earlier releases only know the hash of its bytes, and may get the record after a
-/// rollback.
+/// meaning counts. The hash of its bytes is for the records of the release 0.3.0, which have no other.
 struct message_hashes {
   std::string bytes = {};
   std::string meaning = {}; ///< Empty if the meaning is unknown.
 
+  /// The record of a key has so many bytes of each hash, unless the release 0.3.0 has written it.
+  static constexpr std::size_t stored_size = 6;
+
   bool matches(const message_hashes& other) const {
-    return bytes == other.bytes || (!meaning.empty() && meaning == other.meaning);
+    const auto is_equal = [](std::string_view own, std::string_view others) {
+      return own.substr(0, stored_size) == others.substr(0, stored_size);
+    };
+    return is_equal(bytes, other.bytes) || (!meaning.empty() && is_equal(meaning, other.meaning));
   }
 };
 
@@ -99,6 +104,9 @@ struct answers_record {
   std::uint64_t expires_ms = 0;
   message_hashes fingerprint = {}; ///< Only for an idempotency key.
   std::uint64_t unobserved_ms = 0; ///< That of the shard_clock when `expires_ms` was set.
+  /// The record is that of an idempotency key. It has a short encoding, is counted in the head, and is erased
+  /// by the key_sweep. All others, and the keys of the release 0.3.0, have an expiry in the agenda instead.
+  bool is_counted_key = false;
 
   bool empty() const { return expires_ms == 0; }
 };
@@ -124,6 +132,8 @@ struct head_record {
   // The shard_clock as of this commit. Both are 0 in a head that an earlier release has written.
   std::uint64_t time_ms = 0;
   std::uint64_t unobserved_ms = 0;
+  std::uint64_t keys = 0;        ///< The records with answers_record::is_counted_key.
+  std::uint64_t sweep_at_ms = 0; ///< Before this time, a key_sweep would not be worth its reads.
 };
 
 /// Whether the set has the actor, or a name with an empty key, which stands for all actors of its kind.

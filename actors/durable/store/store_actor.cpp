@@ -6,6 +6,7 @@
 #include "actors/durable/worker_interface.hpp"
 
 #include "actors/durable/store/guarded_store.hpp"
+#include "actors/durable/store_identity.hpp"
 #include "actors/durable/threads/handler_pool.hpp"
 
 #include <fmt/format.h>
@@ -19,6 +20,9 @@ constexpr std::size_t group_bytes_max = 32U << 20U;
 /// The jobs of a group are read and answered in parts of about so many records. Otherwise the threads of the
 /// handlers would be idle until the last job of a large group has been read.
 constexpr std::size_t part_loads_max = 256;
+
+/// A full disk still takes some commits, so one that succeeds does not end the report.
+constexpr std::chrono::seconds full_reported_for{15};
 
 using store_inside = store_handle::extend<takes<resume>>;
 
@@ -92,7 +96,23 @@ private:
 
   actor_store::result<lease_job_result> change_leases(const lease_job& job) {
     const std::scoped_lock lock{service_->store->guard};
-    return run_lease_job(job, *service_->store->records, service_->settings.owner, service_->settings.kinds);
+    auto result =
+      run_lease_job(job, *service_->store->records, service_->settings.owner, service_->settings.kinds);
+    if (result && result->generation != job.generation && !is_same_store())
+      return unexpected(store::store_errc::io_failed);
+    if (result)
+      result->is_store_full = context_->clock->now() < full_until_;
+    return result;
+  }
+
+  /// A store that lacks this process's commits may also be another one, or a restore that is under way.
+  bool is_same_store() {
+    const auto& own = service_->settings.store_id;
+    const auto found = own.empty() ? store_identity{} : read_identity(*service_->store->records);
+    if (found && found->id != own)
+      complain(
+        fmt::format("the store is empty or another one now, so this process waits for the store {}", own));
+    return found && found->id == own;
   }
 
   /// Commits the waiting jobs, and then makes the reads of those that have succeeded. The order matters: a
@@ -113,6 +133,8 @@ private:
     const auto outcomes = service_->store->records->commit(commits);
     if (changes > 0)
       count_commit(outcomes, changes, context_->clock->now() - begun);
+    if (std::ranges::count(outcomes, commit_outcome::no_space) > 0)
+      full_until_ = begun + full_reported_for;
     std::vector<job_order*> readers;
     for (std::size_t i = 0; i < orders.size(); ++i)
       if (const auto& job = orders[i].job;
@@ -193,6 +215,7 @@ private:
   worker_pointer service_;
   std::vector<job_order> waiting_; // A shard has one job at a time, which bounds this queue.
   std::size_t waiting_bytes_ = 0;
+  time_point full_until_{};
   std::map<std::string, time_point> complaints_;
 };
 

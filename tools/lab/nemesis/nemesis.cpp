@@ -108,6 +108,8 @@ std::optional<nemesis::deed> nemesis::inflict(const fault_spec& spec) {
     ++options_.nodes->database()->outages;
     return deed{"all", [database = options_.nodes->database()] { --database->outages; }};
   }
+  if (spec.kind == fault_kind::store_rollback)
+    return deed{"all", [this, go_back = options_.nodes->database()->begin_lag(now())] { go_back(now()); }};
   const auto who = victim(spec);
   if (!who)
     return std::nullopt;

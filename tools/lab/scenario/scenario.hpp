@@ -53,8 +53,9 @@ enum class fault_kind : std::uint8_t {
   jump,  ///< its wall clock jumps by `offset`
   churn, ///< nodes go down and come back; the times up and down are exponential with means `lasts` and `away`
   // durable actors
-  upgrade,      ///< all workers stop in turn, and start with higher versions of their kinds
-  store_outage, ///< the store answers nobody
+  upgrade,        ///< all workers stop in turn, and start with higher versions of their kinds
+  store_outage,   ///< the store answers nobody
+  store_rollback, ///< at its end, the store goes back to what it had at its start
   // disk; level: byte or record
   torn_write,
   bit_flip,

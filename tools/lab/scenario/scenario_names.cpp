@@ -47,6 +47,7 @@ const fault_rule& rule_of(fault_kind which) {
     {.repeats = false, .lasts = true, .away = true},         // churn
     {.repeats = false, .lasts = true},                       // upgrade
     {.lasts = true},                                         // store-outage
+    {.lasts = true},                                         // store-rollback
     {.level = true},                                         // torn-write
     {.level = true},                                         // bit-flip
     {.amount_min = 0.01, .amount_max = 1},                   // damage-chunks

@@ -15,10 +15,11 @@ inline constexpr std::array<std::string_view, 3> algorithm_names{"troupe", "brb-
 inline constexpr std::array<std::string_view, 2> signatures_names{"stub", "ed25519"};
 inline constexpr std::array<std::string_view, 2> expect_names{"pass", "fail"};
 inline constexpr std::array<std::string_view, 2> level_names{"byte", "record"};
-inline constexpr std::array<std::string_view, 23> fault_names{
-  "partition", "cut",           "break",    "stall",      "clog",  "slow-link",  "refuse-dials", "crash",
-  "pause",     "slow",          "skew",     "jump",       "churn", "upgrade",    "store-outage", "torn-write",
-  "bit-flip",  "damage-chunks", "no-space", "sync-fails", "throw", "kill-actor", "block-actor"};
+inline constexpr std::array<std::string_view, 24> fault_names{
+  "partition",     "cut",      "break",        "stall",          "clog",       "slow-link",
+  "refuse-dials",  "crash",    "pause",        "slow",           "skew",       "jump",
+  "churn",         "upgrade",  "store-outage", "store-rollback", "torn-write", "bit-flip",
+  "damage-chunks", "no-space", "sync-fails",   "throw",          "kill-actor", "block-actor"};
 
 constexpr std::string_view name_of(algorithm which) {
   return algorithm_names[static_cast<std::size_t>(which)];

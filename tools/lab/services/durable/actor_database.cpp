@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/durable/actor_database.hpp"
 
+#include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/records.hpp"
 #include "tools/lab/services/durable/actor_watch.hpp"
 
@@ -15,14 +16,27 @@ public:
   connection(std::shared_ptr<actor_database> database, std::shared_ptr<disk> faults,
              std::uint32_t lost_per_million, random_stream rng)
     : database_(std::move(database)), faults_(std::move(faults)), lost_per_million_(lost_per_million),
-      rng_(rng) {}
+      rng_(rng), history_(rng.split("bookmarks")) {}
+
+  durable::bookmarks* history() override { return &history_; }
 
   result<std::vector<durable::claim_result>>
   claim(const std::string& owner, std::span<const std::string> names, duration term) override {
-    return unreliably([&](auto& records) { return records.claim(owner, names, term); });
+    if (names.empty())
+      return {};
+    return marked([&](auto& records) { return records.claim(owner, names, term); }).map([this](auto results) {
+      for (auto& each : results)
+        each.epoch = history_.from_store(each.epoch);
+      return results;
+    });
   }
   result<std::vector<bool>> renew(std::span<const durable::lease> leases, duration term) override {
-    return unreliably([&](auto& records) { return records.renew(leases, term); });
+    if (leases.empty())
+      return {};
+    std::vector<durable::lease> stored;
+    for (const auto& [name, epoch] : leases)
+      stored.push_back({name, history_.to_store(epoch)});
+    return marked([&](auto& records) { return records.renew(stored, term); });
   }
   result<> release(const std::string& owner, std::span<const std::string> names) override {
     return unreliably([&](auto& records) { return records.release(owner, names); });
@@ -30,8 +44,8 @@ public:
   result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override {
     return unreliably([&](auto& records) { return records.annotate(owner, name, note); });
   }
-  result<std::vector<std::string>> notes(const std::string& prefix) override {
-    return unreliably([&](auto& records) { return records.notes(prefix); });
+  result<std::vector<std::string>> notes(const std::string& prefix, durable::lease_state state) override {
+    return unreliably([&](auto& records) { return records.notes(prefix, state); });
   }
   result<std::vector<std::optional<std::string>>> load(durable::shard_id shard,
                                                        std::span<const std::string> keys) override {
@@ -46,15 +60,21 @@ public:
     if (database_->outages > 0)
       return std::vector(commits.size(), commit_outcome::unknown);
     let_late_commit_arrive();
+    const auto required = history_.required();
+    if (has_gone_back(required))
+      return std::vector(commits.size(), commit_outcome::unknown);
     const auto written = try_disk();
     const bool is_full = !written && written.error() == store::store_errc::no_space;
     const bool is_lost = (!written && !is_full) || rng_.chance(lost_per_million_);
     std::vector<commit_outcome> outcomes;
-    for (const auto& each : commits) {
+    for (auto each : commits) {
+      each.epoch = history_.to_store(each.epoch);
       if (is_full && !each.changes.empty()) {
         outcomes.push_back(commit_outcome::no_space);
       } else if (!is_lost) {
         outcomes.push_back(database_->write(each));
+        if (outcomes.back() == commit_outcome::done && !each.changes.empty())
+          history_.confirm(leave_bookmark(), required);
       } else {
         outcomes.push_back(commit_outcome::unknown);
         const auto fate = rng_.below(3); // written now, later, or never
@@ -96,10 +116,42 @@ private:
     return answer;
   }
 
+  bool has_gone_back(std::span<const durable::bookmark> required) {
+    const bool lacks_one = std::ranges::any_of(
+      required, [this](const auto& each) { return database_->bookmarks_[each.writer] < each.number; });
+    if (lacks_one)
+      history_.begin_generation();
+    return lacks_one;
+  }
+
+  durable::bookmark leave_bookmark() {
+    const auto mark = history_.next(0);
+    database_->bookmarks_[mark.writer] = mark.number;
+    return mark;
+  }
+
+  /// Like unreliably(), for an operation that checks the bookmarks and leaves one.
+  template <class Operation>
+  std::invoke_result_t<Operation, durable::actor_store&> marked(const Operation& operation) {
+    using answer = std::invoke_result_t<Operation, durable::actor_store&>;
+    const auto required = history_.required();
+    durable::bookmark written{};
+    auto done = unreliably([&](durable::actor_store& records) -> answer {
+      if (has_gone_back(required))
+        return unexpected(store::store_errc::io_failed);
+      written = leave_bookmark();
+      return operation(records);
+    });
+    if (done)
+      history_.confirm(written, required);
+    return done;
+  }
+
   std::shared_ptr<actor_database> database_;
   std::shared_ptr<disk> faults_;
   std::uint32_t lost_per_million_;
   random_stream rng_;
+  durable::bookmarks history_;
 };
 
 std::shared_ptr<durable::actor_store>
@@ -114,12 +166,31 @@ commit_outcome actor_database::write(const durable::shard_commit& commit) {
   return outcome;
 }
 
+std::function<void(duration)> actor_database::begin_lag(duration now) {
+  const std::scoped_lock lock{guard_};
+  return [self = shared_from_this(), records = records_, marks = bookmarks_, since = now](duration until) {
+    const std::scoped_lock held{self->guard_};
+    self->records_ = records;
+    self->bookmarks_ = marks;
+    self->late_.clear(); // They were on their way to the former primary.
+    self->lost_times_.emplace_back(since, until);
+  };
+}
+
 std::string actor_database::take_history(std::size_t shards, std::uint64_t due_by_ms) {
   const std::scoped_lock lock{guard_};
   auto found = read_history(records_, shards, due_by_ms);
   if (!found)
     return found.error().text;
   found->all_calls = {calls.begin(), calls.end()};
+  for (auto& call : found->all_calls)
+    if (std::ranges::any_of(lost_times_, [&](const auto& lost) {
+          return call.begun <= lost.second && call.ended >= lost.first;
+        })) {
+      call.outcome =
+        unexpected(durable::call_error{durable::call_errc::timed_out, "the store has gone back"});
+      call.ended = duration::max();
+    }
   history_ = *std::move(found);
   return {};
 }

@@ -38,7 +38,12 @@ public:
 
   // The rest is for the laboratory's thread.
 
-  /// Makes the history, or returns the error of read_history().
+  /// Notes the state of the store, as a standby that stops following does. The result puts the store back to
+  /// that state. Both get the time of the run.
+  std::function<void(duration now)> begin_lag(duration now);
+
+  /// Makes the history, or returns the error of read_history(). The calls whose commits the store may have
+  /// lost by going back count as calls without an answer.
   std::string take_history(std::size_t shards, std::uint64_t due_by_ms);
   const std::optional<durable::history>& history() const { return history_; }
 
@@ -51,10 +56,12 @@ private:
   /// Needs the lock.
   durable::commit_outcome write(const durable::shard_commit& commit);
 
-  std::mutex guard_; // guards the next two
+  std::mutex guard_; // guards the next three
   durable::memory_store records_;
+  std::map<std::uint64_t, std::uint64_t> bookmarks_; // their numbers, by their writers
   std::deque<durable::shard_commit>
     late_; // commits that have failed for their senders, and are still on their way
+  std::vector<std::pair<duration, duration>> lost_times_;
   std::optional<durable::history> history_;
 };
 

@@ -26,7 +26,7 @@ struct leading {
   bool round(duration pause = 250ms) {
     now += pause;
     role.store_answered(now);
-    const bool stays = role.lead(plan, live.front(), live, wall_ms, now);
+    const bool stays = role.lead(plan, live.front(), {live, stopped}, wall_ms, now);
     plan = role.take_next_plan().value_or(plan);
     return stays;
   }
@@ -38,6 +38,7 @@ struct leading {
 
   controller_role role{6};
   std::vector<member> live{worker(1), worker(2), worker(3)};
+  std::set<std::uint64_t> stopped;
   cluster_plan plan;
   time_point now{1h};
   std::uint64_t wall_ms = 1000;
@@ -63,16 +64,62 @@ TEST_CASE("controller_role: after an outage of the store, missing workers get ti
   CHECK(on.plan.find("w3")->standing == standing::lost);
 }
 
-TEST_CASE("controller_role: a new controller waits for lost workers before it changes the build",
-          "[unit][durable]") {
+TEST_CASE("controller_role: a lost worker holds a new build up for ten minutes", "[unit][durable]") {
   leading on;
   on.live = {worker(1)};
   on.live[0].build = on.live[0].versions = 2;
-  for (int second = 1; second < 12; ++second)
+  on.stopped = {2};
+  on.wall_ms += 86'400'000;
+  for (int second = 0; second < 600; ++second)
     on.round(1s);
   CHECK(on.plan.build == 1);
+  CHECK(on.role.losses().awaited_until().at("w3") == on.now + 1s);
   on.round(1s);
   CHECK(on.plan.build == 2);
+}
+
+TEST_CASE("controller_role: a later controller does not await a worker that was given up",
+          "[unit][durable]") {
+  leading on;
+  on.live.resize(1);
+  for (int second = 0; second <= 600; ++second)
+    on.round(1s);
+  on.role.resign();
+  on.role.elected(2);
+  on.live[0].build = on.live[0].versions = 2;
+  on.round();
+  CHECK(on.plan.build == 2);
+}
+
+TEST_CASE("controller_role: a worker that keeps crashing gets no shards for a growing time",
+          "[unit][durable]") {
+  leading on;
+  const auto seconds_without_shards = [&] {
+    on.round();
+    on.live[2].process += 10;
+    int seconds = 0;
+    for (on.round(); on.plan.shards_of("w3") == 0; on.round(1s))
+      ++seconds;
+    return seconds;
+  };
+  for (const int wanted : {0, 0, 10, 20, 40, 80, 160, 320, 640, 640})
+    REQUIRE(seconds_without_shards() == wanted);
+  SECTION("until it has run for a while") {
+    for (int second = 0; second < 30; ++second)
+      on.round(1s);
+  }
+  SECTION("until it is stopped in order") {
+    on.stopped = {on.live[2].process};
+  }
+  CHECK(seconds_without_shards() == 0);
+}
+
+TEST_CASE("controller_role: a new controller stores a plan, even if nothing has changed", "[unit][durable]") {
+  leading on;
+  on.role.resign();
+  on.role.elected(2);
+  on.round();
+  CHECK(on.plan.version == 1001);
 }
 
 TEST_CASE("controller_role: wishes outlast a plan that was not stored", "[unit][durable]") {

@@ -77,16 +77,52 @@ TEST_CASE("plan: a version comes into use when no worker has an older one", "[un
   CHECK(after(plan, live).shards_of("w1") == 256);
 }
 
-TEST_CASE("plan: the last old worker is awaited after an outage, but not if it is cut off",
+TEST_CASE("plan: the last old worker holds its build until it is stopped, drained, removed or given up",
           "[unit][durable]") {
   const auto plan = after(after({}, {worker_member(1)}), {worker_member(2, 2), worker_member(1)});
-  CHECK(
-    next_plan(plan, {.shards = 256, .controller = "w2", .live = {worker_member(2, 2)}, .awaits_lost = true})
-      .owner_of(0) == nullptr);
-  CHECK(after(plan, {worker_member(2, 2)}).shards_of("w2") == 256);
   auto alone = worker_member(1);
   alone.unreachable = {2};
-  CHECK(after(plan, {worker_member(2, 2), alone}).shards_of("w2") == 256);
+  CHECK(after(plan, {worker_member(2, 2), alone}).shards_of("w1") == 256);
+  plan_inputs lost{256, "w2", {worker_member(2, 2)}};
+  CHECK(next_plan(plan, lost).owner_of(0) == nullptr);
+  SECTION("stopped") {
+    lost.stopped = {1};
+  }
+  SECTION("drained") {
+    lost.drained = {"w1"};
+  }
+  SECTION("removed") {
+    lost.forgotten = {"w1"};
+  }
+  SECTION("given up") {
+    lost.given_up = {"w1"};
+  }
+  CHECK(next_plan(plan, lost).shards_of("w2") == 256);
+}
+
+TEST_CASE("plan: after a forced upgrade, old workers keep their share, and get no other shard",
+          "[unit][durable]") {
+  std::vector live{worker_member(1, 2), worker_member(2), worker_member(3), worker_member(4)};
+  auto plan = after(after({}, {live[1]}), live);
+  const auto step = [&](std::uint64_t forced_build) {
+    const auto before = std::exchange(
+      plan, next_plan(plan, {.shards = 256, .controller = "w2", .live = live, .forced_build = forced_build}));
+    for (shard_id shard = 0; shard < 256; ++shard)
+      if (const auto* owner = plan.owner_of(shard); owner != nullptr && owner->build == 1)
+        REQUIRE(before.owner_of(shard)->process == owner->process);
+    REQUIRE(decode_plan(encode(plan)) == plan);
+    return std::array{plan.shards_of("w1"), plan.shards_of("w2"), plan.shards_of("w3"), plan.shards_of("w4")};
+  };
+  using shares = std::array<std::size_t, 4>;
+  CHECK(step(2) == shares{64, 64, 64, 64});
+  CHECK(step(0) == shares{64, 64, 64, 64});
+  live[3].is_leaving = true;
+  CHECK(step(0) == shares{128, 64, 64, 0});
+  live[3] = worker_member(4, 2);
+  live[3].process = 14;
+  CHECK(step(0) == shares{64, 64, 64, 64});
+  live = {live[1], live[2]};
+  CHECK(step(0) == shares{0, 64, 64, 0});
 }
 
 TEST_CASE("plan: a build that was replaced only comes back with a new process", "[unit][durable]") {
@@ -163,10 +199,11 @@ struct keepers {
       if (const auto* timer = std::get_if<arm>(&*effect)) {
         keeper.due = clock->at + timer->after;
       } else if (const auto* job = std::get_if<lease_job>(&*effect)) {
+        shard_term = job->shard_term;
         const auto result =
           is_away ? unexpected(store::store_errc::io_failed) : run_lease_job(*job, records, owner, {});
         rows += 1 + job->release.size() + job->renew.size() + job->claim.size() + (job->note ? 1 : 0);
-        rows += result ? result->live.size() + (result->plan ? result->plan->members.size() : 0) : 0;
+        rows += result ? result->members.live.size() + (result->plan ? result->plan->members.size() : 0) : 0;
         keeper.machine.handle(lease_job_ended{result, 0}, clock->at);
       }
   }
@@ -182,7 +219,8 @@ struct keepers {
   memory_store records{clock};
   std::map<std::uint64_t, running> all;
   bool is_away = false;
-  std::size_t rows = 0; ///< that the store has read or written
+  duration shard_term{}; ///< of the last round
+  std::size_t rows = 0;  ///< that the store has read or written
 };
 
 TEST_CASE("leases: their load on the store grows no faster than the number of workers", "[unit][durable]") {
@@ -208,6 +246,30 @@ TEST_CASE("leases: the shards of a dead worker are taken within a second after i
   cluster.all.erase(GENERATE(1U, 2U)); // the first one is the controller
   cluster.pass(lease_term + 1s);
   CHECK(cluster.held() == 256);
+}
+
+TEST_CASE("leases: a worker releases a shard that it has without knowing", "[unit][durable]") {
+  keepers cluster{2};
+  const auto place = cluster.all.at(1).machine.snapshot();
+  const auto shard = static_cast<shard_id>(place.plan->owner_of(0)->name == "w2" ? 0 : 255);
+  const std::array name{lease_of(shard)};
+  REQUIRE(cluster.records.release("2", name));
+  REQUIRE(cluster.records.claim("1", name, while_member).value().at(0).epoch != 0);
+  cluster.pass(lease_term + 2s);
+  CHECK(cluster.held() == 256);
+}
+
+TEST_CASE("leases: each shard has a term of its own while a worker of 0.3.0 is there", "[unit][durable]") {
+  keepers cluster{1};
+  auto old = worker_member(2, 0);
+  old.level = 0;
+  CHECK(cluster.shard_term == while_member);
+  cluster.all.emplace(2, keepers::running{lease_keeper{old, 256}});
+  cluster.pass(2s);
+  CHECK(cluster.shard_term == lease_term);
+  cluster.all.erase(2);
+  cluster.pass(5s);
+  CHECK(cluster.shard_term == while_member);
 }
 
 TEST_CASE("leases: a controller without the store resigns when it loses most workers", "[unit][durable]") {

@@ -119,11 +119,49 @@ TEST_CASE("dispatcher: an idempotency key counts for one message to one actor", 
 TEST_CASE("dispatcher: an idempotency key is forgotten after the time that is set", "[unit][durable]") {
   dispatching on;
   on.add(1, {"", 5}, "key");
-  const auto [key, expiry] = *on.data.agenda().window().begin();
-  CHECK(std::chrono::milliseconds{expiry->time_ms - on.now_ms} == 3h);
+  CHECK(on.data.agenda().window().empty());
+  on.pass(3h - 1ms);
+  CHECK(number_of(on.add(2, {"", 5}, "key")) == 5);
+  on.pass(1ms);
+  CHECK(number_of(on.add(3, {"", 6}, "key")) == 11);
+  CHECK(on.data.head()->keys == 1);
+}
+
+TEST_CASE("dispatcher: a sweep erases the keys that have expired, and no other", "[unit][durable]") {
+  dispatching on;
+  const auto stored_keys = [&] { return on.disk.scan(range_of({answers_prefix}, SIZE_MAX)).records.size(); };
+  for (std::uint64_t i = 0; i < 1'000; ++i) // several pages
+    on.add(i + 1, {"", 1}, std::to_string(i));
+  on.pass(2h);
+  on.add(1'001, {"refuse", 1}, "young");
+  on.add(1'002, {"", 1}); // the record of a session
+  on.pass(1h);
+  if (GENERATE(false, true)) // as the release 0.3.0 does
+    on.data.change_head().keys = 0;
+  on.data.begin_sweep(20min);
+  on.disk.settle(on.data);
+  on.restart();
+  CHECK((stored_keys() == 2 && on.data.head()->keys == 1));
+  CHECK(std::chrono::milliseconds{on.data.head()->sweep_at_ms - on.now_ms} == 2h);
+  CHECK(on.add(1'003, {"refuse", 1}, "young").error().text == "no");
+  CHECK(on.turns == 1'002);
+}
+
+TEST_CASE("dispatcher: a key that is used again while its page is read stays", "[unit][durable]") {
+  dispatching on;
+  on.add(1, {"", 1}, "key");
   on.pass(3h);
-  on.deliver(*expiry, key);
-  CHECK(number_of(on.add(2, {"", 5}, "key")) == 10);
+  on.data.begin_sweep(20min);
+  const auto page = on.disk.run(on.data.take_job());
+  const auto again = attempt_of(2, letter_with(NoteT{"", 1}), "key");
+  std::optional<turn_job> job;
+  on.rules.begin_call(on.data, again, true, on.now, job);
+  on.rules.end_call(on.data, again, on.run(job.value()), on.now);
+  on.data.take_result(page);
+  on.disk.settle(on.data);
+  on.restart();
+  CHECK(number_of(on.add(3, {"", 1}, "key")) == 2);
+  CHECK(on.data.head()->keys == 1);
 }
 
 TEST_CASE("dispatcher: a read writes nothing, unless it has an idempotency key", "[unit][durable]") {

@@ -2,6 +2,7 @@
 // What a shard lets out and when, while the test decides how each of its jobs ends.
 #include "actors/durable/shard/shard.hpp"
 
+#include "actors/durable/store/bookmarks.hpp"
 #include "tests/unit/actors/durable/shard/running_shard.hpp"
 
 namespace durable_shard_test {
@@ -603,6 +604,46 @@ TEST_CASE("shard: the busiest actors are ranked across stored kinds and those in
   REQUIRE(busiest.size() == 2);
   CHECK((busiest[0].name.key == "c" && busiest[0].turns == 3));
   CHECK((busiest[1].name.key == "b" && busiest[1].turns == 2));
+}
+
+TEST_CASE("shard: it erases expired idempotency keys by itself, unless their pages are damaged",
+          "[unit][durable]") {
+  stored_shard disk;
+  running_shard on{disk};
+  on.call(attempt_of(1, letter_with(NoteT{"", 5}), "key"));
+  on.settle();
+  on.out.clear();
+  const auto renew_after = [&](std::chrono::milliseconds time) {
+    on.pass(time);
+    on.feed(lease_renewed{on.epoch, on.now + 3s});
+  };
+  renew_after(answers_kept - 1s);
+  on.settle();
+  CHECK(on.machine.snapshot().keys == 1);
+  renew_after(1s);
+  const bool is_damaged = GENERATE(false, true);
+  if (is_damaged)
+    on.feed(job_ended{std::exchange(on.job, std::nullopt)->number,
+                      {.outcome = commit_outcome::done, .is_damaged = true}});
+  on.settle();
+  renew_after(1s);
+  on.settle();
+  CHECK(on.machine.snapshot().keys == (is_damaged ? 1 : 0));
+  on.call(add(2, 1));
+  on.settle();
+  CHECK(number_of(on.answer()) == 6);
+}
+
+TEST_CASE("shard: it drops a message from before the store went back", "[unit][durable]") {
+  stored_shard disk;
+  running_shard on{disk};
+  on.epoch += std::uint64_t{1} << stored_epoch_bits;
+  on.grant();
+  auto messages = from_neighbour({1});
+  messages.generation = GENERATE(0U, 1U);
+  on.feed(messages);
+  on.settle();
+  CHECK(disk.sum() == (messages.generation == 1 ? 1 : 0));
 }
 
 } // namespace durable_shard_test

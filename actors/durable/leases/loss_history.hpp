@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What the controller remembers of the workers that it has lost (docs/protocols/cluster.md, "The plan"). It
+// says for how long a lost worker holds up an upgrade, and which workers crash so often that shards should
+// avoid them. The times are those of the controller's steady clock, as a wrong wall clock must not start an
+// upgrade. So a new controller begins anew. Pure.
+#pragma once
+
+#include "actors/durable/leases/plan.hpp"
+
+#include <algorithm>
+
+namespace troupe::durable {
+
+class loss_history {
+public:
+  /// A machine that only restarts, or a short cut of the network, must not decide about an upgrade.
+  static constexpr duration awaited_for = std::chrono::minutes{10};
+  /// A worker that is lost within this time after it could have shards counts as lost in a row.
+  static constexpr duration stable_after = std::chrono::seconds{30};
+  static constexpr unsigned unstable_from = 3;
+
+  /// Takes the notes of a round, and fills in `given_up` and `unstable`.
+  void observe(const cluster_plan& plan, plan_inputs& round, time_point now) {
+    std::erase_if(workers_, [&](const auto& each) { return plan.find(each.first) == nullptr; });
+    for (const auto& listed : plan.members) {
+      const auto note = std::ranges::find(round.live, listed.name, &member::name);
+      const auto process = note == round.live.end() ? 0 : note->process;
+      auto& seen = workers_.try_emplace(listed.name, worker{process, now}).first->second;
+      if (seen.process != process && seen.process != 0)
+        seen.losses = listed.standing == standing::leaving || round.stopped.contains(seen.process) ? 0
+                      : now < seen.since + pause_after(seen.losses) + stable_after ? seen.losses + 1
+                                                                                   : 1;
+      if (std::exchange(seen.process, process) != process)
+        seen.since = now;
+      if (process == 0 && now >= seen.since + awaited_for)
+        round.given_up.insert(listed.name);
+      else if (process != 0 && now < seen.since + pause_after(seen.losses))
+        round.unstable.insert(listed.name);
+    }
+  }
+
+  /// Returns when each missing worker will be given up.
+  std::map<std::string, time_point> awaited_until() const {
+    std::map<std::string, time_point> all;
+    for (const auto& [name, seen] : workers_)
+      if (seen.process == 0)
+        all[name] = seen.since + awaited_for;
+    return all;
+  }
+
+private:
+  struct worker {
+    std::uint64_t process; ///< 0 while the worker is missing.
+    time_point since;      ///< When `process` last changed.
+    unsigned losses = 0;   ///< In a row.
+  };
+
+  /// Returns for how long a worker that is back gets no shards: from 10 s up to about ten minutes.
+  static duration pause_after(unsigned losses) {
+    constexpr unsigned doublings_max = 6;
+    return losses < unstable_from
+             ? duration::zero()
+             : std::chrono::seconds{10U << std::min(losses - unstable_from, doublings_max)};
+  }
+
+  std::map<std::string, worker> workers_;
+};
+
+} // namespace troupe::durable

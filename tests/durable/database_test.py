@@ -1,0 +1,260 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""database_test.py PROGRAMS [CLASS[.TEST]]: workers on a database that goes back, is another one, or is shared.
+
+The variable PROMOTIONS says how often a standby is promoted.
+"""
+
+import contextlib
+import http.client
+import os
+import random
+import shutil
+import signal
+import subprocess
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster_test import LOOPBACK, ClusterCase, free_port
+from durable_node import PATIENCE_S, Case, DurableNode, eventually, expect, run
+from workers import PASSWORD, Worker, make_folder, wait_until_even
+
+ACCOUNTS = [f"k{number}" for number in range(40)]
+
+
+class DatabaseCase(ClusterCase):
+    def refusal_of(self, worker):
+        expect(worker.start(self.bank).process.wait(PATIENCE_S), 1)
+        return worker.log.read_text()[worker.log_start :]
+
+    def lone_worker(self, url, name="own"):
+        (self.folder / name).mkdir()
+        worker = Worker(make_folder(self.bank, self.folder / name / "original"), 1, url, *LOOPBACK)
+        self.addCleanup(lambda: worker.kill())
+        return worker
+
+
+class Rollbacks(DatabaseCase):
+    def open_accounts(self):
+        for key in ACCOUNTS:
+            self.workers[0].call(f"account/{key}/Deposit", {"amount": 1000})
+
+    @contextlib.contextmanager
+    def paying(self):
+        """Gives a function that waits for some further payments."""
+        paid, stop = [], threading.Event()
+
+        def pay(worker):
+            while not stop.wait(0.002):
+                payment = {"to": random.choice(ACCOUNTS), "amount": random.randint(1, 9)}
+                with contextlib.suppress(OSError, http.client.HTTPException):
+                    if worker.post(f"account/{random.choice(ACCOUNTS)}/Pay", payment)[0] == 200:
+                        paid.append(payment)
+
+        def wait_for_payments():
+            before = len(paid)
+            eventually(lambda: self.assertGreater(len(paid), before + 30))
+
+        with ThreadPoolExecutor(6) as threads:
+            payers = [threads.submit(pay, worker) for worker in 2 * self.workers]
+            try:
+                yield wait_for_payments
+            finally:
+                stop.set()
+            for payer in payers:
+                payer.result()
+
+    def check_after_restart(self, total):
+        """Only new processes show what the store has."""
+        for worker in self.workers:
+            worker.kill()
+            worker.start(self.bank)
+        wait_until_even([worker.wait_until_ready() for worker in self.workers])
+        eventually(lambda: expect(sum(self.workers[0].totals().values()), total))
+
+    def test_promoting_a_standby_that_lags_conserves_the_money(self):
+        promotions = int(os.environ.get("PROMOTIONS", "2"))
+        self.server = self.start_server("-c", "fsync=off", name="a")
+        folders = [self.folder / "a", self.folder / "b"]
+        workers = self.start_workers(store=f"{self.server.url},{folders[1]}")
+        self.open_accounts()
+        with self.paying() as wait_for_payments:
+            for done in range(1, promotions + 1):
+                standby = self.server.new_standby(folders[done % 2])
+                self.addCleanup(standby.kill)
+                wait_for_payments()
+                standby.kill(signal.SIGINT)
+                wait_for_payments()
+                self.server.kill()
+                self.server = standby
+                standby.start()
+                expect(standby.sql("SELECT pg_promote()"), "t")
+                # These calls are answered after the loss, so none of them may get lost.
+                for key in ACCOUNTS:
+                    eventually(lambda: workers[done % 3].call(f"account/{key}/Deposit", {"amount": 1}, f"{done}"))  # noqa: B023
+        self.assertGreaterEqual(min(worker.metric("store_rollbacks_total") for worker in workers), promotions)
+        workers[0].wait_for_line(r"(gone back in time.* after 2\d+-\d\d-\d\d [\d:]+ UTC may be lost)")
+        self.check_after_restart(len(ACCOUNTS) * (1000 + promotions))
+
+    def test_restoring_a_dump_under_running_workers_conserves_the_money(self):
+        workers = self.start_workers()
+        self.open_accounts()
+        with self.paying() as wait_for_payments:
+            wait_for_payments()
+            dump = run("pg_dump", "--clean", self.server.url)
+            wait_for_payments()
+            eventually(lambda: self.server.sql(dump))  # dropping the tables may lose a deadlock
+            for worker in workers:
+                worker.wait_for_line("(gone back in time)")
+            wait_for_payments()
+        self.check_after_restart(len(ACCOUNTS) * 1000)
+
+    def test_a_crash_of_the_server_is_no_loss(self):
+        workers = self.start_workers()
+        self.open_accounts()
+        with self.paying() as wait_for_payments:
+            wait_for_payments()
+            self.server.kill()
+            self.server.start()
+            wait_for_payments()
+        expect([worker.metric("store_rollbacks_total") for worker in workers], [0, 0, 0])
+
+
+class Identity(DatabaseCase):
+    def test_a_worker_refuses_an_empty_store_and_another_one(self):
+        (worker,) = self.start_workers(1)
+        worker.call("account/ada/Deposit", {"amount": 5})
+        worker.stop()
+        dump = run("pg_dump", self.server.url)
+        self.server.sql("DROP TABLE troupe_format, troupe_leases, troupe_records")
+        self.assertIn("it is empty, but this folder has used the store", self.refusal_of(worker))
+        expect(self.server.sql("SELECT count(*) FROM pg_tables WHERE tablename LIKE 'troupe%'"), "0")
+        self.server.sql(dump)
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 5})
+        worker.stop()
+
+        other = Worker(self.original, 2, self.start_server(name="other").url, *LOOPBACK)
+        self.addCleanup(other.start(self.bank).kill)
+        other.wait_until_ready().stop()
+        worker.store = other.store
+        self.assertIn("this is another store", self.refusal_of(worker))
+        worker.flags += ("--new-store",)
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 0})
+        expect((worker.folder / "store.id").read_text(), (other.folder / "store.id").read_text())
+
+    def test_running_workers_wait_while_the_store_is_empty(self):
+        (worker,) = self.start_workers(1)
+        worker.call("account/ada/Deposit", {"amount": 5})
+        dump = run("pg_dump", "--data-only", "--table", "troupe_records", self.server.url)
+        self.server.sql("TRUNCATE troupe_leases, troupe_records")
+        worker.wait_for_line("(the store is empty or another one now)")
+        self.server.sql(dump)
+        expect(eventually(lambda: worker.call("account/ada/Balance")), {"total": 5})
+
+    def test_a_store_belongs_to_one_cluster_until_another_adopts_it(self):
+        (worker,) = self.start_workers(1)
+        worker.call("account/ada/Deposit", {"amount": 5})
+        stranger = self.lone_worker(self.server.url)
+        self.assertIn("belongs to another cluster", self.refusal_of(stranger))
+        self.assertIn("another process uses it", stranger.order("adopt", "--store", self.server.url).stderr)
+        worker.stop()
+        stranger.obey("adopt", "--store", self.server.url)
+        expect(stranger.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 5})
+        self.assertIn("belongs to another cluster", self.refusal_of(worker))
+
+    def test_a_single_node_refuses_an_empty_store_too(self):
+        server = self.start_server()
+        with DurableNode(self.bank, self.folder / "node", "--store", server.url) as node:
+            node.call("account/ada/Deposit", {"amount": 5})
+        server.sql("DROP TABLE troupe_format, troupe_leases, troupe_records")
+        with self.assertRaisesRegex(RuntimeError, "it is empty.*delete .*store.id"):
+            DurableNode(self.bank, self.folder / "node", "--store", server.url)
+
+
+class Servers(DatabaseCase):
+    def start_on_tcp(self, *options):
+        self.port = free_port()
+        return self.start_server("-c", "listen_addresses=127.0.0.1", "-p", str(self.port), *options)
+
+    def start_server(self, *options, name="server"):
+        server = super().start_server(*options, name=name)
+        if "-p" in options:
+            server.url += f"&port={self.port}"
+        return server
+
+    def test_an_idle_cluster_writes_a_few_rows_a_second(self):
+        self.start_workers(2)
+        versions = "SELECT name || xmin FROM troupe_leases WHERE name NOT LIKE 'newcomer/%'"
+        before = set(self.server.sql(versions).split())
+        time.sleep(3.5)
+        self.assertIn(len(set(self.server.sql(versions).split()) - before), range(3, 8))
+        wait_until_even(self.workers)
+
+    def test_a_role_needs_a_schema_and_a_publication_does_no_harm(self):
+        server = self.start_server("-c", "wal_level=logical")
+        server.sql("CREATE ROLE bank LOGIN; CREATE PUBLICATION everything FOR ALL TABLES")
+        worker = self.lone_worker(server.url.replace("//postgres:", "//bank:"))
+        self.assertIn("CREATE SCHEMA AUTHORIZATION", self.refusal_of(worker))
+        server.sql("CREATE SCHEMA AUTHORIZATION bank")
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5}), {"total": 5})
+
+    def test_a_worker_waits_for_a_free_connection_and_names_the_error_of_each_host(self):
+        server = self.start_on_tcp()
+        server.sql(f"CREATE ROLE bank LOGIN PASSWORD '{PASSWORD}' CONNECTION LIMIT 0; CREATE SCHEMA AUTHORIZATION bank")
+        hosts = f"127.0.0.1:{free_port()},127.0.0.1:{self.port}/postgres"
+        worker = self.lone_worker(f"postgresql://bank:wrong@{hosts}")
+        self.assertRegex(self.refusal_of(worker), "Connection refused; .*password authentication failed")
+        worker.store = f"postgresql://bank:{PASSWORD}@{hosts}"
+        worker.start(self.bank).wait_for_line("(too many connections)")
+        server.sql("ALTER ROLE bank CONNECTION LIMIT -1")
+        worker.wait_until_ready()
+
+        failures = lambda: server.folder.with_suffix(".log").read_text().count("password authentication failed")  # noqa: E731
+        before = failures()
+        server.sql("ALTER ROLE bank PASSWORD 'new'")
+        server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'bank'")
+        eventually(lambda: self.assertGreater(failures(), before))
+        time.sleep(3)
+        self.assertLessEqual(failures() - before, 5)
+
+    def test_a_pool_for_transactions_is_refused_and_one_for_sessions_works(self):
+        server = self.start_server()
+        program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin")
+        settings = server.folder / "pool.ini"
+        (server.folder / "users").write_text('"postgres" ""\n')
+        settings.write_text(
+            "[databases]\n"
+            + "".join(f"{mode} = host={server.folder} dbname=postgres pool_mode={mode}\n" for mode in ("session", "transaction"))
+            + f"[pgbouncer]\nunix_socket_dir = {server.folder}\nauth_type = trust\nauth_file = {server.folder}/users\n"
+        )
+        pool = subprocess.Popen([program, "-q", settings], user=server.folder.stat().st_uid)
+        self.addCleanup(lambda: (pool.kill(), pool.wait()))
+        url = lambda mode: server.url.replace("/postgres?", f"/{mode}?") + "&port=6432"  # noqa: E731
+        worker = self.lone_worker(url("transaction"))
+        self.assertIn("pooler in transaction mode", self.refusal_of(worker))
+        expect(run("psql", "-XAt", "-c", "SHOW enable_seqscan", url("transaction")), "on\n")
+        worker.store = url("session")
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5}), {"total": 5})
+
+    def test_status_knows_of_a_full_disk(self):
+        workers = self.start_workers(2)
+        self.server.sql("""
+            CREATE FUNCTION fill() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';
+            CREATE TRIGGER fills BEFORE INSERT ON troupe_records FOR EACH ROW EXECUTE FUNCTION fill()""")
+        expect(workers[0].post("account/ada/Deposit", {"amount": 5})[0], 507)
+        eventually(lambda: self.assertIn("the disk of the store is full", workers[1].order("status").stdout))
+        expect(workers[1].order("status").returncode, 3)
+
+    def test_an_idempotency_key_takes_at_most_200_bytes_beside_its_answer(self):
+        self.server = self.start_server("-c", "fsync=off")
+        (worker,) = self.start_workers(1, store=self.server.url)
+        size = lambda: int(self.server.sql("SELECT pg_total_relation_size('troupe_records')"))  # noqa: E731
+        before, count = size(), 5000
+        with ThreadPoolExecutor(8) as callers:
+            list(callers.map(lambda key: worker.call("account/ada/Balance", once=f"key-{key}"), range(count)))
+        eventually(lambda: expect(worker.metric("idempotency_keys"), count))
+        self.assertLessEqual((size() - before) / count, 200)
+
+
+if __name__ == "__main__":
+    Case.main()
