@@ -185,15 +185,16 @@ expected<field_names, catalog_error> fields_beyond_catalog(const std::vector<kin
 }
 
 expected<commit_outcome, catalog_error> change_catalog(actor_store& store, const std::string& owner,
-                                                       const catalog_change& make) {
+                                                       const catalog_change& make,
+                                                       const std::function<bool()>& is_patient) {
   // A process that starts at the same time holds the lease for only one commit, so the claim is repeated
   // without a pause.
-  constexpr int claims_max = 2'000;
+  constexpr int claims_min = 2'000;
   const auto name = lease_of(catalog_shard);
   std::uint64_t epoch = 0;
   for (int tries = 0; epoch == 0; ++tries) {
     const auto claimed = store.claim(owner, {&name, 1}, lease_term);
-    if (!claimed || tries == claims_max)
+    if (!claimed || (tries >= claims_min && !(is_patient && is_patient())))
       return catalog_unusable(claimed ? "another process is changing them (start again)"
                                       : describe(claimed.error()));
     epoch = claimed->front().epoch;

@@ -45,8 +45,10 @@ expected<field_names, catalog_error> fields_beyond_catalog(const std::vector<kin
                                                            actor_store& store);
 
 using catalog_change = std::function<expected<record_changes, catalog_error>()>;
-/// Calls `make` while this process holds the catalog's lease, and commits the changes that it returns.
+/// Calls `make` while this process holds the catalog's lease, and commits the changes that it returns. While
+/// `is_patient` returns true, it keeps trying to get that lease, whose holder may have been killed.
 expected<commit_outcome, catalog_error> change_catalog(actor_store& store, const std::string& owner,
-                                                       const catalog_change& make);
+                                                       const catalog_change& make,
+                                                       const std::function<bool()>& is_patient = nullptr);
 
 } // namespace troupe::durable

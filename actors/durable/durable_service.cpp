@@ -64,15 +64,17 @@ open_store(const std::string& url, const std::vector<kind>& kinds, const service
   if (url.empty())
     return open_own_store(state.directory->path() / embedded_store_folder, kinds, links.context, warn);
   if (state.directory == nullptr)
-    return open_postgres_store(url, warn);
+    return open_postgres_store(url, links.context.clock, warn);
   return store_expectation::of(state.directory->path(), {}).and_then([&](store_expectation noted) {
-    return open_postgres_store(url, warn, expects.emplace(std::move(noted)).objection_to_empty());
+    return open_postgres_store(url, links.context.clock, warn,
+                               expects.emplace(std::move(noted)).objection_to_empty());
   });
 }
 
-/// Checks that the program may run on this store, and returns the id of the store, if it needs one.
-expected<std::string, explained> enter_store(const std::vector<kind>& kinds, actor_store& records,
-                                             const cluster_options& cluster, const std::string& owner) {
+/// Checks that the program may run on this store, and returns the identity of the store, if it needs one.
+expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, actor_store& records,
+                                                const cluster_options& cluster, const std::string& owner,
+                                                const node_context& context) {
   if (const auto known = cluster.expects ? cluster.expects->check(records) : expected<void, explained>{};
       !known)
     return unexpected(known.error());
@@ -83,7 +85,7 @@ expected<std::string, explained> enter_store(const std::vector<kind>& kinds, act
       });
       !fit)
     return unexpected<explained>(fit.error());
-  return cluster.expects ? cluster.expects->settle(records, owner) : std::string{};
+  return cluster.expects ? cluster.expects->settle(records, owner, context) : store_identity{};
 }
 
 service_parts parts_of(const worker_pointer& service) {
@@ -134,9 +136,10 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
     cluster.store ? cluster.store : open_store(with.text("store"), kinds, links, state, cluster.expects);
   if (!records)
     return unexpected(records.error());
-  const auto store_id = simulated ? std::string{} : enter_store(kinds, **records, cluster, owner);
-  if (!store_id)
-    return unexpected(store_id.error());
+  const auto identity =
+    simulated ? store_identity{} : enter_store(kinds, **records, cluster, owner, links.context);
+  if (!identity)
+    return unexpected(identity.error());
   const auto new_fields =
     cluster.link && !simulated ? fields_beyond_catalog(kinds, **records) : field_names{};
   if (!new_fields)
@@ -165,7 +168,7 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
                                                    .around = *std::move(around),
                                                    .link = cluster.link,
                                                    .changed = cluster.changed,
-                                                   .store_id = *store_id,
+                                                   .identity = *identity,
                                                    .new_fields = *new_fields},
                                    *std::move(records));
   const auto address = [&]<class Handle>(Handle& of, const std::string& name) {

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <cerrno>
+#include <cstdio>
 
 namespace troupe::durable {
 namespace {
@@ -72,7 +73,7 @@ expected<store_expectation, explained> store_expectation::of(const std::filesyst
 }
 
 std::string store_expectation::advice() const {
-  return fmt::format("(name the right store, or restore its backup; to use this one all the same, {})",
+  return fmt::format("(name the right store, or restore its backup; if you mean this one, {})",
                      cluster_.empty() ? "delete " + file_.string() : "give --new-store once");
 }
 
@@ -90,45 +91,71 @@ expected<store_identity, explained> store_expectation::checked_identity(actor_st
       "database or a schema of its own, or take the store over with `cluster adopt`)",
       printable(found->cluster), cluster_)});
   if (found && !noted_.empty() && found->id != noted_)
-    return unexpected(explained{fmt::format("this folder has used the store {}, but this is {} {}", noted_,
-                                            found->id.empty() ? "an empty store, or one without an id"
-                                                              : "another store, " + printable(found->id),
-                                            advice())});
+    return unexpected(
+      explained{fmt::format("this folder has used the store {}, but this is {} {}", noted_,
+                            found->id.empty() ? "an empty store, or a backup that the release 0.3.0 wrote"
+                                              : "another store, " + printable(found->id),
+                            advice())});
   return found;
 }
 
 expected<void, explained> store_expectation::check(actor_store& store) const {
-  return checked_identity(store).map([](const store_identity&) {});
+  if (const auto found = checked_identity(store); !found || !cluster_.empty())
+    return found.map([](const store_identity&) {});
+  // A node that runs alone would take all shards if it became the controller.
+  const auto notes =
+    store.notes(std::string{member_lease_prefix}, lease_state::running).map_error(identity_unreadable);
+  for (const auto& note : notes.value_or(std::vector<std::string>{}))
+    if (const auto worker = decode_member(note); worker && !worker->address.empty())
+      return unexpected(
+        explained{fmt::format("the store is in use by {}, which is a worker of a cluster (give this "
+                              "node a database or a schema of its own)",
+                              printable(worker->name))});
+  return notes.map([](const auto&) {});
 }
 
-expected<std::string, explained> store_expectation::settle(actor_store& store,
-                                                           const std::string& owner) const {
+/// Returns a value of errno. Workers may share the folder, so each writes under a name of its own first.
+int store_expectation::write_note(const std::string& id, const std::string& owner) const {
+  const auto draft = file_.string() + '.' + owner;
+  if (const int failed = store::create_whole(draft, as_bytes(id + '\n')))
+    return failed;
+  return std::rename(draft.c_str(), file_.c_str()) == 0 ? store::sync_folder(file_.parent_path()) : errno;
+}
+
+expected<store_identity, explained> store_expectation::settle(actor_store& store, const std::string& owner,
+                                                              const node_context& context) const {
   auto identity = checked_identity(store);
   if (identity && (identity->id.empty() || (identity->cluster.empty() && !cluster_.empty()))) {
     // Another process may have come first, so the identity is read again under the lease.
-    const auto outcome = change_catalog(store, owner, [&]() -> expected<record_changes, catalog_error> {
-      identity = checked_identity(store);
-      if (!identity)
-        return unexpected(catalog_error{identity.error()});
-      identity->cluster = identity->cluster.empty() ? cluster_ : identity->cluster;
-      return identity_record(*identity);
-    });
+    const auto outcome = change_catalog(
+      store, owner,
+      [&]() -> expected<record_changes, catalog_error> {
+        identity = checked_identity(store);
+        if (!identity)
+          return unexpected(catalog_error{identity.error()});
+        identity->cluster = identity->cluster.empty() ? cluster_ : identity->cluster;
+        if (identity->id.empty() && !cluster_.empty())
+          context.line(
+            log_level::warn,
+            "this store is new, or comes from the release 0.3.0 (if the cluster has run before, check "
+            "--store)");
+        return identity_record(*identity);
+      },
+      [&, until = context.clock->now() + 2 * lease_term] { return context.clock->now() < until; });
     if (!outcome)
       return unexpected<explained>(outcome.error());
     if (*outcome == commit_outcome::no_space) // The process must start all the same, to answer reads.
-      return noted_;
+      return store_identity{};
     if (*outcome != commit_outcome::done)
       return unexpected(explained{"the store does not take its id"});
   }
-  if (identity && identity->id != noted_) {
-    // Workers may share the folder, so each writes under a name of its own, and replaces the file as a whole.
-    const auto draft = file_.string() + '.' + owner;
-    if (std::error_code ignored; store::create_whole(draft, as_bytes(identity->id + '\n')) == 0) {
-      std::filesystem::rename(draft, file_, ignored);
-      static_cast<void>(store::sync_folder(file_.parent_path()));
-    }
-  }
-  return identity.map([](const store_identity& found) { return found.id; });
+  if (const int failed = identity && identity->id != noted_ ? write_note(identity->id, owner) : 0)
+    context.line(
+      log_level::warn,
+      fmt::format("{} cannot be written: {} (without that file, a later start accepts an empty store; it "
+                  "should have the line {})",
+                  file_.string(), store::error_text(failed), identity->id));
+  return identity;
 }
 
 } // namespace troupe::durable

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "actors/durable/store/actor_store.hpp"
+#include "actors/runtime/node_context.hpp"
 
 #include <filesystem>
 
@@ -16,6 +17,7 @@ namespace troupe::durable {
 struct store_identity {
   std::string id = {};      ///< Empty if no process has given the store one yet.
   std::string cluster = {}; ///< Empty if no worker has used the store.
+  friend bool operator==(const store_identity&, const store_identity&) = default;
 };
 actor_store::result<store_identity> read_identity(actor_store& store);
 /// Gives the store to this cluster, whichever one it has belonged to. Fails while any process uses the store.
@@ -37,8 +39,9 @@ public:
   /// Fails if the store is not the noted one, or belongs to another cluster. Changes nothing.
   expected<void, explained> check(actor_store& store) const;
   /// Checks the store, gives it an identity if it has none, and notes the id if the folder can be written to.
-  /// Returns the id, which is empty if the store had no room for one. `owner` names this process in leases.
-  expected<std::string, explained> settle(actor_store& store, const std::string& owner) const;
+  /// The result is empty if the store had no room for an identity. `owner` names this process in leases.
+  expected<store_identity, explained> settle(actor_store& store, const std::string& owner,
+                                             const node_context& context) const;
 
 private:
   store_expectation(std::filesystem::path file, std::string cluster)
@@ -46,6 +49,7 @@ private:
 
   expected<store_identity, explained> checked_identity(actor_store& store) const;
   std::string advice() const;
+  int write_note(const std::string& id, const std::string& owner) const;
 
   std::filesystem::path file_;
   std::string cluster_;

@@ -10,6 +10,7 @@
 #include "actors/durable/leases/keeper_messages.hpp"
 #include "actors/durable/shard/shard_messages.hpp"
 #include "actors/durable/store/listing.hpp"
+#include "actors/durable/store_identity.hpp"
 #include "actors/runtime/shell/promise.hpp"
 
 namespace troupe::durable {
@@ -82,7 +83,7 @@ struct worker_settings {
   std::set<std::string> seeds = {};
   /// See cluster_options::changed.
   std::function<void()> changed = [] {};
-  std::string store_id = {}; ///< Empty unless the store could be mistaken for another one.
+  store_identity identity = {}; ///< Empty unless the store could be mistaken for another one.
   /// What this program's messages have beyond those of the program that used the store at its start. A worker
   /// of the release 0.3.0 would drop the values of these fields.
   field_names new_fields = {};

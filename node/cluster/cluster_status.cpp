@@ -68,10 +68,10 @@ void add_standing(object& worker, const durable::member& entry, const durable::m
                      : "its kinds or its release differ from those in use, so it only passes calls on");
     break;
   case durable::standing::cut_off:
-    say("cut-off",
-        entry.has_loopback_address()
-          ? "it does not reach all other workers (on several machines, --listen must not be on loopback)"
-          : "it does not reach all other workers");
+    say("cut-off", entry.has_loopback_address()
+                     ? "it does not reach all other workers (see their logs; on several machines, its "
+                       "address must not be on loopback)"
+                     : "it does not reach all other workers (see their logs, and check its address)");
     break;
   case durable::standing::leaving:
     say("leaving", "");
@@ -88,6 +88,14 @@ void add_standing(object& worker, const durable::member& entry, const durable::m
   }
 }
 
+/// The controller's own note in `live` is as old as its last round that has succeeded.
+std::string commit_trouble(const durable::membership& place) {
+  for (const auto& each : place.live)
+    if (!each.store_trouble.empty())
+      return each.store_trouble;
+  return place.self.store_trouble;
+}
+
 /// Says what another version waits for. Empty if none waits.
 std::string pending_upgrade(const durable::membership& place, time_point now) {
   const auto* const upgraded = place.plan->find_upgraded();
@@ -97,14 +105,15 @@ std::string pending_upgrade(const durable::membership& place, time_point now) {
       holders.push_back(
         until == place.awaited_until.end()
           ? each.name
-          : fmt::format("{} (lost, and awaited for {} s more)", each.name,
+          : fmt::format("{} (lost, and awaited for at most {} s more)", each.name,
                         std::max(until->second - now, duration::zero()) / std::chrono::seconds{1}));
   if (upgraded == nullptr || holders.empty())
     return {};
-  return fmt::format(
-    "the version of {} ({}) waits for {}: stop, drain or remove each, or give up the way back "
-    "with `cluster upgrade --now`",
-    upgraded->name, upgraded->kinds, fmt::join(holders, ", "));
+  return fmt::format("the version of {} ({}) waits for {}: stop, drain or remove each{}", upgraded->name,
+                     upgraded->kinds, fmt::join(holders, ", "),
+                     place.plan->find_old_release() == nullptr
+                       ? ", or give up the way back with `cluster upgrade --now`"
+                       : "");
 }
 
 } // namespace
@@ -114,7 +123,6 @@ std::string status_json(const cluster_view& view) {
   auto& nodes = status["nodes"].emplace_array();
   for (const auto& each : view.nodes.nodes)
     nodes.push_back(node_json(each));
-  const bool is_full = view.place && std::ranges::any_of(view.place->live, &durable::member::is_store_full);
   std::map<std::string, object> workers;
   for (const auto& each : view.nodes.workers)
     workers[each.name] = worker_json(each, view);
@@ -135,15 +143,18 @@ std::string status_json(const cluster_view& view) {
     status["shards"] = place->plan->build == 0 && place->self.build == 0 ? 0 : durable::shard_count;
     status["shards_in_place"] = view.is_store_away ? 0 : held;
     status["upgrade"] = pending_upgrade(*place, view.now);
-    status["store_full"] = is_full;
+    status["build"] = fmt::format("{:016x}", place->plan->build);
+    status["commits_fail"] = !commit_trouble(*place).empty();
   }
   auto& listed = status["workers"].emplace_array();
   for (auto& [name, worker] : workers)
     listed.push_back(std::move(worker));
   status["connections_refused"] = view.connections_refused;
-  status["trouble"] = view.is_store_away ? "the controller does not reach the store"
-                      : is_full ? "the disk of the store is full, so calls that change an actor are refused"
-                                : view.save_error;
+  const auto trouble = view.place ? commit_trouble(*view.place) : "";
+  status["trouble"] = !trouble.empty() ? trouble
+                      : view.is_store_away
+                        ? "the controller does not reach the store, or cannot write to it (its log says why)"
+                        : view.save_error;
   return boost::json::serialize(status);
 }
 

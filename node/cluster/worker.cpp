@@ -161,7 +161,8 @@ expected<void, explained> worker::impl::start_own_node(runtime& on, const node_c
       return with.store == embedded_store
                ? durable::open_shared_store(with.folder / durable::embedded_store_folder, context.clock)
                : durable::open_postgres_store(
-                   with.store, [context](const std::string& line) { context.line(log_level::warn, line); },
+                   with.store, context.clock,
+                   [context](const std::string& line) { context.line(log_level::warn, line); },
                    noted.objection_to_empty());
     });
     if (const auto opened = records.and_then([&](const auto&) { return open_gateway(on, context); }); !opened)
@@ -260,7 +261,10 @@ bool worker::impl::is_ready() const {
     return is_joined && !is_leaving;
   const auto place = member->place();
   const auto* const entry = place.in_plan();
-  return entry != nullptr && entry->standing <= durable::standing::other_build &&
+  // No shard has an owner while a new version waits for a lost worker.
+  const bool can_answer =
+    place.plan->build == 0 || place.plan->owner_of(0) != nullptr || place.plan->find_upgraded() == nullptr;
+  return can_answer && entry != nullptr && entry->standing <= durable::standing::other_build &&
          own->links().context.clock->now() < place.lease_until;
 }
 

@@ -203,8 +203,9 @@ class Upgrades(ClusterCase):
         self.replace(new)
         self.assertIn("waits for worker-1:", eventually(lambda: new.obey("upgrade")))
         old.kill()
-        eventually(lambda: self.assertRegex(new.order("status").stdout, r"worker-1 \(lost, and awaited for 59\d s"))
-        expect(new.order("status").returncode, 3)
+        awaited = r"worker-1 \(lost, and awaited for at most 5\d\d s"
+        eventually(lambda: self.assertRegex(new.order("status").stdout, awaited))
+        expect((new.order("status").returncode, new.text("/readyz")[0]), (3, 503))
         new.obey("remove", "worker-1")
         expect(new.call("account/ada/Deposit", {"amount": 1}), {"total": 6, "deposits": 1})
 
@@ -225,13 +226,17 @@ class Upgrades(ClusterCase):
             expect([each["total"] for each in history], list(range(1, len(history) + 1)))
         on_new, on_old = self.key_on(new), self.key_on(old)
         status, refusal = new.post(f"account/{on_old}/Deposit", {"amount": 1, "bonus": 100})
-        expect((status, "lacks a field" in refusal["error"], "it has not happened" in refusal["error"]), (503, True, True))
+        expect(status, 503)
+        self.assertRegex(refusal["error"], "lacks a field.*it has not happened")
         totals = lambda: [new.call(f"account/{key}/Balance")["total"] for key in (on_new, on_old)]  # noqa: E731
         new.call(f"account/{on_old}/Deposit", {"amount": 10})
         new.call(f"account/{on_old}/Pay", {"to": str(on_new), "amount": 5})
         new.call(f"account/{on_new}/Pay", {"to": str(on_old), "amount": 1})
         new.call(f"account/{on_new}/Pay", {"to": str(on_old), "amount": 1, "bonus": 100})
         eventually(lambda: expect(totals(), [3, 6]))  # the last payment waits for a worker that knows its bonus
+        self.server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'troupe'")
+        new.call(f"account/{on_old}/Deposit", {"amount": 0})  # an old worker may load its own shard again
+        wait_until_even(workers)
         for worker in workers[1:]:
             self.replace(worker)
         eventually(lambda: expect(totals(), [3, 107]))

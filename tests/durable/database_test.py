@@ -19,6 +19,7 @@ from cluster_test import LOOPBACK, ClusterCase, free_port
 from durable_node import PATIENCE_S, Case, DurableNode, eventually, expect, run
 from workers import PASSWORD, Worker, make_folder, wait_until_even
 
+POOL_MODES = ("session", "transaction")
 ACCOUNTS = [f"k{number}" for number in range(40)]
 
 
@@ -29,7 +30,8 @@ class DatabaseCase(ClusterCase):
 
     def lone_worker(self, url, name="own"):
         (self.folder / name).mkdir()
-        worker = Worker(make_folder(self.bank, self.folder / name / "original"), 1, url, *LOOPBACK)
+        flags = ("--listen", f"127.0.0.1:{free_port()}", *LOOPBACK[2:])
+        worker = Worker(make_folder(self.bank, self.folder / name / "original"), 1, url, *flags)
         self.addCleanup(lambda: worker.kill())
         return worker
 
@@ -139,6 +141,10 @@ class Identity(DatabaseCase):
         worker.store = other.store
         self.assertIn("this is another store", self.refusal_of(worker))
         worker.flags += ("--new-store",)
+        worker.store += "&user=mistyped"
+        self.refusal_of(worker)
+        self.assertTrue((worker.folder / "store.id").exists())
+        worker.store = other.store
         expect(worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 0})
         expect((worker.folder / "store.id").read_text(), (other.folder / "store.id").read_text())
 
@@ -156,6 +162,8 @@ class Identity(DatabaseCase):
         worker.call("account/ada/Deposit", {"amount": 5})
         stranger = self.lone_worker(self.server.url)
         self.assertIn("belongs to another cluster", self.refusal_of(stranger))
+        with self.assertRaisesRegex(RuntimeError, "in use by worker-1"):
+            DurableNode(self.bank, self.folder / "node", "--store", self.server.url)
         self.assertIn("another process uses it", stranger.order("adopt", "--store", self.server.url).stderr)
         worker.stop()
         stranger.obey("adopt", "--store", self.server.url)
@@ -203,8 +211,11 @@ class Servers(DatabaseCase):
         server.sql(f"CREATE ROLE bank LOGIN PASSWORD '{PASSWORD}' CONNECTION LIMIT 0; CREATE SCHEMA AUTHORIZATION bank")
         hosts = f"127.0.0.1:{free_port()},127.0.0.1:{self.port}/postgres"
         worker = self.lone_worker(f"postgresql://bank:wrong@{hosts}")
-        self.assertRegex(self.refusal_of(worker), "Connection refused; .*password authentication failed")
-        worker.store = f"postgresql://bank:{PASSWORD}@{hosts}"
+        worker.start(self.bank).wait_for_line("(Connection refused; .*password authentication failed)")
+        worker.stop()
+        worker.store = f"postgresql://bank:wrong@127.0.0.1:{self.port}/postgres"
+        self.assertNotIn("waits", self.refusal_of(worker))
+        worker.store = worker.store.replace("wrong", PASSWORD)
         worker.start(self.bank).wait_for_line("(too many connections)")
         server.sql("ALTER ROLE bank CONNECTION LIMIT -1")
         worker.wait_until_ready()
@@ -222,12 +233,13 @@ class Servers(DatabaseCase):
         program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin")
         settings = server.folder / "pool.ini"
         (server.folder / "users").write_text('"postgres" ""\n')
+        pools = (f"{mode} = host={server.folder} dbname=postgres pool_mode={mode}\n" for mode in POOL_MODES)
         settings.write_text(
-            "[databases]\n"
-            + "".join(f"{mode} = host={server.folder} dbname=postgres pool_mode={mode}\n" for mode in ("session", "transaction"))
+            f"[databases]\n{''.join(pools)}"
             + f"[pgbouncer]\nunix_socket_dir = {server.folder}\nauth_type = trust\nauth_file = {server.folder}/users\n"
         )
-        pool = subprocess.Popen([program, "-q", settings], user=server.folder.stat().st_uid)
+        owner = (server.folder / "data").stat()  # the pooler refuses to run as root, too
+        pool = subprocess.Popen([program, "-q", settings], user=owner.st_uid, group=owner.st_gid)
         self.addCleanup(lambda: (pool.kill(), pool.wait()))
         url = lambda mode: server.url.replace("/postgres?", f"/{mode}?") + "&port=6432"  # noqa: E731
         worker = self.lone_worker(url("transaction"))
@@ -244,6 +256,25 @@ class Servers(DatabaseCase):
         expect(workers[0].post("account/ada/Deposit", {"amount": 5})[0], 507)
         eventually(lambda: self.assertIn("the disk of the store is full", workers[1].order("status").stdout))
         expect(workers[1].order("status").returncode, 3)
+
+    def test_status_knows_of_commits_that_keep_failing(self):
+        (worker,) = self.start_workers(1)
+        self.server.sql("ALTER TABLE troupe_records ADD CONSTRAINT refuses CHECK (false) NOT VALID")
+        with ThreadPoolExecutor(1) as caller:
+            call = caller.submit(worker.post, "account/ada/Deposit", {"amount": 5})
+            eventually(lambda: self.assertIn("the store refuses commits", worker.order("status").stdout))
+            self.server.sql("ALTER TABLE troupe_records DROP CONSTRAINT refuses")
+            call.result()
+        expect(worker.log.read_text().count("violates check constraint"), 1)
+
+    def test_a_first_start_outwaits_a_worker_that_was_killed_in_its_first_start(self):
+        (worker,) = self.start_workers(1)
+        worker.stop()
+        (worker.folder / "store.id").unlink()
+        self.server.sql("""
+            TRUNCATE troupe_leases, troupe_records;
+            INSERT INTO troupe_leases VALUES ('shard-65534', 'killed', 1, now() + interval '3 s', false)""")
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5}), {"total": 5})
 
     def test_an_idempotency_key_takes_at_most_200_bytes_beside_its_answer(self):
         self.server = self.start_server("-c", "fsync=off")

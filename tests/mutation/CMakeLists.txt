@@ -103,7 +103,7 @@ troupe_mutation(timers_follow_wall_clock SOURCE actors/durable/shard/turn_schedu
   SCENARIO durable-clock-steps CHECK handled-in-time SEEDS 20)
 # A store that has gone back in time: a worker must notice its own loss, and that of a message's sender.
 troupe_mutation(own_loss_unnoticed SOURCE actors/durable/store/bookmarks.cpp
-  FIND "required_[written.writer] = written.number;" REPLACE "return;"
+  FIND "required_[written.writer] = written.number" REPLACE "required_.erase(written.writer)"
   SCENARIO durable-rollbacks CHECK exactly-once SEEDS 20)
 troupe_mutation(senders_loss_unnoticed SOURCE actors/durable/store/bookmarks.cpp
   FIND "std::max(required_[writer], number)" REPLACE "0 * number"

@@ -49,6 +49,31 @@ TEST_CASE("actor store: notes are those of the leases that run", "[system][durab
   now.pass(2min);
   CHECK(now.store->notes("worker/", lease_state::running) == texts{"worker/a" + binary});
   CHECK(now.store->notes("worker/", lease_state::released) == texts{"worker/c" + binary});
+  now.pass(10min);
+  CHECK(now.store->notes("worker/", lease_state::long_expired) == texts{"worker/b" + binary});
+}
+
+TEST_CASE("postgres store: a lease does not outlast a step back of the server's clock", "[system][durable]") {
+  const store_scene now{"postgres"};
+  now.claim("a");
+  now.pass(-1h);
+  now.store->limit_leases(3min);
+  now.pass(2min);
+  CHECK(now.claim("b").epoch == 0);
+  now.pass(2min);
+  CHECK(now.claim("b").epoch == 2);
+}
+
+TEST_CASE("postgres store: leases are renewed on a disk without room for another row", "[system][durable]") {
+  const store_scene now{"postgres"};
+  const auto epoch = now.claim("a").epoch;
+  REQUIRE(now.server->connect().run_script(R"(
+    CREATE FUNCTION fill() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';
+    CREATE TRIGGER fills AFTER INSERT ON troupe_leases FOR EACH ROW EXECUTE FUNCTION fill())"));
+  int failures = 0;
+  for (int i = 0; i < 200; ++i)
+    failures += now.store->renew(std::array{lease{lease_of(1), epoch}}, 3min) == std::vector{true} ? 0 : 1;
+  CHECK(failures == 1);
 }
 
 TEST_CASE("actor store: a lease can run for as long as its owner is a member", "[system][durable]") {
@@ -72,7 +97,7 @@ TEST_CASE("postgres store: one that has gone back ends all epochs, also those th
           "[system][durable]") {
   store_scene now{"postgres"};
   auto admin = now.server->connect();
-  const auto other = open_postgres_store(now.server->url, [](const auto&) {}).value();
+  const auto other = open_postgres_store(now.server->url, now.clock, [](const auto&) {}).value();
   const auto of_other = other->claim("b", std::array{lease_of(2)}, 3min).value().at(0).epoch;
   const auto epoch = now.claim("a").epoch;
   const int commits = GENERATE(1, 200);
@@ -146,7 +171,7 @@ TEST_CASE("postgres store: the tables of format 1 are migrated", "[system][durab
   CHECK(now.commit(now.claim("a").epoch, {{"k", "old"}}) == commit_outcome::done);
   REQUIRE(now.server->connect().run_script(
     "ALTER TABLE troupe_leases DROP note; UPDATE troupe_format SET version = 1"));
-  now.store = open_postgres_store(now.server->url, [](const auto&) {}).value();
+  now.store = open_postgres_store(now.server->url, now.clock, [](const auto&) {}).value();
   CHECK(now.load("k") == "old");
   CHECK(now.store->annotate("a", lease_of(1), "a note"));
   CHECK(now.store->notes("shard-", lease_state::running).value().size() == 1);
@@ -246,7 +271,7 @@ TEST_CASE("postgres store: a claim and a commit wait for each other", "[system][
     while (sql_number(observer.run(sql).value().at(0).at(0)) < count)
       REQUIRE(pending.wait_for(1ms) == std::future_status::timeout);
   };
-  const auto other = open_postgres_store(now.server->url, [](const auto&) {}).value();
+  const auto other = open_postgres_store(now.server->url, now.clock, [](const auto&) {}).value();
   const auto commit = [&] { return now.commit(1, {{"k", "new"}}); };
   SECTION("the commit has passed its check, so the new owner reads it") {
     REQUIRE(blocker.run_script("BEGIN; SELECT FROM troupe_records FOR UPDATE"));
@@ -279,7 +304,8 @@ TEST_CASE("postgres store: a claim and a commit wait for each other", "[system][
 TEST_CASE("postgres store: a warning is logged once, and fails no commit", "[system][durable]") {
   store_scene now{"postgres"};
   std::vector<std::string> lines;
-  now.store = open_postgres_store(now.server->url, [&](const auto& line) { lines.push_back(line); }).value();
+  now.store =
+    open_postgres_store(now.server->url, now.clock, [&](const auto& line) { lines.push_back(line); }).value();
   const auto epoch = now.claim("a").epoch;
   REQUIRE(now.server->connect().run_script(R"(
     CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE WARNING ''vacuum %'', random(); RETURN NULL; END';
@@ -324,7 +350,7 @@ TEST_CASE("postgres store: a table that has grown is not read as a whole", "[sys
 TEST_CASE("postgres store: tables of a later release are refused", "[system][durable]") {
   const store_scene now{"postgres"};
   REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 3"));
-  CHECK_THAT(open_postgres_store(now.server->url, nullptr).error().text,
+  CHECK_THAT(open_postgres_store(now.server->url, now.clock, nullptr).error().text,
              Catch::Contains("use the newer one"));
 }
 

@@ -40,7 +40,9 @@ struct postgres_server {
     process.signal(SIGQUIT);
     process.wait();
   }
-  postgres_connection connect() const { return postgres_connection::to(url).value(); }
+  postgres_connection connect() const {
+    return postgres_connection::to(url, std::make_shared<hand_clock>()).value();
+  }
 
   std::string url;
   child_process process;
@@ -53,7 +55,7 @@ struct store_scene {
     else if (type == "shared")
       store = open_shared_store(folder, clock).value();
     else if (type == "postgres")
-      store = open_postgres_store(server.emplace(folder).url, [](const auto&) {}).value();
+      store = open_postgres_store(server.emplace(folder).url, clock, [](const auto&) {}).value();
     else if (type == "memory")
       store = std::make_shared<memory_store>(clock);
     else

@@ -251,6 +251,9 @@ int run_bench_durable(const durable_bench_options& options) {
     else if (options.rivals)
       all.measure_erlang();
   }
+  // Scripts find the other rows by their places.
+  std::stable_partition(all.runs.begin(), all.runs.end(),
+                        [](const auto& run) { return !run.at("idempotent").as_bool(); });
   const auto trouble = !options.only.empty() && has_part("trouble")
                          ? bench::measure_trouble(options.keys, all.lasts())
                          : boost::json::object{};

@@ -6,6 +6,7 @@
 #include "node/cluster/cluster_file.hpp"
 #include "node/cluster/worker.hpp"
 #include "node/program.hpp"
+#include "tools/process/machine_clock.hpp"
 #include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
@@ -126,8 +127,8 @@ expected<std::vector<std::string>, explained> cluster_line::find_addresses() con
     return std::vector{options_.join};
   std::vector<std::string> all;
   if (!options_.store.empty() && options_.store != cluster::embedded_store) {
-    const auto store =
-      durable::open_postgres_store(options_.store, [](const std::string&) {}, "no worker has used it");
+    const auto store = durable::open_postgres_store(
+      options_.store, std::make_shared<machine_clock>(), [](const std::string&) {}, "no worker has used it");
     if (!store)
       return unexpected(store.error());
     for (const auto& each : durable::read_plan(**store).value_or(durable::cluster_plan{}).members)

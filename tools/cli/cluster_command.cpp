@@ -10,6 +10,7 @@
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iostream>
@@ -133,6 +134,10 @@ int run_cluster_init(const cluster_options& options) {
   const auto made = certified.and_then([&] { return cluster::read_cluster_file(options.folder); });
   if (!made)
     return cluster_failed(made.error().text);
+  if (!is_new && !options.names.empty()) {
+    std::cout << fmt::format("{} has a certificate for {}\n", options.folder, fmt::join(options.names, ", "));
+    return exit_ok;
+  }
   const auto other_folder =
     options.folder == cluster_options{}.folder ? std::string{} : " --folder " + options.folder;
   std::cout << fmt::format("{} has {} nodes, and certificates for {} workers ({}: {} cluster up{})\n",
@@ -169,8 +174,9 @@ int run_cluster_status(const cluster_options& options) {
     print_workers(*now);
   if (!options.json && nodes > 0)
     print_nodes(*now);
-  const bool is_full = now->contains("store_full") && now->at("store_full").as_bool();
-  return running_nodes(*now) == nodes && are_shards_in_place(*now) && !is_full ? exit_ok : exit_partial;
+  const bool do_commits_fail = now->contains("commits_fail") && now->at("commits_fail").as_bool();
+  return running_nodes(*now) == nodes && are_shards_in_place(*now) && !do_commits_fail ? exit_ok
+                                                                                       : exit_partial;
 }
 
 int run_cluster_upgrade(const cluster_options& options) {
@@ -185,8 +191,10 @@ int run_cluster_upgrade(const cluster_options& options) {
   if (now && options.upgrades_now)
     now = line.ask("upgrade").and_then([&](const auto&) {
       return wait_for_status(line, "upgrade", move_limit, [&](const json::object& later) {
-        return pending(later).empty() && !are_shards_in_place(later) ? "not all shards have moved"
-                                                                     : pending(later);
+        return later.contains("build") && text_in(later, "build") == text_in(*now, "build")
+                 ? "the old version is still in use"
+               : are_shards_in_place(later) ? ""
+                                            : "not all shards have moved";
       });
     });
   if (!now)

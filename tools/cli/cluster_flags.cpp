@@ -38,6 +38,18 @@ void add_worker_name(const cluster_command& to) {
   to.first->add_option("worker", to.second->name, "such as worker-2")->required()->type_name("WORKER");
 }
 
+void add_init_flags(const cluster_command& init) {
+  init.first
+    ->add_option("--nodes", init.second->nodes,
+                 "how many whole nodes the cluster runs; default: 4, or none if the program has kinds")
+    ->type_name("N")
+    ->check(CLI::Range(std::size_t{0}, std::size_t{10'000}));
+  add_workers(init, "how many workers get a certificate");
+  init.first
+    ->add_option("--name", init.second->names, "make a certificate for a worker with this name; repeatable")
+    ->type_name("WORKER");
+}
+
 void add_new_store(const cluster_command& to) {
   to.first->add_flag("--new-store", to.second->takes_new_store,
                      "accept an empty store, or another one than this folder has used");
@@ -122,16 +134,7 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
   const auto add_json = [](const auto& to) {
     to.first->add_flag("--json", to.second->json, "print JSON only");
   };
-  const auto init = add("init", "make a cluster, or certificates for more workers", run_cluster_init);
-  init.first
-    ->add_option("--nodes", init.second->nodes,
-                 "how many whole nodes the cluster runs; default: 4, or none if the program has kinds")
-    ->type_name("N")
-    ->check(CLI::Range(std::size_t{0}, std::size_t{10'000}));
-  add_workers(init, "how many workers get a certificate");
-  init.first
-    ->add_option("--name", init.second->names, "make a certificate for a worker with this name; repeatable")
-    ->type_name("WORKER");
+  add_init_flags(add("init", "make a cluster, or certificates for more workers", run_cluster_init));
 
   const auto up = add("up", "start a cluster on this machine, in the background", run_cluster_up);
   add_workers(up, "how many workers to start; with a store, by default as many as before");
@@ -160,7 +163,7 @@ void add_cluster(CLI::App& app, std::function<int()>& chosen) {
                           "give the new workers their share of the shards; the old version cannot come back");
   add_store(
     add("adopt", "give the store of another cluster to this one, while no worker runs", run_cluster_adopt),
-    "a database of PostgreSQL; default: the folder");
+    "a database of PostgreSQL, or `embedded` for the store in the folder");
   add_order("balance", "move nodes from workers with many to those with few", run_cluster_balance);
   add_worker_name(add_order("kill", "kill a worker, to see what happens", run_cluster_kill));
   add_order("down", "end all workers and the controller", run_cluster_down);

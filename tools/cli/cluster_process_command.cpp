@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe cluster controller` and `worker`: the processes of a cluster, in the foreground.
 #include "actors/durable/store/postgres_store.hpp"
-#include "actors/durable/store_identity.hpp"
 #include "actors/store/posix_file.hpp"
 #include "node/cluster/controller.hpp"
 #include "node/cluster/folder_probe.hpp"
@@ -12,6 +11,7 @@
 #include "tools/cli/store_wait.hpp"
 #include "tools/lab/services/durable/durable.hpp"
 #include "tools/process/heart.hpp"
+#include "tools/process/machine_clock.hpp"
 #include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
@@ -145,9 +145,11 @@ expected<cluster::worker::options, explained> worker_options(const cluster_optio
       return unexpected(explained{flag + parsed.error().text});
     *address = *parsed;
   }
-  if (!flags.announce.empty() &&
-      (flags.store.empty() || with.announce.port == 0 || cluster::is_wildcard(with.announce.host)))
-    return unexpected(explained{"--announce needs --store, and a host and a port that others can dial"});
+  if (!flags.announce.empty() && flags.store.empty())
+    return unexpected(explained{"--announce needs --store: otherwise nobody dials this worker"});
+  if (!flags.announce.empty() && (with.announce.port == 0 || cluster::is_wildcard(with.announce.host)))
+    return unexpected(
+      explained{fmt::format("others cannot dial --announce {} (give a real host and port)", flags.announce)});
   if (!flags.announce.empty() && with.accept.port == 0) // A published port leads to a fixed one.
     with.accept = {flags.listen.empty() ? "0.0.0.0" : with.accept.host, with.announce.port};
   with.takes_new_store = flags.takes_new_store;
@@ -221,9 +223,7 @@ int work(const cluster_options& flags, cluster::worker::options with) {
   const auto out = std::make_shared<console>(log_level::info, [&stop] { return stop.raised(); });
   std::mutex guard;
   std::optional<std::string> ending; // why, if it was not a signal
-  // With one thread, a blocked actor would stop all nodes, and nobody could report it.
-  runtime shared{std::clamp(std::thread::hardware_concurrency(), worker_threads_min, worker_threads_max),
-                 cluster::configure};
+  std::optional<runtime> shared;
   with.log = out;
   with.ended = [&](const std::string& why) {
     const std::lock_guard hold{guard};
@@ -245,17 +245,27 @@ int work(const cluster_options& flags, cluster::worker::options with) {
     has_store = wait_for_store(*tried, stop, *out);
     if (stop.raised())
       return exit_ok;
-    running = cluster::worker::start(shared, *tried);
+    // A try that has failed keeps its port until its runtime ends. With one thread, a blocked actor would
+    // stop all nodes, and nobody could report it.
+    shared.emplace(std::clamp(std::thread::hardware_concurrency(), worker_threads_min, worker_threads_max),
+                   cluster::configure);
+    running = cluster::worker::start(*shared, *tried);
+    if (!running)
+      shared.reset();
     if (running || !has_store)
       break;
   }
   if (!running) {
     cluster_failed(running.error().text);
-    return has_store && !durable::why_postgres_is_away(with.store) ? exit_failed : exit_try_again;
+    return has_store && !durable::why_postgres_is_away(with.store, std::make_shared<machine_clock>())
+             ? exit_failed
+             : exit_try_again;
   }
   auto& worker = **running;
   if (!with.store.empty())
-    out->say("[CLUSTER] listening on " + worker.addresses().front());
+    out->say(flags.announce.empty() ? "[CLUSTER] listening on " + worker.addresses().front()
+                                    : fmt::format("[CLUSTER] listening on {}, and announced as {}",
+                                                  with.accept.text(), flags.announce));
   if (!worker.api_url().empty())
     out->say("[API] " + worker.api_url());
   beat_until_stopped(stop.descriptor(), [&] {
@@ -301,15 +311,12 @@ int run_cluster_worker(const cluster_options& options) {
                                     {"--kinds", options.kinds}})
     if (!value.empty())
       again.insert(again.end(), {flag, value});
-  // Without the note, the flag need not be passed on, and a restart after a crash refuses an empty store
-  // again.
-  if (std::error_code failed; options.takes_new_store &&
-                              !fs::remove(with->folder / durable::store_expectation::file_name, failed) &&
-                              failed)
-    again.emplace_back("--new-store");
+  // A restart after a crash has to refuse an empty store again.
+  const auto at_first =
+    options.takes_new_store ? std::vector<std::string>{"--new-store"} : std::vector<std::string>{};
   const int code = keep_alive(
     again, stop.descriptor(), [](const std::string& line) { complain("cluster: " + line); },
-    {{store_variable, options.store}}, std::chrono::seconds{options.stop_delay});
+    {{store_variable, options.store}}, std::chrono::seconds{options.stop_delay}, at_first);
   return code == exit_try_again ? exit_failed : code;
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe cluster up` and `down`: the processes of this machine, in the background.
 // FOLDER/processes.json lists them.
-#include "actors/durable/store_identity.hpp"
 #include "actors/store/posix_file.hpp"
 #include "node/cluster/cluster_file.hpp"
 #include "node/cluster/folder_probe.hpp"
@@ -75,6 +74,8 @@ expected<void, explained> start_part(const cluster_options& options, const std::
                                      std::vector<std::string> words, std::vector<started_process>& all) {
   words.insert(words.begin(), {fs::read_symlink("/proc/self/exe").string(), "cluster"});
   words.insert(words.end(), {"--folder", fs::absolute(options.folder).string()});
+  if (options.takes_new_store && !options.store.empty())
+    words.emplace_back("--new-store");
   const auto log = (fs::path{options.folder} / (name + ".log")).string();
   const auto started =
     start_in_background(words, {.environment = {{store_variable, options.store}}, .directory = {}}, log);
@@ -218,8 +219,8 @@ std::set<std::string> end_remote_workers(const cluster_options& options, const j
 /// Returns the processes that may still run.
 std::set<std::string> wait_for_ends(const cluster_options& options, const json::object& status) {
   const auto until = std::chrono::steady_clock::now() + cluster_stop_limit;
-  // A worker that has just crashed does not listen until it is started again, and the status may be older
-  // than the crash. So a worker only counts as ended once it has stayed silent for some time.
+  // A worker that has crashed does not listen until it is started again. So if the controller misses one, the
+  // workers only count as ended once they have stayed silent for some time.
   const auto is_doubtful = [](const auto& each) {
     const auto& worker = each.as_object();
     return text_in(worker, "state") != "connected" && worker.contains("stopped") &&
@@ -274,8 +275,6 @@ int run_cluster_up(const cluster_options& given) {
       "{} is up already (see troupe cluster status, or end it with: troupe cluster down)", options.folder));
   if (const auto made = cluster::make_cluster(options.folder, 0, options.workers); !made)
     return cluster_failed(made.error().text);
-  if (std::error_code ignored; options.takes_new_store) // If the note stays, the workers say what is wrong.
-    fs::remove(fs::path{options.folder} / durable::store_expectation::file_name, ignored);
   all.clear();
   if (const auto ready = start_all(options, all); !ready) {
     end_all(all);

@@ -17,6 +17,7 @@
 #include "tools/cli/cluster_api.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/progress_line.hpp"
+#include "tools/process/machine_clock.hpp"
 #include "transport/address/interfaces.hpp"
 
 #include <boost/json.hpp>
@@ -27,14 +28,6 @@
 
 namespace troupe::cli {
 namespace {
-
-struct copy_clock final : node_clock {
-  time_point now() const override { return time_point{std::chrono::steady_clock::now().time_since_epoch()}; }
-  std::uint64_t wall_ms() const override {
-    return static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
-                                      std::chrono::milliseconds{1});
-  }
-};
 
 struct opened_actor_store {
   std::optional<store::data_directory> directory; ///< holds the lock
@@ -51,19 +44,20 @@ expected<opened_actor_store, explained> open_actor_store(const std::string& plac
   transport::raise_descriptor_limit(); // A store keeps all its files open.
   const auto warn = [](const std::string& line) { complain("durable: " + line); };
   if (is_store_url(place))
-    return durable::open_postgres_store(place, warn, must_exist ? "it has no tables of troupe" : "")
+    return durable::open_postgres_store(place, std::make_shared<machine_clock>(), warn,
+                                        must_exist ? "it has no tables of troupe" : "")
       .map([](auto records) { return opened_actor_store{std::nullopt, std::move(records)}; });
   const auto folder = std::filesystem::path{place} / durable::embedded_store_folder;
   if (std::error_code ignored; must_exist && !std::filesystem::exists(folder, ignored))
     return unexpected(explained{"there are no durable actors in " + printable(place)});
   if (std::error_code ignored; std::filesystem::exists(folder.parent_path() / "cluster.json", ignored))
-    return durable::open_shared_store(folder, std::make_shared<copy_clock>()).map([](auto records) {
+    return durable::open_shared_store(folder, std::make_shared<machine_clock>()).map([](auto records) {
       return opened_actor_store{std::nullopt, std::move(records)};
     });
   auto directory = store::data_directory::open(place);
   if (!directory)
     return unexpected(directory.error());
-  return durable::open_embedded_store(folder, std::make_shared<copy_clock>(), warn).map([&](auto records) {
+  return durable::open_embedded_store(folder, std::make_shared<machine_clock>(), warn).map([&](auto records) {
     return opened_actor_store{*std::move(directory), std::move(records)};
   });
 }
@@ -132,7 +126,7 @@ int run_durable_check(const durable_options& options) {
   const bool is_backup = durable::is_store_folder(place);
   const auto records =
     is_store_url(options.data)
-      ? durable::view_postgres_store(options.data)
+      ? durable::view_postgres_store(options.data, std::make_shared<machine_clock>())
       : durable::view_embedded_store(is_backup ? place : place / durable::embedded_store_folder);
   if (!records)
     return fail("durable check", records.error().text);
@@ -169,9 +163,9 @@ int run_stored_pause(const std::string& command, const durable_options& options,
 }
 
 int run_cluster_adopt(const cluster_options& options) {
-  const bool is_embedded = options.store.empty() || options.store == cluster::embedded_store;
+  const bool is_embedded = options.store == cluster::embedded_store;
   if (!is_embedded && !is_store_url(options.store))
-    return usage_error("cluster", "--store needs a URL of PostgreSQL, or the word embedded");
+    return usage_error("cluster", "adopt needs --store with a URL of PostgreSQL, or with the word embedded");
   const auto adopted = cluster::read_cluster_file(options.folder).and_then([&](const auto& own) {
     return open_actor_store(is_embedded ? options.folder : options.store, true)
       .and_then([&](const auto& store) {

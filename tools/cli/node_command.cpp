@@ -114,6 +114,17 @@ expected<gateway, explained> start_gateway(const node& running, const node_confi
   return started;
 }
 
+/// If the database stays away, the start of the node says so.
+void wait_for_database(const node_config& config, const repl::stop_signal& stop, console& out) {
+  const auto is_stopped = [&stop] {
+    pollfd signal{stop.descriptor(), POLLIN, 0};
+    return ::poll(&signal, 1, 200) > 0;
+  };
+  if (const auto store = config.services.find("durable.store"); store != config.services.end())
+    await_store(std::get<std::string>(store->second), is_stopped,
+                [&](const std::string& line) { out.say(line); });
+}
+
 /// Returns the exit code, or why the node did not start or gave up. After it returns, signals end the process
 /// again, even if it is blocked in printing the reason.
 expected<int, explained> run(const config_options& options, const node_config& config) {
@@ -121,17 +132,9 @@ expected<int, explained> run(const config_options& options, const node_config& c
   const bool reloads = !config.repl && ::isatty(STDIN_FILENO) == 0;
   const repl::stop_signal stop{!reloads};
   const auto out = std::make_shared<console>(parse_log_level(config.log), [&stop] { return stop.raised(); });
-  if (const auto store = config.services.find("durable.store"); store != config.services.end()) {
-    const auto is_stopped = [&stop] {
-      pollfd signal{stop.descriptor(), POLLIN, 0};
-      return ::poll(&signal, 1, 200) > 0;
-    };
-    // If the database stays away, the start below says so.
-    await_store(std::get<std::string>(store->second), is_stopped,
-                [&](const std::string& line) { out->say(line); });
-    if (stop.raised())
-      return exit_ok;
-  }
+  wait_for_database(config, stop, *out);
+  if (stop.raised())
+    return exit_ok;
   std::promise<std::string> why_it_gave_up; // outlives the threads that may set it
   auto gave_up = why_it_gave_up.get_future();
   runtime shared;

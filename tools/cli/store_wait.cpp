@@ -2,6 +2,7 @@
 #include "tools/cli/store_wait.hpp"
 
 #include "actors/durable/store/postgres_store.hpp"
+#include "tools/process/machine_clock.hpp"
 
 #include <fmt/format.h>
 
@@ -15,7 +16,8 @@ bool await_store(const std::string& url, const std::function<bool()>& is_stopped
   constexpr int moments_max = 4;
   const auto until = std::chrono::steady_clock::now() + patience;
   std::string said;
-  for (int moments = 1; const auto trouble = durable::why_postgres_is_away(url);
+  for (int moments = 1;
+       const auto trouble = durable::why_postgres_is_away(url, std::make_shared<machine_clock>());
        moments = std::min(2 * moments, moments_max)) {
     if (std::exchange(said, trouble->text) != trouble->text)
       say(fmt::format("{} (waits for up to {} s)", said, patience.count()));

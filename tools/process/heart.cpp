@@ -101,13 +101,17 @@ std::optional<program_end> follow(const beating_program& one, int stop_descripto
 
 int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
                const std::function<void(const std::string&)>& say,
-               const std::map<std::string, std::string>& environment, std::chrono::seconds stop_delay) {
+               const std::map<std::string, std::string>& environment, std::chrono::seconds stop_delay,
+               const std::vector<std::string>& at_first) {
   const auto end_max = orderly_end_max + stop_delay;
   bool has_beaten = false;
   backoff pause{{.min = std::chrono::milliseconds{100}}, random_stream{seed_from_system()}};
   for (;;) {
     const auto begun = std::chrono::steady_clock::now();
-    const auto program = start_beating(arguments, environment);
+    auto words = arguments;
+    if (!has_beaten)
+      words.insert(words.end(), at_first.begin(), at_first.end());
+    const auto program = start_beating(words, environment);
     if (program.pid <= 0)
       return 1;
     auto end = follow(program, stop_descriptor, end_max, has_beaten);

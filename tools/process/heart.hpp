@@ -21,10 +21,11 @@ constexpr int exit_try_again = 75;
 /// Runs the program until it ends by itself, and returns its exit code. Ends it, and returns 0, once
 /// `stop_descriptor` is readable. `say` gets a line for each restart. The beats are passed on to a service
 /// manager. `environment` is added to that of the program, and `stop_delay` to the time that it has to end.
+/// The arguments `at_first` are added until the program has sent its first beat.
 int keep_alive(const std::vector<std::string>& arguments, int stop_descriptor,
                const std::function<void(const std::string&)>& say,
                const std::map<std::string, std::string>& environment = {},
-               std::chrono::seconds stop_delay = {});
+               std::chrono::seconds stop_delay = {}, const std::vector<std::string>& at_first = {});
 
 /// In the program: waits for a moment, and returns whether it should end.
 bool is_stopped_soon(int stop_descriptor);

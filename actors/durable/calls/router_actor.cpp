@@ -306,13 +306,17 @@ private:
   /// Cuts a transfer from another build off before the first message that this program would not handle in
   /// full. The sender keeps probing for the rest until the shard has another owner. Returns false if all
   /// messages were cut off.
-  bool keep_known(transfer& messages) const {
+  bool keep_known(transfer& messages) {
     auto& letters = messages.letters;
     const auto unknown = std::ranges::find_if(letters, [this](const auto& each) {
       const auto& message = *each.second;
-      return !find_handler(service_->settings.kinds, message) ||
+      // If even the build in use takes no such message, that has to become a dead letter.
+      const bool is_old = plan_->build != service_->settings.self.build;
+      return (is_old && !find_handler(service_->settings.kinds, message)) ||
              has_unknown_field(message.table, message.body);
     });
+    if (unknown != letters.end() && !std::exchange(has_cut_off_, true))
+      context_.line(log_level::warn, "messages of a newer program wait until this worker is replaced");
     const bool keeps_any = unknown != letters.begin() || letters.empty();
     letters.erase(unknown, letters.end());
     return keeps_any;
@@ -393,6 +397,7 @@ private:
   std::map<channel_id, packet_header> last_headers_;
   std::vector<channel_id> routes_; // The channel to each shard's owner. With 0, its calls stay here.
   std::set<shard_id> paused_;
+  bool has_cut_off_ = false;
   bookmarks::of_generation own_marks_; // As of the last flush().
   std::map<channel_id, transfer_window> windows_;
   std::map<channel_id, packet_writer> drafts_;         // The packets that the next flush() sends.

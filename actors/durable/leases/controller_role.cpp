@@ -62,12 +62,13 @@ bool controller_role::lead(const cluster_plan& plan, const member& self, const m
                     .forgotten = std::move(wishes.forgotten),
                     .stopped = notes.stopped,
                     .forced_build = wishes.forced_build};
-  losses_.observe(plan, round, now);
+  losses_.observe(plan, round, notes.long_lost, now);
+  inherited_version_ = inherited_version_.value_or(plan.version);
   if (self.address
         .empty()) // A node that runs alone takes over from a cluster, and awaits none of its workers.
     std::ranges::transform(plan.members, std::inserter(round.given_up, round.given_up.end()), &member::name);
   // A new controller always stores a plan. The store may have lost a later one, which clients would keep.
-  if (auto next = next_plan(plan, std::move(round)); !std::exchange(has_planned_, true) || next != plan) {
+  if (auto next = next_plan(plan, std::move(round)); plan.version == inherited_version_ || next != plan) {
     // Clients only take a plan with a higher version than theirs. A mere counter would go back when a backup
     // is restored, and clients would then ignore all new plans. So the version also follows the clock.
     next.version = std::max(plan.version + 1, wall_ms);

@@ -26,7 +26,7 @@ public:
   void add_lease(lease_job& job, bool renews, time_point now) const;
   void elected(std::uint64_t epoch) {
     epoch_ = epoch;
-    has_planned_ = false;
+    inherited_version_.reset();
   }
   /// Drops the role, with the wishes and the plan that were not stored. Returns whether the worker had the
   /// role. The caller must then release the lease.
@@ -49,7 +49,7 @@ private:
   std::uint64_t epoch_ = 0;
   std::vector<member> live_;
   loss_history losses_;
-  bool has_planned_ = false; // Since the election.
+  std::optional<std::uint64_t> inherited_version_; // That of the plan which was there at the election.
   std::optional<cluster_plan> next_plan_;
   // The operator's wishes stay here until the stored plan fulfils them, so a failed round loses none.
   std::optional<plan_wishes> wishes_;

@@ -18,7 +18,7 @@ constexpr duration round_every = renew_every / 4;
 class held_leases {
 public:
   held_leases(const std::string& worker, std::size_t shards)
-    : name_{member_lease(worker), 0}, epochs_(shards) {}
+    : name_{member_lease(worker), 0}, epochs_(shards), last_epochs_(shards) {}
 
   // ---- the lease on the worker's name. Without it a worker claims nothing else, so two processes with one
   // name never both act as that worker.
@@ -44,7 +44,11 @@ public:
   }
   /// Returns 0 if the worker does not hold the shard's lease.
   std::uint64_t epoch_of(shard_id shard) const { return epochs_[shard]; }
-  void shard_claimed(shard_id shard, std::uint64_t epoch) { epochs_[shard] = epoch; }
+  void shard_claimed(shard_id shard, std::uint64_t epoch) { epochs_[shard] = last_epochs_[shard] = epoch; }
+  /// Whether nobody else has had the shard between this worker's last epoch and this one.
+  bool follows_own(shard_id shard, std::uint64_t epoch) const {
+    return last_epochs_[shard] != 0 && epoch == last_epochs_[shard] + 1;
+  }
   /// Forgets the epoch without releasing the lease. The next round claims it again, which raises the epoch.
   void reclaim(shard_id shard) { epochs_.at(shard) = 0; }
   /// Releases the shard's lease with the next round. Returns false if the worker did not hold it.
@@ -91,6 +95,7 @@ private:
   lease name_;
   time_point name_until_{};
   std::vector<std::uint64_t> epochs_;
+  std::vector<std::uint64_t> last_epochs_; // Unlike epochs_, these stay when a lease is given up.
   std::set<std::string> to_release_;
 };
 

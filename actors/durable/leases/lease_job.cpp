@@ -89,18 +89,27 @@ job_step exchange_plans(const lease_job& job, actor_store& store, lease_job_resu
   });
 }
 
-job_step list_members(actor_store& store, member_notes& members) {
-  for (const auto state : {lease_state::running, lease_state::released}) {
-    const auto notes = store.notes(std::string{member_lease_prefix}, state);
-    if (!notes)
-      return unexpected(notes.error());
-    for (const auto& note : *notes)
-      if (auto worker = decode_member(note); worker && state == lease_state::running)
-        members.live.push_back(*std::move(worker));
-      else if (worker)
-        members.stopped.insert(worker->process);
-  }
-  return {};
+job_step list_members(const lease_job& job, actor_store& store, member_notes& members) {
+  const auto each_note = [&](lease_state state, const auto& take) {
+    return store.notes(std::string{member_lease_prefix}, state)
+      .map([&](const std::vector<std::string>& notes) {
+        for (const auto& note : notes)
+          if (auto worker = decode_member(note))
+            take(*std::move(worker));
+      });
+  };
+  const auto is_live = [&](std::uint64_t process) {
+    return std::ranges::count(members.live, process, &member::process) > 0;
+  };
+  const auto listed =
+    each_note(lease_state::running, [&](member live) { members.live.push_back(std::move(live)); });
+  if (!listed || std::ranges::all_of(job.planned, is_live))
+    return listed;
+  return each_note(lease_state::released, [&](const member& gone) { members.stopped.insert(gone.process); })
+    .and_then([&] {
+      return each_note(lease_state::long_expired,
+                       [&](const member& gone) { members.long_lost.insert(gone.process); });
+    });
 }
 
 } // namespace
@@ -131,12 +140,15 @@ actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_
   lease_job_result result{.generation = store.history() != nullptr ? store.history()->generation() : 0};
   if (result.generation != job.generation)
     return result;
+  if (job.limits_leases)
+    store.limit_leases(lease_term);
   return change_leases(job, store, owner, result)
     .and_then([&] {
       check_claimed_shards(job, store, owner, kinds, result);
       return exchange_plans(job, store, result);
     })
-    .and_then([&] { return job.controller_epoch != 0 ? list_members(store, result.members) : job_step{}; })
+    .and_then(
+      [&] { return job.controller_epoch != 0 ? list_members(job, store, result.members) : job_step{}; })
     .map([&] { return std::move(result); });
 }
 

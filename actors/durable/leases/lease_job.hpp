@@ -41,12 +41,16 @@ struct lease_job {
   duration shard_term = lease_term;
   /// If the store has another generation (see store/bookmarks.hpp), the round only reports that.
   std::uint64_t generation = 0;
+  bool limits_leases = false; ///< See actor_store::limit_leases(). This step comes first.
+  /// The processes that the plan counts on. Only if one has no running lease are the other notes read.
+  std::set<std::uint64_t> planned = {};
 };
 
 /// What the notes on the workers' leases say.
 struct member_notes {
   std::vector<member> live = {};
-  std::set<std::uint64_t> stopped = {}; ///< The processes that have released their names.
+  std::set<std::uint64_t> stopped = {};   ///< The processes that have released their names.
+  std::set<std::uint64_t> long_lost = {}; ///< Those whose leases have the state long_expired.
 };
 
 struct lease_job_result {
@@ -57,7 +61,7 @@ struct lease_job_result {
   std::optional<cluster_plan> plan = std::nullopt;
   member_notes members = {};
   std::uint64_t generation = 0;
-  bool is_store_full = false; ///< The store's actor fills this in. See member::is_store_full.
+  std::string store_trouble = {}; ///< The store's actor fills this in. See member::store_trouble.
 };
 
 actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_store& store,

@@ -83,6 +83,10 @@ void lease_keeper::send_job(time_point now) {
                 .shard_term = plan_->find_old_release() == nullptr ? while_member : lease_term,
                 .generation = generation_};
   job.release.assign(leases_.to_release().begin(), leases_.to_release().end());
+  job.limits_leases = !leases_.has_name() || now >= strays_due_;
+  for (const auto& each : plan_->members)
+    if (controller_.is_held() && each.standing != standing::ended && !each.is_given_up)
+      job.planned.insert(each.process);
   if (leases_.has_name())
     add_leases(job, now);
   else
@@ -119,8 +123,10 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
   const auto sent = *std::exchange(sent_, std::nullopt);
   if (!ended.result) {
     warn(ended.result.error() == store::store_errc::io_failed
-           ? "the store does not answer"
+           ? "the store does not answer, or cannot be used"
            : std::string{"the store cannot be used: "} + describe(ended.result.error()));
+    if (ended.result.error() == store::store_errc::no_space)
+      self_.store_trouble = store_full_text;
     resign_if_alone(now);
     return wake_after(round_every, now);
   }
@@ -130,13 +136,16 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
     start_over(result.generation);
     return send_job(now);
   }
-  self_.is_store_full = result.is_store_full;
+  self_.store_trouble = result.store_trouble;
   leases_.released(sent.job.release);
   take_renewals(sent, result);
   take_claims(sent, result, now);
   stored_note_ = sent.job.note ? sent.job.note : stored_note_;
   const bool waits_for_name = !leases_.has_name() && !self_.address.empty();
-  warn(waits_for_name ? self_.name + " is connected already, or has just ended: this process waits" : "");
+  const bool is_held_up = plan_->owner_of(0) == nullptr && plan_->find_upgraded() != nullptr;
+  warn(waits_for_name ? self_.name + " is connected already, or has just ended: this process waits"
+       : is_held_up ? "no actor is answered, as this version waits for a lost worker (see `cluster upgrade`)"
+                    : "");
   take_plan(sent, result);
   // Only a round that began under the controller's lease has read the notes. After any other round, all
   // workers would seem to be lost.
@@ -181,7 +190,12 @@ void lease_keeper::take_renewals(const sent_job& sent, const lease_job_result& r
 }
 
 void lease_keeper::take_claims(const sent_job& sent, const lease_job_result& result, time_point now) {
-  if (!result.refusal.empty() && std::exchange(refusal_, result.refusal).empty())
+  // After `cluster upgrade --now`, an old worker may go on with a shard that no newer program has written to.
+  bool has_foreign_shard = false;
+  for (std::size_t i = 0; i < result.claimed.size(); ++i)
+    if (const auto shard = shard_with_lease(sent.job.claim[i]); shard && result.claimed[i].epoch != 0)
+      has_foreign_shard = has_foreign_shard || !leases_.follows_own(*shard, result.claimed[i].epoch);
+  if (!result.refusal.empty() && has_foreign_shard && std::exchange(refusal_, result.refusal).empty())
     effects_.push(note{note::level::error, result.refusal});
   self_.is_refused = !refusal_.empty();
   const auto until = sent.at + lease_term;
@@ -204,9 +218,9 @@ void lease_keeper::take_claims(const sent_job& sent, const lease_job_result& res
     } else if (!shard) { // The newcomer's lease is the only one left.
       suspicion_.lease_claimed(was_abandoned, now);
     } else {
-      leases_.shard_claimed(*shard, epoch);
-      effects_.push(
-        to_shard<lease_granted>{*shard, {epoch, until, suspicion_.shard_claimed(now), was_abandoned}});
+      leases_.shard_claimed(*shard, epoch); // The shard's lease may end with that on the name.
+      effects_.push(to_shard<lease_granted>{
+        *shard, {epoch, leases_.name_until(), suspicion_.shard_claimed(now), was_abandoned}});
     }
   }
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What the controller remembers of the workers that it has lost (docs/protocols/cluster.md, "The plan"). It
 // says for how long a lost worker holds up an upgrade, and which workers crash so often that shards should
-// avoid them. The times are those of the controller's steady clock, as a wrong wall clock must not start an
-// upgrade. So a new controller begins anew. Pure.
+// avoid them. The times are those of the controller's steady clock, as neither a wrong wall clock nor an
+// outage of the store must start an upgrade. Only for a worker that an earlier controller has lost does the
+// store's clock count. Pure.
 #pragma once
 
 #include "actors/durable/leases/plan.hpp"
@@ -13,33 +14,34 @@ namespace troupe::durable {
 
 class loss_history {
 public:
-  /// A machine that only restarts, or a short cut of the network, must not decide about an upgrade.
-  static constexpr duration awaited_for = std::chrono::minutes{10};
   /// A worker that is lost within this time after it could have shards counts as lost in a row.
   static constexpr duration stable_after = std::chrono::seconds{30};
   static constexpr unsigned unstable_from = 3;
 
-  /// Takes the notes of a round, and fills in `given_up` and `unstable`.
-  void observe(const cluster_plan& plan, plan_inputs& round, time_point now) {
+  /// Takes the notes of a round, and fills in `given_up` and `unstable`. See member_notes for `long_lost`.
+  void observe(const cluster_plan& plan, plan_inputs& round, const std::set<std::uint64_t>& long_lost,
+               time_point now) {
     std::erase_if(workers_, [&](const auto& each) { return plan.find(each.first) == nullptr; });
     for (const auto& listed : plan.members) {
       const auto note = std::ranges::find(round.live, listed.name, &member::name);
       const auto process = note == round.live.end() ? 0 : note->process;
-      auto& seen = workers_.try_emplace(listed.name, worker{process, now}).first->second;
+      auto& seen = workers_.try_emplace(listed.name, worker{process, now, listed.is_gone()}).first->second;
       if (seen.process != process && seen.process != 0)
         seen.losses = listed.standing == standing::leaving || round.stopped.contains(seen.process) ? 0
                       : now < seen.since + pause_after(seen.losses) + stable_after ? seen.losses + 1
                                                                                    : 1;
       if (std::exchange(seen.process, process) != process)
         seen.since = now;
-      if (process == 0 && now >= seen.since + awaited_for)
+      seen.was_lost_before &= process == 0;
+      if (process == 0 &&
+          (now >= seen.since + awaited_for || (seen.was_lost_before && long_lost.contains(listed.process))))
         round.given_up.insert(listed.name);
       else if (process != 0 && now < seen.since + pause_after(seen.losses))
         round.unstable.insert(listed.name);
     }
   }
 
-  /// Returns when each missing worker will be given up.
+  /// Returns when each missing worker will be given up at the latest.
   std::map<std::string, time_point> awaited_until() const {
     std::map<std::string, time_point> all;
     for (const auto& [name, seen] : workers_)
@@ -52,6 +54,7 @@ private:
   struct worker {
     std::uint64_t process; ///< 0 while the worker is missing.
     time_point since;      ///< When `process` last changed.
+    bool was_lost_before;  ///< This controller has never seen the worker run.
     unsigned losses = 0;   ///< In a row.
   };
 

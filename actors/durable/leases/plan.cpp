@@ -150,7 +150,7 @@ auto write_member(flatbuffers::FlatBufferBuilder& out, const member& of) {
     out, of.name.c_str(), of.process, of.address.c_str(), of.host.c_str(), of.machine.c_str(),
     of.protocol_min, of.protocol_max, of.build, of.kinds.c_str(), of.versions, of.is_leaving, of.is_refused,
     of.shards, &of.unreachable, static_cast<std::uint8_t>(of.standing), of.is_retired, of.level,
-    of.is_store_full, of.is_given_up, of.is_unstable, of.keeps_shards);
+    of.store_trouble.c_str(), of.is_given_up, of.is_unstable, of.keeps_shards);
 }
 
 member read_member(const wire::WorkerMember& from) {
@@ -173,7 +173,7 @@ member read_member(const wire::WorkerMember& from) {
   read.standing = std::min(static_cast<standing>(from.standing()), standing::ended);
   read.is_retired = from.is_retired();
   read.level = from.level();
-  read.is_store_full = from.is_store_full();
+  read.store_trouble = GetString(from.store_trouble());
   read.is_given_up = from.is_given_up();
   read.is_unstable = from.is_unstable();
   read.keeps_shards = from.keeps_shards();
@@ -280,7 +280,8 @@ cluster_plan next_plan(const cluster_plan& before, plan_inputs now) {
   }
   std::ranges::sort(plan.members, {}, &member::name);
   for (auto& each : plan.members) {
-    each.is_leaving = each.is_refused = each.is_store_full = false;
+    each.is_leaving = each.is_refused = false;
+    each.store_trouble.clear();
     each.shards = 0;
     each.unreachable.clear();
   }

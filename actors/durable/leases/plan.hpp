@@ -21,6 +21,8 @@ constexpr std::uint8_t own_level = 1;
 /// name.
 constexpr std::size_t plan_members_max = 1'000;
 
+constexpr auto store_full_text = "the disk of the store is full, so calls that change an actor are refused";
+
 /// What the controller thinks of a worker. The numbers are stored, and code compares their order.
 enum class standing : std::uint8_t {
   active = 0,
@@ -51,7 +53,7 @@ struct member {
   bool is_refused = false;                     ///< The worker's kinds do not fit the store.
   std::uint64_t shards = 0;                    ///< How many leases of shards the worker holds.
   std::vector<std::uint64_t> unreachable = {}; ///< The `process` of each worker that it cannot reach.
-  bool is_store_full = false; ///< The store has lately refused a commit of this worker for lack of room.
+  std::string store_trouble = {}; ///< Why the store has lately refused this worker's commits, if it has.
   // The next five are only in the plan.
   durable::standing standing = standing::active;
   /// The worker's build was replaced while it ran. It gets no shards again, as it may not know the messages

@@ -43,7 +43,13 @@ constexpr std::string_view member_lease_prefix = "worker/";
 /// release 0.3.0 takes such a lease for an expired one.
 constexpr duration while_member = duration::zero();
 
-enum class lease_state : std::uint8_t { running, released };
+/// For so long after its lease has expired, a worker may just be restarting.
+constexpr duration awaited_for = std::chrono::minutes{10};
+enum class lease_state : std::uint8_t {
+  running = 0,
+  released = 1,
+  long_expired = 2, ///< The lease has expired more than awaited_for ago.
+};
 
 struct lease {
   std::string name;
@@ -146,9 +152,11 @@ public:
   /// Replaces the note on a lease, if `owner` holds that lease. A claim leaves the note as it is. Workers use
   /// notes to describe themselves to the controller.
   virtual result<> annotate(const std::string& owner, const std::string& name, const std::string& note) = 0;
-  /// Returns the notes on the leases that have this state, and whose names begin with `prefix`. A lease that
-  /// has expired has neither state.
+  /// Returns the notes on the leases that have this state, and whose names begin with `prefix`.
   virtual result<std::vector<std::string>> notes(const std::string& prefix, lease_state state) = 0;
+  /// Lets no lease run for longer than `term` from now. If the store's clock goes back, as in a failover, the
+  /// leases of a dead worker would otherwise last until that clock has caught up. A failure is ignored.
+  virtual void limit_leases(duration /*term*/) {}
 
   /// Returns one value for each key, or nullopt if there is no such record. A damaged record has an empty
   /// value, here and in a page, so that it is not mistaken for a missing one.

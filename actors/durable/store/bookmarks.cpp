@@ -15,15 +15,11 @@ std::uint64_t bookmarks::generation() const {
   return generation_;
 }
 
-bool bookmarks::is_own(std::uint64_t writer) const {
-  return std::ranges::count(last_, writer, &bookmark::writer) > 0;
-}
-
 bookmarks::of_generation bookmarks::own() const {
   const std::scoped_lock lock{guard_};
   of_generation found{generation_};
   for (const auto& [writer, number] : required_)
-    if (is_own(writer))
+    if (std::ranges::count(last_, writer, &bookmark::writer) > 0)
       found.marks.push_back({writer, number});
   return found;
 }
@@ -51,8 +47,6 @@ bookmark bookmarks::next(std::size_t connection) {
 
 void bookmarks::confirm(bookmark written, std::span<const bookmark> checked) {
   const std::scoped_lock lock{guard_};
-  if (!is_own(written.writer)) // The other connection has just begun a new generation.
-    return;
   for (const auto& [writer, number] : checked)
     if (const auto found = required_.find(writer); found != required_.end() && found->second <= number)
       required_.erase(found);

@@ -75,8 +75,6 @@ public:
   std::uint64_t to_store(std::uint64_t epoch) const;
 
 private:
-  bool is_own(std::uint64_t writer) const;
-
   mutable std::mutex guard_;
   random_stream rng_;
   std::uint64_t generation_ = 0;

@@ -165,9 +165,13 @@ actor_store::result<std::vector<std::string>> local_store::notes(const std::stri
   if (const auto loaded = find_leases(prefix); !loaded)
     return unexpected(loaded.error());
   std::vector<std::string> found;
+  const auto has_state = [&](const held_lease& each) {
+    return state == lease_state::running    ? is_running(each)
+           : state == lease_state::released ? !each.is_held
+                                            : !each.owner.empty() && each.until + awaited_for < now();
+  };
   for (auto at = leases_.lower_bound(prefix); at != leases_.end() && at->first.starts_with(prefix); ++at)
-    if ((state == lease_state::running ? is_running(at->second) : !at->second.is_held) &&
-        !at->second.note.empty())
+    if (has_state(at->second) && !at->second.note.empty())
       found.push_back(at->second.note);
   return found;
 }

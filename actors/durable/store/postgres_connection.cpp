@@ -62,12 +62,20 @@ sql_error connection_error(std::string_view message) {
   constexpr std::array permanent{"password",    "authentication",    "pg_hba.conf",
                                  "certificate", "permission denied", "does not exist",
                                  "invalid ",    "not permitted",     "does not support SSL"};
-  sql_error error;
-  for (const auto line : std::views::split(message, '\n'))
-    if (!line.empty() && line.front() != '\t')
-      error.text += (error.text.empty() ? "" : "; ") + printable({line.begin(), line.end()}, 400);
-  error.is_permanent =
-    std::ranges::any_of(permanent, [&](const char* words) { return message.find(words) != message.npos; });
+  sql_error error{.text = {}, .is_permanent = !message.empty()};
+  for (const auto part : std::views::split(message, '\n')) {
+    const std::string_view line{part.begin(), part.end()};
+    if (line.empty() || line.front() == '\t')
+      continue;
+    error.text += (error.text.empty() ? "" : "; ") + printable(line, 400);
+    // The name of the host is left out. If any host may come back, the whole error may pass.
+    const auto reason =
+      line.substr(std::min(line.find("failed:"), line.starts_with("connection to") ? line.size() : 0));
+    error.is_permanent &=
+      !line.starts_with("could not translate") && std::ranges::any_of(permanent, [&](const char* words) {
+        return reason.find(words) != std::string_view::npos;
+      });
+  }
   return error;
 }
 
@@ -93,11 +101,13 @@ std::string sql_array::encoded() const {
          sql_int32(1) + items_;
 }
 
-postgres_connection::postgres_connection(std::string url, std::string name)
-  : url_(std::move(url)), name_(std::move(name)), link_(nullptr, ::PQfinish),
+postgres_connection::postgres_connection(std::string url, std::string name,
+                                         std::shared_ptr<const node_clock> clock)
+  : url_(std::move(url)), name_(std::move(name)), clock_(std::move(clock)), link_(nullptr, ::PQfinish),
     pauses_(connect_pauses, random_stream{seed_from_system()}) {}
 
-expected<postgres_connection, explained> postgres_connection::to(const std::string& url) {
+expected<postgres_connection, explained> postgres_connection::to(const std::string& url,
+                                                                 std::shared_ptr<const node_clock> clock) {
   const auto malformed = unexpected(
     explained{"this is no URL of PostgreSQL (write postgresql://USER:PASSWORD@HOST:PORT/DATABASE, and "
               "percent-encode characters such as @, / and % in the password)"});
@@ -119,7 +129,7 @@ expected<postgres_connection, explained> postgres_connection::to(const std::stri
   if (name.find_first_of("@=") != std::string::npos ||
       value_of("port").find_first_not_of("0123456789,") != std::string::npos)
     return malformed;
-  return postgres_connection{url, printable(name, 200)};
+  return postgres_connection{url, printable(name, 200), std::move(clock)};
 }
 
 // ---- connecting
@@ -127,17 +137,19 @@ expected<postgres_connection, explained> postgres_connection::to(const std::stri
 expected<void, sql_error> postgres_connection::connect() {
   if (link_ && !was_closed_meanwhile())
     return {};
-  if (steady::now() < next_try_)
+  if (now() < next_try_)
     return unexpected(refusal_);
-  const auto opened = log_in().and_then([this] { return refuse_pooler(); }).and_then([this] {
-    return finish(::PQsendQuery(link_.get(), session_settings_sql));
-  });
+  const auto opened =
+    log_in()
+      .and_then([this] { return keeps_sessions_ ? expected<void, sql_error>{} : refuse_pooler(); })
+      .and_then([this] { return finish(::PQsendQuery(link_.get(), session_settings_sql)); });
   if (opened) {
     pauses_.reset();
+    keeps_sessions_ = true;
     return {};
   }
   refusal_ = opened.error();
-  next_try_ = steady::now() + pauses_.failed_after({}) * (refusal_.is_permanent ? permanent_pause_factor : 1);
+  next_try_ = now() + pauses_.failed_after({}) * (refusal_.is_permanent ? permanent_pause_factor : 1);
   return disconnect(refusal_);
 }
 
@@ -145,8 +157,8 @@ expected<void, sql_error> postgres_connection::connect() {
 /// have an unknown outcome. Within a transaction, a new connection would silently leave that transaction.
 bool postgres_connection::was_closed_meanwhile() const {
   pollfd socket{::PQsocket(link_.get()), POLLIN, 0};
-  return steady::now() - used_at_ > std::chrono::seconds{1} &&
-         ::PQtransactionStatus(link_.get()) == PQTRANS_IDLE && ::poll(&socket, 1, 0) > 0;
+  return now() - used_at_ > std::chrono::seconds{1} && ::PQtransactionStatus(link_.get()) == PQTRANS_IDLE &&
+         ::poll(&socket, 1, 0) > 0;
 }
 
 expected<void, sql_error> postgres_connection::log_in() {
@@ -191,10 +203,12 @@ expected<void, sql_error> postgres_connection::refuse_pooler() {
   const auto own = ask_for_backend();
   if (!own)
     return unexpected(own.error());
-  auto other = twin();
   // A proxy announces a process id of its own invention.
-  if (*own == sql_rows{{std::to_string(::PQbackendPID(link_.get()))}} || !other.log_in())
+  if (*own == sql_rows{{std::to_string(::PQbackendPID(link_.get()))}})
     return {};
+  auto other = twin();
+  if (const auto opened = other.log_in(); !opened)
+    return opened;
   for (int turn = 0; turn < 4; ++turn) {
     const auto others = other.ask_for_backend();
     const auto again = ask_for_backend();
@@ -288,11 +302,15 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
   }
   if (::PQstatus(link) != CONNECTION_OK)
     return broken();
-  used_at_ = steady::now();
-  // After the first SQLSTATE, the server is read-only, and only a new connection finds the primary. The other
-  // two say that the prepared statements are no longer those of prepared_.
-  if (failure && (failure->state == "25006" || failure->state == "26000" || failure->state == "42P05"))
+  used_at_ = now();
+  // This SQLSTATE says that the server has become read-only, and only a new connection finds the primary.
+  if (failure && failure->state == "25006")
     return disconnect(*failure);
+  // These say that the prepared statements are no longer those of prepared_, as behind a pooler.
+  if (failure && (failure->state == "26000" || failure->state == "42P05")) {
+    keeps_sessions_ = false;
+    return disconnect(*failure);
+  }
   if (failure)
     return unexpected(*failure);
   // If its wait for a synchronous replica is cancelled, the server commits and only warns. A failover could

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "actors/runtime/backoff.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/types/expected.hpp"
 
 #include <cstdint>
@@ -56,7 +57,10 @@ class postgres_connection {
 public:
   /// Checks the URL, and returns a connection that is not open yet. The error does not quote the URL, which
   /// may contain a password.
-  static expected<postgres_connection, explained> to(const std::string& url);
+  static expected<postgres_connection, explained> to(const std::string& url,
+                                                     std::shared_ptr<const node_clock> clock);
+
+  time_point now() const { return clock_->now(); }
 
   /// Returns the hosts and the database. Use this name in messages, as the URL may contain a password.
   const std::string& name() const { return name_; }
@@ -66,7 +70,11 @@ public:
   /// loop.
   expected<void, sql_error> connect();
   /// Returns another connection to the same database, which is not open yet.
-  postgres_connection twin() const { return {url_, name_}; }
+  postgres_connection twin() const {
+    postgres_connection made{url_, name_, clock_};
+    made.keeps_sessions_ = keeps_sessions_;
+    return made;
+  }
 
   // The following functions connect first if the connection is closed. An error does not mean that the
   // statement had no effect: the connection may have broken while the server went on to commit.
@@ -85,13 +93,12 @@ public:
   std::string take_warning() { return std::exchange(notices_->warning, {}); }
 
 private:
-  using steady = std::chrono::steady_clock;
   struct server_notices {
     std::string warning;
     bool is_unreplicated = false; ///< The server has committed without waiting for its synchronous replica.
   };
 
-  postgres_connection(std::string url, std::string name);
+  postgres_connection(std::string url, std::string name, std::shared_ptr<const node_clock> clock);
 
   expected<void, sql_error> log_in();
   bool was_closed_meanwhile() const;
@@ -106,15 +113,18 @@ private:
 
   std::string url_;
   std::string name_;
+  std::shared_ptr<const node_clock> clock_;
   // On the heap because libpq keeps the address, and this object can move.
   std::unique_ptr<server_notices> notices_ = std::make_unique<server_notices>();
   std::unique_ptr<pg_conn, void (*)(pg_conn*)> link_;
   // The statements that are prepared on the open connection. Each is named after its index here.
   std::vector<const char*> prepared_;
-  steady::time_point used_at_{};
+  time_point used_at_{};
+  bool keeps_sessions_ =
+    false; // refuse_pooler() has passed. It needs a further connection, so it is not repeated.
 
   backoff pauses_;
-  steady::time_point next_try_{};
+  time_point next_try_{};
   sql_error refusal_; // Why the last try to connect has failed.
 };
 

@@ -7,10 +7,9 @@
 // workers need not agree. The comment on commit_steps explains the fencing.
 #include "actors/durable/store/postgres_store.hpp"
 
-#include "actors/durable/store/bookmarks.hpp"
+#include "actors/durable/store/postgres_bookmarks.hpp"
 #include "actors/durable/store/postgres_tables.hpp"
 #include "actors/durable/store/records.hpp"
-#include "messages/crypto/random.hpp"
 
 #include <fmt/format.h>
 
@@ -20,56 +19,6 @@
 
 namespace troupe::durable {
 namespace {
-
-// ---- bookmarks (see bookmarks.hpp)
-//
-// A bookmark is a row of troupe_leases, with its number as the epoch. A writer moves on to a new row after
-// some writes. While somebody has a long transaction open, the server keeps all versions of a row, and each
-// write to a single row would have to read through all earlier ones.
-constexpr std::uint64_t bookmarks_per_row = 64;
-
-std::string writer_name(std::uint64_t writer) {
-  return fmt::format("bookmark/{:016x}/", writer);
-}
-std::string row_of(bookmark mark) {
-  return fmt::format("{}{:016x}", writer_name(mark.writer), mark.number / bookmarks_per_row);
-}
-
-// Finds the required bookmarks that the store lacks. Each has the name of its row, the end of its writer's
-// names, and its number.
-constexpr auto lacking_sql = R"(
-  SELECT low FROM unnest(${0}::text[], ${1}::text[], ${2}::bigint[]) required(low, high, number)
-  WHERE (SELECT 1 FROM troupe_leases WHERE name >= low AND name < high AND epoch >= number LIMIT 1) IS NULL)";
-
-// Plain SQL cannot raise an error. So a lacking bookmark is turned into a text that is no number, which
-// undoes the whole statement.
-constexpr std::string_view gone_back_state = "22P02";
-constexpr auto bookmarked_sql = R"(
-  WITH {steps},
-  marked AS (
-    INSERT INTO troupe_leases AS mark SELECT ${0}::text, NULL, ${1}::bigint, clock_timestamp(), false
-    WHERE CASE WHEN (SELECT 'the store has gone back in time, and lacks ' || low FROM ({lacking}) gone LIMIT 1)::bigint IS NULL
-               THEN EXISTS (SELECT FROM owned) END
-    ON CONFLICT (name) DO UPDATE SET epoch = greatest(mark.epoch, excluded.epoch), expires = excluded.expires),
-  moved_on AS (DELETE FROM troupe_leases WHERE name = ${2}::text AND EXISTS (SELECT FROM owned))
-  SELECT * FROM owned)";
-
-std::string lacking_after(int parameters) {
-  return fmt::format(lacking_sql, parameters + 1, parameters + 2, parameters + 3);
-}
-
-/// Makes a statement that runs `steps`, returns the rows of the step `owned`, and fails if the store lacks a
-/// required bookmark. If there are such rows, the statement also leaves a new bookmark. `parameters` is the
-/// number of those that the steps have.
-std::string with_bookmarks(const char* steps, int parameters) {
-  return fmt::format(fmt::runtime(bookmarked_sql), parameters + 4, parameters + 5, parameters + 6,
-                     fmt::arg("steps", steps), fmt::arg("lacking", lacking_after(parameters)));
-}
-
-// Returns the time of the last write that the store has of the writers with the names $1.
-constexpr auto last_write_sql = R"(
-  SELECT to_char(max(expires) AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS') FROM troupe_leases
-  WHERE name >= 'bookmark/' AND name < 'bookmark0' AND name ^@ ANY($1::text[]))";
 
 // ---- leases
 //
@@ -116,12 +65,20 @@ constexpr auto release_sql = R"(
   UPDATE troupe_leases SET owner = NULL WHERE name = ANY(ARRAY(
     SELECT name FROM troupe_leases WHERE name = ANY($1::text[]) AND owner = $2::text ORDER BY name FOR UPDATE)))";
 
-constexpr auto annotate_sql =
-  "UPDATE troupe_leases SET note = $3::bytea WHERE name = $1::text AND owner = $2::text";
+constexpr auto annotate_steps = R"(
+  owned AS (UPDATE troupe_leases SET note = $3::bytea WHERE name = $1::text AND owner = $2::text RETURNING name))";
 
+// The names from 'c' on leave the bookmarks out. The second of slack covers a renewal that is under way.
+constexpr auto limit_leases_sql = R"(
+  UPDATE troupe_leases SET expires = clock_timestamp() + $1::bigint * interval '1 ms' WHERE name = ANY(ARRAY(
+    SELECT name FROM troupe_leases WHERE name >= 'c' AND owner IS NOT NULL
+    AND expires > clock_timestamp() + ($1::bigint + 1000) * interval '1 ms' FOR UPDATE SKIP LOCKED)))";
+
+// $3 is the number of the lease_state.
 constexpr auto notes_sql = R"(
   SELECT note FROM troupe_leases WHERE name >= $1::text AND name < $2::text
-  AND note IS NOT NULL AND CASE $3::bigint WHEN 0 THEN owner IS NOT NULL AND expires > clock_timestamp() ELSE owner IS NULL END
+  AND note IS NOT NULL AND CASE $3::bigint WHEN 0 THEN owner IS NOT NULL AND expires > clock_timestamp() WHEN 1 THEN owner IS NULL
+                           ELSE owner IS NOT NULL AND expires < clock_timestamp() - $4::bigint * interval '1 ms' END
   ORDER BY name)";
 
 // Ends the connections of this role that have had leases locked for more than a second while the server waits
@@ -175,10 +132,11 @@ constexpr auto check_epochs_sql = R"(
 // A connection recognises its prepared statements by their addresses, so these are made once, and are never
 // destroyed: a node in a global variable still uses them during exit().
 struct statements {
-  std::string claim = with_bookmarks(claim_steps, 3);
-  std::string renew = with_bookmarks(renew_steps, 3);
-  std::string commit = with_bookmarks(commit_steps, 6);
-  std::string check_epochs = fmt::format(check_epochs_sql, lacking_after(2));
+  std::string claim = postgres_bookmarks::marking(claim_steps, 3);
+  std::string renew = postgres_bookmarks::marking(renew_steps, 3);
+  std::string annotate = postgres_bookmarks::marking(annotate_steps, 3);
+  std::string commit = postgres_bookmarks::marking(commit_steps, 6);
+  std::string check_epochs = fmt::format(check_epochs_sql, postgres_bookmarks::lacking(2));
 };
 const statements& sql_for() {
   static const auto* const all = new statements;
@@ -239,7 +197,7 @@ public:
       .map([&](const sql_rows& rows) {
         std::map<std::string_view, claim_result> won;
         for (const auto& row : rows)
-          won[row[0]] = {history_.from_store(static_cast<std::uint64_t>(sql_number(row[1]))),
+          won[row[0]] = {marks_.history().from_store(static_cast<std::uint64_t>(sql_number(row[1]))),
                          sql_number(row[2]) != 0};
         std::vector<claim_result> results;
         for (const auto& name : names)
@@ -255,7 +213,7 @@ public:
     sql_array epochs{sql_array::of::bigint};
     for (const auto& [name, epoch] : leases) {
       names.add(name);
-      epochs.add(history_.to_store(epoch));
+      epochs.add(marks_.history().to_store(epoch));
     }
     auto owned = term == while_member ? check_epochs(names.encoded(), epochs.encoded()) : sql_rows{};
     const auto has_own_end = [](const auto& row) { return sql_number(row[1]) == 0; };
@@ -276,17 +234,23 @@ public:
   }
 
   result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override {
-    return run(annotate_sql, std::array{name, owner, note}).map([](const sql_rows&) {});
+    return write(sql_for().annotate, {name, owner, note}).map([](const sql_rows&) {});
+  }
+
+  void limit_leases(duration term) override {
+    static_cast<void>(run(limit_leases_sql, std::array{sql_milliseconds(term)}));
   }
 
   result<std::vector<std::string>> notes(const std::string& prefix, lease_state state) override {
-    const auto is_released = big_endian(state == lease_state::released ? 1 : 0);
-    return run(notes_sql, std::array{prefix, range_of(prefix, 0).until, is_released}).map([](sql_rows rows) {
-      std::vector<std::string> found;
-      for (auto& row : rows)
-        found.push_back(std::move(row.front()));
-      return found;
-    });
+    return run(notes_sql,
+               std::array{prefix, range_of(prefix, 0).until, big_endian(static_cast<std::uint64_t>(state)),
+                          sql_milliseconds(awaited_for)})
+      .map([](sql_rows rows) {
+        std::vector<std::string> found;
+        for (auto& row : rows)
+          found.push_back(std::move(row.front()));
+        return found;
+      });
   }
 
   result<std::vector<std::optional<std::string>>> load(shard_id shard,
@@ -335,100 +299,66 @@ public:
   }
 
   expected<std::unique_ptr<frozen_store>, explained> freeze() override;
-  bookmarks* history() override { return &history_; }
+  bookmarks* history() override { return &marks_.history(); }
 
 private:
-  /// The parameters of a statement from with_bookmarks(), and what its result says about the bookmarks.
-  struct marked_write {
-    std::vector<std::string> parameters;
-    std::vector<bookmark> checked;
-    bookmark written;
-  };
-
-  static void add_required(std::vector<std::string>& parameters, std::span<const bookmark> required) {
-    using enum sql_array::of;
-    sql_array lows{text}, highs{text}, numbers{bigint};
-    for (const auto& each : required) {
-      lows.add(row_of(each));
-      highs.add(range_of(writer_name(each.writer), 0).until);
-      numbers.add(each.number);
-    }
-    parameters.insert(parameters.end(), {lows.encoded(), highs.encoded(), numbers.encoded()});
-  }
-
-  marked_write mark(std::vector<std::string> parameters, std::size_t connection) {
-    marked_write made{std::move(parameters), history_.required(), history_.next(connection)};
-    const auto [writer, number] = made.written;
-    add_required(made.parameters, made.checked);
-    made.parameters.insert(made.parameters.end(), {row_of(made.written), big_endian(number),
-                                                   row_of({writer, number - bookmarks_per_row})});
-    return made;
-  }
-
-  result<sql_rows> end_write(const marked_write& sent, expected<sql_rows, sql_error> rows) {
-    if (!rows && rows.error().state == gone_back_state)
-      return went_back(sent);
-    if (rows && !rows->empty())
-      history_.confirm(sent.written, sent.checked);
-    return judge(std::move(rows));
-  }
-
+  /// Runs a statement from postgres_bookmarks::marking().
   result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters) {
-    const auto sent = mark(std::move(parameters), 0);
+    const auto sent = marks_.mark(std::move(parameters), 0, connection_.now());
     return end_write(sent, connection_.run(sql.c_str(), sent.parameters));
+  }
+
+  result<sql_rows> end_write(const postgres_bookmarks::marked_write& sent,
+                             expected<sql_rows, sql_error> rows) {
+    if (rows && !rows->empty())
+      marks_.confirm(sent);
+    if (rows || !postgres_bookmarks::means_loss(rows.error()))
+      return judge(std::move(rows));
+    second_.reset();
+    const auto time = marks_.begin_generation(sent, connection_);
+    warn_(fmt::format("PostgreSQL at {} has gone back in time, as after a failover or a restore: the commits "
+                      "{} may be lost, and this process loads its actors again",
+                      connection_.name(), time.empty() ? "since an unknown time" : "after " + time + " UTC"));
+    return unexpected(store::store_errc::io_failed);
   }
 
   /// If the store lacks a bookmark, no epoch counts as current. The claim that follows then reports the loss.
   result<sql_rows> check_epochs(std::string names, std::string epochs) {
-    std::vector parameters{std::move(names), std::move(epochs)};
-    add_required(parameters, history_.required());
-    return run(sql_for().check_epochs.c_str(), parameters);
+    return run(sql_for().check_epochs.c_str(), marks_.add_required({std::move(names), std::move(epochs)}));
   }
 
-  unexpected<store::store_errc> went_back(const marked_write& refused) {
-    history_.begin_generation();
-    second_.reset();
-    sql_array writers{sql_array::of::text};
-    for (const auto& each : refused.checked)
-      writers.add(writer_name(each.writer));
-    const auto last = connection_.run(last_write_sql, std::array{writers.encoded()});
-    const auto time = last ? last->at(0).at(0) : "";
-    warn_(
-      fmt::format("PostgreSQL at {} has gone back in time, as after a failover or a restore: the commits "
-                  "{} may be lost, and this process loads its actors again",
-                  connection_.name(),
-                  time.empty() ? "of this process, and perhaps earlier ones," : "after " + time + " UTC"));
-    return unexpected(store::store_errc::io_failed);
-  }
-
-  /// A server may add the same warning to each write, with other numbers in it.
-  void pass_warning_on() {
-    const auto text = connection_.take_warning();
-    if (text.empty() || std::chrono::steady_clock::now() < quiet_until_)
-      return;
-    quiet_until_ = std::chrono::steady_clock::now() + std::chrono::minutes{1};
-    warn_(fmt::format("PostgreSQL at {}: {}", connection_.name(), text));
+  /// Logs a line, unless one about the same subject was logged within a minute. A server may give the same
+  /// error for each write, or the same warning with other numbers in it.
+  void complain(const std::string& subject, const std::string& text) {
+    const auto now = connection_.now();
+    std::erase_if(quiet_until_, [&](const auto& each) { return each.second <= now; });
+    if (quiet_until_.try_emplace(subject, now + std::chrono::minutes{1}).second)
+      warn_(fmt::format("PostgreSQL at {}: {}", connection_.name(), text));
   }
 
   result<sql_rows> run(const char* sql, std::span<const std::string> parameters) {
     return judge(connection_.run(sql, parameters));
   }
 
-  /// Converts the result of a statement to that of the store, and logs an error unless it repeats the last
-  /// one.
+  /// Converts the result of a statement to that of the store, and logs its error or its warning.
   result<sql_rows> judge(expected<sql_rows, sql_error> rows) {
     constexpr std::string_view disk_full = "53100";
     constexpr std::string_view lock_not_available = "55P03";
+    constexpr std::string_view no_such_table = "42P01";
+    has_failed_ = !rows;
     if (rows) {
-      pass_warning_on();
-      last_trouble_.clear();
+      if (const auto warning = connection_.take_warning(); !warning.empty())
+        complain("warnings", warning);
       return *std::move(rows);
     }
     // Whatever has broken one connection may have broken the second, too, which would fail a later commit.
     second_.reset();
-    const auto& [text, state, is_permanent] = rows.error();
-    if (std::exchange(last_trouble_, text) != text)
-      warn_(fmt::format("PostgreSQL at {}: {}", connection_.name(), text));
+    const auto& state = rows.error().state;
+    const auto text =
+      state == no_such_table ? "its tables are gone, so this process waits for a restore" : rows.error().text;
+    complain(text, text);
+    if (state == disk_full)
+      marks_.note_full_disk(connection_.now());
     // A frozen client may hold the lock. The statement is not repeated here, as the caller tries again
     // anyway.
     if (state == lock_not_available)
@@ -450,15 +380,17 @@ private:
     const auto first = commits.first(commits.size() / 2);
     const auto rest = commits.subspan(first.size());
     const auto* const sql = sql_for().commit.c_str();
-    const std::array sent{mark(commit_parameters(first), 0), mark(commit_parameters(rest), 1)};
+    const std::array sent{marks_.mark(commit_parameters(first), 0, connection_.now()),
+                          marks_.mark(commit_parameters(rest), 1, connection_.now())};
     const auto is_sent = second_->send(sql, sent[1].parameters);
     auto first_rows = connection_.run(sql, sent[0].parameters);
     auto rest_rows = is_sent.and_then([this] { return second_->receive(); });
-    const auto generation = history_.generation();
+    const auto generation = marks_.history().generation();
     auto outcomes = outcomes_of(first, end_write(sent[0], std::move(first_rows)));
     // The second connection may still lead to the former primary.
-    const auto of_rest = generation == history_.generation() ? end_write(sent[1], std::move(rest_rows))
-                                                             : unexpected(store::store_errc::io_failed);
+    const auto of_rest = generation == marks_.history().generation()
+                           ? end_write(sent[1], std::move(rest_rows))
+                           : unexpected(store::store_errc::io_failed);
     std::ranges::copy(outcomes_of(rest, of_rest), std::back_inserter(outcomes));
     return outcomes;
   }
@@ -467,7 +399,7 @@ private:
   /// room for another connection, and trying for every group would then slow all commits down.
   bool has_second_connection() {
     constexpr std::size_t groups_between_tries = 1'000;
-    if (!second_ && last_trouble_.empty() && groups_without_second_++ % groups_between_tries == 0) {
+    if (!second_ && !has_failed_ && groups_without_second_++ % groups_between_tries == 0) {
       if (auto twin = connection_.twin(); twin.connect()) {
         second_ = std::move(twin);
         groups_without_second_ = 0;
@@ -487,7 +419,7 @@ private:
     sql_array names{text}, epochs{bigint}, places{bigint}, shards{bigint}, keys{bytea}, values{bytea};
     for (std::size_t i = 0; i < commits.size(); ++i) {
       names.add(lease_of(commits[i].shard));
-      epochs.add(history_.to_store(commits[i].epoch));
+      epochs.add(marks_.history().to_store(commits[i].epoch));
       for (const auto& [key, value] : commits[i].changes) {
         places.add(i + 1);
         shards.add(commits[i].shard);
@@ -561,9 +493,9 @@ private:
   std::optional<postgres_connection> second_;
   std::size_t groups_without_second_ = 0;
   std::function<void(const std::string&)> warn_;
-  std::string last_trouble_; // The text of the last error, which is not logged twice in a row.
-  std::chrono::steady_clock::time_point quiet_until_{};
-  bookmarks history_{random_stream{seed_from_system()}};
+  bool has_failed_ = false; // The last statement.
+  std::map<std::string, time_point> quiet_until_;
+  postgres_bookmarks marks_{connection_.now()};
 };
 
 /// A view for a snapshot: one REPEATABLE READ transaction, in which all scans see the same moment. It has a
@@ -605,8 +537,9 @@ expected<std::unique_ptr<frozen_store>, explained> postgres_store::freeze() {
 
 } // namespace
 
-expected<std::unique_ptr<frozen_store>, explained> view_postgres_store(const std::string& url) {
-  auto connection = postgres_connection::to(url);
+expected<std::unique_ptr<frozen_store>, explained>
+view_postgres_store(const std::string& url, std::shared_ptr<const node_clock> clock) {
+  auto connection = postgres_connection::to(url, std::move(clock));
   if (!connection)
     return unexpected(connection.error());
   if (const auto found = require_records(*connection); !found)
@@ -615,8 +548,9 @@ expected<std::unique_ptr<frozen_store>, explained> view_postgres_store(const std
   return std::make_unique<frozen_postgres>(*std::move(connection));
 }
 
-std::optional<explained> why_postgres_is_away(const std::string& url) {
-  auto connection = postgres_connection::to(url);
+std::optional<explained> why_postgres_is_away(const std::string& url,
+                                              std::shared_ptr<const node_clock> clock) {
+  auto connection = postgres_connection::to(url, std::move(clock));
   const auto opened = connection ? connection->connect() : expected<void, sql_error>{};
   if (opened || opened.error().is_permanent)
     return std::nullopt;
@@ -624,14 +558,14 @@ std::optional<explained> why_postgres_is_away(const std::string& url) {
 }
 
 std::string postgres_host(const std::string& url) {
-  const auto connection = postgres_connection::to(url);
+  const auto connection = postgres_connection::to(url, nullptr);
   return connection ? connection->name().substr(0, connection->name().find_first_of(",/")) : "";
 }
 
 expected<std::shared_ptr<actor_store>, explained>
-open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn,
-                    std::string_view if_empty) {
-  auto connection = postgres_connection::to(url);
+open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> clock,
+                    std::function<void(const std::string&)> warn, std::string_view if_empty) {
+  auto connection = postgres_connection::to(url, std::move(clock));
   if (!connection)
     return unexpected(connection.error());
   const auto warnings = prepare_database(*connection, if_empty);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/durable/store/actor_store.hpp"
+#include "actors/runtime/node_context.hpp"
 
 #include <functional>
 #include <memory>
@@ -17,17 +18,19 @@ namespace troupe::durable {
 /// `warn` gets a line for each setting of the server that can lose commits. The store keeps the function, and
 /// later calls it for each new error. No text contains the password.
 expected<std::shared_ptr<actor_store>, explained>
-open_postgres_store(const std::string& url, std::function<void(const std::string&)> warn,
-                    std::string_view if_empty = {});
+open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> clock,
+                    std::function<void(const std::string&)> warn, std::string_view if_empty = {});
 
 /// Returns a view of the store in a transaction that may only read. Unlike open_postgres_store(), it creates
 /// and migrates no table.
-expected<std::unique_ptr<frozen_store>, explained> view_postgres_store(const std::string& url);
+expected<std::unique_ptr<frozen_store>, explained>
+view_postgres_store(const std::string& url, std::shared_ptr<const node_clock> clock);
 
 /// Returns the error if the URL is valid, but the server takes no connection for a reason that may pass: it
 /// is down, still a standby, or full. Unlike a wrong password, that is worth waiting for. It may block for
 /// some seconds.
-std::optional<explained> why_postgres_is_away(const std::string& url);
+std::optional<explained> why_postgres_is_away(const std::string& url,
+                                              std::shared_ptr<const node_clock> clock);
 /// Returns the first host of the URL, or an empty text for a socket in the file system or an invalid URL.
 std::string postgres_host(const std::string& url);
 

@@ -22,7 +22,8 @@ constexpr std::size_t group_bytes_max = 32U << 20U;
 constexpr std::size_t part_loads_max = 256;
 
 /// A full disk still takes some commits, so one that succeeds does not end the report.
-constexpr std::chrono::seconds full_reported_for{15};
+constexpr std::chrono::seconds trouble_reported_for{15};
+constexpr unsigned reported_failures = 5;
 
 using store_inside = store_handle::extend<takes<resume>>;
 
@@ -100,19 +101,34 @@ private:
       run_lease_job(job, *service_->store->records, service_->settings.owner, service_->settings.kinds);
     if (result && result->generation != job.generation && !is_same_store())
       return unexpected(store::store_errc::io_failed);
-    if (result)
-      result->is_store_full = context_->clock->now() < full_until_;
+    if (result && context_->clock->now() < trouble_until_)
+      result->store_trouble = trouble_;
+    has_answered_ = has_answered_ || result;
     return result;
+  }
+
+  /// Notes what `cluster status` says about the commits. A failure only counts if the store has answered
+  /// since the last one, or each outage would be reported for some time after its end.
+  void note_trouble(const std::vector<commit_outcome>& outcomes, time_point now) {
+    const bool is_full = std::ranges::count(outcomes, commit_outcome::no_space) > 0;
+    if (std::ranges::count(outcomes, commit_outcome::unknown) == 0)
+      failures_ = 0;
+    else if (std::exchange(has_answered_, false))
+      ++failures_;
+    if (is_full || failures_ >= reported_failures) {
+      trouble_ = is_full ? store_full_text : "the store refuses commits (the logs of the workers say why)";
+      trouble_until_ = now + trouble_reported_for;
+    }
   }
 
   /// A store that lacks this process's commits may also be another one, or a restore that is under way.
   bool is_same_store() {
-    const auto& own = service_->settings.store_id;
-    const auto found = own.empty() ? store_identity{} : read_identity(*service_->store->records);
-    if (found && found->id != own)
+    const auto& own = service_->settings.identity;
+    const auto found = own.id.empty() ? own : read_identity(*service_->store->records);
+    if (found && *found != own)
       complain(
-        fmt::format("the store is empty or another one now, so this process waits for the store {}", own));
-    return found && found->id == own;
+        fmt::format("the store is empty or another one now, so this process waits for the store {}", own.id));
+    return found == own;
   }
 
   /// Commits the waiting jobs, and then makes the reads of those that have succeeded. The order matters: a
@@ -133,8 +149,8 @@ private:
     const auto outcomes = service_->store->records->commit(commits);
     if (changes > 0)
       count_commit(outcomes, changes, context_->clock->now() - begun);
-    if (std::ranges::count(outcomes, commit_outcome::no_space) > 0)
-      full_until_ = begun + full_reported_for;
+    if (changes > 0)
+      note_trouble(outcomes, begun);
     std::vector<job_order*> readers;
     for (std::size_t i = 0; i < orders.size(); ++i)
       if (const auto& job = orders[i].job;
@@ -215,7 +231,10 @@ private:
   worker_pointer service_;
   std::vector<job_order> waiting_; // A shard has one job at a time, which bounds this queue.
   std::size_t waiting_bytes_ = 0;
-  time_point full_until_{};
+  std::string trouble_;
+  time_point trouble_until_{};
+  unsigned failures_ = 0; // In a row.
+  bool has_answered_ = false;
   std::map<std::string, time_point> complaints_;
 };
 

@@ -11,6 +11,7 @@
 #include "tools/lab/services/durable/actor_database.hpp"
 #include "tools/lab/services/durable/actor_watch.hpp"
 #include "tools/lab/services/durable/call_source.hpp"
+#include "tools/process/machine_clock.hpp"
 
 #include <fmt/format.h>
 
@@ -124,7 +125,8 @@ private:
 
   /// The shards are read one after another while workers go on, so two readings in a row must agree.
   expected<durable::history, explained> final_history(duration end) {
-    const auto store = durable::open_postgres_store(cluster_.store_url(), [](const std::string&) {});
+    const auto store = durable::open_postgres_store(cluster_.store_url(), std::make_shared<machine_clock>(),
+                                                    [](const std::string&) {});
     if (!store)
       return unexpected(store.error());
     const auto due_by =

@@ -24,11 +24,15 @@ public:
   claim(const std::string& owner, std::span<const std::string> names, duration term) override {
     if (names.empty())
       return {};
-    return marked([&](auto& records) { return records.claim(owner, names, term); }).map([this](auto results) {
-      for (auto& each : results)
-        each.epoch = history_.from_store(each.epoch);
-      return results;
-    });
+    const auto has_won = [](const auto& results) {
+      return std::ranges::any_of(*results, &durable::claim_result::epoch);
+    };
+    return marked([&](auto& records) { return records.claim(owner, names, term); }, has_won)
+      .map([this](auto results) {
+        for (auto& each : results)
+          each.epoch = history_.from_store(each.epoch);
+        return results;
+      });
   }
   result<std::vector<bool>> renew(std::span<const durable::lease> leases, duration term) override {
     if (leases.empty())
@@ -36,13 +40,17 @@ public:
     std::vector<durable::lease> stored;
     for (const auto& [name, epoch] : leases)
       stored.push_back({name, history_.to_store(epoch)});
-    return marked([&](auto& records) { return records.renew(stored, term); });
+    return marked([&](auto& records) { return records.renew(stored, term); },
+                  [term](const auto& renewed) {
+                    return term != durable::while_member && std::ranges::count(*renewed, true) > 0;
+                  });
   }
   result<> release(const std::string& owner, std::span<const std::string> names) override {
     return unreliably([&](auto& records) { return records.release(owner, names); });
   }
   result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override {
-    return unreliably([&](auto& records) { return records.annotate(owner, name, note); });
+    return marked([&](auto& records) { return records.annotate(owner, name, note); },
+                  [](const auto&) { return true; });
   }
   result<std::vector<std::string>> notes(const std::string& prefix, durable::lease_state state) override {
     return unreliably([&](auto& records) { return records.notes(prefix, state); });
@@ -130,20 +138,24 @@ private:
     return mark;
   }
 
-  /// Like unreliably(), for an operation that checks the bookmarks and leaves one.
+  /// Like unreliably(), for an operation that checks the bookmarks. As in PostgreSQL, it only leaves one if
+  /// it has written something.
   template <class Operation>
-  std::invoke_result_t<Operation, durable::actor_store&> marked(const Operation& operation) {
+  std::invoke_result_t<Operation, durable::actor_store&> marked(const Operation& operation,
+                                                                const auto& has_written) {
     using answer = std::invoke_result_t<Operation, durable::actor_store&>;
     const auto required = history_.required();
-    durable::bookmark written{};
+    std::optional<durable::bookmark> written;
     auto done = unreliably([&](durable::actor_store& records) -> answer {
       if (has_gone_back(required))
         return unexpected(store::store_errc::io_failed);
-      written = leave_bookmark();
-      return operation(records);
+      auto outcome = operation(records);
+      if (outcome && has_written(outcome))
+        written = leave_bookmark();
+      return outcome;
     });
-    if (done)
-      history_.confirm(written, required);
+    if (done && written)
+      history_.confirm(*written, required);
     return done;
   }
 

@@ -26,7 +26,7 @@ struct leading {
   bool round(duration pause = 250ms) {
     now += pause;
     role.store_answered(now);
-    const bool stays = role.lead(plan, live.front(), {live, stopped}, wall_ms, now);
+    const bool stays = role.lead(plan, live.front(), {live, stopped, long_lost}, wall_ms, now);
     plan = role.take_next_plan().value_or(plan);
     return stays;
   }
@@ -39,6 +39,7 @@ struct leading {
   controller_role role{6};
   std::vector<member> live{worker(1), worker(2), worker(3)};
   std::set<std::uint64_t> stopped;
+  std::set<std::uint64_t> long_lost;
   cluster_plan plan;
   time_point now{1h};
   std::uint64_t wall_ms = 1000;
@@ -69,6 +70,7 @@ TEST_CASE("controller_role: a lost worker holds a new build up for ten minutes",
   on.live = {worker(1)};
   on.live[0].build = on.live[0].versions = 2;
   on.stopped = {2};
+  on.long_lost = {3}; // as after a long outage of the store, or a step of its clock
   on.wall_ms += 86'400'000;
   for (int second = 0; second < 600; ++second)
     on.round(1s);
@@ -78,12 +80,15 @@ TEST_CASE("controller_role: a lost worker holds a new build up for ten minutes",
   CHECK(on.plan.build == 2);
 }
 
-TEST_CASE("controller_role: a later controller does not await a worker that was given up",
+TEST_CASE("controller_role: a later controller does not await a worker that is long lost",
           "[unit][durable]") {
   leading on;
   on.live.resize(1);
-  for (int second = 0; second <= 600; ++second)
+  const bool is_given_up = GENERATE(true, false); // or else the store says that the workers are long lost
+  for (int second = 0; second <= (is_given_up ? 600 : 0); ++second)
     on.round(1s);
+  if (!is_given_up)
+    on.long_lost = {2, 3};
   on.role.resign();
   on.role.elected(2);
   on.live[0].build = on.live[0].versions = 2;
@@ -118,6 +123,9 @@ TEST_CASE("controller_role: a new controller stores a plan, even if nothing has 
   leading on;
   on.role.resign();
   on.role.elected(2);
+  const auto stored = on.plan;
+  on.round();
+  on.plan = stored; // the commit has failed
   on.round();
   CHECK(on.plan.version == 1001);
 }

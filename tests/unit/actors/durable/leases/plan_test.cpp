@@ -132,7 +132,7 @@ TEST_CASE("plan: a build that was replaced only comes back with a new process", 
   plan = after(plan, {old}, {"w1"});
   CHECK(plan.owner_of(0) == nullptr);
   ++old.process;
-  CHECK(after(plan, {old}).shards_of("w1") == 256);
+  CHECK(next_plan(plan, {256, "w1", {old}, {}, {"w2"}}).shards_of("w1") == 256);
 }
 
 TEST_CASE("plan: shards only go to workers that have kinds, a common protocol, and each other's addresses",

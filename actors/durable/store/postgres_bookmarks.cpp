@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/store/postgres_bookmarks.hpp"
+
+#include "actors/durable/store/records.hpp"
+#include "messages/crypto/random.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+/// A writer moves on to a new row after so many writes. While somebody has a long transaction open, the
+/// server keeps all versions of a row, and each write to a single row would have to read through all earlier
+/// ones.
+constexpr std::uint64_t bookmarks_per_row = 64;
+
+/// Returns how the names of a writer's rows begin.
+std::string writer_name(std::uint64_t writer) {
+  return fmt::format("bookmark/{:016x}/", writer);
+}
+
+// The names of a writer's rows lie between `low` and `high`, and `epoch` has the number of the last write.
+// The search begins with the newest row, as the deleted ones may still be in the index.
+constexpr auto lacking_sql = R"(
+  SELECT low, high FROM unnest(${0}::text[], ${1}::text[], ${2}::bigint[]) required(low, high, number)
+  WHERE (SELECT 1 FROM troupe_leases WHERE name >= low AND name < high AND epoch >= number ORDER BY name DESC LIMIT 1) IS NULL)";
+
+// Plain SQL cannot raise an error. So a lacking bookmark is turned into a text that is no number, which
+// undoes the whole statement.
+constexpr std::string_view not_a_number_state = "22P02";
+constexpr auto marking_sql = R"(
+  WITH {steps},
+  marked AS (
+    INSERT INTO troupe_leases AS mark SELECT ${0}::text, NULL, ${1}::bigint, clock_timestamp(), false
+    WHERE CASE WHEN (SELECT 'the store has gone back in time, and lacks ' || low FROM ({lacking}) gone LIMIT 1)::bigint IS NULL
+               THEN EXISTS (SELECT FROM owned) END
+    ON CONFLICT (name) DO UPDATE SET epoch = greatest(mark.epoch, excluded.epoch), expires = excluded.expires),
+  moved_on AS (DELETE FROM troupe_leases WHERE name = ${2}::text AND EXISTS (SELECT FROM owned))
+  SELECT * FROM owned)";
+
+// Returns the time of the last write that the store has of the writers whose bookmarks it lacks. For a writer
+// without any row, it takes the last write of any process before this one began, which was $1 seconds ago.
+constexpr auto last_write_sql = R"(
+  SELECT to_char(min(coalesce(
+    (SELECT max(expires) FROM troupe_leases WHERE name >= low AND name < high),
+    (SELECT max(expires) FROM troupe_leases WHERE name >= 'bookmark/' AND name < 'bookmark0'
+     AND expires < now() - $1::bigint * interval '1 s'))) AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS')
+  FROM ({}) gone)";
+
+std::vector<std::string> with_bookmarks(std::vector<std::string> parameters,
+                                        std::span<const bookmark> required) {
+  using enum sql_array::of;
+  sql_array lows{text}, highs{text}, numbers{bigint};
+  for (const auto& [writer, number] : required) {
+    lows.add(writer_name(writer));
+    highs.add(range_of(writer_name(writer), 0).until);
+    numbers.add(number);
+  }
+  parameters.insert(parameters.end(), {lows.encoded(), highs.encoded(), numbers.encoded()});
+  return parameters;
+}
+
+} // namespace
+
+std::string postgres_bookmarks::lacking(int parameters) {
+  return fmt::format(lacking_sql, parameters + 1, parameters + 2, parameters + 3);
+}
+
+std::string postgres_bookmarks::marking(const char* steps, int parameters) {
+  return fmt::format(fmt::runtime(marking_sql), parameters + 4, parameters + 5, parameters + 6,
+                     fmt::arg("steps", steps), fmt::arg("lacking", lacking(parameters)));
+}
+
+bool postgres_bookmarks::means_loss(const sql_error& error) {
+  return error.state == not_a_number_state;
+}
+
+postgres_bookmarks::postgres_bookmarks(time_point now)
+  : history_(random_stream{seed_from_system()}), begun_(now) {}
+
+std::vector<std::string> postgres_bookmarks::add_required(std::vector<std::string> parameters) const {
+  return with_bookmarks(std::move(parameters), history_.required());
+}
+
+postgres_bookmarks::marked_write postgres_bookmarks::mark(std::vector<std::string> parameters,
+                                                          std::size_t connection, time_point now) {
+  const auto checked = history_.required();
+  const auto written = history_.next(connection);
+  const auto& last = rows_.at(connection);
+  const auto row = !last.empty() && now < full_until_ ? last
+                                                      : fmt::format("{}{:016x}", writer_name(written.writer),
+                                                                    written.number / bookmarks_per_row);
+  parameters = with_bookmarks(std::move(parameters), checked);
+  parameters.insert(parameters.end(), {row, big_endian(written.number), row == last ? "" : last});
+  return {std::move(parameters), checked, written, connection, row};
+}
+
+void postgres_bookmarks::confirm(const marked_write& done) {
+  history_.confirm(done.written, done.checked);
+  rows_.at(done.connection) = done.row;
+}
+
+std::string postgres_bookmarks::begin_generation(const marked_write& refused,
+                                                 postgres_connection& connection) {
+  static const auto* const sql = new std::string{fmt::format(last_write_sql, lacking(1))};
+  history_.begin_generation();
+  rows_ = {};
+  const auto age = static_cast<std::uint64_t>((connection.now() - begun_) / std::chrono::seconds{1});
+  const auto last = connection.run(sql->c_str(), with_bookmarks({big_endian(age)}, refused.checked));
+  return last ? last->at(0).at(0) : "";
+}
+
+} // namespace troupe::durable

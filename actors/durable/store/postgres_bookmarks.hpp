@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The bookmarks of one process as rows of troupe_leases, and the SQL that checks and leaves them
+// (docs/protocols/durable.md, "A store that goes back in time"). The PostgreSQL store owns this object, and
+// uses it on its thread.
+#pragma once
+
+#include "actors/durable/store/bookmarks.hpp"
+#include "actors/durable/store/postgres_connection.hpp"
+
+namespace troupe::durable {
+
+class postgres_bookmarks {
+public:
+  /// The parameters of a statement from marking(), and what its result says about the bookmarks.
+  struct marked_write {
+    std::vector<std::string> parameters;
+    std::vector<bookmark> checked;
+    bookmark written;
+    std::size_t connection;
+    std::string row;
+  };
+
+  // In these two functions, `parameters` is the number of those that the rest of the statement has.
+
+  /// Returns a query with one row for each required bookmark that the store lacks. See add_required().
+  static std::string lacking(int parameters);
+  /// Returns a statement that runs `steps`, returns the rows of the step `owned`, and fails if the store
+  /// lacks a required bookmark. If there are such rows, the statement also leaves a new bookmark. See mark().
+  static std::string marking(const char* steps, int parameters);
+  static bool means_loss(const sql_error& error);
+
+  explicit postgres_bookmarks(time_point now);
+
+  bookmarks& history() { return history_; }
+  const bookmarks& history() const { return history_; }
+
+  std::vector<std::string> add_required(std::vector<std::string> parameters) const;
+  marked_write mark(std::vector<std::string> parameters, std::size_t connection, time_point now);
+  /// The statement has returned rows.
+  void confirm(const marked_write& done);
+  /// For a while, each writer stays in its row, as an update needs no further room.
+  void note_full_disk(time_point now) { full_until_ = now + std::chrono::minutes{1}; }
+  /// Begins a new generation after means_loss(). Returns the time in UTC after which commits may be lost, or
+  /// an empty text if the store does not tell.
+  std::string begin_generation(const marked_write& refused, postgres_connection& connection);
+
+private:
+  bookmarks history_;
+  std::array<std::string, bookmarks::writers_max> rows_; // Where each writer has left its last bookmark.
+  time_point begun_;
+  time_point full_until_{};
+};
+
+} // namespace troupe::durable
