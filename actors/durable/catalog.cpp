@@ -209,7 +209,8 @@ expected<commit_outcome, catalog_error> change_catalog(actor_store& store, const
 
 expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
                                           const std::string& owner) {
-  // Most starts change nothing, and so need not compete for the catalog's lease.
+  // Usually the catalog has these kinds already. The process then starts without taking the catalog's lease,
+  // for which it might have to wait.
   if (const auto changes = catalog_changes(kinds, store); !changes || changes->empty())
     return changes.map([](const auto&) {});
   // Compare again under the lease. Another process may have changed the catalog since the first look, and

@@ -121,7 +121,7 @@ expected<void, explained> make_cluster(const fs::path& folder, std::size_t nodes
 }
 
 expected<void, explained> check_worker_name(std::string_view name) {
-  constexpr std::size_t name_max = 64; // of a common name in a certificate
+  constexpr std::size_t name_max = 64; // The common name in a certificate cannot be longer.
   const auto is_plain = [](unsigned char each) { return each < 0x80 && std::isalnum(each) != 0; };
   if (is_worker_name(name) && name.size() <= name_max && is_plain(static_cast<unsigned char>(name.front())) &&
       std::ranges::all_of(name, [&](unsigned char each) {

@@ -203,7 +203,8 @@ std::string controller_state::remove(const std::string& subject) {
   const auto* const entry = plan->find(subject);
   const bool is_worker = entry != nullptr || std::ranges::count(core->snapshot().workers, subject,
                                                                 &placement::worker_view::name) > 0;
-  if (core->machine().has_node(subject) || (!is_worker && !subject.starts_with("worker-")))
+  // If a worker and a node have the same name, the worker is meant: forgetting it stops nothing that runs.
+  if (!is_worker && (core->machine().has_node(subject) || !subject.starts_with("worker-")))
     return core->feed(placement::remove{subject});
   if (workers.contains(subject) || (entry != nullptr && !entry->is_gone()))
     return fmt::format("{} still runs: stop it first", subject);

@@ -284,6 +284,15 @@ class Restarts(ClusterCase):
         workers[1].stop()
         eventually(lambda: workers[0].obey("remove", "bank-1.eu"))
 
+    def test_remove_means_the_worker_if_a_node_has_the_same_name(self):
+        url, folder, troupe = self.start_server().url, self.folder / "original", Case.programs / "troupe"
+        run(troupe, "cluster", "init", "--folder", folder, "--nodes", "1", "--name", "node-1")
+        worker = Worker(folder, "node-1", url, *LOOPBACK, "--workers", "1")
+        self.addCleanup(worker.start(troupe).kill)
+        eventually(lambda: worker.wait_until_ready().obey("status"))
+        self.assertIn("still runs", worker.order("remove", "node-1").stderr)
+        expect(len(json.loads(worker.obey("status", "--json"))["nodes"]), 1)
+
 
 class Operations(ClusterCase):
     def test_calls_wait_for_the_store_and_say_whether_they_have_happened(self):
@@ -296,7 +305,7 @@ class Operations(ClusterCase):
             first = deposit_all()
             eventually(lambda: expect(workers[0].text("/readyz")[0], 503))
             expect(workers[0].text("/livez")[0], 200)
-            self.assertIn("does not reach the store", workers[1].order("status").stdout)
+            eventually(lambda: self.assertIn("does not reach the store", workers[1].order("status").stdout))
             first = list(first)
             second = list(deposit_all())  # now no shard of these keys has a lease
             self.server.start()

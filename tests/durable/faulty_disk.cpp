@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A library for LD_PRELOAD that lets storage_test.py imitate two kinds of trouble with a disk.
 //
-// A power cut, as kill -9 leaves all that was written: after each sync of a file, the library copies that
-// file to the folder $SYNCED_FILES, under the number of its inode. Those copies are what the disk would have.
+// The first is a power cut. kill -9 cannot imitate one, because the system still writes what was not synced.
+// So after each sync of a file, the library copies that file to the folder $SYNCED_FILES, under the number of
+// its inode. Those copies are what the disk would have after a power cut.
 //
-// Compactions that lag behind: before each sync, the thread of the compactions reads a byte from the FIFO
-// $COMPACTION_PACE.
+// The second is a compaction that lags behind. Before each sync, the thread of the compactions has to read a
+// byte from the FIFO $COMPACTION_PACE, so the test decides how fast that thread gets on.
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/sendfile.h>

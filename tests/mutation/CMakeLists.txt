@@ -81,10 +81,10 @@ troupe_mutation(read_without_epoch SOURCE actors/durable/shard/turn_scheduler.cp
 troupe_mutation(lost_call_counts_as_untouched SOURCE actors/durable/calls/open_calls.cpp
   FIND "call.latest.is_doubtful |= call.holder != nobody" REPLACE "call.latest.is_doubtful |= false"
   SCENARIO durable-partitions CHECK exactly-once SEEDS 50)
-troupe_mutation(repeats_undetected SOURCE actors/durable/shard/dispatcher.cpp
+troupe_mutation(repeats_undetected SOURCE actors/durable/shard/repeated_calls.cpp
   FIND "first != kept.answers.end()" REPLACE "first != kept.answers.end() && has_key"
   SCENARIO durable-crashes CHECK exactly-once SEEDS 20)
-troupe_mutation(idempotency_key_ignored SOURCE actors/durable/shard/dispatcher.cpp
+troupe_mutation(idempotency_key_ignored SOURCE actors/durable/shard/repeated_calls.cpp
   FIND "first != kept.answers.end()" REPLACE "first != kept.answers.end() && !has_key"
   SCENARIO durable-crashes CHECK exactly-once SEEDS 20)
 # One bad durable actor harms only itself: by a slow handler, a flood on a link, a hanging task, or a wrong clock.

@@ -64,7 +64,8 @@ TEST_CASE("postgres store: a lease does not outlast a step back of the server's 
   CHECK(now.claim("b").epoch == 2);
 }
 
-TEST_CASE("postgres store: leases are renewed on a disk without room for another row", "[system][durable]") {
+TEST_CASE("postgres store: leases are renewed and claimed without room for another row",
+          "[system][durable]") {
   const store_scene now{"postgres"};
   const auto epoch = now.claim("a").epoch;
   REQUIRE(now.server->connect().run_script(R"(
@@ -74,6 +75,11 @@ TEST_CASE("postgres store: leases are renewed on a disk without room for another
   for (int i = 0; i < 200; ++i)
     failures += now.store->renew(std::array{lease{lease_of(1), epoch}}, 3min) == std::vector{true} ? 0 : 1;
   CHECK(failures == 1);
+
+  const auto restarted = open_postgres_store(now.server->url, now.clock, [](const auto&) {}).value();
+  const std::array name{lease_of(1)};
+  CHECK(restarted->claim("a", name, 3min).error() == store::store_errc::no_space);
+  CHECK(restarted->claim("a", name, 3min).value().at(0).epoch == epoch + 1);
 }
 
 TEST_CASE("actor store: a lease can run for as long as its owner is a member", "[system][durable]") {
@@ -103,7 +109,7 @@ TEST_CASE("postgres store: one that has gone back ends all epochs, also those th
   const int commits = GENERATE(1, 200);
   for (int i = 0; i < commits; ++i) // within one row of bookmarks, and across several
     REQUIRE(now.commit(epoch, {{"k", "kept"}}) == commit_outcome::done);
-  CHECK(sql_number(admin.run("SELECT count(*) FROM troupe_leases").value().at(0).at(0)) == 4);
+  CHECK(admin.run("SELECT name FROM troupe_leases WHERE name LIKE 'bookmark/%'").value().size() == 2);
   REQUIRE(admin.run_script("CREATE TABLE saved AS TABLE troupe_leases"));
   REQUIRE(now.commit(epoch, {{"k", "lost"}}) == commit_outcome::done);
   const auto with_message = now.store->history()->own().marks;

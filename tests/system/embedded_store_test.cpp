@@ -61,6 +61,7 @@ TEST_CASE("embedded store: it has what a map has, through flushes and kills", "[
 TEST_CASE("embedded store: only a commit that was not confirmed may be torn", "[system][durable]") {
   store_scene now;
   const auto epoch = now.claim("a").epoch;
+  const auto earlier_mark = content_of(now.folder / "commits");
   REQUIRE(now.commit(epoch, {{"a", "first"}}) == commit_outcome::done);
   const auto mark = content_of(now.folder / "commits");
   REQUIRE(now.commit(epoch, {{"a", "second"}, {"b", "last"}}) == commit_outcome::done);
@@ -84,6 +85,11 @@ TEST_CASE("embedded store: only a commit that was not confirmed may be torn", "[
     std::ofstream{now.folder / "commits"} << mark;
     now.reopen(now.folder);
     CHECK(now.load("b") == "last");
+  }
+  SECTION("a commit is damaged that only a later one in the log shows to be confirmed") {
+    std::ofstream{now.folder / "commits"} << earlier_mark;
+    now.damage(log, "first");
+    CHECK_THAT(now.refusal(), Catch::Contains("lack some commits"));
   }
   SECTION("a confirmed commit is damaged or missing") {
     const std::string text = GENERATE("first", "last", "");

@@ -123,7 +123,7 @@ struct cluster_options {
   bool beating = false; ///< the process that runs the nodes, below the one that keeps it alive
   bool json = false;
   std::string announce = {};
-  std::vector<std::string> names = {}; ///< of further workers that get a certificate
+  std::vector<std::string> names = {}; ///< The workers that get a certificate beside the numbered ones.
   bool takes_new_store = false;
   bool upgrades_now = false;
   /// For so many seconds after SIGTERM, a worker whose /readyz is being asked still takes calls. The default

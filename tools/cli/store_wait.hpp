@@ -7,9 +7,10 @@
 
 namespace troupe::cli {
 
-/// Returns true at once unless `url` names a server of PostgreSQL whose trouble may pass. Otherwise tries
-/// again, with growing pauses. Returns false after 20 s, or once `is_stopped_soon` has returned true, which
-/// has to wait for a moment. `say` gets a line for each new reason.
+/// Waits until the PostgreSQL server at `url` takes connections. Returns true at once if `url` names no such
+/// server, or if waiting cannot help, as with a wrong password. Returns false after 20 s, or if the command
+/// is stopped. `is_stopped_soon` makes the pauses: it must wait a moment for a signal, and say whether one
+/// has come. `say` gets a line for the log whenever the server's error changes.
 bool await_store(const std::string& url, const std::function<bool()>& is_stopped_soon,
                  const std::function<void(const std::string&)>& say);
 

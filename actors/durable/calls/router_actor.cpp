@@ -114,7 +114,8 @@ public:
 
   void flush() {
     auto mail = service_->client->take_mail();
-    // The bookmarks are taken after the mail, so they cover its commits, unless the store has lost those.
+    // The bookmarks are read after the mail was taken, so they cover all commits that the mail comes from. If
+    // the store has lost such a commit, the message has an older generation, and is_covered() drops it.
     own_marks_ = history() != nullptr ? history()->own() : bookmarks::of_generation{};
     for (const auto shard : mail.shards)
       forward_calls(shard);
@@ -310,7 +311,7 @@ private:
     auto& letters = messages.letters;
     const auto unknown = std::ranges::find_if(letters, [this](const auto& each) {
       const auto& message = *each.second;
-      // If even the build in use takes no such message, that has to become a dead letter.
+      // A message for which even the build in use has no handler is kept, and becomes a dead letter.
       const bool is_old = plan_->build != service_->settings.self.build;
       return (is_old && !find_handler(service_->settings.kinds, message)) ||
              has_unknown_field(message.table, message.body);

@@ -64,8 +64,8 @@ bool controller_role::lead(const cluster_plan& plan, const member& self, const m
                     .forced_build = wishes.forced_build};
   losses_.observe(plan, round, notes.long_lost, now);
   inherited_version_ = inherited_version_.value_or(plan.version);
-  if (self.address
-        .empty()) // A node that runs alone takes over from a cluster, and awaits none of its workers.
+  // A node that runs alone takes over from a cluster, and awaits none of its workers.
+  if (self.address.empty())
     std::ranges::transform(plan.members, std::inserter(round.given_up, round.given_up.end()), &member::name);
   // A new controller always stores a plan. The store may have lost a later one, which clients would keep.
   if (auto next = next_plan(plan, std::move(round)); plan.version == inherited_version_ || next != plan) {

@@ -34,7 +34,7 @@ struct membership {
   std::uint64_t controller_epoch = 0; ///< 0 unless this worker is the controller.
   std::vector<member> live = {};      ///< The latest notes of all live workers. Only the controller has them.
   std::string refusal = {};           ///< Why the catalog has refused this worker's kinds, if it has.
-  /// When each missing worker stops holding up an upgrade. Only the controller knows that.
+  /// For each missing worker, the time until which an upgrade waits for it. Only the controller has these.
   std::map<std::string, time_point> awaited_until = {};
 
   /// Returns this process's entry in the plan, or null. An entry of an earlier process with the same name

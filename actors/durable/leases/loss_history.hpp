@@ -41,7 +41,7 @@ public:
     }
   }
 
-  /// Returns when each missing worker will be given up at the latest.
+  /// For each missing worker, returns the time at which an upgrade stops waiting for that worker.
   std::map<std::string, time_point> awaited_until() const {
     std::map<std::string, time_point> all;
     for (const auto& [name, seen] : workers_)
@@ -55,7 +55,7 @@ private:
     std::uint64_t process; ///< 0 while the worker is missing.
     time_point since;      ///< When `process` last changed.
     bool was_lost_before;  ///< This controller has never seen the worker run.
-    unsigned losses = 0;   ///< In a row.
+    unsigned losses = 0;   ///< How often in a row the worker was lost.
   };
 
   /// Returns for how long a worker that is back gets no shards: from 10 s up to about ten minutes.

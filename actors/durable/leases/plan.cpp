@@ -79,9 +79,9 @@ void add_gone(const cluster_plan& before, const plan_inputs& now, cluster_plan& 
     }
 }
 
-/// The build in use stays while any worker holds it, because the change cannot be taken back: the catalog
-/// refuses older kinds afterwards. For the same reason, the oldest build comes next. `gone` is the next plan
-/// without its live workers.
+/// Once a newer build has been in use, the catalog refuses all older kinds. So the build in use stays while
+/// any worker holds it, and is then replaced by the oldest of the other builds. The parameter `gone` is the
+/// new plan, which so far only lists the workers that are gone.
 std::uint64_t choose_build(member_list candidates, const plan_inputs& now, const cluster_plan& gone) {
   if (std::ranges::count(candidates, now.forced_build, &member::build) > 0)
     return now.forced_build;

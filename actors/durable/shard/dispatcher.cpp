@@ -3,9 +3,7 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
-#include "actors/durable/http/json/table_json.hpp"
 #include "messages/codec/utf8.hpp"
-#include "messages/crypto/sha256.hpp"
 
 #include <fmt/format.h>
 
@@ -21,22 +19,6 @@ constexpr std::uint32_t handler_tries = 3;
 constexpr std::uint64_t first_task_pause_ms = 250;
 constexpr std::uint32_t task_pause_doublings = 10;
 
-std::string hash_of(std::initializer_list<byte_view> parts) {
-  constexpr std::size_t size = 16;
-  return std::string{as_text(sha256(parts)).substr(0, size)};
-}
-
-/// Returns the key of the record in which a repeat of this call finds its first answer. The hash for an
-/// idempotency key includes the actor, or two actors of one shard could get each other's answers. It also
-/// includes the key's length, so that different pairs of key and actor never give the same bytes.
-std::string answers_key(const attempt& call) {
-  const auto& key = call.request->idempotency_key;
-  if (key.empty())
-    return serial_key(answers_prefix, call.session);
-  return answers_prefix + hash_of({as_bytes(big_endian(key.size())), as_bytes(key),
-                                   as_bytes(actor_key(call.request->message.to))});
-}
-
 bool exceeds_backlog(const shard_data& data, const std::vector<letter>& orders) {
   return std::ranges::any_of(orders, [&](const letter& order) {
     return order.role == letter_role::task ? data.head()->tasks >= backlog_max
@@ -44,14 +26,6 @@ bool exceeds_backlog(const shard_data& data, const std::vector<letter>& orders) 
              ? data.tasks().has_backlog(data.clock().time_ms())
              : order.role <= letter_role::question && data.head()->messages >= backlog_max;
   });
-}
-
-/// Returns the hash by which a repeat is told from another message with the same idempotency key. It includes
-/// the table of the answer: a later program may give the handler another one, and its callers would then
-/// misread the recorded bytes.
-std::string fingerprint_of(const letter& message, const kind::handler* handler, std::string_view content) {
-  const auto tables = fmt::format("{} {} ", message.table, handler != nullptr ? handler->answer_table : "");
-  return hash_of({as_bytes(tables), as_bytes(content)});
 }
 
 bool holds_condition(shard_data& data, const call_request& request, time_point now) {
@@ -70,41 +44,6 @@ unexpected<call_error> condition_failed() {
 
 unexpected<call_error> actor_paused() {
   return call_failed(call_errc::paused, "the actor is paused (`durable resume` lets it go on)");
-}
-
-/// Returns the outcome of a call that must not be carried out: the first answer if it is a repeat, or an
-/// error. `fingerprint` gets what keep_answer() needs.
-std::optional<call_outcome> earlier_outcome(const shard_clock& clock, shard_data::answers_entry& entry,
-                                            const attempt& call, const kind::handler* handler,
-                                            message_hashes& fingerprint) {
-  const auto& message = call.request->message;
-  auto& kept = entry.record;
-  if (entry.is_damaged)
-    return call_failed(call_errc::unavailable,
-                       "it is unknown whether this call is a repeat: the store is damaged");
-  const bool has_key = !call.request->idempotency_key.empty();
-  const auto number = has_key ? 0 : call.number;
-  if (has_key) {
-    const auto meaning = meaning_of(message.table, message.body);
-    fingerprint = {fingerprint_of(message, handler, message.body),
-                   meaning ? fingerprint_of(message, handler, *meaning) : ""};
-    if (kept.empty() || clock.expiry_of(kept) <= clock.time_ms())
-      return std::nullopt;
-    if (!kept.fingerprint.matches(fingerprint))
-      return call_failed(call_errc::key_reused, "this idempotency key was used for another message");
-  } else {
-    kept.lowest_open = std::max(kept.lowest_open, call.lowest_open);
-    kept.answers.erase(kept.answers.begin(), kept.answers.lower_bound(kept.lowest_open));
-    // This is a delayed try of a call that has ended. Its answer may have been dropped, so running it could
-    // be a second turn.
-    if (number < kept.lowest_open)
-      return call_failed(call_errc::timed_out, "the call has ended already");
-  }
-  if (const auto first = kept.answers.find(number); first != kept.answers.end())
-    return first->second;
-  if (entry.size > kept_answers_max && !kept.answers.empty())
-    return call_failed(call_errc::overloaded, "too many large answers are on their way: try again later");
-  return std::nullopt;
 }
 
 } // namespace

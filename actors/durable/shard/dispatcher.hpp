@@ -8,6 +8,7 @@
 // actor in between.
 #pragma once
 
+#include "actors/durable/shard/repeated_calls.hpp"
 #include "actors/durable/shard/shard_data.hpp"
 #include "actors/durable/shard/shard_messages.hpp"
 #include "actors/runtime/machine.hpp"
@@ -15,10 +16,6 @@
 namespace troupe::durable {
 
 constexpr auto damaged_state_text = "its stored state is damaged: restore a backup, or delete the actor";
-
-inline unexpected<call_error> call_failed(call_errc code, std::string text) {
-  return unexpected(call_error{code, std::move(text)});
-}
 
 class dispatcher {
 public:

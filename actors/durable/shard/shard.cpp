@@ -355,11 +355,10 @@ void shard::set_alarm(time_point now) {
 shard_status shard::snapshot() const {
   const auto* const head = data_.head();
   const auto loaded = data_.actors().entries().size() + dispatcher_.memory_actors().size();
-  return head == nullptr
-           ? shard_status{epoch_, loaded}
-           : shard_status{
-               epoch_,    loaded, head->messages + data_.parked().messages(), head->tasks, head->dead_letters,
-               head->keys};
+  if (head == nullptr)
+    return {epoch_, loaded};
+  const auto messages = head->messages + data_.parked().messages();
+  return {epoch_, loaded, messages, head->tasks, head->dead_letters, head->keys};
 }
 
 std::vector<busy_actor> shard::busiest(std::size_t count) const {

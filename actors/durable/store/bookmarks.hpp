@@ -4,13 +4,12 @@
 // store.
 //
 // Each write leaves a bookmark in the store: the id of its connection, and a number that grows. A store that
-// goes back loses the end of its history, so one that has a bookmark also has all that was confirmed before
-// it. A process therefore keeps the bookmarks that its memory rests on: that of its own last write, and those
-// that came with the messages of other workers. Each commit, claim and renewal requires them of the store.
-//
-// If one is missing, the process begins a new generation. The epochs that it gets from the store carry the
-// generation in their high bits, so all its earlier leases end, even where the store gives an epoch out
-// again.
+// goes back only loses its latest commits. So if a bookmark is still there, all commits before that bookmark
+// are there, too. A process remembers the bookmark of its own last write, and the bookmarks that came with
+// the messages of other workers. Each commit, claim and renewal fails unless the store has all of them.
+// If a bookmark is missing, the process begins a new generation. It puts the generation into the high bits of
+// each epoch that it gets from the store. That ends all its earlier leases, even if the store gives the same
+// epoch out again.
 //
 // The store owns this object. Thread-safe, as the router uses it, too.
 #pragma once

@@ -6,9 +6,11 @@
 
 #include <fcntl.h>
 #include <rocksdb/merge_operator.h>
+#include <rocksdb/write_batch.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstring>
 
 namespace troupe::durable {
 namespace {
@@ -30,6 +32,28 @@ public:
 std::string mark_content(std::uint64_t last) {
   const auto number = big_endian(last);
   return number + big_endian(crc32c(as_bytes(number)));
+}
+
+/// Returns the bytes that come before the number of a commit in a log of RocksDB.
+std::string number_prefix_in_log() {
+  rocksdb::WriteBatch batch;
+  const auto header_size = batch.GetDataSize();
+  batch.Merge(commit_count::key, commit_count{1, 0}.encoded());
+  return batch.Data().substr(header_size, batch.GetDataSize() - header_size - sizeof commit_count{}.last);
+}
+
+/// Returns the highest number of a commit in the log, or `last` if none is higher. RocksDB cannot do this
+/// search, as it skips up to 32 KiB behind a damaged record. The numbers of a table begin at a random one, so
+/// a record of an actor does not pass for a commit.
+std::uint64_t highest_commit_in(std::string_view log, std::uint64_t last) {
+  const auto prefix = number_prefix_in_log();
+  while (const auto* const found =
+           static_cast<const char*>(::memmem(log.data(), log.size(), prefix.data(), prefix.size()))) {
+    log.remove_prefix(static_cast<std::size_t>(found - log.data()) + prefix.size());
+    if (const auto number = number_in(log); number - last <= UINT32_MAX)
+      last = number;
+  }
+  return last;
 }
 
 } // namespace
@@ -54,7 +78,18 @@ table_result<std::uint64_t> commit_mark::read(const std::filesystem::path& folde
     return file_failure("have a file `commits` that cannot be read", content.error());
   if (!content || as_text(*content) != mark_content(number_in(as_text(*content))))
     return found_damage("their file `commits` is missing, or has a wrong checksum");
-  return number_in(as_text(*content));
+  const auto marked = number_in(as_text(*content));
+  auto begun = marked;
+  // A log that cannot be read is left out here. Either a running node has just deleted it, or RocksDB will
+  // report the error.
+  std::error_code failed;
+  for (std::filesystem::directory_iterator at{folder, failed};
+       !failed && at != std::filesystem::directory_iterator{}; at.increment(failed))
+    if (const auto log = at->path().extension() == ".log" ? store::read_file(at->path(), SIZE_MAX) : bytes{};
+        log && !log->empty())
+      begun = highest_commit_in(as_text(*log), begun);
+  // A commit only begins when the one before it is durable.
+  return begun > marked ? begun - 1 : marked;
 }
 
 table_result<commit_mark> commit_mark::open(const std::filesystem::path& folder, std::uint64_t last) {

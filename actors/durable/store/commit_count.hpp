@@ -3,9 +3,13 @@
 // "Damage"). RocksDB cannot tell that itself. It takes a log or a manifest that is cut short, or has a
 // damaged length, for the trace of a crash, and opens without the records behind that place.
 //
-// So the table numbers its commits, and one record has both the last number and a count of the commits. If a
-// commit in the middle is lost, the count falls behind the number. If the last commits are lost, the number
-// falls behind its copy in the file `commits`. The table owns these objects, and uses them on its thread.
+// To notice that, the table gives each commit a number, and keeps two checks:
+// - Each commit adds 1 to a count in the database, and stores its number beside that count. If a commit in
+//   the middle is lost, the count falls behind the number.
+// - The file `commits` has a copy of the number. If the last commits are lost, the number in the database
+//   falls behind that copy.
+//
+// The table owns these objects, and uses them on its thread.
 #pragma once
 
 #include "actors/durable/store/table.hpp"
@@ -31,11 +35,13 @@ struct commit_count {
 };
 
 /// The file with the number of the last confirmed commit. It is written after each commit, but not synced, as
-/// that would double the time of a commit. After a power cut, it may therefore be some seconds behind.
+/// that would double the time of a commit.
 class commit_mark {
 public:
   static constexpr auto file_name = "commits";
 
+  /// Returns the number of the last commit that is known to be confirmed. After a power cut, the file may be
+  /// some seconds behind, so this function also searches the logs of RocksDB.
   static table_result<std::uint64_t> read(const std::filesystem::path& folder);
   /// Opens the file, or creates it, and durably sets it to `last`.
   static table_result<commit_mark> open(const std::filesystem::path& folder, std::uint64_t last);

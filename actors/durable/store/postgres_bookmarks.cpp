@@ -47,6 +47,24 @@ constexpr auto last_write_sql = R"(
      AND expires < now() - $1::bigint * interval '1 s'))) AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS')
   FROM ({}) gone)";
 
+// On a full disk, a new process could not insert its first bookmark, and so would claim no lease. It takes a
+// spare row instead, as an update may use the room that the fill factor keeps free in each page.
+constexpr auto add_spare_rows_sql = R"(
+  INSERT INTO troupe_leases SELECT 'bookmarks-spare/' || number, NULL, 0, now(), false FROM generate_series(1, 32) number
+  ON CONFLICT DO NOTHING)";
+constexpr auto take_spare_row_sql = R"(
+  UPDATE troupe_leases SET name = $1::text, expires = clock_timestamp() WHERE name = (
+    SELECT name FROM troupe_leases WHERE name >= 'bookmarks-spare/' AND name < 'bookmarks-spare0' LIMIT 1 FOR UPDATE SKIP LOCKED)
+  RETURNING name)";
+
+// Each process leaves its last bookmarks behind.
+constexpr auto drop_old_bookmarks_sql = R"(
+  DELETE FROM troupe_leases WHERE name >= 'bookmark/' AND name < 'bookmark0' AND expires < now() - interval '7 days')";
+
+std::string row_name(bookmark written) {
+  return fmt::format("{}{:016x}", writer_name(written.writer), written.number / bookmarks_per_row);
+}
+
 std::vector<std::string> with_bookmarks(std::vector<std::string> parameters,
                                         std::span<const bookmark> required) {
   using enum sql_array::of;
@@ -75,6 +93,11 @@ bool postgres_bookmarks::means_loss(const sql_error& error) {
   return error.state == not_a_number_state;
 }
 
+void postgres_bookmarks::tidy_up(postgres_connection& connection) {
+  for (const auto* sql : {drop_old_bookmarks_sql, add_spare_rows_sql})
+    static_cast<void>(connection.run(sql));
+}
+
 postgres_bookmarks::postgres_bookmarks(time_point now)
   : history_(random_stream{seed_from_system()}), begun_(now) {}
 
@@ -87,9 +110,7 @@ postgres_bookmarks::marked_write postgres_bookmarks::mark(std::vector<std::strin
   const auto checked = history_.required();
   const auto written = history_.next(connection);
   const auto& last = rows_.at(connection);
-  const auto row = !last.empty() && now < full_until_ ? last
-                                                      : fmt::format("{}{:016x}", writer_name(written.writer),
-                                                                    written.number / bookmarks_per_row);
+  const auto row = !last.empty() && now < full_until_ ? last : row_name(written);
   parameters = with_bookmarks(std::move(parameters), checked);
   parameters.insert(parameters.end(), {row, big_endian(written.number), row == last ? "" : last});
   return {std::move(parameters), checked, written, connection, row};
@@ -98,6 +119,15 @@ postgres_bookmarks::marked_write postgres_bookmarks::mark(std::vector<std::strin
 void postgres_bookmarks::confirm(const marked_write& done) {
   history_.confirm(done.written, done.checked);
   rows_.at(done.connection) = done.row;
+}
+
+void postgres_bookmarks::note_full_disk(postgres_connection& connection) {
+  full_until_ = connection.now() + std::chrono::minutes{1};
+  if (!rows_.front().empty())
+    return;
+  const auto row = row_name(history_.next(0));
+  if (const auto taken = connection.run(take_spare_row_sql, std::array{row}); taken && !taken->empty())
+    rows_.front() = row;
 }
 
 std::string postgres_bookmarks::begin_generation(const marked_write& refused,

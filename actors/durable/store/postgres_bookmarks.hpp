@@ -28,6 +28,9 @@ public:
   /// lacks a required bookmark. If there are such rows, the statement also leaves a new bookmark. See mark().
   static std::string marking(const char* steps, int parameters);
   static bool means_loss(const sql_error& error);
+  /// Deletes the bookmarks of processes that ended long ago, and fills the spare rows up. A failure is
+  /// ignored, as the next process tries again.
+  static void tidy_up(postgres_connection& connection);
 
   explicit postgres_bookmarks(time_point now);
 
@@ -38,8 +41,9 @@ public:
   marked_write mark(std::vector<std::string> parameters, std::size_t connection, time_point now);
   /// The statement has returned rows.
   void confirm(const marked_write& done);
-  /// For a while, each writer stays in its row, as an update needs no further room.
-  void note_full_disk(time_point now) { full_until_ = now + std::chrono::minutes{1}; }
+  /// For a while, each writer stays in its row, as an update needs no further room. If the first writer has
+  /// no row yet, it takes a spare one.
+  void note_full_disk(postgres_connection& connection);
   /// Begins a new generation after means_loss(). Returns the time in UTC after which commits may be lost, or
   /// an empty text if the store does not tell.
   std::string begin_generation(const marked_write& refused, postgres_connection& connection);

@@ -184,7 +184,8 @@ expected<void, sql_error> postgres_connection::log_in() {
   const auto keep_notice = [](void* kept, const PGresult* notice) {
     auto& notices = *static_cast<server_notices*>(kept);
     notices.warning = first_line_of(::PQresultErrorMessage(notice));
-    // This warning has no SQLSTATE of its own, and its text depends on the server's language.
+    // The warning about a missed replica has no SQLSTATE of its own, and its text depends on the server's
+    // language. So it is recognised by the function of the server that has raised it.
     notices.is_unreplicated |=
       first_line_of(::PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION)) == "SyncRepWaitForLSN";
   };

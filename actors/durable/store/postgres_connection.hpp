@@ -120,8 +120,8 @@ private:
   // The statements that are prepared on the open connection. Each is named after its index here.
   std::vector<const char*> prepared_;
   time_point used_at_{};
-  bool keeps_sessions_ =
-    false; // refuse_pooler() has passed. It needs a further connection, so it is not repeated.
+  // Whether refuse_pooler() has passed. That check needs a further connection, so it is not repeated.
+  bool keeps_sessions_ = false;
 
   backoff pauses_;
   time_point next_try_{};

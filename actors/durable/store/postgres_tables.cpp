@@ -41,10 +41,6 @@ constexpr auto risky_settings_sql = R"(
   SELECT 'its replicas are asynchronous, so promoting one loses commits (set synchronous_standby_names)'
   WHERE current_setting('synchronous_standby_names') = '' AND EXISTS (SELECT FROM pg_stat_replication))";
 
-// Each process leaves its last bookmarks behind.
-constexpr auto drop_old_bookmarks_sql = R"(
-  DELETE FROM troupe_leases WHERE name >= 'bookmark/' AND name < 'bookmark0' AND expires < now() - interval '7 days')";
-
 sql_error with_advice(sql_error error) {
   constexpr std::string_view insufficient_privilege = "42501";
   constexpr std::string_view no_schema = "3F000";
@@ -75,8 +71,6 @@ expected<sql_rows, sql_error> prepare_database(postgres_connection& connection, 
       connection.run_script(migrate_to_2_sql).and_then([&] { return connection.run(read_format_sql); });
   if (format && sql_number(format->at(0).at(0)) != postgres_format)
     return unexpected(sql_error{unknown_format_text});
-  if (format) // If this fails, the next start tries again.
-    static_cast<void>(connection.run(drop_old_bookmarks_sql));
   return format ? connection.run(risky_settings_sql) : format;
 }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Erasing a record of RocksDB needs free space: first for a note in the log, and then for the compaction that
-// drops the record. To have that space on a full disk, the store keeps a large file without any content, the
-// reserve. When the disk is full, the store empties this file, and starts a compaction. From then on it takes
-// commits that delete something, and refuses those of handlers, until the disk has room for the reserve
-// again.
+// drops the record. To have that space on a full disk, the store keeps a large file that only takes up room.
+// That file is called the reserve.
+//
+// When the disk is full, the store truncates the reserve, and starts a compaction in the space that has
+// become free. Until the reserve fits on the disk again, the store accepts deletions, but refuses the changes
+// of handlers.
 //
 // A file serves better than watching the free space. It also finds quotas, and other programs cannot take it.
 #include "actors/durable/store/rocks_store.hpp"

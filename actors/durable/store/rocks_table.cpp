@@ -192,7 +192,8 @@ public:
     batch.Merge(commit_count::key, commit_count{1, own_.last_commit + 1}.encoded());
     rocksdb::WriteOptions options;
     options.sync = true;
-    // RocksDB would wait for ever for a compaction that fails on a full disk, so this loop does the waiting.
+    // When compactions lag behind, RocksDB makes a write wait. If a compaction then fails on a full disk,
+    // that write would never return. So the write fails instead of waiting, and the loop repeats it.
     options.no_slowdown = true;
     auto status = own_.database->Write(options, &batch);
     for (; status.IsIncomplete(); status = own_.database->Write(options, &batch)) {

@@ -147,10 +147,10 @@ private:
     const std::scoped_lock lock{service_->store->guard};
     const auto begun = context_->clock->now();
     const auto outcomes = service_->store->records->commit(commits);
-    if (changes > 0)
+    if (changes > 0) {
       count_commit(outcomes, changes, context_->clock->now() - begun);
-    if (changes > 0)
       note_trouble(outcomes, begun);
+    }
     std::vector<job_order*> readers;
     for (std::size_t i = 0; i < orders.size(); ++i)
       if (const auto& job = orders[i].job;
@@ -233,8 +233,8 @@ private:
   std::size_t waiting_bytes_ = 0;
   std::string trouble_;
   time_point trouble_until_{};
-  unsigned failures_ = 0; // In a row.
-  bool has_answered_ = false;
+  unsigned failures_ = 0;     // How many commits in a row have failed.
+  bool has_answered_ = false; // Whether a round of the leases has succeeded since the last of those.
   std::map<std::string, time_point> complaints_;
 };
 

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The SQL with which postgres_store changes and reads leases and records. A constant whose name ends in
+// `_steps` is no whole statement: postgres_bookmarks::marking() completes it.
+//
+// Each change is a single statement, and so one transaction and one round trip. The rows of a batch travel as
+// arrays, which unnest() turns into a table. Leases expire by the server's clock, so the clocks of the
+// workers need not agree. The comment on commit_steps explains the fencing.
+#pragma once
+
+#include "actors/durable/store/actor_store.hpp"
+
+namespace troupe::durable::postgres_statements {
+
+// ---- leases
+//
+// All statements lock leases in the order of their names. Otherwise two statements could each hold a lease
+// that the other waits for. A lease with the term while_member has the end '-infinity'.
+
+// Takes the leases $1 for the owner $2, for $3 milliseconds, and returns those that it has won. The WHERE
+// clause of the update decides, as it is evaluated under the row's lock. It also locks the lease that another
+// one depends on, or that could be renewed meanwhile. The first NOT EXISTS only saves a write: ON CONFLICT
+// would lock the row of a lease that somebody else holds, even without updating it.
+constexpr auto claim_steps = R"(
+  owned AS (
+    INSERT INTO troupe_leases AS held
+    SELECT name, $2::text, 1,
+           CASE $3::bigint WHEN 0 THEN '-infinity' ELSE clock_timestamp() + $3 * interval '1 ms' END, false
+    FROM unnest($1::text[]) wanted(name)
+    WHERE NOT EXISTS (
+      SELECT FROM troupe_leases WHERE name = wanted.name COLLATE "C" AND owner <> $2
+      AND (expires > clock_timestamp() OR expires = '-infinity' AND owner = ANY(ARRAY(
+        SELECT owner FROM troupe_leases WHERE name >= 'worker/' AND name < 'worker0' AND expires > clock_timestamp()))))
+    ORDER BY name COLLATE "C"
+    ON CONFLICT (name) DO UPDATE
+    SET owner = $2, epoch = held.epoch + 1, expires = excluded.expires, was_abandoned = coalesce(held.owner <> $2, false)
+    WHERE CASE WHEN held.owner IS NULL OR held.owner = $2 THEN true
+               WHEN held.expires > '-infinity' THEN held.expires <= clock_timestamp()
+               ELSE NOT EXISTS (
+                 SELECT FROM (SELECT expires FROM troupe_leases WHERE name >= 'worker/' AND name < 'worker0'
+                              AND owner = held.owner OFFSET 0 FOR SHARE) member
+                 WHERE expires > clock_timestamp()) END
+    RETURNING name, epoch, was_abandoned::int))";
+static_assert(member_lease_prefix == "worker/");
+
+constexpr auto renew_steps = R"(
+  owned AS MATERIALIZED (
+    SELECT place, name FROM troupe_leases
+    JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
+    WHERE owner IS NOT NULL ORDER BY troupe_leases.name FOR UPDATE OF troupe_leases),
+  renewed AS (
+    UPDATE troupe_leases
+    SET expires = CASE $3::bigint WHEN 0 THEN '-infinity' ELSE clock_timestamp() + $3 * interval '1 ms' END
+    WHERE name = ANY(ARRAY(SELECT name FROM owned))))";
+
+constexpr auto release_sql = R"(
+  UPDATE troupe_leases SET owner = NULL WHERE name = ANY(ARRAY(
+    SELECT name FROM troupe_leases WHERE name = ANY($1::text[]) AND owner = $2::text ORDER BY name FOR UPDATE)))";
+
+constexpr auto annotate_steps = R"(
+  owned AS (UPDATE troupe_leases SET note = $3::bytea WHERE name = $1::text AND owner = $2::text RETURNING name))";
+
+// The names from 'c' on leave the bookmarks out. The second of slack covers a renewal that is under way.
+constexpr auto limit_leases_sql = R"(
+  UPDATE troupe_leases SET expires = clock_timestamp() + $1::bigint * interval '1 ms' WHERE name = ANY(ARRAY(
+    SELECT name FROM troupe_leases WHERE name >= 'c' AND owner IS NOT NULL
+    AND expires > clock_timestamp() + ($1::bigint + 1000) * interval '1 ms' FOR UPDATE SKIP LOCKED)))";
+
+// $3 is the number of the lease_state.
+constexpr auto notes_sql = R"(
+  SELECT note FROM troupe_leases WHERE name >= $1::text AND name < $2::text
+  AND note IS NOT NULL AND CASE $3::bigint WHEN 0 THEN owner IS NOT NULL AND expires > clock_timestamp() WHEN 1 THEN owner IS NULL
+                           ELSE owner IS NOT NULL AND expires < clock_timestamp() - $4::bigint * interval '1 ms' END
+  ORDER BY name)";
+
+// Ends the connections of this role that have had leases locked for more than a second while the server waits
+// for their client. A client that freezes just before the end of a statement keeps its locks, and no timeout
+// of PostgreSQL 15 ends that. Without this statement, nobody could take over its shards.
+constexpr auto evict_frozen_sql = R"(
+  SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+  WHERE datname = current_database() AND usename = current_user AND wait_event_type = 'Client'
+    AND xact_start < clock_timestamp() - interval '1 s'
+    AND pid = ANY(ARRAY(SELECT pid FROM pg_locks WHERE relation = 'troupe_leases'::regclass
+                                                   AND mode IN ('RowShareLock', 'RowExclusiveLock'))))";
+
+// ---- records
+
+// Writes the changes of each commit whose lease still has the given epoch, and returns the places of those
+// commits.
+//
+// An old owner must never commit after the new owner has loaded the shard, or the new owner would work on
+// outdated records. Reading the epoch is not enough, as a claim could come between that read and the end of
+// this transaction. So `owned` locks the leases FOR SHARE, which conflicts with the update of a claim:
+// - If this commit has the lock first, the claim waits, and the loads after the claim see this commit.
+// - If the claim has the lock first, this commit waits, then finds another epoch, and writes nothing.
+//
+// $1 and $2 have the lease and the epoch of each commit, and `place` is a commit's index in these arrays. $3
+// to $6 have one element for each change, where an empty value erases the record. IS TRUE makes the planner
+// run the IN as a hashed subplan instead of a join.
+constexpr auto commit_steps = R"(
+  owned AS MATERIALIZED (
+    SELECT place FROM troupe_leases
+    JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
+    WHERE owner IS NOT NULL ORDER BY troupe_leases.name FOR SHARE OF troupe_leases),
+  changes AS MATERIALIZED (
+    SELECT * FROM unnest($3::bigint[], $4::bigint[], $5::bytea[], $6::bytea[]) change(place, shard, key, value)
+    WHERE (place IN (SELECT place FROM owned)) IS TRUE),
+  written AS (
+    INSERT INTO troupe_records SELECT shard, key, value FROM changes WHERE value <> ''
+    ON CONFLICT (shard, key) DO UPDATE SET value = excluded.value),
+  erased AS (
+    DELETE FROM troupe_records WHERE ctid = ANY(ARRAY(
+      SELECT (SELECT ctid FROM troupe_records WHERE shard = changes.shard::int AND key = changes.key)
+      FROM changes WHERE value = ''))))";
+
+// Checks the epochs of commits that have no changes. Such commits need no lock, as there is nothing that
+// could be written too late. Locking a row is itself a write, so it would make each read wait for a sync.
+// The second column says whether the lease has the term while_member.
+constexpr auto check_epochs_sql = R"(
+  SELECT place, (expires = '-infinity')::int FROM troupe_leases
+  JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
+  WHERE owner IS NOT NULL AND NOT EXISTS ({}))";
+
+// Returns one row for each key, in the order of the arrays. A missing record gives NULL. The second column is
+// 0 for a record that is left out, because the values before it in its shard have reached $3 bytes. OFFSET 0
+// keeps the planner from looking each record up once for its value and again for its size.
+constexpr auto load_sql = R"(
+  SELECT CASE WHEN fits THEN value END, fits::int FROM (
+    SELECT place, value, coalesce(sum(octet_length(value)) OVER earlier, 0) < $3::bigint AS fits FROM (
+      SELECT shard, place, (SELECT value FROM troupe_records WHERE shard = wanted.shard::int AND key = wanted.key)
+      FROM unnest($1::bigint[], $2::bytea[]) WITH ORDINALITY wanted(shard, key, place) OFFSET 0) found(shard, place, value)
+    WINDOW earlier AS (PARTITION BY shard ORDER BY place ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)) sized
+  ORDER BY place)";
+
+// Returns one page for each range. A page has at most 1,000 records, and ends with the record that reaches
+// bytes_max. The first record is always included, or a scan could never get past a large one. The last column
+// says whether another record follows in the range; the limit is 1,001 so that the last row can tell.
+constexpr auto scan_sql = R"(
+  SELECT place, key, value, is_followed::int
+  FROM unnest($1::bigint[], $2::bytea[], $3::bytea[], $4::bigint[]) WITH ORDINALITY wanted(shard, low, high, bytes_max, place),
+  LATERAL (
+    SELECT key, value, sum(size) OVER by_key - size AS before, row_number() OVER by_key AS number,
+           lead(key) OVER by_key IS NOT NULL AS is_followed
+    FROM (SELECT key, value, octet_length(key) + octet_length(value) AS size FROM troupe_records
+          WHERE shard = wanted.shard::int AND key >= low AND key < high ORDER BY key LIMIT 1001) first
+    WINDOW by_key AS (ORDER BY key ROWS UNBOUNDED PRECEDING)) page
+  WHERE number = 1 OR (before < bytes_max AND number <= 1000) ORDER BY place, key)";
+
+} // namespace troupe::durable::postgres_statements
