@@ -102,6 +102,23 @@ TEST_CASE("embedded store: only a commit that was not confirmed may be torn", "[
   }
 }
 
+TEST_CASE("embedded store: a commit may end anywhere in a block of the log", "[system][durable]") {
+  constexpr std::size_t block_size = 32U << 10U;
+  store_scene now;
+  const auto epoch = now.claim("a").epoch;
+  const auto end_of_commit = [&](std::size_t value_size) {
+    REQUIRE(now.commit(epoch, {{"k", std::string(value_size, 'x')}}) == commit_outcome::done);
+    return content_of(now.folder / now.file_with(".log")).find_last_not_of('\0') + 1;
+  };
+  const auto begin = end_of_commit(1);
+  const auto overhead = end_of_commit(20'000) - begin - 20'000;
+  for (std::size_t beyond = 0; beyond < 10; ++beyond) {
+    const auto room = block_size - end_of_commit(1) % block_size;
+    end_of_commit((room < overhead + 10 ? room + block_size : room) - overhead + beyond);
+    CHECK(rocks_table::open(now.folder, rocks_table::mode::reading));
+  }
+}
+
 TEST_CASE("embedded store: a manifest that lacks a flush is noticed, although the last commit is there",
           "[system][durable]") {
   store_scene now;

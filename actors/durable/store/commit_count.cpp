@@ -46,12 +46,17 @@ std::string number_prefix_in_log() {
 /// search, as it skips up to 32 KiB behind a damaged record. The numbers of a table begin at a random one, so
 /// a record of an actor does not pass for a commit.
 std::uint64_t highest_commit_in(std::string_view log, std::uint64_t last) {
+  // RocksDB begins each block with a header, even in the middle of a number. Such a number is left out.
+  constexpr std::size_t block_size = 32U << 10U;
   const auto prefix = number_prefix_in_log();
-  while (const auto* const found =
-           static_cast<const char*>(::memmem(log.data(), log.size(), prefix.data(), prefix.size()))) {
-    log.remove_prefix(static_cast<std::size_t>(found - log.data()) + prefix.size());
-    if (const auto number = number_in(log); number - last <= UINT32_MAX)
-      last = number;
+  for (std::size_t at = 0; at < log.size(); at += block_size) {
+    auto block = log.substr(at, block_size);
+    while (const auto* const found =
+             static_cast<const char*>(::memmem(block.data(), block.size(), prefix.data(), prefix.size()))) {
+      block.remove_prefix(static_cast<std::size_t>(found - block.data()) + prefix.size());
+      if (const auto number = number_in(block); block.size() >= sizeof number && number - last <= UINT32_MAX)
+        last = number;
+    }
   }
   return last;
 }
