@@ -132,6 +132,14 @@ class Workers(Lab):
         operations = self.json("run", "--mode", "cluster")["operations"]
         self.assertEqual(operations, {"ok": 20, "failed": 0, "unknown": 0, "refused": 10})
 
+    def test_a_rollback_behind_all_calls_fails_no_check(self):
+        rollback = '[[fault]]\nkind = "store-rollback"\nat = "0s"\nlasts = "2s"\n'
+        for check in ("exactly-once", "linearizable"):
+            self.scenario("ledger", 5, rollback, nodes=2, check=check)
+            self.lab("run", "s.toml")
+            self.scenario("redeem", 5, rollback, nodes=2, check=check)
+            self.assertIn("needs the pattern", str(self.json("run", code=1)["checks"]))
+
 
 class Links(Lab):
     def test_packets_are_counted_and_wait_for_the_bandwidth(self):

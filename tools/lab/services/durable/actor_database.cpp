@@ -199,8 +199,7 @@ std::string actor_database::take_history(std::size_t shards, std::uint64_t due_b
     if (std::ranges::any_of(lost_times_, [&](const auto& lost) {
           return call.begun <= lost.second && call.ended >= lost.first;
         })) {
-      call.outcome =
-        unexpected(durable::call_error{durable::call_errc::timed_out, "the store has gone back"});
+      call.outcome = unexpected(durable::call_error{durable::call_errc::timed_out, undone_call});
       call.ended = duration::max();
     }
   history_ = *std::move(found);

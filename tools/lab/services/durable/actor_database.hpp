@@ -13,6 +13,9 @@
 
 namespace troupe::lab {
 
+/// In a history, this error replaces the outcome of each call that a rollback of the store may have undone.
+constexpr auto undone_call = "the store has gone back";
+
 class actor_watch;
 class switchboard;
 

@@ -116,6 +116,15 @@ void collect_answers(const durable::history& history,
         {std::move(call.answer->entries), std::is_same_v<Message, AppendT>, call.begun, call.ended});
 }
 
+/// Whether there were calls, and the store has gone back to a time before all of them. A check then finds no
+/// ledger, although the scenario is right.
+bool were_all_undone(const durable::history& history) {
+  return !history.all_calls.empty() && std::ranges::all_of(history.all_calls, [](const auto& call) {
+    return call.message.to.kind == ledger_actor::kind && !call.outcome &&
+           call.outcome.error().text == undone_call;
+  });
+}
+
 } // namespace
 
 durable::kind ledger_kind() {
@@ -139,7 +148,7 @@ void call_ledgers(durable::user& user, const calls_spec& spec) {
 
 std::string not_exactly_once(const durable::history& history) {
   const auto ledgers = history.states<ledger_actor>();
-  if (ledgers.empty())
+  if (ledgers.empty() && !were_all_undone(history))
     return "no ledger was changed: this needs the pattern \"ledger\"";
   std::map<std::uint64_t, std::uint32_t> effects; // by their cause
   std::map<std::uint64_t, std::string> keys;      // by the ids of their entries
@@ -175,7 +184,7 @@ std::string not_exactly_once(const durable::history& history) {
 }
 
 std::string stalled_timer(const durable::history& history) {
-  if (history.states<ledger_actor>().empty())
+  if (history.states<ledger_actor>().empty() && !were_all_undone(history))
     return "no ledger was changed: this needs the pattern \"ledger\"";
   for (const auto& timer : history.timers)
     if (timer.to.kind == ledger_actor::kind)
@@ -188,7 +197,7 @@ std::string not_linearizable(const durable::history& history) {
   std::map<std::string, std::vector<ledger_answer>> by_key;
   collect_answers<AppendT>(history, by_key);
   collect_answers<ReadT>(history, by_key);
-  if (by_key.empty())
+  if (by_key.empty() && !were_all_undone(history))
     return "no ledger has answered: this needs the pattern \"ledger\"";
   for (const auto& [key, answers] : by_key) {
     const auto& last = ledgers[key].entries;
