@@ -78,7 +78,8 @@ class Work(Operated):
         node.call("counter/ada/Flood")
         eventually(lambda: self.assertGreater(node.metric("waiting_messages"), 2_000))
         removed = json.loads(self.durable("delete", "counter", "ada", "--with-work", "--json"))
-        self.assertGreater(removed["count"], 2_000)
+        # The metric counts a message twice while it is both in the outbox and in the mailbox.
+        self.assertGreater(removed["count"], 1_000)
         expect((self.state("ada"), self.work("ada", "id"), node.get("_paused")["paused"]), (None, [], []))
         eventually(lambda: expect((node.metric("waiting_messages"), node.metric("waiting_tasks")), (0, 0)))
         self.assertTrue(node.call("_snapshot")["consistent"])

@@ -23,6 +23,12 @@ namespace json = boost::json;
 using namespace bench;
 
 constexpr double low_load = 0.1;
+
+/// On a slow machine, a short run at low load would see no operation, and count as failed.
+double seconds_for_a_few(double ops_s) {
+  constexpr double operations = 8;
+  return operations / std::max(ops_s, 1.0);
+}
 constexpr std::uint64_t short_fill = 1'000'000;
 constexpr std::uint64_t long_fill = 10'000'000;
 
@@ -42,7 +48,9 @@ void take(const run_spec& what, const brb_bench_options& options, taken& all) {
   add(all.full, group.load(0, options.seconds), what.where);
   const bool rate_given = options.light_rate > 0 && what.batch > 1;
   if (const auto ops_s = all.full.ops_s.back(); ops_s > 0)
-    add(all.tenth, group.load(rate_given ? options.light_rate : ops_s * low_load, options.seconds),
+    add(all.tenth,
+        group.load(rate_given ? options.light_rate : ops_s * low_load,
+                   std::max(options.seconds, seconds_for_a_few(ops_s * low_load))),
         what.where);
 }
 
