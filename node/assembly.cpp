@@ -12,6 +12,7 @@
 #include "node/api/event_feed.hpp"
 #include "node/config/check_config.hpp"
 #include "node/config/check_start.hpp"
+#include "node/config/insurer_mark.hpp"
 #include "node/config/network_settings.hpp"
 #include "node/peer_layer.hpp"
 #include "node/program.hpp"
@@ -90,6 +91,8 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   auto services = made->open_services(on, with, all);
   if (!services)
     return unexpected(services.error());
+  if (const auto marked = make_insurer_mark(config, made->key_.id()); !marked)
+    made->stored_.remarks.push_back(marked.error().text);
   if (auto opened = made->open_collector(config, all); !opened)
     return unexpected(opened.error());
   if (with.listening)

@@ -33,7 +33,7 @@ struct catalog {
   service (*agreement)(const known_data_type& type) = nullptr;
   std::vector<route_group> (*further_routes)(const service_host& of) = nullptr;
   /// Makes the handler that serves folders and feeds to browsers.
-  http_handler (*gateway)(const service_host& of) = nullptr;
+  http_handler (*gateway)(const service_host& of, const std::string& domain) = nullptr;
   /// Begins a call from another process of a cluster that is meant for a service, such as an upload. Returns
   /// false, and never calls `done`, if no service takes such a call.
   bool (*take_cluster_call)(const service_host& on, const wire::ClusterCall& what,

@@ -57,10 +57,12 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                                     {.quota = with.number("quota_mb") << 20, .evicts_downloads = true}),
                  census, context = links.context.named("blocks")] {
     return open_values().and_then([&](const store::value_store::opened& values) {
+      if (values.was_index_damaged)
+        context.line(log_level::warn, store::index_was_damaged);
       if (values.damaged > 0)
         context.line(
           log_level::warn,
-          fmt::format("{} parts of files were damaged on the disk: they are downloaded again when needed",
+          fmt::format("{} blocks of files were damaged on the disk: they are downloaded again when needed",
                       values.damaged));
       *census = file_census{values.store};
       return values.store->remove_undeclared()

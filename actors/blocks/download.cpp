@@ -60,6 +60,8 @@ void download::handle(const found& what, time_point now) {
 void download::handle(const needed& what, time_point now) {
   if (!std::exchange(with_.at_once, true) || (pending_ && in_flight_ == 0 && !pending_->lacks_wanted()))
     progress_at_ = now; // the time in which nothing was needed does not count
+  if (sources_.empty() && what.limits.readers.size() > limits_.readers.size())
+    had_peer_ = false; // A new reader must not wait for a peer that had left before it came.
   wanted_ = what.ranges;
   limits_ = what.limits;
   if (pending_)
@@ -109,6 +111,7 @@ void download::end(expected<void, explained> how, std::optional<blocks_errc> cau
 void download::handle(const peer_came& who, time_point now) {
   if (ended_ || sources_.size() >= sources_max)
     return;
+  had_peer_ = true;
   auto& at = sources_[who.peer];
   if (loaded_)
     ask(who.peer, at, now);
@@ -421,8 +424,8 @@ void download::expire(timer_id, time_point now) {
   }
   if (auto why = lack_of_money(now))
     return end(unexpected(explained{*std::move(why)}), {}, false, true);
-  if (about_ ? now - progress_at_ >= with_.progress_within
-             : !searching_ && now - progress_at_ >= with_.found_within)
+  if (about_ && had_peer_ ? now - progress_at_ >= with_.progress_within
+                          : !searching_ && now - progress_at_ >= with_.found_within)
     return give_up_waiting();
   search_others(now);
   request_parts(now);

@@ -21,13 +21,19 @@ using download_pointer = self_ptr<download_inside, struct download_state>;
 
 /// Carries out the machine's effects.
 struct download_state {
+  struct reader_needs {
+    price_limits::limit limit; ///< The parts that it needs, and what it pays.
+    /// Nothing is bought before the parts are known to fit, as the node would pay for what it throws away.
+    enum class room_check : std::uint8_t { due, running, passed } room = room_check::due;
+  };
+  using room_check = reader_needs::room_check;
+
   download_pointer self = nullptr;
   digest file{};
   download_owner owner;
   service_pointer service;
   std::vector<wait_order> waiting;
-  /// With the parts that each needs, and what it pays.
-  std::map<std::weak_ptr<const void>, price_limits::limit, std::owner_less<>> readers;
+  std::map<std::weak_ptr<const void>, reader_needs, std::owner_less<>> readers;
   bool is_probe = false;
   std::optional<digest> folder; ///< see wait_order
   bool is_listing = false;
@@ -86,6 +92,7 @@ struct download_state {
   void operator()(const download::progress& part) {
     if (!is_probe)
       post(service->network, peer_context::news{file, part.number});
+    check_room();
     answer();
   }
   void operator()(const download::ended& end) {
@@ -121,20 +128,55 @@ struct download_state {
     if (order.folder && order.folder != file)
       folder = order.folder;
     const auto first = order.number.value_or(0);
-    readers[order.reader] = {
-      {first, order.number || order.whole ? std::min(order.last - first, ~first - 1) + 1 : 0},
-      order.max_price};
+    const part_range parts{first,
+                           order.number || order.whole ? std::min(order.last - first, ~first - 1) + 1 : 0};
+    auto& reader = readers[order.reader];
+    const auto before = std::exchange(reader.limit, {parts, order.max_price}).parts;
+    if (first < before.first || first + parts.count > before.first + before.count)
+      reader.room = is_probe ? room_check::passed : room_check::due; // A probe stores nothing.
+    check_room();
     answer();
     if (order.number || order.whole)
       core->feed(needs(order.number));
   }
   download::needed needs(std::optional<std::uint32_t> first) const {
     download::needed all{first, {}};
-    for (const auto& [reader, limit] : readers) {
-      all.ranges.push_back(limit.parts);
-      all.limits.readers.push_back(limit);
+    for (const auto& [key, reader] : readers) {
+      all.ranges.push_back(reader.limit.parts);
+      all.limits.readers.push_back(
+        {reader.limit.parts, reader.room == room_check::passed ? reader.limit.max_price : 0});
     }
     return all;
+  }
+  void check_room() {
+    const auto& about = core->machine().about();
+    for (auto& [key, reader] : readers) {
+      const auto [parts, max_price] = reader.limit;
+      if (!about || reader.room != room_check::due || max_price == 0 || parts.count == 0)
+        continue;
+      reader.room = room_check::running;
+      store::ask<&library::check_room>(service->store, {*about, parts.first, parts.count}, asker{self},
+                                       [this, key = key](const auto& room) { note_room(key, room); });
+    }
+  }
+  void note_room(const std::weak_ptr<const void>& key, const expected<void, blocks_errc>& room) {
+    const auto reader = readers.find(key);
+    if (reader == readers.end())
+      return;
+    if (room) {
+      reader->second.room = room_check::passed;
+    } else {
+      readers.erase(reader);
+      auto problem = file_problem::of(room.error());
+      problem.text = "nothing was bought, as the file does not fit: " + problem.text;
+      std::erase_if(waiting, [&](const wait_order& order) {
+        const bool is_refused = !key.owner_before(order.reader) && !order.reader.owner_before(key);
+        if (is_refused)
+          order.done(unexpected(problem));
+        return is_refused;
+      });
+    }
+    readers.empty() ? core->feed(download::abandoned{}) : core->feed(needs(std::nullopt));
   }
   void count_readers() {
     const auto have_left = std::erase_if(readers, [](const auto& entry) { return entry.first.expired(); });

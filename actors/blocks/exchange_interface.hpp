@@ -24,7 +24,8 @@ using store_actor =
                      &library::list, &library::read, &library::remove, &library::sync, &library::pin,
                      &library::make_room_for_pin, &library::unpin, &library::collect_garbage,
                      &library::free_space, &library::check_some, &library::add_entries,
-                     &library::add_whole_entry, &library::pin_entries, &library::full_status>;
+                     &library::add_whole_entry, &library::pin_entries, &library::full_status,
+                     &library::read_from, &library::make_room_for_download, &library::check_room>;
 
 /// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
 /// when none of its readers exists any more.

@@ -66,16 +66,16 @@ private:
     if (at_ >= end_)
       return take(std::string{});
     const auto came = [weak = weak_from_this(), take,
-                       may_wait](const expected<file_part, blocks_errc>& part) {
+                       may_wait](const expected<part_prefix, blocks_errc>& part) {
       if (const auto self = weak.lock())
-        part ? self->pass_on(part->data, take) : self->wait(part.error(), take, may_wait);
+        part ? self->pass_on(*part, take) : self->wait(part.error(), take, may_wait);
     };
-    store::ask<&library::read>(service_->store, {id_, at_ / part_size}, service_->links.caller, came, true);
+    store::ask<&library::read_from>(service_->store, {id_, at_}, service_->links.caller, came, true);
   }
-  void pass_on(byte_view part, const taker& take) {
-    const auto data = part.subspan(std::min<std::size_t>(part.size(), at_ % part_size));
+  void pass_on(const part_prefix& part, const taker& take) {
+    const auto data = byte_view{part.data}.subspan(std::min<std::size_t>(part.data.size(), at_ % part_size));
     at_ += data.size();
-    if (part.size() < part_size) // the last one
+    if (part.ends_file)
       end_ = at_;
     std::string piece{as_text(data)};
     at_ >= end_ ? pass_on_last(std::move(piece), take) : take(std::move(piece));
@@ -290,8 +290,11 @@ void files::collect_garbage(answer<std::uint64_t> done) const {
 
 void files::check(std::function<bool(const store::check_report&)> goes_on,
                   answer<store::check_report> done) const {
+  const auto repair_file = [service = service_](const digest& file, std::function<void()> then) {
+    repair(service, file, std::nullopt, std::move(then));
+  };
   if (admit(service_, done))
-    store::check_store<&library::check_some>(service_, {}, std::move(goes_on), done);
+    store::check_store<&library::check_some>(service_, {}, std::move(goes_on), repair_file, done);
 }
 
 void files::check_peers(const content_id& id, std::weak_ptr<const void> asker,

@@ -249,7 +249,8 @@ std::vector<api_route> file_routes(const files& of) {
     paid_route(of, "POST", "/*/check", check)};
   for (const auto* name : {"/gc", "/check", "/debts"}) // a file may have the name of a route
     routes.push_back(storing({.path = name, .serve = put_named, .method = "PUT", .parameters = {"name"}}));
-  store::add_upkeep_routes(routes, of, timers);
+  store::add_upkeep_routes(routes, of, timers,
+                           [](const digest& file) { return content_id{content::manifest, file}.text(); });
   return routes;
 }
 

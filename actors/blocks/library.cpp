@@ -326,6 +326,32 @@ expected<void, blocks_errc> library::make_room_for_pin(const content_id& id) {
     [&](const file& known) { return known.expires_ms == 0 ? pin(id) : expected<void, blocks_errc>{}; });
 }
 
+expected<void, blocks_errc> library::make_room_for_download(const digest& wanted, std::uint64_t size) {
+  constexpr std::uint64_t margin_max = 64U << 20U;
+  return checked(in_->parts_of(wanted)).and_then([&](const auto& parts) -> expected<void, blocks_errc> {
+    const auto missing = size - std::min(size, parts.size() * part_size);
+    const auto margin = std::min(in_->quota() / 8, margin_max);
+    if (missing == 0 || make_room_for_missing(missing + margin, wanted))
+      return {};
+    return make_room_for_missing(missing, wanted);
+  });
+}
+
+expected<void, blocks_errc> library::check_room(const manifest& of, std::uint32_t first,
+                                                std::uint32_t count) {
+  return checked(in_->parts_of(id_of(of).hash))
+    .and_then([&](const auto& stored) -> expected<void, blocks_errc> {
+      std::uint64_t missing = 0;
+      for (auto number = first; number < parts_in(of) && number - first < count; ++number)
+        missing += std::ranges::binary_search(stored, number) ? 0 : size_of_part(of, number);
+      if (missing > 0 && excess(*in_, missing) > 0)
+        return unexpected(blocks_errc::quota_exceeded);
+      if (missing > in_->room(store::writer::peer))
+        return unexpected(blocks_errc::no_space);
+      return {};
+    });
+}
+
 expected<void, blocks_errc> library::unpin(const content_id& id, std::uint64_t expires_ms) {
   return release(id, expires_ms, false).and_then([&] { return sync(); });
 }
@@ -357,7 +383,7 @@ expected<bool, blocks_errc> library::free_space(bool thoroughly) {
 
 // ---- damage
 
-/// Deletes a damaged part, so that it can be downloaded again. Returns the error for its reader.
+/// Forgets the damaged blocks of a part, so that it is downloaded again. Returns the error for its reader.
 blocks_errc library::drop_damaged(const digest& manifest_hash, std::uint32_t number) {
   damaged_.emplace_back(manifest_hash, number);
   const auto dropped = in_->drop(manifest_hash, number);
@@ -374,6 +400,25 @@ expected<bool, blocks_errc> library::verify(const file_status& known, std::uint3
   if (!check_part(known.about, number, *std::move(part)))
     return unexpected(drop_damaged(known.id.hash, number));
   return true;
+}
+
+/// An incomplete entry of a folder counts as one part.
+expected<void, blocks_errc> library::count_losses(store::check_report& report) {
+  const auto all = list();
+  const auto unreadable =
+    all.and_then([this](const auto&) { return checked(in_->count_damaged_stretches()); });
+  if (!unreadable)
+    return unexpected(unreadable.error());
+  report.unreadable = *unreadable;
+  report.missing = 0;
+  report.incomplete.clear();
+  for (const auto& known : all->files)
+    if (const auto lacks = known.parts_all() - known.parts + known.folder.value_or(folder_status{}).missing;
+        known.is_pinned && lacks > 0) {
+      report.missing += lacks;
+      report.incomplete.push_back(known.id.hash);
+    }
+  return {};
 }
 
 expected<store::check_report, blocks_errc> library::check_some(store::check_report report) {
@@ -396,7 +441,7 @@ expected<store::check_report, blocks_errc> library::check_some(store::check_repo
   report.is_complete = at == checking_.end();
   if (report.is_complete) {
     checking_ = {};
-    return report;
+    return count_losses(report).map([&] { return std::move(report); });
   }
   report.next = {at->id.hash, number + 1};
   const auto is_stored = verify(*at, static_cast<std::uint32_t>(number));
@@ -546,13 +591,43 @@ expected<file_part, blocks_errc> library::read(const content_id& id, std::uint64
     keys.push_back(entry.key);
   // The last block is stored without its padding, perhaps as a block of another file.
   auto data = in_->read_all(keys, block_size);
-  if (!data && data.error() == store::store_errc::record_damaged) {
-    return unexpected(drop_damaged(id.hash, static_cast<std::uint32_t>(number)));
-  }
+  if (!data && data.error() == store::store_errc::record_damaged)
+    return unexpected(in_->has_all_of(**stored) ? drop_damaged(id.hash, static_cast<std::uint32_t>(number))
+                                                : blocks_errc::missing_part);
   if (!data)
     return unexpected(failure(data.error()));
   data->resize(size_of_part(known->about, number));
   return file_part{std::move(*data), path_in((*stored)->about)};
+}
+
+expected<part_prefix, blocks_errc> library::read_from(const content_id& id, std::uint64_t offset) {
+  const auto number = offset / part_size;
+  auto whole = read(id, number);
+  if (whole) {
+    const bool is_short = whole->data.size() < part_size;
+    return part_prefix{std::move(whole->data), is_short};
+  }
+  const bool may_have_some = whole.error() == blocks_errc::damaged_block ||
+                             (whole.error() == blocks_errc::missing_part && in_->has_losses());
+  const auto stored = may_have_some
+                        ? in_->part(id.hash, static_cast<std::uint32_t>(number)).value_or(std::nullopt)
+                        : std::nullopt;
+  bytes data;
+  for (auto i = offset % part_size / block_size; stored && i < stored->entries.size(); ++i) {
+    const auto block = in_->read_all({&stored->entries[i].key, 1}, block_size);
+    if (!block)
+      break;
+    data.resize(i * block_size);
+    data.insert(data.end(), block->begin(), block->end());
+    data.resize((i + 1) * block_size);
+  }
+  if (data.empty())
+    return unexpected(whole.error());
+  return find(id).map([&](const file& known) {
+    data.resize(std::min<std::uint64_t>(data.size(), size_of_part(known.about, number)));
+    const bool ends_file = number * part_size + data.size() == known.about.size;
+    return part_prefix{std::move(data), ends_file};
+  });
 }
 
 expected<void, blocks_errc> library::remove(const content_id& id, std::uint64_t expires_ms) {

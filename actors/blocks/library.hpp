@@ -110,6 +110,12 @@ struct file_holding {
   std::vector<std::uint32_t> parts; ///< their numbers, ascending
 };
 
+/// The start of a part.
+struct part_prefix {
+  bytes data;
+  bool ends_file;
+};
+
 /// A file that is being written. Its parts are deleted unless finish() succeeds.
 class file_writer {
 public:
@@ -180,6 +186,9 @@ public:
   expected<file_list, blocks_errc> list();
   /// A whole part, verified.
   expected<file_part, blocks_errc> read(const content_id& id, std::uint64_t number);
+  /// Reads the part that has the byte `offset` of the file. If the part has lost blocks, the result ends
+  /// before the first lost one behind that byte, and is only valid from that byte on.
+  expected<part_prefix, blocks_errc> read_from(const content_id& id, std::uint64_t offset);
 
   /// Fails if the file is unknown. `expires_ms`: for entries that only a cached folder still lists.
   expected<void, blocks_errc> remove(const content_id& id, std::uint64_t expires_ms = never);
@@ -190,18 +199,25 @@ public:
   expected<void, blocks_errc> pin(const content_id& id);
   /// Makes that room again if the file is still pinned, as cached files may have taken it.
   expected<void, blocks_errc> make_room_for_pin(const content_id& id);
+  /// Deletes the oldest cached files if the missing parts of this file would fill the store. It leaves some
+  /// further room, for the downloads that run at the same time.
+  expected<void, blocks_errc> make_room_for_download(const digest& wanted, std::uint64_t size);
+  /// Fails if those of these parts that are missing would not fit into the quota, or onto the disk.
+  expected<void, blocks_errc> check_room(const manifest& of, std::uint32_t first, std::uint32_t count);
   /// From now on, the file is only cached.
   expected<void, blocks_errc> unpin(const content_id& id, std::uint64_t expires_ms);
   /// Deletes the files that are only cached. Returns their bytes.
   expected<std::uint64_t, blocks_errc> collect_garbage();
   /// Returns whether there may be more to free. It is always thorough if the disk is nearly full.
   expected<bool, blocks_errc> free_space(bool thoroughly);
-  /// Verifies the next part, and drops it if it is damaged.
+  /// Verifies the next part, and drops its damaged blocks. After the last part, it counts all that is
+  /// missing.
   expected<store::check_report, blocks_errc> check_some(store::check_report report);
-  /// The parts that were dropped as damaged since the last call.
+  /// The parts that were found damaged since the last call.
   std::vector<std::pair<digest, std::uint32_t>> take_damaged() { return std::exchange(damaged_, {}); }
   expected<void, blocks_errc> sync();
   void settle() {
+    in_->require_intact_index();
     uploads_.sweep([](const file_writer&) {});
   }
   /// Deletes expired files, and frees the space of one segment.
@@ -215,6 +231,7 @@ private:
   expected<std::vector<file_status>, blocks_errc> all_files();
   expected<void, blocks_errc> make_room_for_missing(std::uint64_t bytes, const digest& but);
   blocks_errc drop_damaged(const digest& manifest_hash, std::uint32_t number);
+  expected<void, blocks_errc> count_losses(store::check_report& report);
   expected<bool, blocks_errc> verify(const file_status& known, std::uint32_t number);
   expected<std::vector<digest>, blocks_errc> cached_files();
   expected<void, blocks_errc> make_room(std::uint64_t bytes, std::uint64_t possible, const digest& but);

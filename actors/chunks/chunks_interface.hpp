@@ -83,7 +83,8 @@ public:
   /// this node holds for others, even if they have no other copy. Answers with their bytes when the disk has
   /// the space back. Calls that are made before that answer may take effect first.
   void collect_garbage(bool all, answer<std::uint64_t> done) const;
-  /// Reads and verifies all chunks, while `goes_on` is null or returns true. Peers send damaged ones again.
+  /// Reads and verifies all chunks, while `goes_on` is null or returns true. Then tries to get what
+  /// the files that were put or pinned here lack, from peers and from parity.
   void check(std::function<bool(const store::check_report&)> goes_on, answer<store::check_report> done) const;
   /// The content as other nodes deliver it now. What this node has is neither used nor changed.
   std::shared_ptr<http_body> read_from_peers(const digest& file) const;

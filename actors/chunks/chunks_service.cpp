@@ -96,13 +96,16 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const auto quota = with.number("quota_mb") << 20;
   const auto filter = std::make_shared<address_filter>(quota / chunk_size);
   const auto chunks = std::make_shared<store::home<chunk_store>>();
-  chunks->open = [open_values = store::values_in(state.directory, state.values, "chunks", links.self,
-                                                 {.quota = quota, .keeps_damaged = true}),
+  chunks->open = [open_values =
+                    store::values_in(state.directory, state.values, "chunks", links.self, {.quota = quota}),
                   self, filter, context = links.context.named("chunks")]() mutable {
     return open_values().and_then([&](const store::value_store::opened& values) {
       const bool complete = values.lost == 0 && values.damaged == 0;
+      if (values.was_index_damaged)
+        context.line(log_level::warn, store::index_was_damaged);
       if (!complete)
-        context.line(log_level::warn, "chunks were damaged on the disk: peers send them again");
+        context.line(log_level::warn, "chunks were damaged on the disk: peers that have them send them "
+                                      "again, and `troupe check` says what is missing");
       return chunk_store::open(values.store, *self, complete, context.rng.next(), filter)
         .map_error(store::as_disk_error("the chunks of this node cannot be read"));
     });
@@ -114,7 +117,8 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                 std::any_cast<const overlay::running&>(overlay->second).at,
                 with.flag("sync"),
                 filter,
-                {*insurers, with.number("insure_days_max")}}};
+                {*insurers, with.number("insure_days_max")},
+                !state.directory && !state.values}};
   service_parts parts;
   add_actors(service, chunks, state.directory != nullptr, parts);
   parts.save = save_json([] { return "{}"; }); // for strangers
@@ -144,6 +148,8 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
       post(service->insurer, now.duties);
     if (std::exchange(told, now) != now)
       post(service->streams, now);
+    for (auto& update : static_cast<feed_table&>(store).take_news())
+      post(service->feed_exchange, spread_update{std::move(update), false});
   };
   parts.supervision.plan = strategy::rest_for_one; // the others must learn what the new store has
   // A store that cannot be opened is tried 9 times in the first 5 s. That must not end the service.
@@ -154,6 +160,7 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
   add_streams(service, parts);
   parts.children.push_back(make_child({"uploads"}, service->uploads, spawn_caller));
   parts.children.push_back(make_pins(files{service}));
+  add_feed_exchange(service, parts);
   add_feeds(service, parts);
   custody::add_custody(service, parts);
 }

@@ -22,6 +22,7 @@
 namespace troupe::chunks {
 
 inline const std::string retrieval_protocol = "/troupe/retrieval/1";
+inline const std::string feeds_protocol = "/troupe/feeds/1";
 inline const std::string streams_protocol = "/troupe/streams/1";
 
 using store_actor = store::store_actor<
@@ -32,9 +33,10 @@ using store_actor = store::store_actor<
   &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin, &chunk_store::end_pin,
   &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe, &chunk_store::kept_files,
   &chunk_store::describe_upload, &chunk_store::list_upload, &chunk_store::latest_update,
-  &chunk_store::add_update, &chunk_store::check_some, &chunk_store::collect_garbage, &chunk_store::free_space,
-  &custody::custody_store::lacking, &custody::custody_store::insure, &custody::custody_store::next_offer,
-  &custody::custody_store::accept, &custody::custody_store::testify, &custody::custody_store::note_cheat,
+  &chunk_store::add_update, &feed_table::latest, &feed_table::latest_of_own, &chunk_store::check_some,
+  &chunk_store::collect_garbage, &chunk_store::free_space, &custody::custody_store::lacking,
+  &custody::custody_store::insure, &custody::custody_store::next_offer, &custody::custody_store::accept,
+  &custody::custody_store::testify, &custody::custody_store::note_cheat,
   &custody::custody_store::accusations>;
 
 // ---- retrieval
@@ -113,7 +115,33 @@ inline want_copies copies_of_update(const digest& feed, std::uint64_t number,
                                     std::optional<std::size_t> copies) {
   return {address_of_update(feed, number), 0, copies, {.traits = {.needs_version_2 = true}}};
 }
-using feeds_handle = handle<takes<want_latest>, takes<publish_update>>;
+/// There is another peer that can be asked about feeds.
+struct feed_peer_came {};
+using feeds_handle = handle<takes<want_latest>, takes<publish_update>, takes<feed_peer_came>>;
+
+struct peers_answer {
+  feed_update latest; ///< Of this node and its peers. The number is 0 if they have none.
+  bool is_answered;   ///< At least one peer has answered.
+};
+/// Asks the peers for their latest updates. The answer comes when all have answered, or after `within`.
+struct ask_peers {
+  digest feed;
+  duration within;
+  reply_promise<expected<peers_answer, chunk_problem>> done;
+};
+/// Subscribes to a feed for a while. The answer is the latest update, as soon as its number is above `after`.
+/// If none comes for a second, the answer has the number 0.
+struct await_update {
+  digest feed;
+  std::uint64_t after;
+  update_promise done;
+};
+/// This node has stored an update, which its followers and those of its peers should get.
+struct spread_update {
+  feed_update update;
+  bool is_own;
+};
+using feed_exchange_handle = handle<takes<ask_peers>, takes<await_update>, takes<spread_update>>;
 
 // ---- the service
 
@@ -132,11 +160,13 @@ struct running {
   bool syncs = true; ///< exchange chunks with peers, not only on request
   std::shared_ptr<const address_filter> filter = {};
   custody::insurer_settings insuring = {};
+  bool is_in_memory = false; ///< The node has no disk for its chunks.
   store_actor::address store = {};
   retrieval_handle retrieval = {};
   streams_handle streams = {};
   downloads_handle downloads = {};
   caller_handle uploads = {}; ///< cuts files into chunks
+  feed_exchange_handle feed_exchange = {};
   feeds_handle feeds = {};
   custody::lane_handle custody_lane = {};
   custody::insurer_handle insurer = {};
@@ -167,6 +197,7 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
 void add_retrieval(const std::shared_ptr<running>& service, service_parts& parts);
 void add_downloads(const std::shared_ptr<running>& service, service_parts& parts);
 void add_streams(const std::shared_ptr<running>& service, service_parts& parts);
+void add_feed_exchange(const std::shared_ptr<running>& service, service_parts& parts);
 void add_feeds(const std::shared_ptr<running>& service, service_parts& parts);
 child make_pins(const files& of);
 std::vector<api_route> chunk_routes(const files& of);

@@ -18,6 +18,7 @@ struct surroundings {
   struct neighbour {
     peer_id who;
     overlay::address at;
+    bool is_in_memory = false; ///< It has said that it has no disk. Only upstream::reachable tells that.
   };
   overlay::address self{};
   std::size_t depth = 0; ///< nodes with this proximity or more are neighbours, and store the same chunks

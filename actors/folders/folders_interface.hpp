@@ -34,11 +34,22 @@ public:
     : blocks_(std::move(in_blocks)), chunks_(std::move(in_overlay)) {}
 
   /// See blocks::files::paying.
-  tree paying(std::uint64_t max_price) const { return {blocks_.paying(max_price), chunks_}; }
+  tree paying(std::uint64_t max_price) const {
+    auto copy = *this;
+    copy.blocks_ = blocks_.paying(max_price);
+    return copy;
+  }
+  /// Returns a tree that deletes the oldest cached files of the block store when a download needs their room.
+  tree evicting() const {
+    auto copy = *this;
+    copy.evicts_ = true;
+    return copy;
+  }
 
   /// Stores a folder, and answers when it is durable. pack_of_files() and pack_of_directory() make a pack.
   void put(std::shared_ptr<http_body> pack, put_options options, answer<file_address> done) const;
-  /// `path`: such as "ADDRESS/img/logo.png" or "feed:ID/index.html".
+  /// `path`: such as "ADDRESS/img/logo.png" or "feed:ID/index.html". Links are followed as long as they stay
+  /// within the folder with that address.
   void resolve(std::string_view path, answer<place> done) const;
   /// Goes on from a folder.
   void resolve_in(const place& folder, std::string_view path, answer<place> done) const;
@@ -72,19 +83,26 @@ public:
   }
 
 private:
+  struct path_walk;
+
   template <class T>
   bool admit(store_kind store, answer<T>& done) const;
   file_source source_of(const file_address& root) const;
   void measure(const place& listed, const answer<place>& done) const;
   void open(const file_address& root, const std::string& path, answer<place> done) const;
+  void walk(path_walk at, const answer<place>& done) const;
+  void follow_link(path_walk at, const entry& link, const answer<place>& done) const;
+  void make_room(const place& wanted, const std::function<void()>& then) const;
 
   blocks::files blocks_;
   chunks::files chunks_;
+  bool evicts_ = false;
 };
 
 /// Below /api/v1/files.
 std::vector<api_route> folder_routes(const tree& of);
-/// Serves folders and feeds to browsers. Give it a port of its own.
-http_handler gateway_handler(const tree& of);
+/// Serves folders and feeds to browsers. Give it a port of its own. Each site has a host name below
+/// `localhost`, and below `domain` unless that is empty.
+http_handler gateway_handler(const tree& of, const std::string& domain = {});
 
 } // namespace troupe::folders

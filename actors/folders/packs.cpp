@@ -9,6 +9,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -24,6 +25,7 @@ struct scanned {
   entry_kind kind = entry_kind::folder;
   std::uint64_t size = 0;
   std::pair<std::int64_t, std::int64_t> changed = {};
+  std::string target = {}; ///< Only for a link.
 
   static scanned of(const std::string& name, const struct stat& status) {
     if (S_ISDIR(status.st_mode))
@@ -39,9 +41,18 @@ struct scanned {
   friend bool operator==(const scanned&, const scanned&) = default;
 };
 
-store::unique_fd open_in(const store::unique_fd& folder, const std::string& name) {
-  return store::unique_fd{
-    ::openat(folder.get(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+store::unique_fd open_in(const store::unique_fd& folder, const std::string& name, bool follows_links) {
+  return store::unique_fd{::openat(folder.get(), name.c_str(),
+                                   O_RDONLY | O_NONBLOCK | O_CLOEXEC | (follows_links ? 0 : O_NOFOLLOW))};
+}
+
+bool matches(std::string_view pattern, const std::filesystem::path& within) {
+  while (pattern.ends_with('/'))
+    pattern.remove_suffix(1);
+  const auto text = pattern.find('/') == std::string_view::npos ? within.filename() : within;
+  while (pattern.starts_with('/') || pattern.starts_with("./"))
+    pattern.remove_prefix(1);
+  return ::fnmatch(std::string{pattern}.c_str(), text.c_str(), FNM_PATHNAME) == 0;
 }
 
 std::string cannot_read() {
@@ -69,44 +80,74 @@ expected<std::vector<std::string>, std::string> names_in(const store::unique_fd&
 struct directory_scan {
   static constexpr std::size_t told_max = 20; // problems
 
-  std::deque<scanned> lines;
+  std::filesystem::path root;
+  const directory_options* options;
+  std::deque<scanned> lines = {};
   std::uint64_t entries = 0;
   std::size_t problems = 0;
-  std::string told;
+  std::string told = {};
+  std::vector<std::pair<dev_t, ino_t>> open_folders = {};
+
+  // All paths are those within `root`.
 
   void refuse(const std::filesystem::path& path, const std::string& why) {
     if (++problems <= told_max)
-      told += fmt::format("\n  {} {}", printable(path.string()), why);
+      told += fmt::format("\n  {} {}", printable((path.empty() ? root : root / path).string()), why);
   }
 
-  void add(const store::unique_fd& folder, const std::filesystem::path& path, std::size_t level) {
-    const auto names = names_in(folder);
-    if (!names)
-      return refuse(path, names.error());
-    if (const auto fits = check_limits(level, entries += names->size(), 0); !fits)
+  void add_folder(const store::unique_fd& folder, const std::filesystem::path& path) {
+    auto names = names_in(folder);
+    struct stat status{};
+    if (!names || ::fstat(folder.get(), &status) != 0)
+      return refuse(path, names ? cannot_read() : names.error());
+    if (std::ranges::count(open_folders, std::pair{status.st_dev, status.st_ino}) > 0)
+      return refuse(path, "leads back to a folder that it is in (leave it out with --exclude)");
+    std::erase_if(*names, [&](const std::string& name) {
+      return std::ranges::any_of(options->excluded,
+                                 [&](const auto& each) { return matches(each, path / name); });
+    });
+    if (const auto fits = check_limits(open_folders.size() + 1, entries += names->size(), 0); !fits)
       return refuse(path, "is too much: " + fits.error().text);
-    for (const auto& name : *names) {
-      struct stat status{};
-      if (const auto valid = check_name(name); !valid)
-        refuse(path / name, "has a name that " + valid.error().text);
-      else if (::fstatat(folder.get(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 ||
-               (S_ISREG(status.st_mode) && !open_in(folder, name)))
-        refuse(path / name, cannot_read());
-      else if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode))
-        refuse(path / name, S_ISLNK(status.st_mode) ? "is a link (`cp -rL` makes a copy without links)"
-                                                    : "is a device, pipe or socket");
-      else if (lines.emplace_back(scanned::of(name, status)).kind == entry_kind::folder)
-        add(open_in(folder, name), path / name, level + 1);
-    }
+    open_folders.emplace_back(status.st_dev, status.st_ino);
+    for (const auto& name : *names)
+      add_entry(folder, name, path / name);
+    open_folders.pop_back();
     lines.emplace_back();
+  }
+
+  void add_entry(const store::unique_fd& folder, const std::string& name, const std::filesystem::path& path) {
+    const bool follows = options->follows_links;
+    if (options->warn_of && (name == ".git" || name == ".env" || name.starts_with(".env.")))
+      options->warn_of(root / path);
+    struct stat status{};
+    if (const auto valid = check_name(name); !valid)
+      refuse(path, "has a name that " + valid.error().text);
+    else if (::fstatat(folder.get(), name.c_str(), &status, follows ? 0 : AT_SYMLINK_NOFOLLOW) != 0 ||
+             (S_ISREG(status.st_mode) && !open_in(folder, name, follows)))
+      refuse(path, follows && errno == ENOENT ? "is a link that leads nowhere" : cannot_read());
+    else if (S_ISLNK(status.st_mode))
+      add_link(folder, name, path);
+    else if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode))
+      refuse(path, "is a device, pipe or socket");
+    else if (lines.emplace_back(scanned::of(name, status)).kind == entry_kind::folder)
+      add_folder(open_in(folder, name, follows), path);
+  }
+
+  void add_link(const store::unique_fd& folder, const std::string& name, const std::filesystem::path& path) {
+    std::string target(link_size_max + 1, '\0');
+    const auto size = ::readlinkat(folder.get(), name.c_str(), target.data(), target.size());
+    if (size < 0)
+      return refuse(path, cannot_read());
+    target = target.substr(0, static_cast<std::size_t>(size));
+    lines.push_back({name, entry_kind::link, target.size(), {}, target});
   }
 };
 
 class directory_pack final : public http_body {
 public:
   directory_pack(store::unique_fd root, const std::string& path, std::deque<scanned> lines,
-                 std::uint64_t size)
-    : lines_(std::move(lines)), size_(size) {
+                 std::uint64_t size, bool follows_links)
+    : lines_(std::move(lines)), size_(size), follows_links_(follows_links) {
     open_.emplace_back(path, std::move(root));
   }
   std::optional<std::uint64_t> known_size() const override { return size_; }
@@ -130,12 +171,13 @@ private:
 
   std::string begin_line(std::string& piece) {
     const auto& line = lines_.front();
-    piece += line.line();
+    piece.append(line.line()).append(line.target);
     if (line.name.empty())
       open_.pop_back();
-    else if (!open_.emplace_back(line.name, open_in(open_.back().second, line.name)).second)
+    else if (line.kind != entry_kind::link &&
+             !open_.emplace_back(line.name, open_in(open_.back().second, line.name, follows_links_)).second)
       return cannot_read();
-    if (line.kind == entry_kind::folder)
+    if (line.kind == entry_kind::folder || line.kind == entry_kind::link)
       lines_.pop_front();
     else
       left_ = line.size;
@@ -166,6 +208,7 @@ private:
 
   std::deque<scanned> lines_;
   std::uint64_t size_;
+  bool follows_links_;
   std::vector<std::pair<std::string, store::unique_fd>> open_; // folders, and then perhaps a file
   std::optional<std::uint64_t> left_;                          // bytes of that file
 };
@@ -199,10 +242,11 @@ std::shared_ptr<http_body> pack_of_files(const std::map<std::string, std::string
 }
 
 expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::filesystem::path& directory,
-                                                                  store_kind store) {
+                                                                  store_kind store,
+                                                                  const directory_options& options) {
   store::unique_fd root{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  directory_scan scan;
-  scan.add(root, directory, 1);
+  directory_scan scan{directory, &options};
+  scan.add_folder(root, {});
   if (scan.problems > directory_scan::told_max)
     scan.told += fmt::format("\n  and {} more", scan.problems - directory_scan::told_max);
   if (scan.problems > 0)
@@ -216,8 +260,8 @@ expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::fil
       return unexpected(fits.error());
     size += line.size() + next.size;
   }
-  return std::shared_ptr<http_body>{
-    std::make_shared<directory_pack>(std::move(root), directory.string(), std::move(scan.lines), size)};
+  return std::shared_ptr<http_body>{std::make_shared<directory_pack>(
+    std::move(root), directory.string(), std::move(scan.lines), size, options.follows_links)};
 }
 
 } // namespace troupe::folders

@@ -29,7 +29,29 @@ std::pair<std::string, std::string> split_path(std::string_view path) {
   return {std::string{name}, std::string{path.substr(name.size())}};
 }
 
+unexpected<folder_problem> absent(std::string why) {
+  return unexpected(folder_problem{404, std::move(why), true});
+}
+
 } // namespace
+
+struct tree::path_walk {
+  static constexpr std::size_t links_max = 16;
+
+  std::vector<place> places; ///< The last one is where the walk is, and `..` leads to the one before it.
+  std::string rest;
+  std::size_t links = 0;
+  std::string name = {}; ///< That of the link at the end of the user's path, if there is one.
+};
+
+/// If no room can be made, the download fails and says so.
+void tree::make_room(const place& wanted, const std::function<void()>& then) const {
+  if (!evicts_ || wanted.root.store != store_kind::blocks)
+    return then();
+  const auto& service = *blocks_.service();
+  store::ask<&blocks::library::make_room_for_download>(service.store, {wanted.found.hash, wanted.found.size},
+                                                       service.links.caller, [then](const auto&) { then(); });
+}
 
 template <class T>
 bool tree::admit(store_kind store, answer<T>& done) const {
@@ -65,12 +87,13 @@ void tree::put(std::shared_ptr<http_body> pack, put_options options, answer<file
 
 /// Finds the true size.
 void tree::measure(const place& listed, const answer<place>& done) const {
-  const auto tell = [listed, done](std::uint64_t size, std::uint8_t parity, const std::string& type = "") {
+  const auto tell = [*this, listed, done](std::uint64_t size, std::uint8_t parity,
+                                          const std::string& type = "") {
     auto measured = listed;
     measured.found.size = size;
     measured.parity = parity;
     measured.type = type;
-    done(measured);
+    make_room(measured, [=] { done(measured); });
   };
   if (listed.root.store == store_kind::overlay)
     chunks::find_shape(
@@ -119,26 +142,65 @@ void tree::open(const file_address& root, const std::string& path, answer<place>
 }
 
 void tree::resolve_in(const place& folder, std::string_view path, answer<place> done) const {
-  const auto parts = split_path(path);
-  if (parts.first.empty())
-    return done(folder);
-  if (std::ranges::count(parts.second, '/') > std::ptrdiff_t{levels_max})
+  if (fmt::format("/{}/", path).find("/../") != std::string::npos) // Only links may go up.
+    return done(absent("the folder has no entry \"..\""));
+  walk({{folder}, std::string{path}}, done);
+}
+
+void tree::walk(path_walk at, const answer<place>& done) const {
+  if (std::ranges::count(at.rest, '/') > std::ptrdiff_t{levels_max} + 1)
     return done(unexpected(folder_problem{400, fmt::format("a path has at most {} levels", levels_max)}));
-  list(folder, or_fail(done, [*this, folder, parts, done](const std::vector<entry>& entries) {
-         const auto found = std::ranges::find(entries, parts.first, &entry::name);
+  std::string name;
+  std::tie(name, at.rest) = split_path(at.rest);
+  for (; name == ".." && at.places.size() > 1; std::tie(name, at.rest) = split_path(at.rest))
+    at.places.pop_back();
+  auto here = at.places.back();
+  if (name.empty()) {
+    here.found.name = at.name.empty() ? here.found.name : at.name;
+    return done(here);
+  }
+  if (name == ".." && here.path.empty())
+    return done(absent("a link leads out of the folder"));
+  if (name == "..") // The walk has begun in a subfolder.
+    return open(here.root, "", or_fail(done, [=, *this](const place& root) {
+                  walk({{root}, here.path + "/.." + at.rest, at.links, at.name}, done);
+                }));
+  if (!here.found.is_folder())
+    return done(absent(fmt::format("{} is a file, and no folder",
+                                   here.found.name.empty() ? here.root.text() : here.found.name)));
+  list(here, or_fail(done, [=, *this](const std::vector<entry>& entries) {
+         const auto found = std::ranges::find(entries, name, &entry::name);
          if (found == entries.end())
-           return done(unexpected(folder_problem{
-             404, fmt::format("the folder has no entry \"{}\"", printable(parts.first, entry_name_max))}));
-         const place next{folder.root, *found, 0, folder.path + "/" + found->name};
-         if (found->is_folder() || found->size == 0)
-           return resolve_in(next, parts.second, done);
-         measure(next, or_fail(done, [=, *this](const place& measured) {
-                   measured.found.size == next.found.size
-                     ? resolve_in(measured, parts.second, done)
-                     : done(
-                         unexpected(folder_problem{422, "the file has another size than its folder says"}));
-                 }));
+           return done(
+             absent(fmt::format("the folder has no entry \"{}\"", printable(name, entry_name_max))));
+         if (found->is_link())
+           return follow_link(at, *found, done);
+         const place next{here.root, *found, 0, here.path + "/" + found->name};
+         const auto go_on = [=, *this](const place& measured) {
+           if (measured.found.size != next.found.size)
+             return done(unexpected(folder_problem{422, "the file has another size than its folder says"}));
+           auto further = at;
+           further.places.push_back(measured);
+           walk(std::move(further), done);
+         };
+         found->is_folder() || found->size == 0 ? go_on(next) : measure(next, or_fail(done, go_on));
        }));
+}
+
+void tree::follow_link(path_walk at, const entry& link, const answer<place>& done) const {
+  if (++at.links > path_walk::links_max)
+    return done(absent(fmt::format("the path has more than {} links", path_walk::links_max)));
+  if (at.name.empty() && split_path(at.rest).first.empty())
+    at.name = link.name;
+  const auto reader = std::make_shared<entry_reader>(source_of(at.places.back().root), link, 0);
+  reader->fill(link_size_max, [=, *this] {
+    const auto& target = *reader->result();
+    if (!target)
+      return done(unexpected(target.error()));
+    if (target->starts_with('/'))
+      return done(absent("a link leads out of the folder"));
+    walk({at.places, *target + at.rest, at.links, at.name}, done);
+  });
 }
 
 void tree::list(const place& folder, answer<std::vector<entry>> done) const {
@@ -148,7 +210,7 @@ void tree::list(const place& folder, answer<std::vector<entry>> done) const {
     return done(unexpected(
       folder_problem{404, fmt::format("{} is a file, and no folder",
                                       folder.found.name.empty() ? folder.root.text() : folder.found.name)}));
-  read_listing(source_of(folder.root), folder.found, done);
+  make_room(folder, [=, *this] { read_listing(source_of(folder.root), folder.found, done); });
 }
 
 std::shared_ptr<http_body> tree::read(const place& file, std::uint64_t first, std::uint64_t size) const {

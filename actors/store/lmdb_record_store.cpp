@@ -3,6 +3,7 @@
 
 #include "actors/store/directory/directory_lock.hpp"
 #include "actors/store/lmdb/environment.hpp"
+#include "actors/store/lmdb/page_check.hpp"
 #include "actors/store/posix_file.hpp"
 
 #include <fcntl.h>
@@ -117,6 +118,26 @@ struct lmdb_record_store::environment {
     const int failed = txn ? change(txn->get(), changes) : txn.error();
     return failed ? failed : lmdb::commit(*std::move(txn));
   }
+  /// Like mdb_get(), but returns MDB_CORRUPTED in place of MDB_NOTFOUND if a record beside the place of the
+  /// key is damaged or on the wrong side. A search that a wrong key has misled always ends beside such a
+  /// record.
+  int find_between_neighbours(byte_view key, MDB_val& value) const {
+    const auto place = lmdb::open_cursor(reading.get(), records);
+    if (!place)
+      return place.error();
+    auto at = lmdb::value_of(key);
+    const auto is_sound = [&](bool should_be_before) {
+      return std::ranges::lexicographical_compare(lmdb::view_of(at), key) == should_be_before &&
+             unseal_record(lmdb::view_of(at), lmdb::view_of(value));
+    };
+    int code = ::mdb_cursor_get(place->get(), &at, &value, MDB_SET_RANGE);
+    if (code == 0 ? std::ranges::equal(lmdb::view_of(at), key) : code != MDB_NOTFOUND)
+      return code;
+    if (code == 0 && !is_sound(false))
+      return MDB_CORRUPTED;
+    code = ::mdb_cursor_get(place->get(), &at, &value, code == 0 ? MDB_PREV : MDB_LAST);
+    return code != 0 ? code : is_sound(true) ? MDB_NOTFOUND : MDB_CORRUPTED;
+  }
   /// Reads an entry of the database `about`. Nothing if it is missing or damaged.
   std::optional<bytes> fact(MDB_txn* txn, std::string_view name) {
     auto at = lmdb::value_of(as_bytes(name));
@@ -214,6 +235,17 @@ lmdb_record_store::open(const fs::path& folder, const peer_id& identity, std::si
   return std::shared_ptr<lmdb_record_store>{new lmdb_record_store{std::move(made)}};
 }
 
+expected<std::shared_ptr<lmdb_record_store>, explained>
+lmdb_record_store::open_intact(const fs::path& folder, const peer_id& identity) {
+  const auto is_sealed = [](byte_view key, byte_view value) { return unseal_record(key, value).has_value(); };
+  if (!lmdb::is_intact(folder / file_name, is_sealed))
+    return unusable_records(folder, "they are damaged");
+  auto opened = open(folder, identity);
+  if (opened)
+    (*opened)->checks_neighbours_ = true;
+  return opened;
+}
+
 lmdb_record_store::lmdb_record_store(std::unique_ptr<environment> in) : in_(std::move(in)) {}
 
 lmdb_record_store::~lmdb_record_store() = default;
@@ -229,7 +261,8 @@ expected<std::optional<bytes>, store_errc> lmdb_record_store::load(byte_view key
   }
   auto at = lmdb::value_of(key);
   MDB_val found{};
-  const int code = ::mdb_get(in_->reading.get(), in_->records, &at, &found);
+  const int code = checks_neighbours_ ? in_->find_between_neighbours(key, found)
+                                      : ::mdb_get(in_->reading.get(), in_->records, &at, &found);
   if (code == MDB_NOTFOUND)
     return std::nullopt;
   if (code) {

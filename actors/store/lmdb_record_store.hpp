@@ -25,6 +25,11 @@ public:
   static expected<std::shared_ptr<lmdb_record_store>, explained>
   open(const std::filesystem::path& folder, const peer_id& identity, std::size_t map_size = record_map_size);
 
+  /// Like open(), for records that can be made again. It fails if any page or record is damaged. Later, a key
+  /// only reads as missing if its neighbours are intact, as one of them could be that key with a wrong bit.
+  static expected<std::shared_ptr<lmdb_record_store>, explained>
+  open_intact(const std::filesystem::path& folder, const peer_id& identity);
+
   ~lmdb_record_store() override;
 
   /// Nothing is written once another process has the lock of this data directory.
@@ -40,6 +45,7 @@ private:
 
   std::unique_ptr<environment> in_;
   std::filesystem::path locked_;
+  bool checks_neighbours_ = false;
 };
 
 } // namespace troupe::store

@@ -28,6 +28,16 @@ chunk_ptr request_frame(std::uint64_t id, const digest& address, std::uint8_t ho
   return make_frame(wire::CreateChunkRequest, id, &field, hops, chunks_version);
 }
 
+chunk_ptr feed_question_frame(std::uint64_t id, const digest& feed) {
+  const auto field = to_wire(feed);
+  return make_frame(wire::CreateFeedQuestion, id, &field);
+}
+
+chunk_ptr feed_follow_frame(const digest& feed) {
+  const auto field = to_wire(feed);
+  return make_frame(wire::CreateFeedFollow, &field);
+}
+
 chunk_ptr offered_frame(std::uint32_t id, std::uint64_t first, std::uint64_t last, std::uint64_t newest,
                         const std::vector<digest>& hashes, const bytes& proof) {
   bytes joined;

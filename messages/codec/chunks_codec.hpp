@@ -30,9 +30,14 @@ inline constexpr message_table stream_messages{
   message_row<flat<wire::ChunksSynced>>{{0x0b0b, "chunks.synced"}},
   message_row<flat<wire::StreamStored>>{{0x0b0c, "chunks.stored"}},
   message_row<flat<wire::StreamRefused>>{{0x0b0d, "chunks.refused"}}};
-static_assert(has_unique_types(retrieval_messages, stream_messages));
+inline constexpr message_table feed_messages{
+  message_row<flat<wire::FeedQuestion>>{{0x0b21, "feeds.question"}},
+  message_row<flat<wire::FeedFollow>>{{0x0b22, "feeds.follow"}},
+  message_row<flat<wire::FeedUpdate>>{{0x0b23, "feeds.update"}}};
+static_assert(has_unique_types(retrieval_messages, stream_messages, feed_messages));
 template <class Table>
-constexpr auto type_of = std::max(retrieval_messages.type_of<Table>(), stream_messages.type_of<Table>());
+constexpr auto type_of = std::max(
+  {retrieval_messages.type_of<Table>(), stream_messages.type_of<Table>(), feed_messages.type_of<Table>()});
 
 } // namespace troupe::chunks
 
@@ -128,6 +133,12 @@ inline chunk_ptr refused_frame(const stream_name& stream, quit_reason why) {
 }
 inline chunk_ptr stored_frame(const stream_name& stream, std::uint64_t last) {
   return make_frame(wire::CreateStreamStoredDirect, stream.name.c_str(), &stream.key, last, chunks_version);
+}
+chunk_ptr feed_question_frame(std::uint64_t id, const digest& feed);
+chunk_ptr feed_follow_frame(const digest& feed);
+/// `update` is empty if the sender has none.
+inline chunk_ptr feed_update_frame(std::uint64_t id, const bytes& update) {
+  return make_frame(wire::CreateFeedUpdateDirect, id, update.empty() ? nullptr : &update);
 }
 /// Many deliveries in few buffers. Chunks without data are left out.
 std::vector<chunk_ptr> encode_deliveries(std::uint32_t id, const std::vector<bytes>& chunks);

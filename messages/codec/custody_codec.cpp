@@ -9,7 +9,7 @@
 namespace troupe::chunks::custody {
 namespace {
 
-static_assert(has_unique_types(retrieval_messages, stream_messages, custody_messages));
+static_assert(has_unique_types(retrieval_messages, stream_messages, feed_messages, custody_messages));
 
 constexpr std::array objections{
   "agrees",

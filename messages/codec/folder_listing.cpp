@@ -14,7 +14,7 @@
 namespace troupe::folders {
 namespace {
 
-constexpr std::array<std::string_view, 3> kind_names{"file", "program", "folder"};
+constexpr std::array<std::string_view, 4> kind_names{"file", "program", "folder", "link"};
 constexpr std::uint64_t entry_size_max = std::uint64_t{1} << 56U; // no store has longer files
 
 /// Removes the text up to the separator from `rest`, and returns it.
@@ -105,7 +105,10 @@ expected<entry, explained> parse_line(std::string_view line, store_kind store) {
       explained{fmt::format("the line \"{}\" is not KIND SIZE ADDRESS NAME", printable(line, 120))});
   if (const auto valid = check_name(rest); !valid)
     return unexpected(explained{fmt::format("the name \"{}\" {}", printable(rest, 120), valid.error().text)});
-  return entry{static_cast<entry_kind>(kind - kind_names.begin()), size, *hash, std::string{rest}};
+  entry parsed{static_cast<entry_kind>(kind - kind_names.begin()), size, *hash, std::string{rest}};
+  if (parsed.is_link() && (size == 0 || size > link_size_max))
+    return unexpected(explained{fmt::format("the link \"{}\" must have 1 to {} bytes", rest, link_size_max)});
+  return parsed;
 }
 
 expected<std::vector<entry>, explained> parse_listing(std::string_view text, store_kind store) {

@@ -17,7 +17,8 @@ constexpr std::size_t listing_size_max = 4U << 20U; ///< bytes
 constexpr std::size_t path_listings_max = 32U << 20U;
 constexpr std::size_t levels_max = 64; ///< folders within each other, with the outermost one
 constexpr std::uint64_t entries_max = 1'000'000;
-constexpr std::size_t entry_name_max = 255; ///< bytes
+constexpr std::size_t entry_name_max = 255;  ///< bytes
+constexpr std::size_t link_size_max = 4'095; ///< Bytes of a target, as in Linux.
 
 enum class store_kind : std::uint8_t { blocks, overlay };
 
@@ -34,7 +35,8 @@ struct file_address {
 /// The ADDRESS or ADDRESS/PATH that an update of a feed points to, without a slash at its end.
 std::optional<std::string> path_in_update(std::string_view content);
 
-enum class entry_kind : std::uint8_t { file, program, folder };
+/// A link is stored like a file whose content is its target.
+enum class entry_kind : std::uint8_t { file, program, folder, link };
 std::string_view name_of(entry_kind kind);
 
 struct entry {
@@ -44,6 +46,7 @@ struct entry {
   std::string name = {};
 
   bool is_folder() const { return kind == entry_kind::folder; }
+  bool is_link() const { return kind == entry_kind::link; }
   friend bool operator==(const entry&, const entry&) = default;
 };
 

@@ -14,8 +14,9 @@ class service_host;
 
 class gateway {
 public:
-  /// `address`: host:port. Port 0 chooses a free one.
-  static expected<gateway, explained> start(const service_host& on, const std::string& address);
+  /// `address`: host:port. Port 0 chooses a free one. `domain`: see the setting node.gateway_domain.
+  static expected<gateway, explained> start(const service_host& on, const std::string& address,
+                                            const std::string& domain = {});
 
   const std::string& url() const { return url_; }
 

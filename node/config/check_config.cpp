@@ -117,6 +117,10 @@ std::vector<explained> check_config(const loaded_config& loaded) {
   if (const auto at = transport::parse_http_address(config.gateway);
       !at && config.gateway != "off" && !config.gateway.empty())
     complain("node.gateway", at.error().text);
+  if (const auto domain = typed::lower_case(config.gateway_domain);
+      domain.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") != std::string::npos ||
+      domain.starts_with('.') || domain.ends_with('.'))
+    complain("node.gateway_domain", "must be only the name of a domain, such as sites.example.org");
   const auto places = listening_places(config);
   for (const auto& place : places)
     if (place.host.starts_with("::ffff:") && place.key == std::string_view{"node.listen"})

@@ -3,6 +3,7 @@
 
 #include "actors/store/key_file.hpp"
 #include "node/config/check_config.hpp"
+#include "node/config/insurer_mark.hpp"
 #include "node/config/network_settings.hpp"
 #include "node/config/peer_access.hpp"
 #include "node/tree/node_tree.hpp"
@@ -76,6 +77,7 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
   note(read_peer_access(config.allow, config.deny));
   note(read_observers(config.observers));
   note(check_key_and_data(config, services));
+  note(check_insurer_mark(config));
   for (const auto& service : services)
     if (service.check)
       note(service.check(section_of(service, config.services)));

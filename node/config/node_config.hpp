@@ -42,6 +42,8 @@ struct node_config {
   std::string gateway = "off";
   /// Peer ids, or files of them, that may look into the node (docs/reference/trust.md, "Who may look").
   std::vector<std::string> observers = {};
+  /// A domain with a wildcard record, below which the gateway gives each site a host; "" = only localhost
+  std::string gateway_domain = {};
 
   // Deprecated
   std::uint64_t batch_operations = 256;

@@ -54,6 +54,9 @@ std::vector<node_setting> node_settings() {
      one("gateway", "host:port at which browsers can read folders and feeds; off: none")
        .with_flag("HOST:PORT"),
      &node_config::gateway},
+    {"node.gateway_domain",
+     one("gateway_domain", "domain whose subdomains all lead to the gateway, so that each site gets a host"),
+     &node_config::gateway_domain},
     {"node.observers",
      one("observers", "peer ids, or files of them, that get this node's snapshots and traces")
        .with_flag("ID|FILE")
@@ -144,7 +147,7 @@ std::vector<node_setting> transport_settings() {
 /// A program offers no setting of a part that it does not link. node.listen and node.peers stay, so that
 /// their users get a warning that explains more than "unknown setting" would.
 bool is_offered(std::string_view key) {
-  if (key == "node.gateway")
+  if (key.starts_with("node.gateway"))
     return linked_catalog().gateway != nullptr;
   constexpr std::array<std::string_view, 7> of_peers{"peers.",
                                                      "transport.",

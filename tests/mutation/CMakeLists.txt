@@ -52,7 +52,7 @@ troupe_mutation(false_part_paid SOURCE actors/blocks/payments/purchases.cpp
   FIND "if (!part.has_passed)" REPLACE "if (part.bytes == 0)"
   SCENARIO payments-liars CHECK fair-payments SEEDS 20)
 troupe_mutation(unrepaired_damage SOURCE actors/chunks/store/chunk_store.cpp
-  FIND "values_->forgotten() != damage_told_" REPLACE "false"
+  FIND "std::exchange(damage_told_, values_->forgotten()) != values_->forgotten()" REPLACE "false"
   SCENARIO uploads-damage CHECK acknowledged-readable SEEDS 20)
 troupe_mutation(acknowledged_too_early SOURCE actors/chunks/sync/handover.cpp
   FIND "if (fewest_holders(sent, false, now).size() >= copies)" REPLACE "if (fewest_holders(sent, true, now).size() >= copies)"

@@ -184,7 +184,7 @@ inline chunk_ptr encode(const refused_message& message) {
 struct synced_message {
   bool synced;
   bool forgot = false;
-  chunk_ptr frame() const { return make_frame(wire::CreateChunksSynced, synced, forgot); }
+  chunk_ptr frame() const { return make_frame(wire::CreateChunksSynced, synced, forgot, false); }
   operator flat<wire::ChunksSynced>() const { return test::only_frame<wire::ChunksSynced>(frame()); }
 };
 inline std::optional<synced_message> decode(const wire::ChunksSynced& from) {

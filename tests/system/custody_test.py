@@ -161,6 +161,10 @@ class Chain(WithInsurers):
         """Returns the verdict, and the proof that another node has got. No node runs afterwards."""
         self.leave_single_copies()
         shutil.rmtree(self.work / THIRD)
+        with self.assertRaisesRegex(RuntimeError, "is an insurer whose chunks were in"):
+            self.insurer(THIRD)
+        self.assertFalse((self.work / THIRD).exists())
+        (self.work / f"{THIRD}.key.insurer").unlink()
         nodes = self.line(NO_SYNC)
         verdict = self.challenge(nodes[1], code=1)
         eventually(lambda: expect([duties(node)["cheats"] for node in nodes[:2]], [[THIRD]] * 2))
@@ -273,6 +277,7 @@ class Policies(WithInsurers):
         until = self.insure(self.holder, self.file, term="1s")["until"]
         kill(self.holder.process)
         shutil.rmtree(self.holder.folder)
+        (self.work / f"{FIRST}.key.insurer").unlink()
         holder = self.insurer(FIRST)
         eventually(lambda: self.assertGreater(time.time(), until))
         expect(self.challenge(holder, code=1)["verdict"], "expired")
@@ -304,7 +309,7 @@ class Refusals(WithInsurers):
                 self.assertIn(b"--insure", command(holder, *INSURE, term, self.file, code=2).stderr)
                 with self.assertRaisesRegex(AssertionError, "status 400.*term"):
                     holder.http(f"/api/v1/insurance/policies?address={'a' * 64}&term={term}", b"")
-        for flags in ([], ["--overlay", "--only-hash"]):
+        for flags in (["--name", "a"], ["--overlay", "--only-hash"]):
             self.assertIn(b"--insure", command(holder, "put", self.file, "--insure", "1d", *flags, code=2).stderr)
         for sample in ("0", "-1", "100001", "some"):
             self.assertIn(b"--sample", command(holder, "challenge", self.policy, "--sample", sample, code=2).stderr)

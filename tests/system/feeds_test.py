@@ -62,10 +62,12 @@ class Feeds(WithNodes):
     def test_key_and_topic_decide_the_addresses(self) -> None:
         owner = self.owner()
         self.assertNotIn("is no file", refusal(owner, "get", FIRST_UPDATE))
-        expect(report(owner, "feed", "put", "news", "first"), {"id": NEWS_ID, "number": 1})
+        expect(report(owner, "feed", "put", "news", "first", code=3), {"id": NEWS_ID, "number": 1})
         self.assertIn("is no file", refusal(owner, "get", FIRST_UPDATE))
-        expect(output(owner, "feed", "put", "news", typed=b"second"), f"{NEWS_ID} 2")
-        expect(report(owner, "feed", "put", "sport", "other")["number"], 1)
+        expect(output(owner, "feed", "put", "news", "--copies", "0", typed=b"second"), f"{NEWS_ID} 2")
+        expect(report(owner, "feed", "put", "sport", "other", code=3)["number"], 1)
+        self.assertIn(f"{NEWS_ID} 2 second\n", command(owner, "feed", "ls").stdout.decode())
+        expect({feed["content"] for feed in report(owner, "feed", "ls")["feeds"]}, {"second", "other"})
         command(owner, "gc", "--all")
         told = report(owner, "feed", "get", NEWS_ID)
         expect(told, {"id": NEWS_ID, "number": 2, "owner": owner.id, "content": "second"})
@@ -75,7 +77,7 @@ class Feeds(WithNodes):
     def test_an_update_has_up_to_3960_bytes_of_any_kind(self) -> None:
         owner = self.owner()
         self.assertRegex(refusal(owner, "feed", "put", "news", "x" * (CONTENT_MAX + 1)), "3,?960")
-        expect(output(owner, "feed", "put", "news", typed=noise(CONTENT_MAX)), f"{NEWS_ID} 1")
+        expect(output(owner, "feed", "put", "news", "--copies", "0", typed=noise(CONTENT_MAX)), f"{NEWS_ID} 1")
         expect(command(owner, "feed", "get", NEWS_ID).stdout, noise(CONTENT_MAX))
 
     def test_an_update_that_lacks_copies_keeps_its_number(self) -> None:
@@ -118,6 +120,20 @@ class Feeds(WithNodes):
             expect_update(follower, number)
         expect((follower.wait(PATIENCE_S), follower.stdout.read()), (0, b""))
         eventually(lambda: expect(metric(light, "chunks_feed_followers"), 0))
+
+    def test_updates_are_pushed_through_a_node_between(self) -> None:
+        owner = self.owner()
+        light = self.node("light", "--light", peers=[self.node("full", peers=[owner])])
+        follower = self.start(light.api, "feed", "follow", NEWS_ID, "--from", "1", "--json")
+        eventually(lambda: expect(metric(light, "chunks_feed_followers"), 1))
+        delays = []
+        for number in range(1, 12):
+            time.sleep(0.05)  # The follower has asked in vain by now, so its next poll is a second away.
+            publish(owner, f"text {number}")
+            began = time.monotonic()
+            expect_update(follower, number)
+            delays.append(time.monotonic() - began)
+        self.assertLess(sorted(delays)[5], 0.5)
 
     def test_a_killed_owner_never_reuses_a_number(self) -> None:
         texts, answered = map(str, itertools.count()), []
@@ -166,7 +182,8 @@ class Feeds(WithNodes):
         for version, store in (("first", BLOCKS), ("second", OVERLAY)):
             source = self.folder(version, {"docs/read me": version.encode()})
             printed = command(owner, "put", source, *store).stdout
-            command(owner, "feed", "put", "news", typed=printed)  # with its newline, as in a pipe
+            told = command(owner, "feed", "put", "news", "--copies", "0", typed=printed)  # with its newline
+            self.assertIn(b"only this node is known to have", told.stderr)
             # A node remembers for a second that it has not found an update.
             eventually(lambda text=version: expect(content(reader, f"{feed}/docs/read me"), text.encode()))
             self.assertIn("read me", output(reader, "ls", f"{feed}/docs"))

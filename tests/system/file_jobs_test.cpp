@@ -134,7 +134,7 @@ TEST_CASE("put: ends with 3 unless the node confirms the copies", "[system][file
 
 TEST_CASE("files: wrong flags are refused before the node is asked", "[system][files]") {
   const mock_node node{{}};
-  const std::vector<std::vector<std::string>> wrong{{"put", "--copies", "1"},
+  const std::vector<std::vector<std::string>> wrong{{"put", "--copies", "1", "--name", "a"},
                                                     {"put", "--overlay", "--copies", "33"},
                                                     {"put", "--overlay", "--copies", "-1"},
                                                     {"put", "--type", "a\r\nb: c"},

@@ -131,7 +131,7 @@ class Transfers(InStore):
     def test_put_names_all_that_it_cannot_store_before_it_sends(self) -> None:
         bad = {"z/secret": b"1", "z/locked": None, "z/two\nlines": b"2", os.fsdecode(b"z/latin\xe9"): b"3"}
         source = self.folder("site", SITE | bad)
-        (source / "z/shortcut").symlink_to("../a")
+        (source / "z/shortcut").symlink_to("..")
         (source / "z/dangling").symlink_to("nowhere")
         os.mkfifo(source / "z/queue")
         names = ["secret", "locked", "two", "latin", "shortcut", "dangling", "queue"]
@@ -143,7 +143,7 @@ class Transfers(InStore):
         as_user = ["setpriv", "--inh-caps=-all", "--bounding-set=-all"] if os.geteuid() == 0 else []  # root reads all
         relay = self.relay(self.node("node").api)
         for flags in (["--api", relay.address], ["--only-hash"]):
-            line = [*as_user, TROUPE, "put", source, *self.store, *flags]
+            line = [*as_user, TROUPE, "put", "--follow-links", source, *self.store, *flags]
             done = subprocess.run(line, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
             expect((done.returncode, done.stdout, relay.passed), (1, "", 0))
             for name in names:

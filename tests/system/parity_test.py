@@ -42,7 +42,7 @@ class Parity(WithNodes):
         return output(node, "put", *OVERLAY, "--parity", self.file)
 
     def lose(self, numbers: Iterable[int]) -> None:
-        """Damages these data chunks on the disk of the holder, and lets it drop them."""
+        """Damages these data chunks on the disk of the holder, which drops each when it reads it."""
         chunks = [DATA[number * CHUNK : (number + 1) * CHUNK] for number in numbers]
         for segment in self.holder.folder.glob("chunks/log/*.seg"):
             stored = segment.read_bytes()
@@ -51,7 +51,6 @@ class Parity(WithNodes):
                     if (place := stored.find(chunk[:32])) >= 0:
                         file.seek(place)
                         file.write(bytes(32))
-        expect(report(self.holder, "check", code=1)["damaged"], len(chunks))
 
     def test_ten_groups_have_1323_chunks_and_8_copies_of_the_root(self) -> None:
         address = self.put(self.holder)
@@ -68,7 +67,7 @@ class Parity(WithNodes):
         expect(keeper.json("/api/v1/chunks")["chunks"], 0)
 
     def test_wrong_flags_are_refused(self) -> None:
-        for flags in (["--parity"], ["--overlay", "--parity=65"], ["--overlay", "--parity=many"]):
+        for flags in (["--parity", "--name", "a"], ["--overlay", "--parity=65"], ["--overlay", "--parity=many"]):
             self.assertIn(b"--parity", command(self.holder, "put", self.file, *flags, code=2).stderr)
 
     def test_a_light_node_hands_over_files_and_folders(self) -> None:

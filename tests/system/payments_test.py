@@ -60,6 +60,14 @@ class Market(storage_nodes.WithNodes):
 
 
 class Buying(Market):
+    def test_a_buyer_pays_for_nothing_that_does_not_fit(self):
+        self.seller = self.node("seller", *PRICE)
+        self.buyer = self.node("buyer", peers=[self.seller], settings=["TROUPE_BLOCKS_QUOTA_MB=2"])
+        address = put(self.seller, noise(5 * MIB))
+        self.assertIn("nothing was bought", refusal(self.buyer, "get", address, *PAYING))
+        expect(content(self.buyer, address, *PAYING, "--length", "10"), noise(5 * MIB)[:10])
+        eventually(lambda: self.expect_debt(2 * MIB))
+
     def test_both_sides_have_the_total_when_get_ends_and_after_kills(self):
         self.pair()
         self.buy(10_000_000)

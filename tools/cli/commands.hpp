@@ -7,6 +7,7 @@
 #include "node/config/config_loader.hpp"
 #include "tools/cli/node_api.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -81,7 +82,10 @@ struct file_options : api_options {
   std::string insure;             ///< for so long, such as 30d; empty: not at all
   bool only_hash = false;
   std::uint8_t parity = 0; ///< only in the overlay
+  bool follows_links = false;
+  std::vector<std::string> excluded; ///< Patterns for the entries of a folder.
   // for get
+  std::optional<unsigned> wait;        ///< Seconds without progress, after which the command gives up.
   std::uint64_t offset = 0;            ///< bytes
   std::optional<std::uint64_t> length; ///< bytes; empty: up to the end
   // for gc
@@ -90,6 +94,9 @@ struct file_options : api_options {
   bool repair = false;
 };
 int run_put(const file_options& options);
+/// Like run_put(), but gives the address and the line for standard output to `print`.
+int put_and_await(const file_options& given,
+                  const std::function<void(const std::string& address, const std::string& line)>& print);
 int run_get(const file_options& options);
 int run_ls(const file_options& options);
 int run_stat(const file_options& options);

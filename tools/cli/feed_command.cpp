@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe feed put`, `get` and `follow`, through a running node.
+// `troupe feed put`, `get`, `follow` and `ls`, and `troupe publish`, through a running node.
 #include "messages/codec/folder_listing.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
@@ -15,6 +15,7 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <iostream>
 #include <sstream>
 
@@ -38,7 +39,7 @@ bool has_chunk_peers(const api_options& options) {
 int await_update_copies(const feed_options& options, const std::string& id, std::uint64_t number) {
   if (!options.copies && !has_chunk_peers(options)) {
     complain("feed put: no full node is connected, so the update is only on this node (keep it running)");
-    return exit_ok;
+    return exit_partial;
   }
   progress_line shown{options.json ? "" : "feed put", 0};
   shown.show("waiting for other nodes to copy the update");
@@ -61,7 +62,20 @@ bool was_address(const api_options& options, const std::string& id, std::uint64_
          folders::path_in_update(boost::json::parse(update->body).at("content").as_string().c_str());
 }
 
-int run_feed_put(const feed_options& options) {
+/// The block store gives a file to no other node by itself, so the feed would outlive what it leads to.
+void warn_if_only_here(const api_options& options, const std::string& content) {
+  const auto path = folders::path_in_update(content);
+  const auto place = place_of(path ? path->substr(0, path->find('/')) : "");
+  const auto answer = place ? ask_node(options, "GET", place->path + "/status") : unexpected(place.error());
+  if (answer &&
+      (!place->in_overlay || number_in(boost::json::parse(*answer).as_object(), "only_here").value_or(0) > 0))
+    complain(
+      fmt::format("feed put: only this node is known to have {}, so keep it running{}", place->address,
+                  place->in_overlay ? "" : " (or put the content on the network with `troupe publish`)"));
+}
+
+/// `print` gets the answer of the node. Returns the exit code.
+int put_update(const feed_options& options, const std::function<void(const boost::json::object&)>& print) {
   constexpr std::chrono::minutes stored_within{10}; // a light node waits for a full one
   if (options.feed.empty())
     return usage_error("feed put", "the topic is empty (is a shell variable unset?)");
@@ -82,18 +96,83 @@ int run_feed_put(const feed_options& options) {
   const auto told = boost::json::parse(answer->body).as_object();
   const auto id = text_in(told, "id");
   const auto number = number_in(told, "number").value_or(0);
-  std::cout << (options.json ? boost::json::serialize(told) : fmt::format("{} {}", id, number)) << '\n'
-            << std::flush;
+  print(told);
+  std::cout.flush();
+  warn_if_only_here(options, *content);
   if (number > 1 && !folders::path_in_update(*content) && was_address(options, id, number - 1))
     complain(
       "feed put: the update before was an address, and this one is none, so feed:ID leads nowhere now");
   return options.copies == 0U ? exit_ok : await_update_copies(options, id, number);
 }
 
+int run_feed_put(const feed_options& options) {
+  return put_update(options, [&](const boost::json::object& told) {
+    std::cout << (options.json
+                    ? boost::json::serialize(told)
+                    : fmt::format("{} {}", text_in(told, "id"), number_in(told, "number").value_or(0)))
+              << '\n';
+  });
+}
+
+/// Returns the link to a feed on the node's gateway, or only feed:ID if the node has no gateway.
+std::string link_to(const api_options& options, const std::string& id) {
+  const auto answer = ask_node(options, "GET", "/gateway");
+  if (!answer)
+    return "feed:" + id;
+  const auto told = boost::json::parse(*answer).as_object();
+  auto base = text_in(told, "url");
+  const auto port = base.substr(base.rfind(':'));
+  // Only under these two names does the site get a host of its own.
+  if (const auto domain = text_in(told, "domain"); !domain.empty())
+    base = "http://" + domain + (port == ":80" ? "" : port);
+  else if (base == "http://127.0.0.1" + port || base == "http://0.0.0.0" + port ||
+           base.starts_with("http://[::"))
+    base = "http://localhost" + port;
+  return fmt::format("{}/feed:{}/", base, id);
+}
+
+struct publish_options : file_options {
+  std::string topic;
+};
+
+int run_publish(const publish_options& options) {
+  if (options.topic.empty())
+    return usage_error("publish", "the topic is empty (is a shell variable unset?)");
+  // An empty folder, as after a build that has failed, must not take a site away.
+  if (std::error_code unknown; std::filesystem::is_empty(options.file, unknown))
+    return fail("publish", printable(options.file) + " is empty");
+  feed_options update{{options}, options.topic, "", options.copies};
+  const auto stored =
+    put_and_await(options, [&](const std::string& address, const std::string&) { update.text = address; });
+  if (stored != exit_ok && stored != exit_partial)
+    return stored;
+  const auto updated = put_update(update, [&](boost::json::object told) {
+    const auto link = link_to(options, text_in(told, "id"));
+    told["address"] = update.text;
+    told["link"] = link;
+    std::cout << (options.json ? boost::json::serialize(told) : link) << '\n';
+  });
+  return updated == exit_ok ? stored : updated;
+}
+
 std::string content_in(const boost::json::object& update) {
   if (update.contains("content_hex"))
     return std::string{as_text(from_hex(text_in(update, "content_hex")).value_or(bytes{}))};
   return boost::json::value_to<std::string>(update.at("content"));
+}
+
+std::string update_line(const boost::json::object& update) {
+  const auto content = content_in(update);
+  return fmt::format("{} {}", number_in(update, "number").value_or(0),
+                     printable(content.substr(0, content.find_last_not_of("\r\n") + 1)));
+}
+
+int run_feed_ls(const feed_options& options) {
+  return print_answer(
+    "feed ls", ask_node(options, "GET", "/feeds"), options.json, [](const boost::json::object& told) {
+      for (const auto& update : told.at("feeds").as_array())
+        std::cout << text_in(update.as_object(), "id") << ' ' << update_line(update.as_object()) << '\n';
+    });
 }
 
 int run_feed_get(const feed_options& options) {
@@ -135,9 +214,7 @@ struct followed_feed {
     } else if (update.contains("lost")) {
       complain(fmt::format("feed follow: update {} is lost", number));
     } else {
-      const auto content = content_in(update);
-      std::cout << number << ' ' << printable(content.substr(0, content.find_last_not_of("\r\n") + 1))
-                << '\n';
+      std::cout << update_line(update) << '\n';
     }
     std::cout.flush();
   }
@@ -164,9 +241,27 @@ int run_feed_follow(const feed_options& options) {
   }
 }
 
+void add_publish(CLI::App& app, std::function<int()>& chosen) {
+  const auto options = std::make_shared<publish_options>();
+  options->in_overlay = true;
+  auto* const publish = app.add_subcommand(
+    "publish", "put a folder on the network under a link that stays the same, and print the link");
+  add_api_options(*publish, *options);
+  publish->add_flag("--json", options->json, "print JSON only");
+  publish->add_option("folder", options->file, "a site, or any other folder or file")
+    ->required()
+    ->type_name("DIR");
+  publish->add_option("topic", options->topic, "any name; the link follows from it and the node's key")
+    ->required()
+    ->type_name("NAME");
+  add_content_options(*publish, *options);
+  publish->callback([&chosen, options] { chosen = [options] { return run_publish(*options); }; });
+}
+
 } // namespace
 
 void add_feed(CLI::App& app, std::function<int()>& chosen) {
+  add_publish(app, chosen);
   auto* const feed = app.add_subcommand("feed", "publish and read updates under an id that stays the same");
   feed->require_subcommand(1);
   const auto options = std::make_shared<feed_options>();
@@ -190,6 +285,7 @@ void add_feed(CLI::App& app, std::function<int()>& chosen) {
                  "wait until so many other nodes have it; 0: do not wait. Default: as for `troupe put`")
     ->type_name("N")
     ->check(CLI::Range(0U, 32U));
+  add("ls", "list the feeds of the node: id, number and text of the latest update", run_feed_ls);
   auto* const get = add("get", "print the latest update of a feed", run_feed_get);
   get->add_option("--number", options->number, "print this one")->type_name("N")->check(from_one);
   auto* const follow = add("follow", "print a line for each update of a feed, as they come", run_feed_follow);

@@ -36,31 +36,13 @@ void add_put_options(CLI::App& put, file_options& to) {
   auto* const type = put.add_option("--type", to.type, "its MIME type, such as text/plain")
                        ->type_name("TYPE")
                        ->check(refuse_controls);
-  auto* const overlay =
-    put
-      .add_flag("--overlay", to.in_overlay,
-                "let the nodes of the overlay store it: it stays when this node is gone, and has no name")
-      ->excludes(name)
-      ->excludes(type);
-  put.add_flag("--pin", to.pin, "always keep a copy on this node, too")->needs(overlay);
   put
-    .add_option(
-      "--copies", to.copies,
-      "wait until so many other nodes have each chunk; 0: do not wait. Default: 2, or 1 if only one "
-      "full node is connected")
-    ->type_name("N")
-    ->check(CLI::Range(0u, copies_max))
-    ->needs(overlay);
-  const auto set_parity = [&to](const std::string& text) {
-    const auto parity = text == "true" ? chunks::parity_default : typed::parse_number(text).value_or(0);
-    if (parity < 1 || parity > chunks::parity_max)
-      throw CLI::ValidationError{"must be a number from 1 to 64"};
-    to.parity = static_cast<std::uint8_t>(parity);
-  };
-  put.add_flag("--parity")
-    ->description("keep it readable if 32 of each 128 chunks are lost; --parity=N: 1 to 64 of them")
-    ->each(set_parity)
-    ->needs(overlay);
+    .add_flag("--overlay", to.in_overlay,
+              "put it on the network, and not only on this node: it stays when this node is gone, and has no "
+              "name. --copies, --parity and --insure imply this")
+    ->excludes(name)
+    ->excludes(type);
+  add_content_options(put, to);
   auto* const only_hash =
     put.add_flag("--only-hash", to.only_hash, "only print the address: store nothing, and ask no node");
   const auto refuse_term = [](const std::string& text) {
@@ -73,11 +55,38 @@ void add_put_options(CLI::App& put, file_options& to) {
                 "for `troupe challenge`, which has the address: keep it")
     ->type_name("TERM")
     ->check(refuse_term)
-    ->needs(overlay)
     ->excludes(only_hash);
 }
 
 } // namespace
+
+void add_content_options(CLI::App& put, file_options& to) {
+  put.add_flag("--pin", to.pin, "always keep a copy on this node, too");
+  put
+    .add_option(
+      "--copies", to.copies,
+      "wait until so many other nodes have each chunk; 0: do not wait. Default: 2, or 1 if only one "
+      "full node is connected")
+    ->type_name("N")
+    ->check(CLI::Range(0u, copies_max));
+  const auto set_parity = [&to](const std::string& text) {
+    const auto parity = text == "true" ? chunks::parity_default : typed::parse_number(text).value_or(0);
+    if (parity < 1 || parity > chunks::parity_max)
+      throw CLI::ValidationError{"must be a number from 1 to 64"};
+    to.parity = static_cast<std::uint8_t>(parity);
+  };
+  put.add_flag("--parity")
+    ->description("keep it readable if 32 of each 128 chunks are lost; --parity=N: 1 to 64 of them")
+    ->each(set_parity);
+  put.add_flag("--follow-links", to.follows_links,
+               "store what the links in a folder lead to, even outside of it, and not the links themselves");
+  put
+    .add_option(
+      "--exclude", to.excluded,
+      "leave out the entries of a folder with this name or path, such as .git or '*.map'; repeatable")
+    ->type_name("PATTERN")
+    ->allow_extra_args(false);
+}
 
 void add_files(CLI::App& app, std::function<int()>& chosen) {
   const auto add = [&](const char* name, const char* help, int (*run)(const file_options&)) {
@@ -108,6 +117,10 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
   add_address(get, any_address);
   get.first->add_option("--offset", get.second->offset, "skip so many bytes")->type_name("BYTES");
   get.first->add_option("--length", get.second->length, "get at most so many bytes")->type_name("BYTES");
+  get.first
+    ->add_option("--wait", get.second->wait,
+                 "keep trying until nothing more has come for so long, even if no peer is connected")
+    ->type_name("SECONDS");
   get.first
     ->add_option("-o,--output", get.second->file,
                  "write to this file, or into this folder, which for a folder must be new or empty; -: "

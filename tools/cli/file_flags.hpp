@@ -11,11 +11,15 @@ class App;
 
 namespace troupe::cli {
 
+struct file_options;
+
 /// Sets `chosen` to the function of the given subcommand.
 void add_files(CLI::App& app, std::function<int()>& chosen);
 /// Likewise for `troupe debts` and `settle`.
 void add_payments(CLI::App& app, std::function<int()>& chosen);
-/// Likewise for `troupe feed`.
+/// Adds the flags that `put` and `publish` share.
+void add_content_options(CLI::App& put, file_options& to);
+/// Like add_files(), for `troupe feed` and `troupe publish`.
 void add_feed(CLI::App& app, std::function<int()>& chosen);
 /// Likewise for `troupe challenge` and `verify`.
 void add_challenge(CLI::App& app, std::function<int()>& chosen);

@@ -266,6 +266,7 @@ expected<void, explained> write_to(target& what, std::string_view piece) {
 expected<void, explained> download(const file_options& options, const remote_file& about,
                                    const wanted_part& part, target& into, progress_line& shown) {
   shown.skip(into.size);
+  auto progress_at = std::chrono::steady_clock::now();
   for (int attempt = 0; into.size < part.size;) {
     const auto before = into.size;
     http_request request{"GET", about.path};
@@ -279,13 +280,14 @@ expected<void, explained> download(const file_options& options, const remote_fil
       transfer_patiently(options, request, data_limit,
                          [&](const http_response&, std::string_view piece) -> expected<void, explained> {
                            shown.add(piece.size());
+                           progress_at = std::chrono::steady_clock::now();
                            const auto written = write_to(into, piece);
                            is_full = !written;
                            return written;
                          });
     if (is_full)
       return unexpected(answer.error());
-    const auto why = answer ? refusal(*answer) : answer.error().text;
+    auto why = answer ? refusal(*answer) : answer.error().text;
     // The file was found before. A node that has just started again may not have met its peers yet.
     if (answer && answer->status != 206 && answer->status != 404)
       return unexpected(explained{why});
@@ -293,13 +295,13 @@ expected<void, explained> download(const file_options& options, const remote_fil
     const bool is_slow = !answer && std::chrono::steady_clock::now() - asked_at >= data_limit &&
                          transfer(options, {"GET", about.path + "/status"}, answer_limit);
     attempt = into.size > before || is_slow ? 0 : attempt + 1;
-    if (attempt == attempts_max)
+    if (into.size < part.size && !is_slow && !may_try_again(options, attempt, attempts_max, progress_at, why))
       return unexpected(explained{
         fmt::format("{} of {} have come, and nothing more: {} (run the same command again to go on)",
                     size_text(into.size), size_text(part.size), why)});
     if (into.size < part.size) {
       shown.say("waiting for the rest");
-      pause(std::chrono::seconds{attempt}); // the node may start again
+      pause(std::chrono::seconds{std::min(attempt, attempts_max)}); // the node may start again
     }
   }
   return {};

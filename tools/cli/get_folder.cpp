@@ -27,6 +27,8 @@ namespace {
 
 using folders::pack_result;
 
+constexpr auto lost_and_found = "lost+found";
+
 open_file open_entry(const open_file& folder, const std::string& name, int flags, mode_t mode = 0) {
   return open_file{::openat(folder.get(), name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, mode)};
 }
@@ -37,6 +39,16 @@ std::optional<std::uint64_t> own_size(const open_file& file) {
   if (::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1)
     return std::nullopt;
   return status.st_size;
+}
+
+/// A new file system has this folder, which a user cannot tell from an empty one, and should not delete.
+bool has_only_lost_and_found(const std::filesystem::path& folder) {
+  std::error_code failed;
+  for (std::filesystem::directory_iterator at{folder, failed};
+       !failed && at != std::filesystem::directory_iterator{}; at.increment(failed))
+    if (at->path().filename() != lost_and_found || at->is_symlink(failed) || !at->is_directory(failed))
+      return false;
+  return !failed;
 }
 
 struct folder_job {
@@ -56,6 +68,16 @@ struct folder_job {
   unexpected<explained> unwritable(const std::string& entry = "") const {
     const auto why = store::error_text(errno);
     return unexpected(explained{fmt::format("{} cannot be written: {}", (target / entry).string(), why)});
+  }
+
+  bool has_link(const open_file& folder, const folders::entry& wanted) const {
+    std::string found(wanted.size + 1, '\0');
+    content_root hashed{address.store == folders::store_kind::overlay};
+    if (std::cmp_not_equal(::readlinkat(folder.get(), wanted.name.c_str(), found.data(), found.size()),
+                           wanted.size))
+      return false;
+    hashed.add(as_bytes(found).first(wanted.size));
+    return hashed.finish_entry() == wanted.hash;
   }
 
   bool has_content(const open_file& file, const folders::entry& wanted) {
@@ -94,8 +116,10 @@ private:
     if (next.is_folder()) {
       open_.emplace_back(there ? ::dup(there.get()) : -1);
     } else {
-      if (job_->done == size && stored > 0 &&
-          (stored < next.size || (stored == next.size && job_->has_content(there, next))))
+      if (next.is_link())
+        job_->done += job_->done == size && job_->has_link(open_.back(), next) ? next.size : 0;
+      else if (job_->done == size && stored > 0 &&
+               (stored < next.size || (stored == next.size && job_->has_content(there, next))))
         job_->done += stored; // a file that is only begun is checked when it is complete
       size += next.size;
       if (++files % 1'000 == 0)
@@ -136,6 +160,7 @@ public:
   }
 
   bool has_failed_here = false; ///< so asking the node again is of no use
+  std::chrono::steady_clock::time_point written_at = std::chrono::steady_clock::now();
 
 private:
   pack_result unwritable() {
@@ -154,25 +179,37 @@ private:
     if (job_->is_resumed && skipped == 0) // anything but a folder
       ::unlinkat(folder.get(), next.name.c_str(), 0);
     if (next.is_folder()) {
-      if (::mkdirat(folder.get(), next.name.c_str(), 0777) != 0 && (errno != EEXIST || !job_->is_resumed))
+      const bool may_exist = job_->is_resumed || path() == lost_and_found;
+      if (::mkdirat(folder.get(), next.name.c_str(), 0777) != 0 && (errno != EEXIST || !may_exist))
         return unwritable();
       return open_.emplace_back(open_entry(folder, next.name, O_DIRECTORY)) ? pack_result{} : unwritable();
     }
     if (skipped > 0 && !is_continued_)
       return {};
+    if (next.is_link()) {
+      link_.emplace();
+      return {};
+    }
     file_ = open_entry(folder, next.name, is_continued_ ? O_RDWR | O_APPEND : O_WRONLY | O_CREAT | O_EXCL,
                        next.kind == folders::entry_kind::program ? 0777 : 0666);
     return file_ ? pack_result{} : unwritable();
   }
   pack_result content(std::string_view piece) override {
+    if (link_) {
+      link_->append(piece);
+      return {};
+    }
     errno = store::write_all(file_.get(), as_bytes(piece));
     if (errno != 0)
       return unwritable();
     job_->done += piece.size();
+    written_at = std::chrono::steady_clock::now();
     shown_->add(piece.size());
     return {};
   }
   pack_result end_file(const folders::entry& file) override {
+    if (link_)
+      return make_link(file.name, *std::exchange(link_, std::nullopt));
     const auto written = std::exchange(file_, {});
     if (!is_continued_ || (own_size(written) == file.size && job_->has_content(written, file)))
       return {};
@@ -184,10 +221,22 @@ private:
     return {};
   }
 
+  /// A link only counts as done when it is whole, as nothing can be appended to one.
+  pack_result make_link(const std::string& name, const std::string& target) {
+    errno = EINVAL;
+    if (target.find('\0') != std::string::npos ||
+        ::symlinkat(target.c_str(), open_.back().get(), name.c_str()) != 0)
+      return unwritable();
+    job_->done += target.size();
+    shown_->add(target.size());
+    return {};
+  }
+
   folder_job* job_;
   progress_line* shown_;
   std::vector<open_file> open_;
   open_file file_;
+  std::optional<std::string> link_; // The target of the link that is coming.
   bool is_continued_ = false;
 };
 
@@ -215,7 +264,7 @@ pack_result claim_target(folder_job& job, bool creates) {
     return errno == ENOENT && !creates ? pack_result{} : job.unwritable();
   job.marker = open_entry(job.root, job.marker_name(), O_RDWR);
   job.is_resumed = static_cast<bool>(job.marker);
-  if (std::error_code failed; !job.is_resumed && !std::filesystem::is_empty(job.target, failed))
+  if (!job.is_resumed && !has_only_lost_and_found(job.target))
     return unexpected(explained{job.target.string() +
                                 " is not empty (choose a new or empty folder with -o; if it has a file "
                                 ".troupe-ADDRESS.part, get that address to go on)"});
@@ -237,6 +286,7 @@ pack_result write_folder(folder_job& job, std::uint64_t size) {
   progress_line shown{job.options->json ? "" : "get", size};
   shown.skip(job.done);
   auto farthest = job.done;
+  auto progress_at = std::chrono::steady_clock::now();
   for (int tries = 0;; job.is_resumed = true) {
     folder_writer writer{job, shown};
     auto written = read_pack(job, job.done, writer);
@@ -245,13 +295,14 @@ pack_result write_folder(folder_job& job, std::uint64_t size) {
     if (writer.has_failed_here)
       return written;
     tries = job.done > farthest ? 0 : tries + 1;
+    progress_at = tries == 0 ? writer.written_at : progress_at;
     farthest = std::max(farthest, job.done);
-    if (tries == tries_max)
+    if (!may_try_again(*job.options, tries, tries_max, progress_at, written.error().text))
       return unexpected(explained{
         fmt::format("{} of {} have come, and nothing more: {} (run the same command again to go on)",
                     size_text(job.done), size_text(size), written.error().text)});
     shown.say("waiting for the rest");
-    pause(std::chrono::seconds{tries}); // the node may start again
+    pause(std::chrono::seconds{std::min(tries, tries_max)}); // the node may start again
   }
   shown.say("writing it to the disk");
   if (::syncfs(job.root.get()) != 0 || ::unlinkat(job.root.get(), job.marker_name().c_str(), 0) != 0 ||
@@ -261,6 +312,25 @@ pack_result write_folder(folder_job& job, std::uint64_t size) {
 }
 
 } // namespace
+
+bool may_try_again(const file_options& options, int tries, int tries_max,
+                   std::chrono::steady_clock::time_point progress_at, std::string& why) {
+  // A node that has just started may not have met its peers yet.
+  constexpr std::chrono::seconds peerless_max{7};
+  const auto waited = std::chrono::steady_clock::now() - progress_at;
+  if (options.wait)
+    return waited < std::chrono::seconds{*options.wait};
+  if (tries >= tries_max || waited < peerless_max)
+    return tries < tries_max;
+  const auto known = ask_node(options, "GET", "/peers");
+  const auto is_other_node = [](const boost::json::value& peer) {
+    return peer.at("connected").as_bool() && !peer.at("self").as_bool();
+  };
+  if (!known || std::ranges::any_of(boost::json::parse(*known).at("peers").as_array(), is_other_node))
+    return true;
+  why = "the node has no connected peer to ask, and --wait SECONDS would wait for one";
+  return false;
+}
 
 int get_folder(const file_options& options, const std::string& path, const folders::file_address& address,
                const std::string& target) {

@@ -31,7 +31,7 @@ constexpr command_group command_groups[] = {
   {"Start here", "demo node testbed config completion man"},
   {"Actors and clusters", "call durable cluster snapshot trace"},
   {"Network", "localnet peer keygen"},
-  {"Files", "put get ls stat rm pin unpin gc check feed challenge verify debts settle"},
+  {"Files", "put get ls stat rm pin unpin gc check publish feed challenge verify debts settle"},
   {"Laboratory", "lab bench conform"}};
 
 /// {kind} and {message} stand for a kind of the program, and for a message that this kind takes.
@@ -119,8 +119,10 @@ constexpr command_example command_examples[] = {
   {"unpin", "address=$(troupe put notes.txt)\ntroupe unpin \"$address\""},
   {"gc", "troupe gc"},
   {"check", "troupe check"},
-  {"feed", "troupe feed put news 'open on Sunday'"},
-  {"feed put", "troupe feed put news 'open on Sunday'"},
+  {"publish", "troupe publish notes.txt homepage --copies 0  # or a folder"},
+  {"feed ls", "troupe feed ls"},
+  {"feed", "troupe feed put news 'open on Sunday' --copies 0"},
+  {"feed put", "troupe feed put news 'open on Sunday' --copies 0"},
   {"feed get", "troupe feed get \"$ID\"  # the id that `feed put` prints"},
   {"feed follow", "troupe feed follow \"$ID\" --from 1  # the id that `feed put` prints"},
   {"challenge", "troupe put --overlay --insure 30d notes.txt > policy\ntroupe challenge policy -o verdict"},

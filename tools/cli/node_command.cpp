@@ -108,10 +108,19 @@ void reload(const config_options& options, node_config& current, node& running, 
 expected<gateway, explained> start_gateway(const node& running, const node_config& config, auto& out) {
   if (config.gateway == "off" || config.gateway.empty())
     return gateway{};
-  auto started = gateway::start(running, config.gateway);
+  auto started = gateway::start(running, config.gateway, config.gateway_domain);
   if (started)
     out.say("[GATEWAY] " + started->url());
   return started;
+}
+
+/// `troupe publish` makes its link from this route. Neither value can have a character that JSON escapes.
+std::vector<api_route> gateway_routes(const gateway& sites, const node_config& config) {
+  if (sites.url().empty())
+    return {};
+  const auto told = fmt::format(R"({{"url":"{}","domain":"{}"}})", sites.url(), config.gateway_domain);
+  return {{"/api/v1/gateway",
+           [told](const http_request&, const http_reply& reply) { reply(json_response(told)); }}};
 }
 
 /// If the database stays away, the start of the node says so.
@@ -160,7 +169,8 @@ expected<int, explained> run(const config_options& options, const node_config& c
     return unexpected(sites.error());
   std::unique_ptr<api_server> api;
   if (config.api != "off") {
-    auto serving = api_server::start(shared, {&running}, {config.api, config.api_token});
+    auto serving =
+      api_server::start(shared, {&running}, {config.api, config.api_token, gateway_routes(*sites, config)});
     if (!serving)
       return unexpected(serving.error());
     api = std::move(*serving);

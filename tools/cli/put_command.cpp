@@ -33,6 +33,11 @@ folders::store_kind store_of(const file_options& options) {
   return options.in_overlay ? folders::store_kind::overlay : folders::store_kind::blocks;
 }
 
+void warn_of_secret(const std::filesystem::path& path) {
+  complain(fmt::format("put: {} becomes public, too, and cannot be taken back (--exclude {} leaves it out)",
+                       printable(path.string()), printable(path.filename().string())));
+}
+
 // ---- without a node
 
 /// The manifest that a node makes, without its tree and size. These are the rules of its route for uploads.
@@ -208,11 +213,22 @@ int await_copies(const file_options& options, const std::string& address, std::u
 
 } // namespace
 
-int run_put(const file_options& options) {
+int put_and_await(const file_options& given,
+                  const std::function<void(const std::string& address, const std::string& line)>& print) {
+  auto options = given;
+  options.in_overlay = given.in_overlay || given.copies || given.parity > 0 || !given.insure.empty();
+  if (options.pin && !options.in_overlay)
+    return usage_error("put",
+                       "--pin requires --overlay (the block store keeps each file that is put anyway)");
+  if (options.in_overlay && !(options.name.empty() && options.type.empty()))
+    return usage_error(
+      "put", "--copies, --parity and --insure put the file on the network, where it has no --name or --type");
   if (options.file.empty() && ::isatty(STDIN_FILENO) != 0)
     return usage_error("put", "name a file, or pipe something into it");
   const std::filesystem::path file{options.file == "-" ? "" : options.file};
-  auto from = put_source::open(file.string(), store_of(options));
+  auto from =
+    put_source::open(file.string(), store_of(options),
+                     {options.follows_links, options.excluded, options.only_hash ? nullptr : warn_of_secret});
   if (!from)
     return fail("put", from.error().text);
   if (from->is_folder() && !(options.name.empty() && options.type.empty()))
@@ -225,11 +241,21 @@ int run_put(const file_options& options) {
   std::string address;
   const auto code = print_answer("put", answer, false, [&](const json::object& told) {
     address = text_in(told, options.in_overlay ? "address" : "cid");
-    std::cout << (options.json || insures ? json::serialize(told) : address) << '\n';
+    print(address, options.json || insures ? json::serialize(told) : address);
   });
   std::cout.flush(); // the user needs the address, whatever happens now
   const bool waits = code == exit_ok && options.in_overlay && !options.only_hash && options.copies != 0u;
-  return waits ? await_copies(options, address, from->taken()) : code;
+  const auto final_code = waits ? await_copies(options, address, from->taken()) : code;
+  if (final_code == exit_ok && !options.only_hash && !options.json && ::isatty(STDERR_FILENO) != 0)
+    std::cerr << (waits ? "it is on the network: other nodes have copies, so this one may stop\n"
+                  : options.in_overlay ? "it is on this node, which goes on giving it to the network\n"
+                                       : "it is only on this node (--overlay puts it on the network)\n");
+  return final_code;
+}
+
+int run_put(const file_options& options) {
+  return put_and_await(options,
+                       [](const std::string&, const std::string& line) { std::cout << line << '\n'; });
 }
 
 } // namespace troupe::cli

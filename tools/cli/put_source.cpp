@@ -16,7 +16,8 @@ constexpr std::size_t read_at_once = 1u << 20;
 
 } // namespace
 
-expected<put_source, explained> put_source::open(const std::string& name, folders::store_kind store) {
+expected<put_source, explained> put_source::open(const std::string& name, folders::store_kind store,
+                                                 folders::directory_options how) {
   put_source made;
   made.from_ = open_file{name.empty() ? STDIN_FILENO : ::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
   const auto shown = name.empty() ? "standard input" : name;
@@ -25,7 +26,8 @@ expected<put_source, explained> put_source::open(const std::string& name, folder
   if (S_ISDIR(made.known_.st_mode)) {
     if (name.empty())
       return unexpected(explained{shown + " is a folder: give its name"});
-    const auto pack = folders::pack_of_directory(made.name_ = name, made.store_ = store);
+    const auto pack = folders::pack_of_directory(made.name_ = name, made.store_ = store, how);
+    made.how_ = {how.follows_links, std::move(how.excluded)}; // A second scan does not warn again.
     if (!pack)
       return unexpected(pack.error());
     made.pack_ = *pack;
@@ -46,7 +48,7 @@ expected<std::string, explained> put_source::next() {
 
 bool put_source::rewind() {
   if (pack_)
-    return open(name_, store_).map([this](put_source again) { *this = std::move(again); }).has_value();
+    return open(name_, store_, how_).map([this](put_source again) { *this = std::move(again); }).has_value();
   if (S_ISREG(known_.st_mode)) {
     if (::lseek(from_.get(), start_, SEEK_SET) < 0)
       return false;

@@ -15,7 +15,8 @@ namespace troupe::cli {
 class put_source {
 public:
   /// Without a name it is standard input. A folder is read as a pack for this store.
-  static expected<put_source, explained> open(const std::string& name, folders::store_kind store = {});
+  static expected<put_source, explained> open(const std::string& name, folders::store_kind store = {},
+                                              folders::directory_options how = {});
 
   bool is_folder() const { return pack_ != nullptr; }
 
@@ -42,6 +43,7 @@ private:
   std::shared_ptr<http_body> pack_;
   std::string name_;
   folders::store_kind store_{};
+  folders::directory_options how_;
 };
 
 } // namespace troupe::cli

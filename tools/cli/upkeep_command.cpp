@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe gc` and `check`: jobs that look after the two stores of a running node, or after one file.
+#include "messages/codec/utf8.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/node_job.hpp"
@@ -79,7 +80,7 @@ std::uint64_t add_total(json::object& results, const char* count) {
   std::uint64_t sum = 0;
   for (const auto& store : file_stores)
     if (const auto* one = results.at(store.name).if_object())
-      sum += number_in(*one, count).value();
+      sum += number_in(*one, count).value_or(0);
   results[count] = sum;
   return sum;
 }
@@ -96,21 +97,42 @@ void print_results(const file_options& options, const json::object& results,
       std::cout << fmt::format("{}: {}\n", store.name, line(store, *one));
 }
 
+/// Returns the line for one store. Nodes of the release 0.3.0 only have the first two counts.
+std::string check_line(const file_store& store, const json::object& result) {
+  auto line = fmt::format("{} {} checked, {} damaged", number_in(result, "checked").value(), store.unit,
+                          number_in(result, "damaged").value());
+  for (const auto& [name, words] : {std::pair{"repaired", "repaired"},
+                                    {"missing", "still missing"},
+                                    {"missing_for_others", "missing that were held for other nodes"},
+                                    {"unreadable", "damaged stretches in the log"}})
+    if (const auto count = number_in(result, name).value_or(0); count > 0)
+      line += fmt::format(", {} {}", count, words);
+  if (const auto* const files = result.if_contains("incomplete"); files != nullptr && files->is_array())
+    for (const auto& file : files->get_array())
+      line += "\n  incomplete: " + (file.is_string() ? printable(std::string_view{file.get_string()}) : "");
+  return line;
+}
+
 int check_stores(const file_options& options) {
   auto done = run_in_stores(options, {"check", {}, "reading", {"checked", "damaged"}});
   if (done.code == exit_failed)
     return done.code;
   const auto damaged = add_total(done.results, "damaged");
-  print_results(options, done.results, [](const file_store& store, const json::object& one) {
-    return fmt::format("{} {} checked, {} damaged", number_in(one, "checked").value(), store.unit,
-                       number_in(one, "damaged").value());
-  });
-  if (damaged == 0)
+  const auto missing = add_total(done.results, "missing");
+  const auto unreadable = add_total(done.results, "unreadable");
+  print_results(options, done.results, check_line);
+  if (damaged + missing + unreadable == 0)
     return done.code;
-  return options.json
-           ? exit_failed
-           : fail("check", "the node has dropped what was damaged, and gets it again from peers that "
-                           "have it (check the disk)");
+  if (options.json)
+    return exit_failed;
+  return fail(
+    "check",
+    missing > 0 ? "neither peers nor parity have what these files lack (put them again, or remove them)"
+    : unreadable > 0
+      ? "a damaged stretch of the log may have listed further files (see whether `troupe ls` has all "
+        "of yours, and then delete the files `damaged-*` below the data directory)"
+      : "the node has dropped what was damaged, and gets it again from peers that have it (check the "
+        "disk)");
 }
 
 int check_file(const file_options& options) {

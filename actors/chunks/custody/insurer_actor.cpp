@@ -99,14 +99,17 @@ struct insurer_state {
     };
     store::ask<&custody_store::testify>(service->store, {question}, self, was_read);
   }
-  /// The node only says "missing" if no other one delivers the chunk, either.
+  /// The node only says "missing" if its peers have answered that they lack the chunk, too. After a timeout
+  /// it says nothing, as it may well get the chunk back in time for the next challenge.
   void rescue(const peer_id& challenger, const digest& address, testimony answer) {
     ++rescues;
     service->source(self,
                     rescued_within)({address}, [=, this](std::size_t, const found_chunk& content) mutable {
       --rescues;
       answer.chunk = content.value_or(bytes{});
-      if (content || (content.error() != fetch_errc::busy && content.error() != fetch_errc::restarted))
+      if (content)
+        put_chunks(service, self, {{address, *content}}, [this](store_result<> done) { log_failure(done); });
+      if (content || !can_pass(content.error()))
         testify(challenger, answer);
     });
   }

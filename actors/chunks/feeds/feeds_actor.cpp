@@ -21,6 +21,8 @@ struct feeds_state {
   struct search {
     want_latest order;
     feed_update latest;
+    duration within;  ///< for each lookup
+    bool is_answered; ///< A peer has told its latest update.
     feed_search numbers{latest.number};
     std::size_t steps = 0;
     std::size_t open = 0; ///< lookups
@@ -30,6 +32,9 @@ struct feeds_state {
   feeds_pointer self = nullptr;
   service_pointer service;
   std::map<digest, feed_update> known;
+  std::set<digest> confirmed; ///< The feeds among `known` for which a peer has told its latest update.
+  /// Own updates that got their number without that. If the store is an old backup, the number may be taken.
+  std::map<digest, feed_update> unconfirmed;
   std::size_t searches = 0;
   digest given{};                         ///< the latest update that is not only here
   std::deque<publish_update> unpublished; ///< the first one is being published
@@ -40,7 +45,7 @@ struct feeds_state {
   void remember(const digest& feed, const feed_update& update) {
     if (known.size() == known_feeds_max && !known.contains(feed)) { // any other one, as ids are random
       const auto next = known.upper_bound(feed);
-      known.erase(next == known.end() ? known.begin() : next);
+      confirmed.erase(known.extract(next == known.end() ? known.begin() : next).key());
     }
     if (auto& latest = known[feed]; update.number > latest.number)
       latest = update;
@@ -53,8 +58,27 @@ struct feeds_state {
       return order.done(
         unexpected(chunk_problem{503, "too many feeds are being looked up: try again later"}));
     ++searches;
-    look_up(std::make_shared<search>(
-      search{order, known.contains(order.feed) ? known.at(order.feed) : feed_update{}}));
+    consult_peers(order.feed, [this, order](const peers_answer& told) {
+      const auto latest = known.contains(order.feed) ? known.at(order.feed) : feed_update{};
+      const bool is_hasty = order.is_hasty || told.is_answered;
+      look_up(std::make_shared<search>(
+        search{order, latest, is_hasty ? hasty_limit() : file_find_limit - hasty_limit(), told.is_answered}));
+    });
+  }
+
+  duration hasty_limit() const {
+    return std::max<duration>(std::chrono::seconds{1}, 2 * service->patience.load());
+  }
+  void consult_peers(const digest& feed, const std::function<void(const peers_answer&)>& then) {
+    const auto came = [this, feed, then](const expected<peers_answer, chunk_problem>& answer) {
+      const auto told = answer.value_or(peers_answer{{}, false});
+      if (told.latest.number > 0)
+        remember(feed, told.latest);
+      if (told.is_answered && known.contains(feed))
+        confirmed.insert(feed);
+      then(told);
+    };
+    post(service->feed_exchange, ask_peers{feed, hasty_limit(), {asker{self}, came}});
   }
 
   void look_up(const std::shared_ptr<search>& open) {
@@ -63,7 +87,8 @@ struct feeds_state {
       addresses.push_back(address_of_update(open->order.feed, number));
     if (++open->steps > search_steps_max)
       open->failure = fetch_errc::busy;
-    if (addresses.empty() || open->steps > search_steps_max || (open->failure && !open->order.is_hasty))
+    if (addresses.empty() || open->steps > search_steps_max ||
+        (open->failure && !open->order.is_hasty && !open->is_answered))
       return end(*open);
     service->counters.feed_lookups += open->open = addresses.size();
     const auto came = [this, open, before = open->latest.number](std::size_t, const found_chunk& chunk) {
@@ -77,13 +102,16 @@ struct feeds_state {
       open->numbers.answer(open->latest.number > before ? open->latest.number : 0);
       look_up(open);
     };
-    const auto hasty_limit = std::max<duration>(std::chrono::seconds{1}, 2 * service->patience.load());
-    service->source(asker{self}, open->order.is_hasty ? hasty_limit : file_find_limit)(addresses, came);
+    service->source(asker{self}, open->within)(addresses, came);
   }
 
   void end(const search& over) {
     --searches;
-    if (over.failure && !(over.order.is_hasty && over.latest.number > 0))
+    // A peer has told what it has, so a silent one does not count. Nor does it for an order that is in a
+    // hurry, if any update is known.
+    const bool is_known = (over.is_answered && over.failure == fetch_errc::too_late) ||
+                          (over.order.is_hasty && over.latest.number > 0);
+    if (over.failure && !is_known)
       over.order.done(unexpected(
         chunk_problem{503, std::string{"the latest update is not known: "} + describe(*over.failure)}));
     else if (over.latest.number == 0)
@@ -136,9 +164,37 @@ struct feeds_state {
   /// The store may be an old backup. A peer that does not answer must not stop the owner, though.
   void confirm_number(std::uint64_t next) {
     const auto feed = unpublished.front().update.feed();
-    known.contains(feed)
-      ? sign_as(next)
-      : take(want_latest{feed, {asker{self}, [this, next](const auto&) { sign_as(next); }}, true});
+    if (confirmed.contains(feed))
+      sign_as(next);
+    else if (known.contains(feed))
+      consult_peers(feed, [this, next](const auto&) { sign_as(next); });
+    else
+      take(want_latest{feed, {asker{self}, [this, next](const auto&) { sign_as(next); }}, true});
+  }
+
+  /// Publishes updates again whose numbers turn out to be taken, as no reader would ever see them.
+  void take(feed_peer_came) {
+    for (const auto& [feed, update] : unconfirmed)
+      consult_peers(feed, [this, feed = feed, own = update](const peers_answer& told) {
+        const auto open = unconfirmed.find(feed);
+        if (!told.is_answered || open == unconfirmed.end() || open->second.number != own.number)
+          return;
+        unconfirmed.erase(open);
+        const auto is_of_feed = [&](const publish_update& order) { return order.update.feed() == feed; };
+        if (told.latest.number < own.number || told.latest.content == own.content ||
+            std::ranges::any_of(unpublished, is_of_feed))
+          return;
+        const auto note = [this, number = own.number](const expected<feed_update, chunk_problem>& again) {
+          service->links.context.line(
+            log_level::warn,
+            fmt::format(
+              "peers have an earlier update {} of a feed of this node (is its data from a backup?): {}",
+              number,
+              again ? fmt::format("the new one is published again as {}", again->number)
+                    : again.error().text));
+        };
+        take(publish_update{own, {asker{self}, note}});
+      });
   }
 
   /// The key may have been used with another store, or with a later state of this one.
@@ -174,9 +230,18 @@ struct feeds_state {
                                              return answer(unexpected(chunk_problem::of(is_added.error())));
                                            if (!*is_added)
                                              return ask_network();
-                                           remember(update.feed(), update);
+                                           note_published(update);
                                            give(update.number, "", [this, update] { answer(update); });
                                          });
+  }
+
+  void note_published(const feed_update& update) {
+    const auto feed = update.feed();
+    remember(feed, update);
+    unconfirmed.erase(feed);
+    if (!confirmed.contains(feed) && unconfirmed.size() < known_feeds_max)
+      unconfirmed.emplace(feed, update);
+    post(service->feed_exchange, spread_update{update, true});
   }
 
   void answer(const expected<feed_update, chunk_problem>& result) {
@@ -194,6 +259,7 @@ feeds_inside::behavior_type feeds_actor(feeds_pointer self, node_context, const 
   state.service = service;
   return {[&state](const want_latest& order) { state.take(order); },
           [&state](const publish_update& order) { state.take(order); },
+          [&state](feed_peer_came news) { state.take(news); },
           [&state](const crypto_result& result) { state.take(result); }, resumes};
 }
 

@@ -26,29 +26,40 @@ void get_update(const service_pointer& service, const digest& feed, std::uint64_
   service->source(service->links.caller, within)({address_of_update(feed, number)}, came);
 }
 
-/// Requests the next update each second. A node remembers "not found" for that long, so it passes on one
+/// Takes the updates that peers push. It also requests the next update each second, as pushes can get lost,
+/// and peers of release 0.3.0 make none. A node remembers "not found" for that long, so it passes on one
 /// request for all followers that ask it.
-class polling_follower final : public feed_follower, public std::enable_shared_from_this<polling_follower> {
+class subscribed_follower final : public feed_follower,
+                                  public std::enable_shared_from_this<subscribed_follower> {
 public:
-  polling_follower(service_pointer service, const digest& feed, std::uint64_t first)
+  subscribed_follower(service_pointer service, const digest& feed, std::uint64_t first)
     : service_(std::move(service)), feed_(feed), next_(first) {}
-  polling_follower(const polling_follower&) = delete;
-  polling_follower& operator=(const polling_follower&) = delete;
-  ~polling_follower() override { --service_->counters.followers; }
+  subscribed_follower(const subscribed_follower&) = delete;
+  subscribed_follower& operator=(const subscribed_follower&) = delete;
+  ~subscribed_follower() override { --service_->counters.followers; }
 
   void next(taker user) override {
-    const auto take = guarded(service_->links.context, std::move(user));
-    const auto look = while_alive([this, take] { next_ == 0 ? begin(take) : poll(take); });
-    const auto& caller = service_->links.caller;
-    misses_ == 0 ? post(caller, resume{look}) : run_after(caller, pause_, look);
+    const auto call = std::make_shared<taker>(guarded(service_->links.context, std::move(user)));
+    post(service_->links.caller, resume{while_alive([this, call] {
+           call_ = call;
+           if (!std::exchange(is_listening_, true))
+             listen();
+           misses_ == 0 || is_pushed()
+             ? look(call)
+             : run_after(service_->links.caller, pause_, while_alive([this, call] { look(call); }));
+         })});
   }
 
 private:
+  /// A call of next(). The taker is empty once it has been answered, by a poll or by a push.
+  using open_call = std::shared_ptr<taker>;
+
   static constexpr duration polled_every = fetch::remembered + std::chrono::milliseconds{20};
   static constexpr duration poll_within =
     std::chrono::seconds{2};                       // then other peers than a silent one are asked again
   static constexpr std::size_t searched_every = 5; // polls; it finds updates behind a lost one
-  static constexpr std::size_t overdue_max = 10;   // polls in which an update may still arrive
+  static constexpr std::size_t later_ones_tried = 8;
+  static constexpr std::size_t overdue_max = 10; // polls in which an update may still arrive
 
   template <class Work>
   struct alive_guard {
@@ -67,49 +78,87 @@ private:
     post(service_->feeds, want_latest{feed_, {service_->links.caller, while_alive(then)}});
   }
 
-  void begin(const taker& take) {
-    search([this, take](const expected<feed_update, chunk_problem>& latest) {
+  /// Like while_alive, and `work` is also left out if the call has been answered meanwhile.
+  template <class Work>
+  auto while_open(const open_call& call, Work work) {
+    return while_alive([call, work](const auto&... arguments) { *call ? work(arguments...) : void(); });
+  }
+  bool is_pushed() const { return next_ > 0 && pushed_.number == next_; }
+
+  void listen() {
+    const auto came = [this](const expected<feed_update, chunk_problem>& update) {
+      if (!update) // The actor has restarted.
+        return run_after(service_->links.caller, polled_every, while_alive([this] { listen(); }));
+      if (update->number > pushed_.number) {
+        pushed_ = *update;
+        latest_ = std::max(latest_, pushed_.number);
+        if (const auto call = call_.lock(); call && next_ > 0 && pushed_.number >= next_)
+          look(call);
+      }
+      listen();
+    };
+    post(service_->feed_exchange,
+         await_update{feed_, pushed_.number, {service_->links.caller, while_alive(came)}});
+  }
+
+  void look(const open_call& call) {
+    if (*call)
+      next_ == 0 ? begin(call) : is_pushed() ? pass_on({pushed_}, call) : poll(call);
+  }
+
+  void begin(const open_call& call) {
+    search([this, call](const expected<feed_update, chunk_problem>& latest) {
       if (latest)
-        return pass_on({*latest}, take);
+        return pass_on({*latest}, call);
       next_ = latest.error().status == 404 ? 1 : 0;
       ++misses_;
-      take(news{});
+      pass_on({}, call);
     });
   }
 
-  void poll(const taker& take) {
-    const auto came = [this, take](const expected<feed_update, chunk_problem>& update) {
+  void poll(const open_call& call) {
+    const auto came = [this, call](const expected<feed_update, chunk_problem>& update) {
       if (update)
-        return pass_on({*update}, take);
+        return pass_on({*update}, call);
       const bool is_missing = update.error().status == 404;
       if (is_missing && latest_ > next_ && ++overdue_ >= overdue_max)
-        return confirm_loss(take);
+        return confirm_loss(call);
       pause_ = polled_every / (is_missing ? 1 : 4);
       if (++misses_ % searched_every == 0 && !std::exchange(is_searching_, true))
         search([this](const expected<feed_update, chunk_problem>& latest) {
           is_searching_ = false;
           latest_ = latest ? latest->number : latest_;
         });
-      take(news{});
+      pass_on({}, call);
     };
     // A slow link needs more time.
     get_update(service_, feed_, next_, std::max(poll_within, 4 * service_->patience.load()),
-               while_alive(came));
+               while_open(call, came));
   }
 
-  /// A node without peers finds nothing. So an update is only lost while peers deliver a later one.
-  void confirm_loss(const taker& take) {
-    service_->probe(file_find_limit)({address_of_update(feed_, latest_)},
-                                     while_alive([this, take](std::size_t, const found_chunk& later) {
-                                       overdue_ = 0;
-                                       later ? pass_on({.lost = next_}, take) : take(news{});
-                                     }));
+  /// A node without peers finds nothing. So an update is only lost while peers deliver a later one. The
+  /// latest one alone is not enough to ask for, as it may have been pushed, and be lost since.
+  void confirm_loss(const open_call& call) {
+    std::vector<digest> later;
+    for (auto number = next_ + 1; number < latest_ && later.size() < later_ones_tried; ++number)
+      later.push_back(address_of_update(feed_, number));
+    later.push_back(address_of_update(feed_, latest_));
+    const auto came = [this, call, open = std::make_shared<std::size_t>(later.size())](
+                        std::size_t, const found_chunk& chunk) {
+      if (--*open > 0 && !chunk)
+        return;
+      overdue_ = 0;
+      pass_on({.lost = chunk ? next_ : 0}, call);
+    };
+    service_->probe(file_find_limit)(later, while_open(call, came));
   }
 
-  void pass_on(const news& found, const taker& take) {
-    next_ = (found.update ? found.update->number : found.lost) + 1;
-    misses_ = overdue_ = 0;
-    take(found);
+  void pass_on(const news& found, const open_call& call) {
+    if (const auto number = found.update ? found.update->number : found.lost; number > 0) {
+      next_ = number + 1;
+      misses_ = overdue_ = 0;
+    }
+    std::exchange(*call, nullptr)(found);
   }
 
   service_pointer service_;
@@ -120,6 +169,9 @@ private:
   std::size_t overdue_ = 0;  // those of them since a later update is known
   duration pause_ = polled_every;
   bool is_searching_ = false;
+  bool is_listening_ = false;
+  feed_update pushed_;        // The latest update that was pushed.
+  std::weak_ptr<taker> call_; // The latest call of next().
 };
 
 } // namespace
@@ -156,12 +208,16 @@ void feeds::get(const digest& feed, std::uint64_t number, answer<feed_update> do
                 : get_update(service_, feed, number, file_find_limit, done);
 }
 
+void feeds::list(answer<std::vector<feed_update>> done) const {
+  store::ask_for_user<&feed_table::latest_of_own>(service_, {}, std::move(done));
+}
+
 expected<std::shared_ptr<feed_follower>, chunk_problem> feeds::follow(const digest& feed,
                                                                       std::uint64_t first) const {
   if (!service_)
     return unexpected(chunk_problem{503, running::absent});
   const bool has_room = ++service_->counters.followers <= followers_max;
-  std::shared_ptr<feed_follower> follower = std::make_shared<polling_follower>(service_, feed, first);
+  std::shared_ptr<feed_follower> follower = std::make_shared<subscribed_follower>(service_, feed, first);
   if (!has_room)
     return unexpected(chunk_problem{503, "too many feeds are being followed: try again later"});
   return follower;

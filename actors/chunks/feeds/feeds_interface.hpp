@@ -46,6 +46,8 @@ public:
                     answer<std::size_t> done) const;
   /// `number`: 0 for the latest one. The status is 404 if there is none.
   void get(const digest& feed, std::uint64_t number, answer<feed_update> done) const;
+  /// Answers with the latest update of each feed that this node has added updates to.
+  void list(answer<std::vector<feed_update>> done) const;
   /// `first`: 0 for the latest one, or for 1 if there is none yet.
   expected<std::shared_ptr<feed_follower>, chunk_problem> follow(const digest& feed,
                                                                  std::uint64_t first = 0) const;
@@ -67,6 +69,10 @@ public:
   auto get(const digest& feed, std::uint64_t number, completion_token auto token) const {
     return with_token<answer<feed_update>>(std::move(token),
                                            [=, *this](auto done) { this->get(feed, number, done); });
+  }
+  auto list(completion_token auto token) const {
+    return with_token<answer<std::vector<feed_update>>>(std::move(token),
+                                                        [*this](auto done) { this->list(done); });
   }
 
 private:

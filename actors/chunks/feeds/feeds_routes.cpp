@@ -24,6 +24,13 @@ std::string update_json(const feed_update& update) {
   return boost::json::serialize(told);
 }
 
+std::string feeds_json(const std::vector<feed_update>& latest) {
+  std::string listed;
+  for (const auto& update : latest)
+    listed += (listed.empty() ? "" : ",") + update_json(update);
+  return fmt::format(R"({{"feeds":[{}]}})", listed);
+}
+
 /// A line of JSON for each update. Empty lines show the server whether the client is still there.
 class followed_lines final : public fetched_body {
 public:
@@ -99,7 +106,11 @@ std::vector<api_route> feed_routes(const feeds& of) {
                         return fmt::format(R"({{"copies":{}}})", found);
                       }));
   };
+  const auto list = [of](const http_request&, const http_reply& reply) {
+    of.list(answer_with(reply, feeds_json));
+  };
   return {
+    {"", list},
     storing(
       {.path = "", .serve = std::bind_front(put_update, of), .method = "POST", .parameters = {"topic"}}),
     route_with_id({.path = "/*", .serve = {}, .parameters = {"number"}}, get),

@@ -308,8 +308,19 @@ void files::collect_garbage(bool all, answer<std::uint64_t> done) const {
 
 void files::check(std::function<bool(const store::check_report&)> goes_on,
                   answer<store::check_report> done) const {
-  if (admit(service_, done))
-    store::check_store<&chunk_store::check_some>(service_, {}, std::move(goes_on), done);
+  if (!admit(service_, done))
+    return;
+  // A pin gets all chunks of a file, and restores from parity what no peer has.
+  const auto repair = [of = *this](const digest& file, const std::function<void()>& then) {
+    const auto ignore_result = [then](const auto&) { then(); };
+    of.list(file, [=](const expected<std::vector<kept_file>, chunk_problem>& kept) {
+      if (!kept || kept->empty() || kept->front().is_pinned)
+        return of.complete_pin(file, answer<std::uint64_t>{ignore_result});
+      of.pin(file, answer<std::uint64_t>{
+                     [=](const auto&) { of.unpin(file, answer<std::monostate>{ignore_result}); }});
+    });
+  };
+  store::check_store<&chunk_store::check_some>(service_, {}, std::move(goes_on), repair, done);
 }
 
 std::shared_ptr<http_body> files::read_from_peers(const digest& file) const {

@@ -252,7 +252,8 @@ std::vector<api_route> chunk_routes(const files& of) {
     {"/*/pin", with_file(of, change_file<&files::unpin>), "DELETE"}};
   for (const auto* name : {"/files", "/gc", "/check"}) // a file may have the name of a route
     routes.push_back(storing({.path = name, .serve = put, .method = "PUT", .parameters = parameters}));
-  store::add_upkeep_routes(routes, of, of.service()->links.caller);
+  store::add_upkeep_routes(routes, of, of.service()->links.caller,
+                           [](const digest& file) { return to_hex(file); });
   return routes;
 }
 

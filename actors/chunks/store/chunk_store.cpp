@@ -51,6 +51,7 @@ store_result<std::shared_ptr<chunk_store>> chunk_store::open(std::shared_ptr<sto
   if (!filter)
     filter = std::make_shared<address_filter>(values->quota() / chunk_size);
   const std::shared_ptr<chunk_store> opened{new chunk_store{values, self, std::move(filter)}};
+  opened->damage_told_ = values->forgotten(); // Below, that damage gives the store a new epoch.
   const auto before = values->size();
   auto done =
     values->remove_undeclared().and_then([&] { return opened->load(random); }); // interrupted uploads
@@ -69,6 +70,7 @@ store_result<> chunk_store::load(std::uint64_t random) {
   if (!collections)
     return unexpected(collections.error());
   groups_.load(*collections);
+  feeds_.load(*collections);
   for (const auto& [id, expires, content] : *collections)
     if (id[0] == state_kind)
       ledger_.load(content);
@@ -85,7 +87,7 @@ store_result<> chunk_store::load(std::uint64_t random) {
 
 store_result<std::vector<bytes>> chunk_store::read(const std::vector<digest>& addresses) {
   const auto may_be_read = [this](const digest& address) {
-    return filter_->may_have(address) && !unsynced_updates_.contains(address);
+    return filter_->may_have(address) && !feeds_.withholds(address);
   };
   auto chunks = read_together(*values_, addresses, may_be_read);
   for (std::size_t i = 0; i < addresses.size(); ++i) {
@@ -192,7 +194,7 @@ store_result<> chunk_store::add(const chunk_batch& batch, role use, const digest
         return done;
       }
     }
-  return {};
+  return update == 0 ? feeds_.note(batch.chunks) : store_result<>{};
 }
 
 /// A peer is going to hear that this chunk is here. It must learn if the chunk goes with an undone upload.
@@ -433,9 +435,8 @@ store_result<bool> chunk_store::give_up_pin(const digest& root, store_errc why) 
 
 /// The group that pins an update is also the record of its number, so a crash leaves both or neither.
 store_result<bool> chunk_store::add_update(const feed_update& update) {
-  for (; !unsynced_updates_.empty(); unsynced_updates_.erase(unsynced_updates_.begin()))
-    if (const auto forgotten = values_->forget(*unsynced_updates_.begin()); !forgotten)
-      return unexpected(forgotten.error());
+  if (const auto forgotten = feeds_.forget_withheld(); !forgotten)
+    return unexpected(forgotten.error());
   const auto feed = update.feed();
   const auto address = address_of_update(feed, update.number);
   const auto is_taken = update.number <= groups_.latest_update(feed) ? true : values_->has(address);
@@ -447,7 +448,7 @@ store_result<bool> chunk_store::add_update(const feed_update& update) {
   if (const auto bin = std::min(overlay::proximity(self_, address), bins - 1); added && !synced)
     static_cast<void>(groups_.remove({bin, ledger_.newest()[bin]})); // otherwise the number is skipped
   if (!synced && values_->has(address).value_or(true))
-    unsynced_updates_.insert(address);
+    feeds_.withhold(address);
   return synced.map([] { return true; });
 }
 
@@ -461,8 +462,8 @@ store_result<std::uint64_t> chunk_store::collect_garbage(bool all) {
 }
 
 void chunk_store::settle() {
-  bool has_lost = values_->forgotten() != damage_told_;
-  damage_told_ = values_->forgotten();
+  values_->require_intact_index();
+  bool has_lost = std::exchange(damage_told_, values_->forgotten()) != values_->forgotten();
   uploads_.sweep([&](const open_upload& upload) {
     const auto before = values_->size();
     for (const auto& [id, count] : upload.groups)

@@ -7,6 +7,7 @@
 #include "actors/chunks/custody/custody_store.hpp"
 #include "actors/chunks/store/address_filter.hpp"
 #include "actors/chunks/store/chunk_space.hpp"
+#include "actors/chunks/store/feed_table.hpp"
 #include "actors/chunks/store/progress_table.hpp"
 #include "actors/store/files/upload_table.hpp"
 #include "messages/coding/chunk_kinds.hpp"
@@ -146,7 +147,8 @@ public:
   /// Pins an update. It is durable before anybody can read it. Returns false if its number is taken.
   store_result<bool> add_update(const feed_update& update);
 
-  /// This part takes its own orders.
+  // These parts take their own orders.
+  explicit operator feed_table&() { return feeds_; }
   explicit operator custody::custody_store&() { return custody_; }
 
   // ---- upkeep
@@ -190,12 +192,12 @@ private:
   bin_ledger ledger_{*values_};
   group_table groups_{*values_};
   chunk_space space_{*values_, groups_, ledger_};
+  feed_table feeds_{*values_, groups_};
   progress_table progress_{*values_};
   custody::custody_store custody_{*values_, ledger_};
   store::upload_table<open_upload> uploads_;
   std::optional<address_filter> unfinished_; // the chunks of open uploads
-  std::set<digest> unsynced_updates_; // that the disk has failed to take, and to forget. Nobody may read them
-  std::uint64_t damage_told_ = 0;     // value_store::forgotten() when a loss was noted for it
+  std::uint64_t damage_told_ = 0;            // value_store::forgotten() when a loss was noted for it
 };
 
 /// What this node has stored.

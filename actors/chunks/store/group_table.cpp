@@ -177,6 +177,14 @@ std::uint64_t group_table::latest_update(const digest& feed) const {
   return known == feeds_.end() || known->second.empty() ? 0 : known->second.rbegin()->first;
 }
 
+std::vector<std::pair<digest, std::uint64_t>> group_table::own_feeds() const {
+  std::vector<std::pair<digest, std::uint64_t>> all;
+  for (const auto& [feed, updates] : feeds_)
+    if (!updates.empty())
+      all.emplace_back(feed, updates.rbegin()->first);
+  return all;
+}
+
 /// Other groups than own ones only count if the stream of a file could not replace them.
 std::vector<group_table::place> group_table::of_upload(const digest& address) {
   if (auto own = of_file(address, role::own); !own.empty())
@@ -205,7 +213,7 @@ store_result<upload_summary> group_table::describe_upload(const digest& address)
     summary.last[at.first] = std::max(summary.last[at.first], which.last);
     summary.chunks += which.last - at.second + 1;
     summary.traits.add(which.traits);
-    if (values_.forgotten() == 0)
+    if (!values_.has_losses())
       continue;
     const auto list = values_.part(which.id, 0);
     if (!list || !*list || !values_.has_all_of(**list))
@@ -251,11 +259,12 @@ store_result<store::check_report> group_table::check_some(store::check_report re
   const auto at = groups_.lower_bound({report.next.first[0], report.next.second});
   report.total = values_.size() + report.damaged;
   report.is_complete = at == groups_.end();
-  const auto list = report.is_complete ? std::vector<digest>{} : chunks_of(at->second);
+  if (report.is_complete)
+    return count_losses(report).map([&] { return std::move(report); });
+  const auto list = chunks_of(at->second);
   if (!list)
     return unexpected(list.error());
-  if (!report.is_complete)
-    report.next = {{static_cast<std::uint8_t>(at->first.first)}, at->first.second + 1};
+  report.next = {{static_cast<std::uint8_t>(at->first.first)}, at->first.second + 1};
   for (const auto& address : *list) {
     const auto chunk = values_.read_all({&address, 1}, chunk_data_max);
     if (!chunk && chunk.error() != store::store_errc::record_damaged)
@@ -270,6 +279,35 @@ store_result<store::check_report> group_table::check_some(store::check_report re
   }
   report.checked = std::min(report.checked, report.total);
   return report;
+}
+
+/// A list that is lost counts as one chunk, as nobody knows which of its chunks are still there.
+store_result<> group_table::count_losses(store::check_report& report) {
+  const auto unreadable = values_.count_damaged_stretches();
+  if (!unreadable)
+    return unexpected(unreadable.error());
+  report.unreadable = *unreadable;
+  std::set<digest> missing, for_others, files;
+  for (auto at = groups_.begin(); values_.has_losses() && at != groups_.end(); ++at) {
+    const auto& which = at->second;
+    auto lacking = chunks_of(which);
+    if (!lacking)
+      return unexpected(lacking.error());
+    if (lacking->empty())
+      lacking->push_back(which.id);
+    std::erase_if(*lacking, [this](const digest& address) { return values_.has(address).value_or(false); });
+    (which.use == role::held ? for_others : missing).insert(lacking->begin(), lacking->end());
+    if (!lacking->empty() && which.use != role::held && which.update == 0)
+      files.insert(which.file);
+  }
+  for (const auto& [root, state] : pins_) // A pin that has lost a whole group has no list to tell that.
+    if (state.was_complete && state.chunks != all_chunks && files.insert(root).second)
+      missing.insert(root);
+  std::erase_if(for_others, [&](const digest& address) { return missing.contains(address); });
+  report.missing = missing.size();
+  report.missing_for_others = for_others.size();
+  report.incomplete = {files.begin(), files.end()};
+  return check_pins(values_.has_losses());
 }
 
 store_result<> group_table::save_pin(const digest& root, std::uint64_t chunks) {

@@ -32,7 +32,8 @@ enum collection_kind : std::uint8_t {
   hold_kind,
   receipt_kind,
   cheat_kind,
-  horizon_kind
+  horizon_kind,
+  feed_kind
 };
 
 struct listed_chunks {
@@ -134,7 +135,10 @@ public:
   store_result<> release(const digest& address);
   /// Of an own feed, or 0.
   std::uint64_t latest_update(const digest& feed) const;
-  /// Reads the chunks of the next group, and forgets those that are damaged.
+  /// The ids of the own feeds, each with the number of its latest update.
+  std::vector<std::pair<digest, std::uint64_t>> own_feeds() const;
+  /// Reads the chunks of the next group, and forgets those that are damaged. After the last group, it counts
+  /// all that is missing.
   store_result<store::check_report> check_some(store::check_report report);
 
   const std::map<digest, pin>& pins() const { return pins_; }
@@ -152,6 +156,7 @@ public:
 private:
   void remember(const place& at, const group& which);
   void forget(const place& at);
+  store_result<> count_losses(store::check_report& report);
   std::vector<place> of_upload(const digest& address);
 
   store::value_store& values_;

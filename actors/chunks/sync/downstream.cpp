@@ -64,7 +64,8 @@ void downstream::handle(const lane_changed& lane, time_point now) {
     stop(lane.peer, from, one); // what they have sent may be lost
   if (lane.is_open) {
     const bool forgot = !std::exchange(from.was_open, true) && is_restart_;
-    effects_.push(outlet{lane.peer, make_frame(wire::CreateChunksSynced, told_synced_, forgot)});
+    effects_.push(
+      outlet{lane.peer, make_frame(wire::CreateChunksSynced, told_synced_, forgot, is_in_memory_)});
     for (const auto id : std::exchange(from.left, {}))
       effects_.push(outlet{lane.peer, unsubscribe_frame(id)});
     for (const auto& refusal : std::exchange(from.refusals, {}))
@@ -293,7 +294,7 @@ void downstream::expire(timer_id timer, time_point now) {
     flush_soon();
   } else if (std::exchange(told_synced_, is_synced_) != is_synced_) {
     for (const auto& [peer, from] : peers_)
-      effects_.push(outlet{peer, make_frame(wire::CreateChunksSynced, is_synced_, false)});
+      effects_.push(outlet{peer, make_frame(wire::CreateChunksSynced, is_synced_, false, is_in_memory_)});
   }
 }
 

@@ -109,7 +109,8 @@ public:
                               counted_on, changed>;
 
   /// `syncs`: false if no stream is to be taken. `is_restart`: an earlier run has lost the invites of peers.
-  downstream(bool syncs, bool is_restart) : syncs_(syncs), is_restart_(is_restart) {}
+  downstream(bool syncs, bool is_restart, bool is_in_memory = false)
+    : syncs_(syncs), is_restart_(is_restart), is_in_memory_(is_in_memory) {}
   void start(time_point now);
   void handle(const moved& to, time_point now);
   void handle(const store_summary& summary, time_point now);
@@ -168,6 +169,7 @@ private:
 
   bool syncs_;
   bool is_restart_;
+  bool is_in_memory_;
   std::shared_ptr<const surroundings> around_ = std::make_shared<surroundings>();
   store_summary store_;
   std::map<peer_id, publisher> peers_;

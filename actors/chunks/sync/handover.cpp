@@ -18,8 +18,10 @@ std::string describe(handover::outcome why) {
          (why == no_room ? "those that are connected have no room for it (connect to one with more space)"
           : why == refused
             ? "those that are connected take no files, or are too old for this kind (connect to others)"
-          : why == alone    ? "none is connected (check the connections of this node)"
-          : why == too_few  ? "fewer are connected than copies are wanted (connect to more)"
+          : why == alone     ? "none is connected (check the connections of this node)"
+          : why == in_memory ? "those that are connected keep chunks only in memory (start them with --data)"
+          : why == too_few
+            ? "fewer are connected than copies are wanted (connect to more that run with --data)"
           : why == too_many ? "too many others are being stored (try again later)"
                             : "those that are connected are busy, or do not answer (try again later)");
 }
@@ -69,6 +71,8 @@ void handover::handle(const refused& refusal, time_point now) {
 
 void handover::handle(const moved& to, time_point now) {
   around_ = to.now;
+  with_disk_ = *around_;
+  std::erase_if(with_disk_.full, [](const auto& neighbour) { return neighbour.is_in_memory; });
   go_on(now);
 }
 
@@ -77,7 +81,7 @@ void handover::go_on(time_point now) {
   for (auto at = files_.begin(); around_ && at != files_.end();) {
     auto& sent = at->second;
     if (const auto end = look_at(sent, streams < streams_max || sent.invitations > 0, now)) {
-      effects_.push(over{at->first, *end, fewest_holders(sent, false, now).size()});
+      effects_.push(over{at->first, *end, fewest_holders(sent, false, now).size(), !with_disk_.full.empty()});
       at = files_.erase(at);
     } else {
       streams += sent.invitations > 0 ? 1 : 0;
@@ -100,8 +104,8 @@ std::set<peer_id> handover::holders(const transfer& of, std::size_t bin, bool or
       subscriber = nullptr;
     const bool gets_bin = subscriber && subscriber->invited[bin] && peer.gets_bins;
     const bool is_getting = now < peer.until && (gets_bin || peer.at == invited || peer.at == busy);
-    if (around_->place_of(id) && (peer.at == complete || (subscriber && subscriber->stored[bin] >= last) ||
-                                  (or_getting && is_getting)))
+    if (takers(of).place_of(id) && (peer.at == complete || (subscriber && subscriber->stored[bin] >= last) ||
+                                    (or_getting && is_getting)))
       found.insert(id);
   }
   return found;
@@ -121,32 +125,35 @@ std::set<peer_id> handover::fewest_holders(const transfer& of, bool or_getting, 
 std::optional<peer_id> handover::next_for(const transfer& of, std::set<peer_id> without) const {
   std::optional<peer_id> again;
   for (const auto& [id, peer] : of.peers) {
-    if (peer.invited_as == 0 || !without.insert(id).second || !around_->place_of(id))
+    if (peer.invited_as == 0 || !without.insert(id).second || !takers(of).place_of(id))
       continue;
     const bool may_repeat =
       peer.at == receiver::phase::busy || (around_->is_light && peer.at == receiver::phase::failed);
     if (may_repeat && (!again || peer.invited_as < of.peers.at(*again).invited_as))
       again = id;
   }
-  const auto fresh = next_hop(*around_, of.wanted.address, std::nullopt, without);
+  const auto fresh = next_hop(takers(of), of.wanted.address, std::nullopt, without);
   return fresh ? fresh : again;
 }
 
 /// Invites more peers if it is time. Returns how the transfer has ended, if it has.
 std::optional<handover::outcome> handover::look_at(transfer& sent, bool may_invite, time_point now) {
-  const auto connected = around_->full.size();
-  const auto able = static_cast<std::size_t>(std::ranges::count_if(around_->full, [&](const auto& neighbour) {
-    return !sent.peers.contains(neighbour.who) || !sent.peers.at(neighbour.who).is_too_old;
-  }));
+  const auto connected = takers(sent).full.size();
+  const auto able =
+    static_cast<std::size_t>(std::ranges::count_if(takers(sent).full, [&](const auto& neighbour) {
+      return !sent.peers.contains(neighbour.who) || !sent.peers.at(neighbour.who).is_too_old;
+    }));
   const auto copies =
     sent.wanted.copies > 0 ? sent.wanted.copies : std::clamp<std::size_t>(able, 1, upstream::safe_copies);
-  for (const auto& neighbour : around_->full)
+  for (const auto& neighbour : takers(sent).full)
     sent.peers.try_emplace(neighbour.who, receiver{.until = now + patience});
   for (auto& [id, peer] : sent.peers)
-    if (peer.at == receiver::phase::invited && (now >= peer.until || !around_->place_of(id)))
+    if (peer.at == receiver::phase::invited && (now >= peer.until || !takers(sent).place_of(id)))
       peer.at = receiver::phase::failed;
   if (fewest_holders(sent, false, now).size() >= copies)
     return outcome::safe;
+  if (connected == 0 && !around_->full.empty())
+    return outcome::in_memory;
   if (connected == 0)
     return around_->is_light && now - sent.since < alone_max ? std::nullopt : std::optional{outcome::alone};
   sent.since = now;

@@ -29,6 +29,7 @@ public:
     alone,     ///< no full node is connected
     too_few,   ///< fewer are connected than copies are wanted
     too_many,  ///< other files wait already
+    in_memory, ///< all that are connected have no disk
   };
 
   // ---- inputs
@@ -38,6 +39,8 @@ public:
     std::size_t copies = 1; ///< 0: upstream::safe_copies, or one if only one full node is connected
     bin_numbers last = {};  ///< its highest number in each bin. All 0: the bins do not help
     group_traits traits = {};
+    /// False: if no peer has a disk, one without will do. That is enough for others to read the file.
+    bool needs_disk = true;
   };
   /// The peer has taken more bytes, or has confirmed more of a bin.
   struct progress {
@@ -61,6 +64,7 @@ public:
     std::uint64_t id;
     outcome how;
     std::size_t copies = 0; ///< of the chunk that has the fewest
+    bool is_on_disk = true;
   };
   using effect = std::variant<arm, invite, over>;
 
@@ -94,6 +98,10 @@ private:
     std::size_t invitations = 0;
     bool lacks_room = false; ///< some peer has refused for lack of room
   };
+  /// The peers that count for this file.
+  const surroundings& takers(const transfer& of) const {
+    return of.wanted.needs_disk || !with_disk_.full.empty() ? with_disk_ : *around_;
+  }
   /// The peers that have a bin of the file, or also those that are getting it.
   std::set<peer_id> holders(const transfer& of, std::size_t bin, bool or_getting, time_point now) const;
   std::set<peer_id> fewest_holders(const transfer& of, bool or_getting, time_point now) const;
@@ -103,6 +111,7 @@ private:
 
   const std::map<peer_id, upstream::subscriber>* subscribers_;
   std::shared_ptr<const surroundings> around_; // null: not known yet
+  surroundings with_disk_;                     // Likewise, without the peers that keep chunks in memory.
   std::map<std::uint64_t, transfer> files_;
   effect_queue<effect> effects_;
 };

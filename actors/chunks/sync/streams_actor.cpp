@@ -162,7 +162,7 @@ struct streams_state {
       return file.done(
         unexpected(chunk_problem{order.how == handover::outcome::no_room ? 507u : 503u,
                                  describe(order.how) + advice, order.how != handover::outcome::too_many}));
-    if (is_light) // no peer gets its bins, so none would say that it has the chunks
+    if (is_light && order.is_on_disk) // no peer gets its bins, so none would say that it has the chunks
       store::tell<&chunk_store::release>(service->store, {file.address});
     file.done(order.copies);
   }
@@ -194,6 +194,7 @@ struct streams_state {
   }
   void take(const from_peer<wire::ChunksSynced>& told) {
     down->feed(told);
+    up->feed(told);
     if (!told.message->forgot())
       return;
     to_server(told.peer, stream_server::forget{});
@@ -239,8 +240,8 @@ struct streams_state {
       return file.done(
         unexpected(chunk_problem{409, "this node gives no chunks to others (set chunks.sync = true)"}));
     files.emplace(++last_file, file);
-    giving->feed(
-      handover::file{last_file, file.address, file.copies.value_or(1), file.upload.last, file.upload.traits});
+    giving->feed(handover::file{last_file, file.address, file.copies.value_or(1), file.upload.last,
+                                file.upload.traits, file.copies.has_value()});
   }
   /// Uploads share a withdrawal that has begun already.
   void take(const want_withdrawal& order) {
@@ -277,8 +278,11 @@ streams_inside::behavior_type streams_actor(streams_pointer self, node_context c
     [&state](const child_down& child) {
       child.comes_back ? state.down->feed(downstream::paused{child.key}) : void();
     });
-  state.up.emplace(self, context, ticket_desk{}, upstream{service->syncs}, std::ref(state));
-  state.down.emplace(self, context, ticket_desk{}, downstream{service->syncs, is_restart}, std::ref(state))
+  state.up.emplace(self, context, ticket_desk{}, upstream{service->syncs, service->is_in_memory},
+                   std::ref(state));
+  state.down
+    .emplace(self, context, ticket_desk{}, downstream{service->syncs, is_restart, service->is_in_memory},
+             std::ref(state))
     .start();
   state.giving.emplace(self, context, ticket_desk{}, handover{&state.up->machine().snapshot()},
                        std::ref(state));

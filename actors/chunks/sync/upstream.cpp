@@ -2,6 +2,7 @@
 #include "actors/chunks/sync/upstream.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::chunks {
 namespace {
@@ -102,6 +103,8 @@ void upstream::tell_reachable() {
   std::erase_if(open.full, [&](const auto& neighbour) {
     return !peers_.contains(neighbour.who) || is_cheat(neighbour.who);
   });
+  for (auto& neighbour : open.full)
+    neighbour.is_in_memory = without_disk_.contains(neighbour.who);
   effects_.push(reachable{{std::make_shared<const surroundings>(std::move(open))}});
   count_copies();
 }
@@ -116,6 +119,16 @@ void upstream::handle(const from_peer<wire::StreamStored>& stored, time_point) {
   count_copies();
 }
 
+void upstream::handle(const from_peer<wire::ChunksSynced>& told, time_point) {
+  constexpr std::size_t remembered_max = 4'096; // More than a node has connections.
+  if (without_disk_.size() >= remembered_max)
+    std::erase_if(without_disk_, [this](const peer_id& peer) { return !peers_.contains(peer); });
+  const bool has_changed =
+    told.message->in_memory() ? without_disk_.insert(told.peer).second : without_disk_.erase(told.peer) > 0;
+  if (has_changed && table_ && store_)
+    tell_reachable();
+}
+
 void upstream::count_copies() {
   static_assert(safe_copies == 2);
   copies now;
@@ -125,12 +138,15 @@ void upstream::count_copies() {
       copied[bin] = std::max(copied[bin], from.stored[bin]);
     }
   };
+  const auto counts = [this](const peer_id& peer) { return is_in_memory_ || !without_disk_.contains(peer); };
   for (const auto& [peer, from] : peers_) {
+    if (!counts(peer))
+      continue;
     add(from, now.copied.by_all, now.safe.by_all);
     if (from.version >= 2)
       add(from, now.copied.by_version_2, now.safe.by_version_2);
   }
-  if (around_->full.size() < safe_copies)
+  if (std::cmp_less(std::ranges::count_if(around_->full, counts, &surroundings::neighbour::who), safe_copies))
     now.safe = now.copied;
   if (std::exchange(copies_, now) != now)
     effects_.push(now);

@@ -19,7 +19,8 @@ public:
   static constexpr std::size_t safe_copies = 2;
   static constexpr duration growth_told_every = std::chrono::milliseconds{20};
 
-  // ---- inputs: surroundings with the overlay's depth, store_summary, lane_changed, StreamStored, and:
+  // ---- inputs: surroundings with the overlay's depth, store_summary, lane_changed, StreamStored,
+  // ChunksSynced, and:
   /// The peer has lost its invites.
   struct forgot {
     peer_id peer;
@@ -45,12 +46,14 @@ public:
   using effect = std::variant<arm, outlet, moved, reachable, serve, grown, copies>;
 
   /// `syncs`: false if no peer is to be invited.
-  explicit upstream(bool syncs) : syncs_(syncs) {}
+  /// `is_in_memory`: this node has no disk, so the memory of its peers is as good a place as its own.
+  explicit upstream(bool syncs, bool is_in_memory = false) : syncs_(syncs), is_in_memory_(is_in_memory) {}
   void start(time_point) {}
   void handle(const surroundings& table, time_point now);
   void handle(const store_summary& summary, time_point now);
   void handle(const lane_changed& lane, time_point now);
   void handle(const from_peer<wire::StreamStored>& stored, time_point now);
+  void handle(const from_peer<wire::ChunksSynced>& told, time_point now);
   void handle(const forgot& by, time_point now);
   void expire(timer_id timer, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
@@ -71,6 +74,8 @@ private:
   void count_copies();
 
   bool syncs_;
+  bool is_in_memory_;
+  std::set<peer_id> without_disk_; // A peer may say that before its lane is open.
   std::optional<surroundings> table_;
   std::optional<store_summary> store_;
   steady_depth depth_;

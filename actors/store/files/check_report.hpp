@@ -4,6 +4,8 @@
 
 #include "messages/crypto/sha256.hpp"
 
+#include <vector>
+
 namespace troupe::store {
 
 /// The numbers count chunks, or parts of files.
@@ -13,6 +15,13 @@ struct check_report {
   std::uint64_t total = 0;
   bool is_complete = false;
   std::pair<digest, std::uint64_t> next = {}; ///< where the store goes on
+
+  // The last step fills in the rest, which also covers what was lost before this check.
+  std::uint64_t missing = 0;            ///< What is still missing of the files that the node has to keep.
+  std::uint64_t missing_for_others = 0; ///< Chunks that the node has held for other nodes, and still lacks.
+  std::uint64_t repaired = 0;
+  std::uint64_t unreadable = 0;        ///< Damaged stretches of the log, which may have listed further files.
+  std::vector<digest> incomplete = {}; ///< The files that `missing` is about.
 };
 
 } // namespace troupe::store

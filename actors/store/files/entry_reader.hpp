@@ -9,8 +9,9 @@
 namespace troupe::folders {
 
 struct folder_problem {
-  unsigned status = 500; ///< of HTTP
-  std::string text;      ///< one line for the user
+  unsigned status = 500;  ///< of HTTP
+  std::string text;       ///< one line for the user
+  bool is_absent = false; ///< The listings were read, and they show that the path leads nowhere.
 };
 
 /// How code for both stores reads files. All callbacks run on one actor.

@@ -57,17 +57,56 @@ void free_space(const Service& service, bool thoroughly, std::function<void(expe
   });
 }
 
-/// Repeats the order `Method`, which verifies a part of the store, while `goes_on` returns true.
+/// Tries to get what a file lacks, and then calls `then` on the node's caller, whether it has succeeded or
+/// not.
+using file_repair = std::function<void(const digest& file, std::function<void()> then)>;
+
+/// Repairs some files at a time, as each may have to wait long for peers. Calls `done` after the last one.
+inline void repair_files(std::vector<digest> files, const file_repair& repair, std::function<bool()> goes_on,
+                         std::function<void()> done) {
+  struct repairs {
+    std::vector<digest> left;
+    file_repair repair;
+    std::function<bool()> goes_on;
+    std::function<void()> done;
+    std::size_t lanes = 8;
+
+    static void next(const std::shared_ptr<repairs>& all) {
+      if (all->left.empty() || !all->goes_on())
+        return --all->lanes == 0 ? all->done() : void();
+      const auto file = all->left.back();
+      all->left.pop_back();
+      all->repair(file, [all] { next(all); });
+    }
+  };
+  const auto all =
+    std::make_shared<repairs>(repairs{std::move(files), repair, std::move(goes_on), std::move(done)});
+  for (auto lanes = all->lanes; lanes > 0; --lanes)
+    repairs::next(all);
+}
+
+/// Repeats the order `Method`, which verifies a part of the store, while `goes_on` returns true. Then repairs
+/// the incomplete files, unless `repair` is null, and asks the store what they still lack.
 template <auto Method, class Service, class Problem>
 void check_store(const Service& service, const check_report& so_far,
-                 std::function<bool(const check_report&)> goes_on,
+                 std::function<bool(const check_report&)> goes_on, const file_repair& repair,
                  std::function<void(expected<check_report, Problem>)> done) {
   ask<Method>(service->store, {so_far}, service->links.caller, [=](const auto& report) {
     if (!report)
       return done(unexpected(Problem::of(report.error())));
-    report->is_complete || (goes_on && !goes_on(*report))
-      ? done(*report)
-      : check_store<Method>(service, *report, goes_on, done);
+    if (!report->is_complete && (!goes_on || goes_on(*report)))
+      return check_store<Method>(service, *report, goes_on, repair, done);
+    if (!report->is_complete || report->incomplete.empty() || !repair)
+      return done(*report);
+    const auto count_again = [=, before = *report] {
+      check_store<Method, Service, Problem>(service, before, goes_on, nullptr, [=](auto after) {
+        if (after)
+          after->repaired = before.missing - std::min(before.missing, after->missing);
+        done(std::move(after));
+      });
+    };
+    repair_files(
+      report->incomplete, repair, [=, before = *report] { return !goes_on || goes_on(before); }, count_again);
   });
 }
 

@@ -22,9 +22,25 @@ inline auto availability(const job::reporter& report) {
   };
 }
 
+/// Returns the result of a check. It names at most 100 files, with the addresses that `text_of` makes.
+inline std::string check_json(const check_report& all, std::string (*text_of)(const digest&)) {
+  constexpr std::size_t named_max = 100;
+  boost::json::array incomplete;
+  for (std::size_t i = 0; i < std::min(all.incomplete.size(), named_max); ++i)
+    incomplete.emplace_back(text_of(all.incomplete[i]));
+  return boost::json::serialize(boost::json::object{{"checked", all.checked},
+                                                    {"damaged", all.damaged},
+                                                    {"repaired", all.repaired},
+                                                    {"missing", all.missing},
+                                                    {"missing_for_others", all.missing_for_others},
+                                                    {"unreadable", all.unreadable},
+                                                    {"incomplete", std::move(incomplete)}});
+}
+
 /// Adds /gc and /check. `Files` is the service's class for embedders.
 template <class Files>
-void add_upkeep_routes(std::vector<api_route>& routes, const Files& of, const caller_handle& timers) {
+void add_upkeep_routes(std::vector<api_route>& routes, const Files& of, const caller_handle& timers,
+                       std::string (*text_of)(const digest&)) {
   const auto collect = [of, timers](const http_request& asked, const http_reply& reply) {
     const auto all = switch_in(asked, "all", reply);
     if (!all)
@@ -41,14 +57,13 @@ void add_upkeep_routes(std::vector<api_route>& routes, const Files& of, const ca
     else
       of.collect_garbage(done);
   };
-  const auto check = [of, timers](const http_request&, const http_reply& reply) {
+  const auto check = [of, timers, text_of](const http_request&, const http_reply& reply) {
     const auto report = job::start(timers, reply);
     const auto progress = [report](const check_report& now) {
       return report.progress(fmt::format(R"({{"checked":{},"total":{}}})", now.checked, now.total));
     };
-    of.check(progress, report.outcome([](const check_report& all) {
-      return fmt::format(R"({{"checked":{},"damaged":{}}})", all.checked, all.damaged);
-    }));
+    of.check(progress,
+             report.outcome([text_of](const check_report& all) { return check_json(all, text_of); }));
   };
   routes.push_back({.path = "/gc", .serve = collect, .method = "POST", .parameters = {"all"}});
   routes.push_back({"/check", check, "POST"});

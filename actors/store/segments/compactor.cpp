@@ -28,10 +28,13 @@ compactor::result compactor::free_segment(std::uint32_t which) {
   const bool is_oldest = which == *log_.segments().begin();
   std::vector<value_log::found> copies;
   const auto is_whole =
-    log_.visit_segment(which, [&](const value_log::found& what) { return copy(what, is_oldest, copies); });
+    log_.visit_segment(which, [&](const value_log::found& what) { return copy(what, is_oldest, copies); })
+      .and_then([&](bool was_read) {
+        return (was_read ? result{} : declare_all(copies)).map([=] { return was_read; });
+      });
   if (const auto done = adopt(copies); !done || !is_whole) // some may be there although the disk is full
     return done ? unexpected(is_whole.error()) : done;
-  if (usage_.used_in(which) > 0 || (!*is_whole && may_have_parts(which))) { // behind a damaged record
+  if (usage_.used_in(which) > 0 || (!*is_whole && may_have_parts(which))) { // in a damaged record
     usage_.put_off(which, log_);
     has_lost_ |= !*is_whole && log_.accept(which);
     return unexpected(store_errc::record_damaged);
@@ -40,6 +43,20 @@ compactor::result compactor::free_segment(std::uint32_t which) {
   if (done)
     usage_.erase(which);
   return done;
+}
+
+/// A record that cannot be read may have declared any collection. If only the index still knew of that
+/// collection, it would be lost when the index is made again.
+compactor::result compactor::declare_all(std::vector<value_log::found>& copies) {
+  const auto damaged = log_.count_damaged_stretches();
+  if (!damaged || *damaged == 0)
+    return damaged.map([](std::size_t) {});
+  return index_.collections().and_then([&](const auto& all) -> result {
+    for (const auto& [id, expires_ms, content] : all)
+      if (const auto done = copy({collection_record{id, expires_ms, content}, {}, {}}, false, copies); !done)
+        return done;
+    return {};
+  });
 }
 
 /// Appends again what is still needed of a record.

@@ -29,6 +29,7 @@ public:
 private:
   bool may_have_parts(std::uint32_t segment);
   result copy(const value_log::found& what, bool is_oldest, std::vector<value_log::found>& copies);
+  result declare_all(std::vector<value_log::found>& copies);
   result adopt(std::vector<value_log::found>& copies);
 
   value_log& log_;

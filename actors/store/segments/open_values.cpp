@@ -20,14 +20,14 @@ unexpected<explained> cannot_open(const fs::path& folder, std::string_view why) 
 }
 
 /// The index can be made again from the log, so a damaged one is replaced.
-expected<std::shared_ptr<record_store>, explained> open_index(const fs::path& folder,
-                                                              const peer_id& identity) {
-  if (auto opened = lmdb_record_store::open(folder, identity))
+expected<std::shared_ptr<record_store>, explained> open_index(const fs::path& folder, const peer_id& identity,
+                                                              bool& was_damaged) {
+  if (auto opened = lmdb_record_store::open_intact(folder, identity))
     return *opened;
   std::error_code failed;
-  fs::remove_all(folder, failed);
+  was_damaged = fs::remove_all(folder, failed) > 0;
   return lmdb_record_store::make(folder, identity)
-    .and_then([&] { return lmdb_record_store::open(folder, identity); })
+    .and_then([&] { return lmdb_record_store::open_intact(folder, identity); })
     .map([](auto made) -> std::shared_ptr<record_store> { return made; });
 }
 
@@ -35,12 +35,13 @@ expected<std::shared_ptr<record_store>, explained> open_index(const fs::path& fo
 expected<value_store::opened, explained> open_values(const fs::path& folder, std::shared_ptr<storage> log,
                                                      const peer_id& identity, value_store::options how) {
   std::shared_ptr<record_store> index = std::make_shared<memory_record_store>();
+  bool was_index_damaged = false;
   if (!log) {
     std::error_code failed;
     fs::create_directories(folder / "log", failed);
     if (failed)
       return cannot_open(folder, failed.message());
-    auto opened = open_index(folder / "index", identity);
+    auto opened = open_index(folder / "index", identity, was_index_damaged);
     if (!opened)
       return unexpected(opened.error());
     index = *std::move(opened);
@@ -51,6 +52,7 @@ expected<value_store::opened, explained> open_values(const fs::path& folder, std
   auto opened = value_store::open(log, index, how);
   if (!opened)
     return cannot_open(folder, describe(opened.error()));
+  opened->was_index_damaged = was_index_damaged;
   return *std::move(opened);
 }
 

@@ -20,6 +20,8 @@ values_in(const data_directory* directory,
           const std::function<std::shared_ptr<storage>(const std::string&)>& logs, const std::string& name,
           const peer_id& identity, value_store::options how);
 
+constexpr auto index_was_damaged = "the index of the store was damaged, and is made again (check the disk)";
+
 /// For map_error(): makes a line for the user that begins with `task`, the step of opening that failed.
 inline auto as_disk_error(std::string task) {
   return [task = std::move(task)](store_errc why) {

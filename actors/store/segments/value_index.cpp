@@ -75,7 +75,12 @@ bytes packed(log_place at) {
 expected<std::optional<bytes>, store_errc> value_index::find(const bytes& key) {
   if (const auto changed = changes_.find(key); changed != changes_.end())
     return changed->second;
-  return in_->read(key);
+  return in_->read(key).map_error([this](store_errc why) { return note_failure(why); });
+}
+
+store_errc value_index::note_failure(store_errc why) {
+  is_damaged_ = is_damaged_ || why == store_errc::record_damaged;
+  return why == store_errc::record_damaged ? store_errc::io_failed : why;
 }
 
 expected<std::optional<value_index::value>, store_errc> value_index::find_value(const digest& key) {
@@ -177,12 +182,12 @@ expected<void, store_errc> value_index::each(byte_view prefix,
   for (auto from = to_bytes(prefix);;) {
     const auto some = in_->scan(from, until, scanned_at_once);
     if (!some)
-      return unexpected(some.error());
+      return unexpected(note_failure(some.error()));
     if (some->empty())
       return {};
     for (const auto& one : *some) {
-      if (one.damaged)
-        return unexpected(store_errc::record_damaged);
+      if (one.damaged && !prefix.empty()) // clear() has to get all keys.
+        return unexpected(note_failure(store_errc::record_damaged));
       visit(one);
     }
     from = some->back().key;
@@ -239,6 +244,7 @@ expected<std::vector<digest>, store_errc> value_index::undeclared() {
 }
 
 expected<void, store_errc> value_index::clear() {
+  is_damaged_ = false;
   std::vector<bytes> keys;
   if (const auto read = each({}, [&](const record& one) { keys.push_back(one.key); }); !read)
     return read;
@@ -253,9 +259,10 @@ expected<void, store_errc> value_index::clear() {
 
 expected<void, store_errc> value_index::sync() {
   const auto done = in_->sync();
-  if (done)
-    unsynced_ = 0;
-  return done;
+  if (!done)
+    return unexpected(note_failure(done.error()));
+  unsynced_ = 0;
+  return {};
 }
 
 } // namespace troupe::store

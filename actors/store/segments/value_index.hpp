@@ -60,17 +60,23 @@ public:
   expected<void, store_errc> sync();
   /// About how many bytes wait for sync(). The record store syncs by itself above 4 MiB.
   std::size_t unsynced() const { return unsynced_; }
+  /// Whether a read has met damage. Such a read fails with io_failed, as record_damaged would make its caller
+  /// give up a value that the log still has.
+  bool is_damaged() const { return is_damaged_; }
 
 private:
   expected<std::optional<bytes>, store_errc> find(const bytes& key);
   void set(bytes key, std::optional<bytes> to) { changes_.insert_or_assign(std::move(key), std::move(to)); }
   expected<void, store_errc> each(byte_view prefix, const std::function<void(const record&)>& visit);
 
+  store_errc note_failure(store_errc why);
+
   static constexpr std::size_t missing_max = 16'384;
 
   std::shared_ptr<record_store> in_;
   std::map<bytes, std::optional<bytes>> changes_;
   std::size_t unsynced_ = 0;
+  bool is_damaged_ = false;
   /// A cache of values that are not in the index, as storing a value looks it up several times.
   std::set<digest> missing_;
 };

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view prefix = "values-";
 constexpr std::string_view ending = ".seg";
+constexpr std::string_view damaged_prefix = "damaged-";
 constexpr std::string_view segment_magic = "TROUPEV1"; // at the start of each file
 static_assert(segment_magic.size() == value_log::empty_size);
 // Small pieces are copied together: that is faster than a call to the system for each of them.
@@ -72,13 +73,20 @@ expected<std::uint64_t, store_errc> value_log::replay(log_place from, const visi
     // If a sync of that process has failed, the cache has data that the disk lacks, and nobody is told again.
     if (one > from.segment || size_of(one) > from.offset)
       evict(one);
-    const auto read = scan(one == from.segment ? from : log_place{one, segment_magic.size()}, visit);
-    if (!read)
-      return unexpected(read.error());
-    lost += size_of(one) - std::min(size_of(one), read->offset);
-    end_ = *read;
+    const auto start = one == from.segment ? from : log_place{one, segment_magic.size()};
+    const auto unread = scan(start, visit);
+    if (!unread)
+      return unexpected(unread.error());
+    end_ = {one, std::max(start.offset, size_of(one))};
+    for (const auto& each : *unread) {
+      lost += each.size;
+      if (!each.is_damage)
+        end_ = each.at;
+      else if (!copy_aside(each))
+        ++uncopied_damage_;
+    }
   }
-  // What follows the last complete record is an interrupted write, or is damaged. It stays where it is.
+  // What an interrupted write has left at the end stays where it is.
   if (!segments_.contains(end_.segment) || size_of(end_.segment) != end_.offset)
     return end_segment().map([&] { return lost; });
   return lost;
@@ -91,38 +99,72 @@ expected<void, store_errc> value_log::end_segment() {
   return begun || begun.error() != store_errc::no_space ? begun : expected<void, store_errc>{};
 }
 
-/// Returns the end of the last complete record.
-expected<log_place, store_errc> value_log::scan(log_place at, const visitor& visit) {
+/// Visits the records up to the end of the segment, and returns the stretches that it has skipped.
+expected<std::vector<value_log::stretch>, store_errc> value_log::scan(log_place at, const visitor& visit) {
   const auto name = name_of(at.segment);
-  for (;;) {
-    const auto start = on_->read(name, at.offset, record_head::size);
-    if (!start)
-      return unexpected(start.error());
-    const auto head = decode_head(*start);
-    if (!head)
-      return at;
-    auto described = on_->read(name, at.offset, record_head::size + head->description_size);
-    if (!described)
-      return unexpected(described.error());
-    auto what = decode_record(*described);
-    if (!what)
-      return at;
-    const log_place data{at.segment, at.offset + described->size()};
-    const auto content = on_->read(name, data.offset, head->data_size);
+  const auto size = on_->size(name);
+  if (!size)
+    return unexpected(size.error());
+  std::vector<stretch> unread;
+  while (at.offset < *size) {
+    const auto left = *size - at.offset;
+    auto record = read_record(at);
+    if (!record)
+      return unexpected(record.error());
+    if (!*record || (*record)->size + (*record)->data_size > left) {
+      // Behind a valid head, the segment only has data, in which no record is to be looked for.
+      const auto rest = *record ? bytes{} : on_->read(name, at.offset, left);
+      if (!rest)
+        return unexpected(rest.error());
+      const auto next = find_next_record(*rest);
+      at.offset += unread.emplace_back(stretch{at, next.value_or(left), next.has_value()}).size;
+      continue;
+    }
+    const log_place data{at.segment, at.offset + (*record)->size};
+    const auto content = on_->read(name, data.offset, (*record)->data_size);
     if (!content)
       return unexpected(content.error());
-    if (content->size() < head->data_size)
-      return at;
-    auto damaged = damaged_in(*what, *content);
-    if (const auto done = visit({std::move(*what), at, data, std::move(damaged)}); !done)
+    auto damaged = damaged_in((*record)->what, *content);
+    if (const auto done = visit({std::move((*record)->what), at, data, std::move(damaged)}); !done)
       return unexpected(done.error());
-    at.offset = data.offset + head->data_size;
+    at.offset = data.offset + (*record)->data_size;
   }
+  return unread;
+}
+
+expected<void, store_errc> value_log::copy_aside(const stretch& unread) {
+  const auto name = fmt::format("{}{:08}-{}", unread.is_damage ? damaged_prefix : "unread-",
+                                unread.at.segment, unread.at.offset);
+  if (on_->size(name))
+    return {};
+  return read(unread.at, unread.size).and_then([&](const bytes& content) {
+    const auto head = decode_head(content);
+    const bool is_cut_off = head
+                              ? record_head::size + head->description_size + head->data_size > content.size()
+                              : content.size() < record_head::size;
+    const bool is_blank = std::ranges::all_of(content, [](auto byte) { return byte == 0; });
+    // Each crash can leave such an end behind, which has nothing to be rescued.
+    return !unread.is_damage && (is_cut_off || is_blank) ? expected<void, store_errc>{}
+                                                         : on_->create(name, content);
+  });
 }
 
 expected<bool, store_errc> value_log::visit_segment(std::uint32_t which, const visitor& visit) {
-  return scan({which, segment_magic.size()}, visit).and_then([&](const log_place& end) {
-    return on_->size(name_of(which)).map([&](std::uint64_t size) { return size == end.offset; });
+  auto unread = scan({which, segment_magic.size()}, visit);
+  if (!unread)
+    return unexpected(unread.error());
+  for (auto& each : *unread) {
+    each.is_damage &= !doubtful_.contains(which); // The next sync reports what a failed one has lost.
+    if (const auto copied = copy_aside(each); !copied)
+      return unexpected(copied.error());
+  }
+  return unread->empty();
+}
+
+expected<std::size_t, store_errc> value_log::count_damaged_stretches() {
+  const auto is_copy = [](const std::string& name) { return name.starts_with(damaged_prefix); };
+  return on_->list().map([&](const auto& names) {
+    return uncopied_damage_ + static_cast<std::size_t>(std::ranges::count_if(names, is_copy));
   });
 }
 
@@ -215,28 +257,34 @@ expected<bytes, store_errc> value_log::read(log_place at, std::size_t size) {
   return data;
 }
 
-expected<value_record, store_errc> value_log::read_record(log_place at) {
-  const auto start = read(at, record_head::size);
-  if (!start)
-    return unexpected(start.error());
-  const auto head = decode_head(*start);
-  if (!head)
-    return unexpected(store_errc::record_damaged);
-  const auto described = read(at, record_head::size + head->description_size);
-  if (!described)
-    return unexpected(described.error());
-  auto what = decode_record(*described);
-  if (!what)
-    return unexpected(store_errc::record_damaged);
-  return std::move(*what);
+/// Returns nullopt if the head or the description is incomplete, or has more than one wrong bit.
+expected<std::optional<value_log::described>, store_errc> value_log::read_record(log_place at) {
+  if (!segments_.contains(at.segment))
+    return std::nullopt;
+  const auto name = name_of(at.segment);
+  auto start = on_->read(name, at.offset, record_head::size);
+  if (const auto head = start ? decode_head(*start) : std::nullopt)
+    start = on_->read(name, at.offset, record_head::size + head->description_size);
+  auto what = start ? decode_record(*start) : std::nullopt;
+  if (start && !what) {
+    start = on_->read(name, at.offset, record_head::size + description_max).map([](const bytes& damaged) {
+      return mend_record(damaged).value_or(bytes{});
+    });
+    what = start ? decode_record(*start) : std::nullopt;
+  }
+  return start.map([&](const bytes& valid) -> std::optional<described> {
+    if (!what)
+      return std::nullopt;
+    return described{*std::move(what), static_cast<std::uint32_t>(valid.size()),
+                     decode_head(valid)->data_size};
+  });
 }
 
 expected<std::optional<part_record>, store_errc> value_log::read_part(log_place at) {
-  auto what = read_record(at);
-  if (!what && what.error() != store_errc::record_damaged)
-    return unexpected(what.error());
-  auto* const part = what ? std::get_if<part_record>(&*what) : nullptr;
-  return part ? std::optional{std::move(*part)} : std::nullopt;
+  return read_record(at).map([](std::optional<described> record) {
+    auto* const part = record ? std::get_if<part_record>(&record->what) : nullptr;
+    return part ? std::optional{std::move(*part)} : std::nullopt;
+  });
 }
 
 std::uint64_t value_log::size_of(std::uint32_t segment) const {

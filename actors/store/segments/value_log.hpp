@@ -41,8 +41,12 @@ public:
   /// Visits the records from `from` on. Call it before the others. Returns how many bytes could not be read,
   /// because a write was interrupted or a head is damaged. It needs no room on the disk.
   expected<std::uint64_t, store_errc> replay(log_place from, const visitor& visit);
-  /// Returns whether all of it could be read.
+  /// Returns whether all of it could be read. What could not is copied to files of its own, so the segment
+  /// can be deleted without destroying anything that a person might still rescue.
   expected<bool, store_errc> visit_segment(std::uint32_t which, const visitor& visit);
+  /// Counts the stretches of damaged records that were ever found, except those whose copies the operator has
+  /// deleted.
+  expected<std::size_t, store_errc> count_damaged_stretches();
 
   /// `data` is that of the entries. Not durable before sync. After an error, nothing was appended.
   expected<found, store_errc> append(value_record what, std::span<const byte_view> data);
@@ -72,9 +76,22 @@ public:
   std::uint64_t largest_size() const; ///< bytes of the longest segment
 
 private:
-  expected<log_place, store_errc> scan(log_place from, const visitor& visit);
+  /// Bytes of a segment that are no valid records.
+  struct stretch {
+    log_place at;
+    std::uint64_t size;
+    bool is_damage; ///< Otherwise an interrupted write may have left the bytes.
+  };
+  struct described {
+    value_record what;
+    std::uint32_t size; ///< Bytes of the head and the description.
+    std::uint32_t data_size;
+  };
+
+  expected<std::vector<stretch>, store_errc> scan(log_place from, const visitor& visit);
+  expected<void, store_errc> copy_aside(const stretch& unread);
   expected<void, store_errc> end_segment();
-  expected<value_record, store_errc> read_record(log_place at);
+  expected<std::optional<described>, store_errc> read_record(log_place at);
   void set_size(std::uint32_t segment, std::uint64_t size);
 
   std::shared_ptr<storage> on_;
@@ -85,6 +102,7 @@ private:
   std::set<std::uint32_t> unsynced_;
   std::set<std::uint32_t> doubtful_;
   log_place end_;
+  std::size_t uncopied_damage_ = 0; ///< Damaged stretches for whose copies the disk had no room.
   bool is_torn_ = false; ///< nothing can be appended at the end, so the next record begins a segment
 };
 

@@ -5,6 +5,7 @@
 #include "messages/coding/crc32c.hpp"
 
 #include <algorithm>
+#include <bit>
 
 namespace troupe::store {
 namespace {
@@ -47,6 +48,48 @@ part_record part_in(unpacker& from, const digest& id) {
     made.entries.push_back({key, size, from.u32()});
   }
   return made;
+}
+
+/// Returns the number of the bit, counted from the start of a message with `size` bytes, whose change alters
+/// the CRC-32C by `difference`. No two bits of a message below 256 MiB have the same difference.
+std::optional<std::size_t> bit_with(std::uint32_t difference, std::size_t size) {
+  constexpr std::uint32_t polynomial = 0x82f63b78;
+  auto of_bit = polynomial;
+  for (auto bit = 8 * size; bit-- > 0; of_bit = (of_bit >> 1U) ^ ((of_bit & 1U) != 0 ? polynomial : 0))
+    if (of_bit == difference)
+      return bit;
+  return std::nullopt;
+}
+
+void flip_bit(bytes& in, std::size_t bit) {
+  in[bit / 8] ^= static_cast<std::uint8_t>(1U << (bit % 8));
+}
+
+/// Returns the size of the record at the start of `rest`, with its data, if its head and description are
+/// valid. The data may reach beyond `rest`.
+std::optional<std::size_t> size_of_record(byte_view rest) {
+  const auto head = decode_head(rest);
+  const auto described = head ? record_head::size + head->description_size : 0;
+  if (!head || described > rest.size() || rest[record_head::size] == 0 ||
+      rest[record_head::size] > static_cast<std::uint8_t>(record_kind::removal) ||
+      !decode_record(rest.first(described)))
+    return std::nullopt;
+  return described + head->data_size;
+}
+
+/// A stored file may itself contain records, for example if it is the backup of a store. Taking those for
+/// real ones could remove collections. But real heads interrupt a stored file at least every MiB, so only
+/// real records follow each other for longer than that, or end exactly with the segment.
+bool begins_real_records(byte_view rest) {
+  constexpr std::size_t proof_size = 2U << 20U;
+  for (std::size_t at = 0; at < rest.size();) {
+    const auto size = size_of_record(rest.subspan(at));
+    if (!size || at > proof_size)
+      return size.has_value();
+    if ((at += *size) == rest.size())
+      return true;
+  }
+  return false;
 }
 
 } // namespace
@@ -98,6 +141,47 @@ std::optional<value_record> decode_record(byte_view start) {
   else
     return std::nullopt;
   return from.done() ? std::optional{std::move(made)} : std::nullopt;
+}
+
+std::optional<bytes> mend_record(byte_view damaged) {
+  constexpr std::size_t size_bits = 32;
+  if (damaged.size() < record_head::size)
+    return std::nullopt;
+  const auto stated_size = unpacker{damaged}.u32();
+  const auto with_description_size = [&](std::uint32_t size) {
+    const bool fits = size <= description_max && size <= damaged.size() - record_head::size;
+    return fits ? to_bytes(damaged.first(record_head::size + size)) : bytes{};
+  };
+  // The size of the description decides which bytes the checksum covers, so each of its bits is tried.
+  for (std::size_t bit = 0; bit < size_bits; ++bit)
+    if (auto tried = with_description_size(stated_size ^ (1U << bit)); !tried.empty()) {
+      flip_bit(tried, bit);
+      if (decode_record(tried))
+        return tried;
+    }
+  auto mended = with_description_size(stated_size);
+  if (mended.empty())
+    return std::nullopt;
+  const byte_view all{mended};
+  const auto difference = crc32c(all.subspan(record_head::size), crc32c(all.first(sum_at))) ^
+                          unpacker { all.subspan(sum_at) }.u32();
+  if (std::has_single_bit(difference))
+    flip_bit(mended, 8 * sum_at + static_cast<std::size_t>(std::countr_zero(difference)));
+  else if (const auto bit = bit_with(difference, sum_at + stated_size))
+    flip_bit(mended, *bit < 8 * sum_at ? *bit : *bit + 8 * (record_head::size - sum_at));
+  return decode_record(mended) ? std::optional{std::move(mended)} : std::nullopt;
+}
+
+std::optional<std::size_t> find_next_record(byte_view rest) {
+  if (const auto head = decode_head(rest)) { // The damage may have spared the sizes.
+    const std::size_t next = record_head::size + head->description_size + head->data_size;
+    if (next == rest.size() || (next < rest.size() && size_of_record(rest.subspan(next))))
+      return next;
+  }
+  for (std::size_t next = 1; next < rest.size(); ++next)
+    if (begins_real_records(rest.subspan(next)))
+      return next;
+  return std::nullopt;
 }
 
 } // namespace troupe::store

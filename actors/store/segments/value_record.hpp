@@ -55,4 +55,11 @@ std::optional<record_head> decode_head(byte_view start);
 /// Nothing if the checksum is wrong. `start` has the head and the description.
 std::optional<value_record> decode_record(byte_view start);
 
+/// If one wrong bit explains why the record at the start of `damaged` has a wrong checksum, returns its head
+/// and description with that bit corrected. Otherwise a single bit would cost all values of the record.
+std::optional<bytes> mend_record(byte_view damaged);
+/// `rest` is a segment from a record that cannot be read up to its end. Returns the offset of the next record
+/// in `rest`, which is its size if the damaged record is the last one, or nullopt if neither can be told.
+std::optional<std::size_t> find_next_record(byte_view rest);
+
 } // namespace troupe::store

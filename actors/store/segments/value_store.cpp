@@ -4,6 +4,7 @@
 #include "messages/coding/crc32c.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 
 namespace troupe::store {
 namespace {
@@ -96,8 +97,9 @@ expected<value_store::opened, store_errc> value_store::recover() {
   for (const auto& key : *gone)
     if (const auto done = forget(key); !done)
       return unexpected(done.error());
-  if (const auto done = drop_incomplete(found.damaged); !done)
+  if (const auto done = note_losses(found.damaged); !done)
     return unexpected(done.error());
+  forgotten_ = found.damaged;
   usage_.estimate_deleted(log_);
   spared_ = log_.end().segment;
   if (found.rebuilt || **end != log_.end())
@@ -111,46 +113,28 @@ expected<value_store::opened, store_errc> value_store::recover() {
   return found;
 }
 
-/// Drops parts whose values are not all there, and values that no part needs.
-value_store::result value_store::drop_incomplete(std::size_t& damaged) {
+/// Counts the values that were lost since the last start, and drops those that no part needs.
+value_store::result value_store::note_losses(std::size_t& damaged) {
   std::vector<std::pair<digest, value_index::value>> unused, lost;
   const auto read = index_.each_value([&](const digest& key, const value_index::value& one) {
     if (one.references == 0)
       unused.emplace_back(key, one);
     else if (one.at == log_place{})
       lost.emplace_back(key, one);
+    has_losses_ = has_losses_ || (one.references > 0 && one.at.segment == 0);
   });
-  if (!read)
-    return read;
+  const auto has_lost_parts = read.and_then([this] { return index_.has_lost_parts(); });
+  if (!has_lost_parts)
+    return unexpected(has_lost_parts.error());
+  has_losses_ = has_losses_ || *has_lost_parts;
   for (const auto& [key, one] : unused) {
     usage_.remove(one);
     index_.set_value(key, std::nullopt);
   }
-  if (is_.keeps_damaged) {
-    damaged = lost.size();
-    for (const auto& [key, one] : std::exchange(lost, {}))
-      index_.set_value(key, value_index::value{.at = loss_reported, .references = one.references});
-  }
-  if (const auto done = index_.commit(); !done || lost.empty())
-    return done;
-  const auto all = index_.all_parts();
-  if (!all)
-    return unexpected(all.error());
-  for (const auto& [collection, number] : *all) {
-    const auto one = part(collection, number);
-    if (!one)
-      return unexpected(one.error());
-    if (!*one) {
-      ++damaged;
-      continue;
-    }
-    if (has_all_of(**one))
-      continue;
-    ++damaged;
-    if (const auto done = release(collection, number, **one); !done)
-      return done;
-  }
-  return {};
+  damaged = lost.size();
+  for (const auto& [key, one] : lost)
+    index_.set_value(key, value_index::value{.at = loss_reported, .references = one.references});
+  return index_.commit();
 }
 
 // ---- the effects of records
@@ -231,6 +215,7 @@ value_store::result value_store::remove_all(const digest& collection) {
       return done;
   }
   index_.set_collection(collection, std::nullopt);
+  incomplete_.erase(collection);
   return {};
 }
 
@@ -254,11 +239,11 @@ value_store::result value_store::append(const value_record& what, std::span<cons
 value_store::result value_store::put(const digest& collection, std::uint32_t number, byte_view about,
                                      std::span<const value> values, writer by) {
   const auto known = part(collection, number);
-  if (!known || *known)
+  if (!known || (*known && (!has_losses_ || has_all_of(**known))))
     return known.map([](const auto&) {});
   if (is_crowded())
     static_cast<void>(compact()); // if it fails, the next part tries it again
-  part_record made{collection, number, to_bytes(about)};
+  auto made = *known ? part_record{} : part_record{collection, number, to_bytes(about)};
   std::vector<byte_view> data;
   std::set<digest> included; // a part may contain a value several times
   std::uint64_t size = 0;
@@ -330,7 +315,7 @@ value_store::result value_store::drop(const digest& collection, std::uint32_t nu
       if (const auto done = forget(entry.key); !done)
         return done;
   }
-  return release(collection, number, **known);
+  return has_all_of(**known) ? release(collection, number, **known) : result{};
 }
 
 value_store::result value_store::forget(const digest& key) {
@@ -338,6 +323,8 @@ value_store::result value_store::forget(const digest& key) {
   if (!known || !*known || (*known)->at.segment == 0)
     return known.map([](const auto&) {});
   ++forgotten_;
+  has_losses_ = true;
+  incomplete_.clear();
   usage_.remove(**known);
   index_.set_value(key, value_index::value{.at = {}, .references = (*known)->references});
   return index_.commit();
@@ -395,6 +382,8 @@ expected<std::size_t, store_errc> value_store::expire(std::uint64_t now_ms) {
 }
 
 value_store::result value_store::remove_undeclared() {
+  if (const auto damaged = count_damaged_stretches(); !damaged || *damaged > 0)
+    return damaged.map([](std::size_t) {});
   return index_.undeclared().map([&](const auto& all) {
     for (const auto& one : all)
       discard(one);
@@ -452,55 +441,31 @@ std::string value_store::broken_invariant() {
   return audit().broken_invariant(usage_);
 }
 
+void value_store::require_intact_index() const {
+  if (index_.is_damaged())
+    throw std::runtime_error{"the index of the store is damaged, and is made again (check the disk)"};
+}
+
+expected<std::vector<std::uint32_t>, store_errc> value_store::parts_of(const digest& collection) {
+  auto numbers = index_.parts_of(collection);
+  if (!numbers || numbers->empty() || !has_losses_)
+    return numbers;
+  const auto earlier = incomplete_.find(collection);
+  std::vector<std::uint32_t> lacking;
+  for (const auto number : earlier == incomplete_.end() ? *numbers : earlier->second) {
+    const auto found = part(collection, number);
+    if (!found)
+      return unexpected(found.error());
+    if (!*found || !has_all_of(**found))
+      lacking.push_back(number);
+  }
+  std::erase_if(*numbers, [&](std::uint32_t number) { return std::ranges::binary_search(lacking, number); });
+  incomplete_[collection] = std::move(lacking);
+  return numbers;
+}
+
 bool value_store::has_all_of(const part_record& part) {
   return std::ranges::all_of(part.entries, [&](const auto& one) { return has(one.key).value_or(false); });
-}
-
-expected<std::optional<bytes>, store_errc> value_store::read(const digest& key, std::size_t from,
-                                                             std::size_t size) {
-  const auto known = index_.find_value(key);
-  if (!known)
-    return unexpected(known.error());
-  if (!*known || (*known)->at.segment == 0)
-    return std::nullopt;
-  auto at = (*known)->at;
-  const auto start = std::min<std::size_t>(from, (*known)->size);
-  at.offset += start;
-  return log_.read(at, std::min<std::size_t>(size, (*known)->size - start)).map([](bytes data) {
-    return std::optional{std::move(data)};
-  });
-}
-
-expected<bytes, store_errc> value_store::read_all(std::span<const digest> keys, std::size_t spacing) {
-  std::vector<value_index::value> all;
-  for (const auto& key : keys) {
-    const auto known = index_.find_value(key);
-    if (!known || !*known || (*known)->at.segment == 0 || (*known)->size > spacing)
-      return unexpected(known ? store_errc::record_damaged : known.error());
-    all.push_back(**known);
-  }
-  bytes made;
-  for (std::size_t i = 0; i < all.size();) {
-    // Neighbours are read together.
-    const auto first = i;
-    std::size_t size = 0;
-    do
-      size += all[i++].size;
-    while (i < all.size() && size == (i - first) * spacing && all[i].at.segment == all[first].at.segment &&
-           all[i].at.offset == all[first].at.offset + size);
-    auto read = log_.read(all[first].at, size);
-    if (!read)
-      return unexpected(read.error());
-    for (auto j = first; j < i; ++j)
-      if (crc32c(byte_view{*read}.subspan((j - first) * spacing, all[j].size)) != all[j].sum)
-        return unexpected(store_errc::record_damaged);
-    if (i - first == all.size())
-      return std::move(*read);
-    made.reserve(keys.size() * spacing);
-    made.resize(first * spacing);
-    made.insert(made.end(), read->begin(), read->end());
-  }
-  return made;
 }
 
 expected<std::optional<part_record>, store_errc> value_store::part(const digest& collection,
@@ -514,6 +479,7 @@ expected<std::optional<part_record>, store_errc> value_store::part(const digest&
     return found;
   // Nobody knows which values it had, so these stay until the index is made again.
   index_.lose_part(collection, number);
+  has_losses_ = true;
   return index_.commit().map([] { return std::optional<part_record>{}; });
 }
 

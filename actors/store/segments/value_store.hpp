@@ -7,6 +7,7 @@
 #include "actors/store/segments/compactor.hpp"
 #include "actors/store/segments/disk_reserve.hpp"
 #include "actors/store/segments/value_audit.hpp"
+#include "actors/store/segments/value_reader.hpp"
 
 namespace troupe::store {
 
@@ -21,8 +22,6 @@ public:
     /// until the space of deleted values is freed.
     std::uint64_t quota = std::uint64_t{20} << 30;
     std::size_t segment_size = 64u << 20; ///< bytes; less on a small disk
-    /// Whether a part that has lost a value stays, as its other values are of use without it.
-    bool keeps_damaged = false;
     /// What the disk has left, such as free_space_of(folder). Null: it has no limit.
     std::function<disk_space()> free_space = nullptr;
     /// For the segments, such as holes_in(folder). Null: only compaction frees space.
@@ -41,7 +40,8 @@ public:
     std::shared_ptr<value_store> store;
     bool rebuilt = false;    ///< the index was missing or did not fit
     std::uint64_t lost = 0;  ///< bytes of interrupted writes or damaged records
-    std::size_t damaged = 0; ///< dropped parts; with keeps_damaged, values lost since the last start
+    std::size_t damaged = 0; ///< values that were lost since the last start
+    bool was_index_damaged = false;
   };
   /// Both must be used by this store alone. The disk may be full.
   static expected<opened, store_errc> open(std::shared_ptr<storage> log, std::shared_ptr<record_store> index,
@@ -52,16 +52,17 @@ public:
     discarded_.erase(what.id);
     return append(collection_record{what.id, what.expires_ms, what.content}, {});
   }
-  /// Adds a part with up to 16,384 values and 64 MiB. Does nothing if the part exists. Its values must be
+  /// Adds a part with up to 16,384 values and 64 MiB. If the part exists, only the values that it
+  /// has lost are stored. Its values must be
   /// those that the keys stand for. Not durable before sync.
   /// If it adds data, it fails with quota_exceeded above the quota, or for the owner above twice the quota.
   /// It fails with no_space if it needs more than room(by), after it has freed the space of deleted values.
   expected<void, store_errc> put(const digest& collection, std::uint32_t number, byte_view about,
                                  std::span<const value> values, writer by = writer::peer);
-  /// Forgets a part, and the data of its values that has changed, so that it can be put again.
+  /// Makes a part that has turned out wrong ready to be put again. It forgets the values whose data has
+  /// changed, and keeps the others. If none has changed, it forgets the part.
   expected<void, store_errc> drop(const digest& collection, std::uint32_t number);
-  /// Forgets the data of a value, because it has changed. The next put can bring it again. If that does not
-  /// happen before the store is opened again, the parts that contain it count as damaged.
+  /// Forgets the data of a value, because it has changed. The next put can bring it again.
   expected<void, store_errc> forget(const digest& key);
   /// Deletes a collection with all its parts. Does nothing if there is none. Also works on a full disk.
   /// The disk gets the space back from compact(), or at once if it has no room for that.
@@ -70,7 +71,8 @@ public:
   void discard(const digest& collection);
   /// Removes the collections that have expired, and what discard() has left. Returns how many.
   expected<std::size_t, store_errc> expire(std::uint64_t now_ms);
-  /// Discards collections that have parts, but were never declared, or lost that in a power cut.
+  /// Discards collections that have parts, but were never declared, or lost that in a power cut. Does nothing
+  /// while there are damaged stretches, as one of them may have been the declaration.
   expected<void, store_errc> remove_undeclared();
   /// Frees the space of deleted values in one segment, if half of it is unused. Returns whether it did. Fails
   /// if there are such segments, but none could be freed. Call it from time to time: put() only does it when
@@ -88,20 +90,31 @@ public:
     return index_.each_value([&](const digest& key, const auto&) { visit(key); });
   }
   /// Bytes from `from` on, fewer at the end of the value. Nothing if it is not stored.
-  expected<std::optional<bytes>, store_errc> read(const digest& key, std::size_t from, std::size_t size);
+  expected<std::optional<bytes>, store_errc> read(const digest& key, std::size_t from, std::size_t size) {
+    return value_reader{log_, index_}.read(key, from, size);
+  }
   /// Several values at once, each at a multiple of `spacing`, with zeros behind shorter ones. Fails with
   /// record_damaged if one is missing or has changed.
-  expected<bytes, store_errc> read_all(std::span<const digest> keys, std::size_t spacing);
+  expected<bytes, store_errc> read_all(std::span<const digest> keys, std::size_t spacing) {
+    return value_reader{log_, index_}.read_all(keys, spacing);
+  }
   /// Forgets a part whose record is damaged, and then returns nothing.
   expected<std::optional<part_record>, store_errc> part(const digest& collection, std::uint32_t number);
   bool has_all_of(const part_record& part);
-  expected<std::vector<std::uint32_t>, store_errc> parts_of(const digest& collection) {
-    return index_.parts_of(collection);
-  }
+  /// Leaves out the parts that have lost a value.
+  expected<std::vector<std::uint32_t>, store_errc> parts_of(const digest& collection);
   expected<std::optional<collection_entry>, store_errc> find(const digest& id) {
     return index_.find_collection(id);
   }
   expected<std::vector<collection_entry>, store_errc> collections() { return index_.collections(); }
+
+  /// False if no value and no part is known to be lost, so that nobody has to look for such losses.
+  bool has_losses() const { return has_losses_; }
+  /// See value_log::count_damaged_stretches().
+  expected<std::size_t, store_errc> count_damaged_stretches() { return log_.count_damaged_stretches(); }
+  /// Throws if the index was found damaged. The owner's actor then restarts, and opening the store again
+  /// makes a new index.
+  void require_intact_index() const;
 
   /// Tells what removing collections would free.
   value_audit audit() { return {log_, index_}; }
@@ -113,7 +126,8 @@ public:
   std::uint64_t room(writer by) const { return reserve_.room(by, usage_.deleted()); }
   std::uint64_t size() const { return usage_.values(); } ///< number of values
   std::uint64_t used() const { return usage_.used(); }   ///< bytes of values
-  std::uint64_t forgotten() const { return forgotten_; } ///< damaged values since open()
+  /// Counts the damaged values that open() or later calls have found.
+  std::uint64_t forgotten() const { return forgotten_; }
   std::uint64_t quota() const { return is_.quota; }
 
 private:
@@ -122,7 +136,7 @@ private:
   value_store(std::shared_ptr<storage> log, std::shared_ptr<record_store> index, options how);
 
   expected<opened, store_errc> recover();
-  result drop_incomplete(std::size_t& damaged);
+  result note_losses(std::size_t& damaged);
   result apply(const value_log::found& what);
   result apply(const part_record& what, const value_log::found& in);
   result release(const digest& collection, std::uint32_t number, const part_record& part);
@@ -144,6 +158,9 @@ private:
   segment_usage usage_;
   compactor compactor_;
   std::uint64_t forgotten_ = 0;
+  bool has_losses_ = false;
+  // For each collection that was looked at since the last loss, the parts that lacked a value then.
+  std::map<digest, std::vector<std::uint32_t>> incomplete_;
   std::set<digest> discarded_; // collections that could not be removed yet
   bool is_rebuilding_ = false; // the index
   std::uint32_t spared_ = 0;   // segments up to this one are not evicted any more

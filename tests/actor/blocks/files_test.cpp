@@ -382,7 +382,8 @@ TEST_CASE("files: the routes list downloads, also those whose manifest is not kn
 TEST_CASE("files: the routes check the store, and collect what was unpinned", "[actor][blocks]") {
   scene now;
   const auto path = "/" + now.put("text").value().text();
-  CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":1,"damaged":0}})");
+  CHECK_THAT(now.outcome_of("/check", "/check"),
+             Catch::Contains(R"("checked":1,"damaged":0,"repaired":0,"missing":0,)"));
   CHECK(now.outcome_of("/gc", "/gc") == R"({"result":{"freed":0}})");
   CHECK(now.serve("DELETE", "/*/pin", path + "/pin").status == 200);
   CHECK(now.serve("POST", "/gc", "/gc", {"POST", "", {{"all", "true"}}}).status == 400);

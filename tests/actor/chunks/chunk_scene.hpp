@@ -79,7 +79,7 @@ inline std::shared_ptr<chunk_store> open_chunks(const std::shared_ptr<store::sto
                                                 const node_options& with,
                                                 std::shared_ptr<address_filter> filter = nullptr) {
   const auto values = store::value_store::open(disk, std::make_shared<store::memory_record_store>(),
-                                               {with.quota, with.segment_size, true});
+                                               {with.quota, with.segment_size});
   return chunk_store::open(values.value().store, with.self, true, 1, std::move(filter)).value();
 }
 
@@ -123,7 +123,8 @@ public:
     REQUIRE(table.depth() == depth);
     table_->now = {std::make_shared<const overlay::hive::view>(
       overlay::hive::view{std::move(table), std::move(around), {}, with_.as, 1})};
-    post(table_->watcher, table_->now);
+    for (const auto& watcher : table_->watchers)
+      post(watcher, table_->now);
   }
   /// Lets the node publish feeds.
   void give_key(const key_pair& key) {
@@ -163,14 +164,18 @@ private:
   }
   struct watched_table {
     overlay::view_answer now;
-    overlay::table_watcher watcher;
+    std::vector<overlay::table_watcher> watchers;
   };
   static overlay::overlay_handle::behavior_type overlay_actor(self_ptr<overlay::overlay_handle, no_state>,
                                                               node_context,
                                                               const std::shared_ptr<watched_table>& table) {
     return {[table](overlay::get_view) { return table->now; },
             [](const overlay::look_up&) { return overlay::lookup::found{}; },
-            [table](const overlay::watch_table& by) { post(table->watcher = by.who, table->now); }};
+            [table](const overlay::watch_table& by) {
+              if (std::ranges::count(table->watchers, by.who) == 0)
+                table->watchers.push_back(by.who);
+              post(by.who, table->now);
+            }};
   }
 
   node_options with_;

@@ -90,13 +90,18 @@ TEST_CASE_METHOD(insured_scene, "insurance: a stopped challenge ends once, and a
 TEST_CASE_METHOD(insured_scene, "insurer: looks for at most 1,024 lost chunks at a time", "[custody]") {
   meet(15);
   connect(peer);
-  for (std::uint64_t round = 0; round < 2; ++round) {
+  for (std::uint64_t round = 0; round < 3; ++round) {
     for (std::uint64_t i = 0; i < 1'030; ++i)
       receive(challenge{numbered(i), numbered(10 * round + i % 10)});
     receive(challenge{{}, file});
     CHECK(got<wire::CustodyAnswer>().size() == 1);
+    // A peer that is only silent may still have the chunks, so the insurer admits no loss yet.
+    const bool answers = round != 1;
+    for (const auto& request : got<wire::ChunkRequest>())
+      if (answers)
+        say_about_chunk(answer_frame(request->id(), nullptr));
     on.pass(9s); // less than a challenger waits
-    CHECK(got<wire::CustodyAnswer>().size() == 1'024);
+    CHECK(got<wire::CustodyAnswer>().size() == (answers ? 1'024 : 0));
   }
 }
 

@@ -126,7 +126,7 @@ TEST_CASE("chunk exchange: after a restart, the node asks for invites, and strea
   CHECK_FALSE(now.got<wire::ChunksSynced>().at(0)->forgot());
   now.actors.kill(actor);
   now.on.pass(10s);
-  REQUIRE(now.mounted == 2); // the lanes of streams and of custody
+  REQUIRE(now.mounted == 3); // the lanes of streams, feeds and custody
   now.open_lane();
   CHECK(now.got<wire::ChunksSynced>().at(0)->forgot());
   invite(now);
@@ -325,7 +325,7 @@ TEST_CASE("chunk exchange: a lane that closes while its actor restarts does not 
   REQUIRE_FALSE(is_synced(now));
   now.actors.kill("streams");
   now.on.pass(10s); // nobody says that the lane has closed
-  REQUIRE(now.mounted == 2); // the lanes of streams and of custody
+  REQUIRE(now.mounted == 3); // the lanes of streams, feeds and custody
   CHECK(is_synced(now)); // nothing is missing that a connected peer has
 }
 
@@ -392,9 +392,9 @@ TEST_CASE("chunk exchange: a peer that has forgotten its streams is invited agai
   now.add({0x80});
   REQUIRE(invites_with(now, {now.neighbour()}) == 1);
   now.say(subscribe_frame(2, stream_of_bin(0), 1, 0));
-  now.say(make_frame(wire::CreateChunksSynced, false, false));
+  now.say(make_frame(wire::CreateChunksSynced, false, false, false));
   CHECK(now.got<wire::StreamInvite>().empty());
-  now.say(make_frame(wire::CreateChunksSynced, false, true));
+  now.say(make_frame(wire::CreateChunksSynced, false, true, false));
   CHECK(now.got<wire::StreamInvite>().size() == 1);
   now.say(subscribe_frame(2, stream_of_bin(0), 1, 0)); // the id is free again
   CHECK(now.got<wire::StreamOffered>().size() == 2);

@@ -69,6 +69,30 @@ struct feed_scene : scene {
   found_update get(std::uint64_t number = 0) {
     return ask<feed_update>([&](auto done) { user.get(feed, number, done); });
   }
+  const auto& feed_lane() const {
+    return *std::ranges::find(actors.parts.lanes, feeds_protocol, &peer::lane_spec::protocol);
+  }
+  void open_feed_lane(const peer_id& to) {
+    feed_lane().credit(to, 1U << 20U);
+    on.run();
+  }
+  void say_about_feed(const chunk_ptr& frames) {
+    CHECK(feed_lane().sink({peer, nullptr}, frames_in(frames)));
+    on.run();
+  }
+  /// The peer answers the latest question.
+  void tell_latest(std::uint64_t number) {
+    const auto questions = got<wire::FeedQuestion>();
+    REQUIRE_FALSE(questions.empty());
+    say_about_feed(feed_update_frame(questions.back()->id(), encode_update(signed_update(number))));
+  }
+  /// The numbers of the updates that peers have got since the last call; 0 for an empty answer.
+  std::vector<std::uint64_t> sent_updates() {
+    std::vector<std::uint64_t> numbers;
+    for (const auto& sent : got<wire::FeedUpdate>())
+      numbers.push_back(decode_update(bytes_in(sent->data())).value_or(feed_update{}).number);
+    return numbers;
+  }
   /// A callback that counts in `statuses`.
   auto count_status() const {
     return [counts = statuses](const found_update& how) { ++(*counts)[status_of(how)]; };
@@ -133,7 +157,45 @@ TEST_CASE("feeds: a timeout is an error, and not the end of the feed", "[actor][
   CHECK(status_of(now.get(3)) == 404);
 }
 
+TEST_CASE("feeds: a peer's answer crosses any gap, and a silent peer only delays it", "[actor][chunks]") {
+  feed_scene now;
+  now.meet(); // It answers no request for a chunk.
+  now.open_feed_lane(now.peer);
+  now.open_feed_lane(key_pair::from_seed({9}).id());
+  std::optional<found_update> latest;
+  now.user.get(now.feed, 0, now.keep_in(latest));
+  now.tell_latest(777);
+  now.on.pass(4s);
+  CHECK(latest.value().value().number == 777);
+}
+
+TEST_CASE("feeds: a node tells the latest update that it has stored, also after a restart",
+          "[actor][chunks]") {
+  feed_scene now;
+  now.open_feed_lane(now.peer);
+  now.say_about_feed(feed_question_frame(1, now.feed));
+  for (const auto number : {90U, 7U})
+    now.add(place_of(signed_update(number)), encode_update(signed_update(number)));
+  now.say_about_feed(feed_question_frame(2, now.feed));
+  CHECK(now.sent_updates() == std::vector<std::uint64_t>{0, 90});
+  REQUIRE(now.stored().sync());
+  CHECK(static_cast<feed_table&>(*now.after_power_cut()).latest(now.feed).value().number == 90);
+}
+
 // ---- forged updates
+
+TEST_CASE("feeds: a forged push reaches no follower, and costs points", "[actor][chunks]") {
+  const std::string field = GENERATE("nothing", "content", "number", "topic", "key");
+  CAPTURE(field);
+  feed_scene now;
+  now.meet_holder({});
+  now.open_feed_lane(now.peer);
+  listener reader{now, 1};
+  now.on.run();
+  now.say_about_feed(feed_update_frame(0, update_with_changed(field)));
+  CHECK(reader.heard.size() == (field == "nothing" ? 1 : 0));
+  CHECK(now.faults == (field == "nothing" ? 0 : 1));
+}
 
 TEST_CASE("feeds: a forged answer is not stored, and costs points", "[actor][chunks]") {
   const std::string field = GENERATE("nothing", "content", "number", "topic", "key", "address");
@@ -226,7 +288,51 @@ TEST_CASE("feeds: a signature that never comes does not block later updates", "[
   CHECK(now.get(1).value().content == "signed");
 }
 
+TEST_CASE("feeds: an update whose number turns out to be taken is published again", "[actor][chunks]") {
+  const auto theirs = GENERATE(1U, 3U);
+  const std::string content = GENERATE("1", "new"); // The peer's update 1 has the content "1".
+  feed_scene now;
+  REQUIRE(now.publish(content).value().number == 1);
+  now.open_feed_lane(now.peer);
+  now.tell_latest(theirs);
+  const auto wanted = theirs == 1 && content == "1" ? 1 : theirs + 1;
+  CHECK(now.stored().latest_update(now.feed).value() == wanted);
+  CHECK(now.get(wanted).value().content == content);
+}
+
 // ---- following
+
+TEST_CASE("feeds: a follower subscribes, and gets a push at once, even while a poll hangs",
+          "[actor][chunks]") {
+  feed_scene now;
+  now.meet(); // It answers no request for a chunk.
+  now.open_feed_lane(now.peer);
+  listener reader{now, 1};
+  now.on.pass(30s);
+  CHECK(now.got<wire::FeedFollow>().size() == 2);
+  for (const auto number : {1U, 1U, 2U})
+    now.say_about_feed(feed_update_frame(0, encode_update(signed_update(number))));
+  CHECK(reader.heard == lines{"1", "2"});
+}
+
+TEST_CASE("feeds: a subscriber gets new updates for a minute, and its subscriptions are limited",
+          "[actor][chunks]") {
+  feed_scene now;
+  now.open_feed_lane(now.peer);
+  const auto store_update = [&now](std::uint64_t number) {
+    now.add(place_of(signed_update(number)), encode_update(signed_update(number)));
+  };
+  for (std::size_t i = 0; i < table_limit; ++i)
+    now.say_about_feed(feed_follow_frame(sha256(as_bytes(std::to_string(i)))));
+  now.say_about_feed(feed_follow_frame(now.feed));
+  store_update(1);
+  now.on.pass(1min);
+  now.say_about_feed(feed_follow_frame(now.feed));
+  store_update(2);
+  now.on.pass(1min);
+  store_update(3);
+  CHECK(now.sent_updates() == std::vector<std::uint64_t>{2});
+}
 
 TEST_CASE("feeds: followers get each update once and in order, and share their requests", "[actor][chunks]") {
   feed_scene now;
@@ -346,13 +452,15 @@ TEST_CASE("feeds: waiting updates are limited, and keep their order", "[actor][c
 
 TEST_CASE("feeds: known feeds are limited, and a forgotten one is found again", "[actor][chunks]") {
   feed_scene now;
+  now.meet_holder({});
   std::vector<digest> ids;
   while (ids.size() <= table_limit) {
     const auto update = signed_update(1, std::to_string(ids.size()));
-    now.add(place_of(update), encode_update(update));
+    now.elsewhere[place_of(update)] = encode_update(update);
     ids.push_back(update.feed());
   }
   const auto lookups_for = [&](const digest& id) {
+    now.on.pass(2s); // Until then, what was not found takes up the room for fetches.
     const auto before = now.counted().feed_lookups.load();
     REQUIRE(now.ask<feed_update>([&](auto done) { now.user.get(id, 0, done); }));
     return now.counted().feed_lookups - before;

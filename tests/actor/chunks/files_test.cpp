@@ -163,8 +163,17 @@ TEST_CASE("chunk files: a pin that fails leaves another one of the same file alo
   scene now;
   const auto file = put_elsewhere(now, random_text(long_size));
   const auto& all = *now.service;
-  const service_pointer without_peers{new running{
-    all.links, all.overlay, true, all.filter, all.insuring, all.store, {}, {}, all.downloads, all.uploads}};
+  const service_pointer without_peers{new running{all.links,
+                                                  all.overlay,
+                                                  true,
+                                                  all.filter,
+                                                  all.insuring,
+                                                  false,
+                                                  all.store,
+                                                  {},
+                                                  {},
+                                                  all.downloads,
+                                                  all.uploads}};
   files{without_peers}.pin(file, scene::keep_in(failed));
   CHECK(pin(now, file));
   CHECK_FALSE(failed.value());
@@ -217,16 +226,19 @@ TEST_CASE("chunk files: a check finds a damaged chunk, and a put repairs it", "[
   const auto text = random_text(3 * chunk_size);
   const auto file = now.put(text).value();
   CHECK(now.stored().kept_files(file).value().at(0).size == text.size());
-  CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":4,"damaged":0}})");
+  CHECK_THAT(now.outcome_of("/check", "/check"),
+             Catch::Contains(R"("checked":4,"damaged":0,"repaired":0,"missing":0,)"));
   const auto segment = now.memory->list().value().front();
   const auto log = now.memory->read(segment).value();
   const auto place = std::ranges::search(log, as_bytes(text).first(32));
   REQUIRE_FALSE(place.empty());
   now.memory->flip(segment, static_cast<std::size_t>(place.begin() - log.begin()), 3);
-  CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":4,"damaged":1}})");
+  CHECK_THAT(now.outcome_of("/check", "/check"),
+             Catch::Contains(R"("checked":4,"damaged":1,"repaired":0,"missing":1,)"));
   CHECK(status_of(now.ask<std::size_t>([&](auto done) { now.users().await_copies(file, 1, done); })) == 500);
   REQUIRE(now.put(text));
-  CHECK(now.outcome_of("/check", "/check") == R"({"result":{"checked":4,"damaged":0}})");
+  CHECK_THAT(now.outcome_of("/check", "/check"),
+             Catch::Contains(R"("checked":4,"damaged":0,"repaired":0,"missing":0,)"));
   CHECK(now.read(now.users().read(file)).value() == text);
 }
 
@@ -259,7 +271,7 @@ TEST_CASE("chunk files: the routes", "[actor][chunks]") {
 
   now.open_lane();
   now.say(invite_frame(stream_of_bin(3), 1, 20));
-  now.say(make_frame(wire::CreateChunksSynced, true, false));
+  now.say(make_frame(wire::CreateChunksSynced, true, false, false));
   now.on.run();
   const auto state = boost::json::parse(now.serve("GET", "", "").body);
   CHECK(state.at("pinned").as_array().size() == 1);

@@ -163,13 +163,15 @@ TEST_CASE("subsystems: each of the six crashes under load, and its work goes on"
   for (std::size_t i = 1; i < nodes; ++i) {
     CHECK(std::ranges::includes(sent, published[i]));
     lost += sent.size() - published[i].size();
-    CHECK(broadcasts[i] == sent);
+    CHECK(std::ranges::includes(sent, broadcasts[i]));
+    lost += sent.size() - broadcasts[i].size();
     std::uint64_t synchronised = 0;
     chunks::files{host(i)}.status([&](const auto& state) { synchronised = state ? state->chunks : 0; });
     group.pass(1s);
     CHECK(synchronised == sent.size());
   }
   // Gossipsub repeats nothing within a mesh, so each crash of a topic can lose the message in its mailbox.
+  // That may be a broadcast, as those travel on a topic, too.
   CHECK(lost <= (kind == "topic" ? 3 : 0));
 }
 

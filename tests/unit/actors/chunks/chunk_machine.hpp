@@ -88,7 +88,7 @@ inline expected<void, store_errc> upload(chunk_store& to, const digest& file, co
 }
 
 struct machine {
-  store::value_store::options how{.quota = 100 * chunk_size, .segment_size = 20'000, .keeps_damaged = true};
+  store::value_store::options how{.quota = 100 * chunk_size, .segment_size = 20'000};
   std::shared_ptr<store::memory_storage> disk = std::make_shared<store::memory_storage>();
   std::shared_ptr<store::memory_record_store> records = std::make_shared<store::memory_record_store>();
   store::value_store::opened values = {};

@@ -319,7 +319,8 @@ TEST_CASE("chunk store: a damaged list of chunks stops neither lists nor deletio
   const auto file = on.disk->list().value().front();
   const auto log = on.disk->read(file).value();
   const auto place = std::ranges::search(log, at(3, 0));
-  on.disk->flip(file, static_cast<std::size_t>(place.begin() - log.begin()), 3);
+  for (const unsigned bit : {3U, 4U}) // One wrong bit would be corrected.
+    on.disk->flip(file, static_cast<std::size_t>(place.begin() - log.begin()), bit);
   CHECK(listed_in(on, 3) == several(3, 100, 10));
   on.only_cache();
   REQUIRE(put(*on.now, several(4, 200, 85)));

@@ -23,10 +23,9 @@ using disk_call = test::faulty_storage::call;
 struct insuring : insured_file {
   insuring() { open(); }
   void open() {
-    const auto values =
-      store::value_store::open(disk, std::make_shared<test::mortal_records>(records, index_end),
-                               {quota, 20'000, true})
-        .value();
+    const auto values = store::value_store::open(
+                          disk, std::make_shared<test::mortal_records>(records, index_end), {quota, 20'000})
+                          .value();
     chunks = chunk_store::open(values.store, overlay::address_of(a.id()).value(),
                                values.lost == 0 && values.damaged == 0, 7)
                .value();
@@ -48,7 +47,8 @@ struct insuring : insured_file {
   void damage(byte_view content) const {
     for (const auto names = memory->list().value(); const auto& name : names)
       if (const auto at = as_text(memory->read(name).value()).find(as_text(content)); at != std::string::npos)
-        memory->flip(name, at + content.size() - 1, 0);
+        for (const auto from_end : {1U, 2U}) // A record would survive one wrong bit.
+          memory->flip(name, at + content.size() - from_end, 0);
   }
   /// Of the segments and the index.
   std::uint64_t disk_bytes() const {

@@ -270,4 +270,19 @@ TEST_CASE("handover: peers that are too old lower only the default number of cop
   CHECK(on.ended == ends{{1, copies == 0 ? outcome::safe : outcome::refused}});
 }
 
+TEST_CASE("handover: a node without a disk is no copy, and only a last resort", "[unit][chunks]") {
+  giving on;
+  surroundings around{.full = {{peer(1), {1}, true}}, .is_light = true};
+  on.give(moved{std::make_shared<const surroundings>(around)});
+  on.give(handover::file{.id = 1, .address = file});
+  CHECK(on.ended.at(1) == outcome::in_memory);
+  CHECK(on.invited.empty());
+  const bool has_choice = GENERATE(false, true);
+  if (has_choice)
+    around.full.push_back({peer(2), {2}});
+  on.give(moved{std::make_shared<const surroundings>(around)});
+  on.give(handover::file{.id = 2, .address = file, .needs_disk = false});
+  CHECK(on.invited == std::vector{peer(has_choice ? 2 : 1)});
+}
+
 } // namespace handover_test

@@ -187,4 +187,19 @@ TEST_CASE("upstream: a peer with version 1 has no copies of new kinds", "[unit][
   CHECK(numbers{on.told.copied.by_version_2[3], on.told.safe.by_version_2[3]} == numbers{50, 0});
 }
 
+TEST_CASE("upstream: a peer without a disk has no copies", "[unit][chunks]") {
+  scene on{{2, 3}};
+  const auto say_in_memory = [&on](bool is_so) {
+    const auto frame = make_frame(wire::CreateChunksSynced, false, false, is_so);
+    on.give(from_peer<wire::ChunksSynced>{chunk_peer(1), test::only_frame<wire::ChunksSynced>(frame)});
+  };
+  say_in_memory(true);
+  on.stored(1, 90);
+  CHECK(on.copies() == numbers{0, 0});
+  on.stored(2, 50);
+  CHECK(on.copies() == numbers{50, 50});
+  say_in_memory(false);
+  CHECK(on.copies() == numbers{90, 50});
+}
+
 } // namespace upstream_test

@@ -48,9 +48,10 @@ TEST_CASE("listing: unsafe names are refused, with an error that is safe to prin
 TEST_CASE("listing: other spellings, orders and sizes are refused", "[unit][folders]") {
   const auto address = file_address{store_kind::overlay, hash}.text();
   REQUIRE(parsed("file 1 " + address + " a\n"));
-  for (const auto* const start : {"link 1 ", "File 1 ", "file  1 ", "file 1  ", "file 01 ", "file +1 ",
-                                  "file -1 ", "file 1k ", "file 0 ", "file 1 00", "file 72057594037927937 ",
-                                  "file 18446744073709551617 ", "folder 15 ", "folder 4194305 "}) {
+  for (const auto* const start :
+       {"pipe 1 ", "link 4096 ", "File 1 ", "file  1 ", "file 1  ", "file 01 ", "file +1 ", "file -1 ",
+        "file 1k ", "file 0 ", "file 1 00", "file 72057594037927937 ", "file 18446744073709551617 ",
+        "folder 15 ", "folder 4194305 "}) {
     CAPTURE(start);
     CHECK_FALSE(parsed(start + address + " a\n"));
   }

@@ -81,10 +81,12 @@ void add_chunks(service_tables& to) {
   add_insured_checks(to);
   to.actors.insert(to.actors.end(),
                    {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch", "streams", "syncer",
-                    "downloads", "feeds", "custody", "insurer", "policyholder"});
+                    "downloads", "feeds", "feed-exchange", "custody", "insurer", "policyholder"});
   for (const auto& row : chunks::retrieval_messages.rows)
     to.frames.push_back({row.type, row.name});
   for (const auto& row : chunks::stream_messages.rows)
+    to.frames.push_back({row.type, row.name});
+  for (const auto& row : chunks::feed_messages.rows)
     to.frames.push_back({row.type, row.name});
   for (const auto& row : chunks::custody::custody_messages.rows)
     to.frames.push_back({row.type, row.name});

@@ -330,6 +330,7 @@ TEST_CASE("value store: thorough compaction ends with a damaged record, too", "[
   on.add(3, 30);
   REQUIRE(on.store->remove(id(2)));
   on.disk->flip("values-00000001.seg", 30, 0);
+  on.disk->flip("values-00000001.seg", 31, 0); // One wrong bit would be corrected.
   for (int times = 0; on.store->compact(true).value_or(true); ++times)
     REQUIRE(times < 5);
   CHECK_THAT(on.store->broken_invariant(), Catch::Equals(""));

@@ -23,6 +23,15 @@ struct machine {
   value_store::opened now = value_store::open(disk, records, small).value();
 
   value_store& store() { return *now.store; }
+  /// Changes a bit in each of these bytes. A single one would be corrected in the description of a record.
+  void spoil(const std::string& file, std::size_t first, std::size_t count) const {
+    for (auto at = first; at < first + count; ++at)
+      disk->flip(file, at, 3);
+  }
+  void open_without_index() {
+    records = std::make_shared<memory_record_store>();
+    open();
+  }
   void open() {
     now.store.reset();
     now = value_store::open(disk, records, small).value();
@@ -268,8 +277,11 @@ TEST_CASE("value store: a value whose data has changed can be put again", "[unit
 
   REQUIRE(on.store().forget(id(1)));
   on.open(); // without putting it again
-  CHECK(on.now.damaged == 2);
-  CHECK(on.store().size() == 0);
+  CHECK(on.now.damaged == 1);
+  CHECK(on.store().size() == 1);
+  CHECK(on.store().parts_of(id(1)).value().empty());
+  REQUIRE(put(on.store(), 1, 0, {1, 2}));
+  CHECK(check_all(on.store()) == 2);
 }
 
 TEST_CASE("value store: a put replaces data that has changed without anybody noticing", "[unit][store]") {
@@ -284,7 +296,7 @@ TEST_CASE("value store: a part whose record is damaged can be put again, and del
   machine on;
   REQUIRE(put(on.store(), 1, 0, {1, 2}));
   REQUIRE(put(on.store(), 1, 1, {3}));
-  on.disk->flip(on.disk->list().value().front(), 30, 3); // in the id of its collection
+  on.spoil(on.disk->list().value().front(), 30, 2); // in the id of its collection
   SECTION("put again") {
     REQUIRE(put(on.store(), 1, 0, {1, 2}));
     CHECK(check_all(on.store()) == 2);
@@ -445,6 +457,7 @@ TEST_CASE("value store: what a failed sync has lost is told once, and can be sto
   }
   SECTION("a record before others") {
     damage(id(11));
+    damage(id(12));
     CHECK(on->sync().error() == store_errc::record_damaged);
   }
   REQUIRE(on->sync());
@@ -466,12 +479,65 @@ TEST_CASE("value store: parts behind a damaged record survive compaction", "[uni
   REQUIRE(put(on.store(), 2, 0, {1'000})); // its value is in the first segment
   fill(3);
   REQUIRE(on.store().remove(id(3)));
-  on.disk->flip(on.disk->list().value()[1], 30, 0); // in the first record
+  on.spoil(on.disk->list().value()[1], 30, 2); // in the first record
   for (int times = 0; times < 10; ++times)
     static_cast<void>(on.store().compact());
   const auto left = on.store().part(id(2), 0);
   REQUIRE(left);
   CHECK(left->has_value());
+}
+
+TEST_CASE("value store: any one bit in the head or the description of a record is corrected",
+          "[unit][store]") {
+  const part_record part{id(1), 7, bytes(3, 1), {{id(2), 500, 123}, {id(3)}}};
+  const auto head = encode_head(part, 500);
+  for (std::size_t bit = 0; bit < 8 * head.size(); ++bit) {
+    auto stored = head;
+    stored.resize(head.size() + 500, 9);
+    stored[bit / 8] ^= static_cast<std::uint8_t>(1U << (bit % 8));
+    REQUIRE(mend_record(stored) == head);
+    stored[(bit / 8 + 1) % head.size()] ^= 1U;
+    REQUIRE_FALSE(mend_record(stored));
+  }
+}
+
+TEST_CASE("value store: reading goes on behind a damaged record, whose bytes are kept", "[unit][store]") {
+  machine on;
+  // Its data has the record of a removal, as the backup of a store would.
+  const auto removal = encode_head(removal_record{id(1)}, 0);
+  const std::vector<value_store::value> backup{{id(900), removal}, {id(901), as_bytes("the end")}};
+  REQUIRE(put(on.store(), 1, 0, {1}));
+  const auto segment = on.disk->list().value().front();
+  const auto first = on.disk->size(segment).value();
+  REQUIRE(on.store().put(id(2), 0, {}, backup));
+  const auto size = on.disk->size(segment).value() - first;
+  REQUIRE(put(on.store(), 1, 1, {2}));
+  on.spoil(segment, first + GENERATE(0U, 20U), 16); // with its sizes, or without
+  const auto damaged = on.disk->read(segment, first, size).value();
+  on.open_without_index();
+  CHECK(on.now.lost == size);
+  REQUIRE(on.store().remove_undeclared()); // the record may have been a declaration
+  CHECK(check_all(on.store()) == 2);
+
+  REQUIRE(put(on.store(), 3, 0, {3, 4, 5, 6}));
+  REQUIRE(on.store().remove(id(3)));
+  REQUIRE(on.store().compact(true).value());
+  CHECK_FALSE(on.disk->size(segment));
+  on.open();
+  CHECK(check_all(on.store()) == 2);
+  CHECK(on.store().count_damaged_stretches().value() == 1);
+  CHECK(on.disk->read(on.disk->list().value().front()).value() == damaged);
+}
+
+TEST_CASE("value store: compaction declares a collection again whose record is damaged", "[unit][store]") {
+  machine on;
+  REQUIRE(on.store().declare({id(1), 5, {}}));
+  REQUIRE(put(on.store(), 3, 0, {3, 4, 5, 6}));
+  REQUIRE(on.store().remove(id(3)));
+  on.spoil(on.disk->list().value().front(), 30, 2);
+  REQUIRE(on.store().compact(true).value());
+  on.open_without_index();
+  CHECK(on.store().find(id(1)).value().value().expires_ms == 5);
 }
 
 TEST_CASE("value store: a segment is durable before the next one begins", "[unit][store]") {

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The part of a chunk store that knows the latest stored update of each feed. The address of an update says
+// nothing about its feed, so without this table a node could not tell a peer which update is its latest.
+// Its methods are orders of the store's actor. Blocking. Single-threaded.
+#pragma once
+
+#include "actors/chunks/store/group_table.hpp"
+#include "messages/coding/chunk_kinds.hpp"
+
+#include <utility>
+
+namespace troupe::chunks {
+
+class feed_table {
+public:
+  /// Feeds of other nodes. Anybody can make feeds, so beyond this number a new one replaces another one.
+  static constexpr std::size_t feeds_max = 65'536;
+  /// If the latest update was deleted, so many numbers before it are tried.
+  static constexpr std::uint64_t looked_back = 1'024;
+
+  feed_table(store::value_store& values, const group_table& groups) : values_(values), groups_(groups) {}
+
+  void load(const std::vector<store::value_store::collection_entry>& collections);
+  /// Takes note of the updates among chunks that have come from other nodes, and are stored now.
+  store_result<> note(std::span<const store::value_store::value> chunks);
+  /// Returns the updates that were the latest of their feeds when they came, since the last call.
+  std::vector<feed_update> take_news() { return std::exchange(news_, {}); }
+
+  /// Hides an own update that the disk has failed to take. Its number will be used again, so a peer that got
+  /// this update would have another one than everybody else.
+  void withhold(const digest& address) { withheld_.insert(address); }
+  bool withholds(const digest& address) const { return withheld_.contains(address); }
+  store_result<> forget_withheld();
+
+  // ---- orders
+
+  /// The number of the result is 0 if no update of this feed is known to be here.
+  store_result<feed_update> latest(const digest& feed);
+  /// Returns the latest update of each own feed. Fails if one is damaged.
+  store_result<std::vector<feed_update>> latest_of_own();
+
+private:
+  store_result<feed_update> read(const digest& feed, std::uint64_t number);
+
+  store::value_store& values_;
+  const group_table& groups_;
+  std::map<digest, std::uint64_t> highest_; // The highest number that has come, by feed.
+  std::vector<feed_update> news_;
+  std::set<digest> withheld_;
+};
+
+} // namespace troupe::chunks

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The gateway: serves folders and feeds to browsers (docs/guides/publishing.md, "The gateway"). A site is
+// either below a path such as /ADDRESS/, or has a host of its own. The answers are made on the node's caller.
+#include "actors/chunks/exchange_interface.hpp"
+#include "actors/folders/media_type.hpp"
+#include "actors/folders/paths_interface.hpp"
+#include "actors/folders/site_host.hpp"
+#include "actors/runtime/served_file.hpp"
+#include "messages/codec/percent_encoding.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::folders {
+namespace {
+
+std::string html_text(std::string_view text) {
+  std::string escaped;
+  for (const char letter : text)
+    escaped += letter == '<' || letter == '>' || letter == '&' ? fmt::format("&#{};", int{letter})
+                                                               : std::string{letter};
+  return escaped;
+}
+
+http_response folder_page(const place& at, const std::vector<entry>& entries) {
+  constexpr std::size_t rows_max = 2'000; // 4 MiB with the worst names
+  auto answer = served_file("list-" + file_address{at.root.store, at.found.hash}.text(), {0, nullptr});
+  answer.content_type = "text/html; charset=utf-8";
+  answer.body =
+    fmt::format("<!doctype html>\n<meta name=viewport content='width=device-width'><meta name=color-scheme "
+                "content='light dark'>\n"
+                "<title>{0}/</"
+                "title>\n<style>body{{font-family:sans-serif;margin:2em}}td+td{{padding-left:2em;text-align:"
+                "right}}</style>\n"
+                "<h1>{0}/</h1>\n<table>\n{1}",
+                html_text(at.found.name), at.found.name.empty() ? "" : "<tr><td><a href=\"../\">../</a>\n");
+  for (const auto& listed : std::span{entries}.first(std::min(entries.size(), rows_max)))
+    answer.body +=
+      fmt::format("<tr><td><a href=\"./{0}{2}\">{1}{2}</a><td>{3}\n", percent_encoded(listed.name),
+                  html_text(listed.name), listed.is_folder() ? "/" : "",
+                  listed.is_folder() ? "" : fmt::format("{} bytes", listed.size));
+  answer.body += "</table>\n";
+  if (entries.size() > rows_max)
+    answer.body += fmt::format("<p>{} more entries are not shown. <code>troupe ls</code> lists all.\n",
+                               entries.size() - rows_max);
+  return answer;
+}
+
+std::string query_of(const http_request& asked) {
+  std::string text;
+  for (const auto& [name, value] : asked.query)
+    text += (text.empty() ? '?' : '&') + percent_encoded(name) + (value.empty() ? "" : "=") +
+            percent_encoded(value);
+  return text;
+}
+
+http_response redirect_to(const std::string& target) {
+  return {302, "text/plain", "", {{"Location", target}}};
+}
+
+/// One request for a path of a site.
+struct visit {
+  tree of;
+  std::string path; ///< Within the site. It begins with a slash, or is empty.
+  bool has_own_host;
+  /// Links in a page only work below a slash. This target is relative, so it also fits behind a proxy.
+  std::string with_slash;
+  http_reply reply;
+
+  // `root` is an address, which a path may follow.
+
+  void serve(const std::string& root) const {
+    of.resolve(root + path, [*this, root](const expected<place, folder_problem>& at) {
+      if (!at && at.error().is_absent && has_own_host)
+        return serve_in_place(root, fallbacks(), at.error());
+      or_refuse(reply, [this](const place& found) { serve_place(found); })(at);
+    });
+  }
+
+  /// The lookup does not wait for a silent peer, which would take all sites down.
+  void serve_feed(const digest& feed) const {
+    const auto& service = of.overlay().service();
+    if (!service)
+      return reply(http_error(404, chunks::running::absent));
+    const auto found = [*this](const chunks::feed_update& update) {
+      if (const auto target = path_in_update(update.content))
+        return serve(*target);
+      if (path.size() > 1)
+        return reply(http_error(409, "the latest update of the feed is no address"));
+      reply(
+        {200, "text/plain; charset=utf-8", update.content, {{"ETag", fmt::format("\"{}\"", update.number)}}});
+    };
+    post(service->feeds, chunks::want_latest{feed, {service->links.caller, or_refuse(reply, found)}, true});
+  }
+
+private:
+  struct fallback {
+    std::string path;
+    unsigned status;
+  };
+
+  void serve_place(const place& at) const {
+    if (!at.found.is_folder())
+      return reply(content_at(of, at));
+    if (!path.ends_with('/'))
+      return reply(redirect_to(with_slash));
+    of.resolve_in(at, "index.html", [*this, at](const expected<place, folder_problem>& index) {
+      if (index ? !index->found.is_folder() : !index.error().is_absent)
+        return or_refuse(reply, [this](const place& file) { reply(content_at(of, file)); })(index);
+      of.list(at, or_refuse(reply, [*this, at](const std::vector<entry>& entries) {
+                reply(folder_page(at, entries));
+              }));
+    });
+  }
+
+  /// Returns what to serve if the path leads nowhere, the last choice first. A site without a page for errors
+  /// is taken for a single-page application. Its missing scripts and images must not get that page, though.
+  std::vector<fallback> fallbacks() const {
+    const bool may_be_page = media_type_of(path.substr(path.rfind('/') + 1)) == unknown_media_type;
+    if (!may_be_page)
+      return {{"/404.html", 404}};
+    return {{"/index.html", 200}, {"/404.html", 404}, {path + ".html", 200}};
+  }
+
+  void serve_in_place(const std::string& root, std::vector<fallback> left, const folder_problem& why) const {
+    if (left.empty())
+      return reply(http_error(why.status, why.text));
+    const auto next = left.back();
+    left.pop_back();
+    of.resolve(root + next.path, [=, *this](const expected<place, folder_problem>& at) {
+      if (at ? at->found.is_folder() : at.error().is_absent)
+        return serve_in_place(root, left, why);
+      or_refuse(reply, [&](const place& page) {
+        auto answer = content_at(of, page);
+        answer.status = next.status;
+        reply(std::move(answer));
+      })(at);
+    });
+  }
+};
+
+/// Sites below paths share a host, so a sandbox has to give each page an origin of its own. Otherwise they
+/// could read each other's storage, and the cookies of other ports. Their own fonts, modules and data are
+/// foreign to that origin, so all may read them.
+http_response for_browsers(http_response answer, const asked_host& host, bool can_change) {
+  std::erase_if(answer.headers, [](const auto& field) { return field.first == "Content-Security-Policy"; });
+  if (!host.site)
+    set_header(
+      answer, "Content-Security-Policy",
+      "sandbox allow-scripts allow-forms allow-modals allow-downloads allow-pointer-lock allow-popups "
+      "allow-popups-to-escape-sandbox");
+  if (host.has_sites_below)
+    set_header(answer, "Vary", "Sec-Fetch-Mode, Upgrade-Insecure-Requests");
+  set_header(answer, "Access-Control-Allow-Origin", "*");
+  set_header(answer, "Access-Control-Expose-Headers", "*");
+  set_header(answer, "X-Content-Type-Options", "nosniff");
+  set_header(answer, "Cache-Control",
+             can_change || answer.status != 200 ? "no-cache" : "public, max-age=31536000, immutable");
+  return answer;
+}
+
+/// Browsers only send the first header to localhost and over HTTPS.
+bool is_navigation(const http_request& asked) {
+  return asked.header("sec-fetch-mode") == "navigate" || asked.header("upgrade-insecure-requests") == "1";
+}
+
+void serve_site(const tree& of, const std::string& domain, const http_request& asked,
+                const http_reply& client) {
+  const auto host = asked_host::of(asked.header("host"), domain);
+  const auto path = host.site ? *host.site + path_in(asked) : path_in(asked).substr(1);
+  const auto site = path.substr(0, path.find('/'));
+  const http_reply reply = [client, host, can_change = is_in_feed(path)](http_response answer) {
+    client(for_browsers(std::move(answer), host, can_change));
+  };
+  if (asked.method != "GET") {
+    auto answer = asked.method == "OPTIONS" ? http_response{200, "text/plain"}
+                                            : http_error(405, "the gateway only reads");
+    answer.headers = {{"Allow", "GET, HEAD, OPTIONS"}, {"Access-Control-Allow-Headers", "*"}};
+    return reply(std::move(answer));
+  }
+  if (path.empty())
+    return reply({200, "text/plain", "This is a gateway of troupe. Open /ADDRESS/PATH or /feed:ID/PATH.\n"});
+  const auto& raw = asked.raw_path;
+  if (const auto label = label_of_site(site); label && host.has_sites_below && is_navigation(asked))
+    return reply(
+      redirect_to(fmt::format("//{}.{}/{}{}", *label, asked.header("host"),
+                              raw.substr(std::min(raw.find('/', 1), raw.size() - 1) + 1), query_of(asked))));
+  const visit wanted{of, path.substr(site.size()), host.site.has_value(),
+                     "./" + raw.substr(raw.rfind('/') + 1) + "/" + query_of(asked), reply};
+  if (!is_in_feed(path))
+    return wanted.serve(site);
+  if (const auto feed = chunks::parse_feed_id(site))
+    return wanted.serve_feed(*feed);
+  reply(http_error(404,
+                   "open /ADDRESS/PATH or /feed:ID/PATH (a site with absolute links needs a host of its own: "
+                   "open it on localhost)"));
+}
+
+} // namespace
+
+http_handler gateway_handler(const tree& of, const std::string& domain) {
+  return std::bind_front(serve_site, of.paying(0).evicting(), domain);
+}
+
+} // namespace troupe::folders
