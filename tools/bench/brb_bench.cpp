@@ -23,12 +23,6 @@ namespace json = boost::json;
 using namespace bench;
 
 constexpr double low_load = 0.1;
-
-/// On a slow machine, a short run at low load would see no operation, and count as failed.
-double seconds_for_a_few(double ops_s) {
-  constexpr double operations = 8;
-  return operations / std::max(ops_s, 1.0);
-}
 constexpr std::uint64_t short_fill = 1'000'000;
 constexpr std::uint64_t long_fill = 10'000'000;
 
@@ -38,6 +32,19 @@ struct taken {
   run_samples tenth;
 };
 
+/// Measures again, for longer, if no operation has ended in that time. Otherwise one slow sync, or a low rate
+/// on a slow machine, would make a short run count as failed.
+std::vector<member_figures> measure_load(brb_group& group, double rate, double seconds) {
+  constexpr double repeated_up_to_s = 5;
+  auto members = group.load(rate, seconds);
+  const auto has_failed = [](const member_figures& one) { return one.failed > 0; };
+  const auto has_no_latency = [](const member_figures& one) { return one.latencies_ms.empty(); };
+  const bool is_blank = ops_per_second(members) <= 0 || std::ranges::all_of(members, has_no_latency);
+  if (!is_blank || members.empty() || std::ranges::any_of(members, has_failed) || seconds >= repeated_up_to_s)
+    return members;
+  return measure_load(group, rate, std::max(4 * seconds, 1.0));
+}
+
 void take(const run_spec& what, const brb_bench_options& options, taken& all) {
   const temporary_directory data;
   brb_group group{
@@ -45,12 +52,10 @@ void take(const run_spec& what, const brb_bench_options& options, taken& all) {
      what.where, what.members, what.fsync ? data.path() : "", what.batch, what.op_bytes}};
   if (!group.ready())
     return add(all.full, {}, what.where);
-  add(all.full, group.load(0, options.seconds), what.where);
+  add(all.full, measure_load(group, 0, options.seconds), what.where);
   const bool rate_given = options.light_rate > 0 && what.batch > 1;
   if (const auto ops_s = all.full.ops_s.back(); ops_s > 0)
-    add(all.tenth,
-        group.load(rate_given ? options.light_rate : ops_s * low_load,
-                   std::max(options.seconds, seconds_for_a_few(ops_s * low_load))),
+    add(all.tenth, measure_load(group, rate_given ? options.light_rate : ops_s * low_load, options.seconds),
         what.where);
 }
 
