@@ -226,7 +226,7 @@ private:
   options with_;
   bool loaded_ = false;
   bool had_free_part_ = false; // so a free peer may come back
-  bool had_peer_ = false;      // so one may come back
+  bool had_peer_ = false;      // A peer was connected, so the download waits longer for its return.
   bool ended_ = false;
   std::optional<manifest> about_;
   std::optional<pending_parts> pending_;

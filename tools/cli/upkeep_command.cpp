@@ -97,7 +97,8 @@ void print_results(const file_options& options, const json::object& results,
       std::cout << fmt::format("{}: {}\n", store.name, line(store, *one));
 }
 
-/// Returns the line for one store. Nodes of the release 0.3.0 only have the first two counts.
+/// Returns what `check` prints for one store. A node of the release 0.3.0 only reports `checked` and
+/// `damaged`.
 std::string check_line(const file_store& store, const json::object& result) {
   auto line = fmt::format("{} {} checked, {} damaged", number_in(result, "checked").value(), store.unit,
                           number_in(result, "damaged").value());

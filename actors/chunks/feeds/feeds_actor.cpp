@@ -21,7 +21,7 @@ struct feeds_state {
   struct search {
     want_latest order;
     feed_update latest;
-    duration within;  ///< for each lookup
+    duration within;  ///< The time limit of each lookup.
     bool is_answered; ///< A peer has told its latest update.
     feed_search numbers{latest.number};
     std::size_t steps = 0;

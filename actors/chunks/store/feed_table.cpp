@@ -61,7 +61,7 @@ store_result<> feed_table::forget_withheld() {
   return {};
 }
 
-/// The number of the result is 0 if the update is missing or damaged.
+/// Reads one update. If it is missing or damaged, returns an empty update, whose `number` is 0.
 store_result<feed_update> feed_table::read(const digest& feed, std::uint64_t number) {
   const auto address = address_of_update(feed, number);
   const auto chunk = withholds(address) ? bytes{} : values_.read_all({&address, 1}, chunk_data_max);

@@ -34,7 +34,7 @@ public:
 
   // ---- orders
 
-  /// The number of the result is 0 if no update of this feed is known to be here.
+  /// Returns the latest stored update of a feed, or else an empty update, whose `number` is 0.
   store_result<feed_update> latest(const digest& feed);
   /// Returns the latest update of each own feed. Fails if one is damaged.
   store_result<std::vector<feed_update>> latest_of_own();

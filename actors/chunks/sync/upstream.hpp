@@ -46,7 +46,8 @@ public:
   using effect = std::variant<arm, outlet, moved, reachable, serve, grown, copies>;
 
   /// `syncs`: false if no peer is to be invited.
-  /// `is_in_memory`: this node has no disk, so the memory of its peers is as good a place as its own.
+  /// `is_in_memory`: this node has no disk. It then also counts the copies of peers without a disk, as it
+  /// could otherwise never delete a chunk in a network of such nodes.
   explicit upstream(bool syncs, bool is_in_memory = false) : syncs_(syncs), is_in_memory_(is_in_memory) {}
   void start(time_point) {}
   void handle(const surroundings& table, time_point now);

@@ -16,7 +16,7 @@ struct check_report {
   bool is_complete = false;
   std::pair<digest, std::uint64_t> next = {}; ///< where the store goes on
 
-  // The last step fills in the rest, which also covers what was lost before this check.
+  // The last step of a check fills in the fields below. They also count what was lost before the check.
   std::uint64_t missing = 0;            ///< What is still missing of the files that the node has to keep.
   std::uint64_t missing_for_others = 0; ///< Chunks that the node has held for other nodes, and still lacks.
   std::uint64_t repaired = 0;
