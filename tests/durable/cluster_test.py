@@ -41,17 +41,18 @@ def free_port():
 
 @contextmanager
 def published_port(target):
-    """Forwards a free port to the target, as the engine of containers does."""
+    """Forwards a free port to the target, as the engine of containers does. Answers wait for `delay_s`."""
 
     class Forward(socketserver.BaseRequestHandler):
         def handle(self):
             self.server.connections += 1
             with suppress(OSError), socket.create_connection(("127.0.0.1", target)) as inner:
                 while data := (source := select.select([inner, self.request], [], [])[0][0]).recv(65536):
+                    time.sleep(self.server.delay_s if source is inner else 0)
                     (self.request if source is inner else inner).sendall(data)
 
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Forward) as server:
-        server.connections, server.daemon_threads = 0, True
+        server.connections, server.delay_s, server.daemon_threads = 0, 0, True
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
             yield server

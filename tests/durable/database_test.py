@@ -15,7 +15,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster_test import LOOPBACK, ClusterCase, free_port
+from cluster_test import LOOPBACK, ClusterCase, free_port, published_port
 from durable_node import PATIENCE_S, Case, DurableNode, eventually, expect, run
 from workers import PASSWORD, Worker, make_folder, wait_until_even
 
@@ -197,6 +197,24 @@ class Servers(DatabaseCase):
         time.sleep(3.5)
         self.assertIn(len(set(self.server.sql(versions).split()) - before), range(3, 8))
         wait_until_even(self.workers)
+
+    def test_a_slow_link_moves_no_shard(self):
+        server = self.start_on_tcp()
+        link = self.enterContext(published_port(self.port))
+        url = f"postgresql://postgres:{PASSWORD}@127.0.0.1:{link.server_address[1]}/postgres"
+        workers = self.start_workers(2, store=url)
+        epochs = "SELECT sum(epoch) FROM troupe_leases WHERE name LIKE 'shard-%' OR name LIKE 'worker/%'"
+        before = server.sql(epochs)
+        link.delay_s, until = 0.5, time.monotonic() + 20
+
+        def pay(key):
+            while time.monotonic() < until:
+                workers[0].call(f"account/{key}-{random.random()}/Deposit", {"amount": 1})
+
+        with ThreadPoolExecutor(8) as callers:
+            list(callers.map(pay, range(8)))
+        expect(server.sql(epochs), before)
+        self.assertIn("the store answers slowly", workers[1].log.read_text())
 
     def test_a_role_needs_a_schema_and_a_publication_does_no_harm(self):
         server = self.start_server("-c", "wal_level=logical")

@@ -57,7 +57,10 @@ TEST_CASE("postgres store: a lease does not outlast a step back of the server's 
   const store_scene now{"postgres"};
   now.claim("a");
   now.pass(-1h);
-  now.store->limit_leases(3min);
+  now.store->limit_leases(2h, 1s);
+  now.pass(2min);
+  CHECK(now.claim("b").epoch == 0);
+  now.store->limit_leases(10min, 3min);
   now.pass(2min);
   CHECK(now.claim("b").epoch == 0);
   now.pass(2min);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A worker within a program of its own, and those who call its actors from C++.
 #include "actors/durable/api/limits.hpp"
+#include "actors/durable/calls/packets.hpp"
 #include "actors/durable/leases/cluster_interface.hpp"
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/cluster_file.hpp"
@@ -76,6 +77,63 @@ TEST_CASE("cluster: calls that are larger together than a frame go in several pa
     answers.push_back(now.client->actors().at<adder>(std::to_string(key)).ask(large, 120s, use_future));
   for (auto& answer : answers)
     CHECK(answer.get().value().text.size() == large.text.size());
+}
+
+/// Plays a worker of 0.3.0 that has all shards and answers each call, and a newer worker that waits for them.
+struct old_and_new_worker final : durable::worker_link {
+  static constexpr durable::channel_id to_old = 1, to_new = 2;
+
+  void watch(durable::link_watcher router) override {
+    watcher = std::move(router);
+    post(watcher, durable::channel_opened{to_old, "old:1"});
+  }
+  void keep(std::set<std::string> addresses) override {
+    if (addresses.contains("new:1") && !std::exchange(is_dialled, true))
+      post(watcher, durable::channel_opened{to_new, "new:1"});
+  }
+  void send(durable::channel_id channel, durable::packet content) override {
+    const durable::cluster_plan plan{.version = 1,
+                                     .members = {{.name = "a", .process = to_old, .address = "old:1"},
+                                                 {.name = "b",
+                                                  .process = to_new,
+                                                  .address = "new:1",
+                                                  .standing = durable::standing::other_build}},
+                                     .owners = std::vector<std::uint16_t>(durable::shard_count, 0)};
+    if (!greeted.insert(channel).second && content->calls()->size() == 0)
+      return;
+    durable::packet_writer answer;
+    answer.add_plan(plan,
+                    channel == to_new ? durable::field_names{"probe.Note.text"} : durable::field_names{});
+    for (const auto* call : *content->calls())
+      answer.add(call->shard(), durable::attempt_ended{
+                                  call->number(), call->tries(),
+                                  unexpected(durable::call_error{durable::call_errc::not_found, "arrived"})});
+    post(watcher, durable::packet_arrived{
+                    channel, answer.finish({channel, 1, channel, 1, false,
+                                            channel == to_new ? durable::own_level : std::uint8_t{0}})});
+  }
+
+  durable::link_watcher watcher;
+  std::set<durable::channel_id> greeted;
+  bool is_dialled = false;
+};
+
+TEST_CASE("cluster: a client sends no new field to a worker of 0.3.0", "[system][cluster][durable]") {
+  runtime here{2};
+  service_links links;
+  const service lender{"lender", {}, [&](const service_links& given, const auto&, const auto&) {
+                         links = given;
+                         return std::optional{service_parts{.save = save_json([] { return "{}"; })}};
+                       }};
+  const auto host = node::start(here, {.services = {lender}}).value();
+  const auto client =
+    durable::cluster_member::client(links, std::make_shared<old_and_new_worker>(), "", {"old:1"});
+  const auto error_for = [&](const NoteT& note) {
+    return durable::actors{client.shared()}.at<adder>("a").ask(note, 60s, use_future).get().error().text;
+  };
+  CHECK_THAT(error_for({"new", 1}), Catch::Contains("lacks a field"));
+  CHECK(error_for({"", 1}) == "arrived");
+  client.stop_client();
 }
 
 } // namespace cluster_actors_test

@@ -322,6 +322,33 @@ TEST_CASE("shared store: its file may lack free pages at its end", "[system][dur
   CHECK(now.load("k") == "kept");
 }
 
+TEST_CASE("shared store: a key that is damaged while it is open hides no record", "[system][durable]") {
+  const store_scene now{"shared"};
+  record_changes records;
+  for (int i = 1000; i < 1600; ++i)
+    records["key" + std::to_string(i)] = std::string(50, 'v');
+  REQUIRE(now.commit(now.claim("a").epoch, records) == commit_outcome::done);
+  const auto content = content_of(now.folder / "data.mdb");
+  std::fstream file{now.folder / "data.mdb", std::ios::in | std::ios::out | std::ios::binary};
+  const auto bit = GENERATE(1, 8);
+  std::size_t refused = 0;
+  // The first keys of the pages also stand in the page above them, so both sorts of pages are hit.
+  for (auto at = content.find("key1"); at != std::string::npos; at = content.find("key1", at + 1)) {
+    const auto key = content.substr(at, 7);
+    const auto set = [&](int byte) {
+      file.seekp(static_cast<std::streamoff>(at + 5)).put(static_cast<char>(byte)).flush();
+    };
+    set(key[5] ^ bit);
+    const auto loaded = now.store->load(1, std::array{key});
+    refused += loaded ? 0U : 1U;
+    REQUIRE((loaded ? loaded->front().has_value() : loaded.error() == store::store_errc::record_damaged));
+    const auto page = now.store->scan(1, {key, key + '\0', SIZE_MAX});
+    REQUIRE((!page || page->records.size() == 1));
+    set(key[5]);
+  }
+  CHECK(refused >= records.size());
+}
+
 TEST_CASE("shared store: damage is found", "[system][durable]") {
   store_scene now{"shared"};
   REQUIRE(now.commit(now.claim("a").epoch, {{"good", "whole"}, {"key", "the needle"}}) ==

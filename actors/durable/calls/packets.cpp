@@ -86,7 +86,8 @@ flat<wire::WorkerPacket> packet_writer::finish(const packet_header& header, std:
   const auto lost = out_.CreateVector(lost_transfers_);
   out_.Finish(wire::CreateWorkerPacket(out_, header.session, header.run, header.build, header.plan_version,
                                        header.wants_plan, plan_, calls, answers, transfers, receipts,
-                                       header.level, lost, transfer_bytes_, arrived_bytes_, covering));
+                                       header.level, lost, transfer_bytes_, arrived_bytes_, covering,
+                                       new_fields_));
   auto finished = flat<wire::WorkerPacket>::of(out_);
   *this = {};
   return finished;

@@ -45,6 +45,8 @@ public:
     context_ = context;
     service_ = std::move(service);
     run_ = service_->client->begin_router_run();
+    new_fields_ = service_->settings.new_fields;
+    awaits_new_fields_ = service_->settings.is_client;
     calls().set_closed(false);
     end_late_calls();
     if (!service_->settings.link)
@@ -92,7 +94,7 @@ public:
         queue_header(open->second);
     for (const auto& [channel, header] : last_headers_)
       if (header.wants_plan)
-        drafts_[channel].add_plan(encode(*plan_));
+        drafts_[channel].add_plan(*plan_, new_fields_);
     find_routes();
   }
 
@@ -230,12 +232,19 @@ private:
 
   void find_routes() {
     routes_.assign(service_->settings.for_shards.shards, 0);
+    // Only a worker with another build can tell a client which fields the workers of 0.3.0 would drop.
+    const bool spares_old_workers =
+      awaits_new_fields_ && std::ranges::any_of(plan_->members, [this](const member& each) {
+        return each.standing == standing::other_build && is_peer(each) && channel_to(each) == 0;
+      });
     for (shard_id shard = 0; shard < static_cast<shard_id>(routes_.size()); ++shard) {
       if (is_own(shard))
         continue;
       calls().return_remote_calls(shard);
       if (const auto* owner = plan_->owner_of(shard); owner != nullptr && is_peer(*owner))
         routes_[shard] = channel_to(*owner);
+      if (spares_old_workers && level_of(routes_[shard]) == 0)
+        routes_[shard] = 0;
       forward_calls(shard);
     }
     flush();
@@ -264,6 +273,7 @@ private:
     const auto before =
       std::exchange(last_headers_[channel], {content.session(), content.run(), content.build(),
                                              content.plan_version(), content.wants_plan(), content.level()});
+    for_each_in(content.new_fields(), [this](const auto& name) { new_fields_.insert(name.str()); });
     // The peer is new, or its router has restarted. It may have lost the calls that were sent to it, and it
     // sends none here until a header has told it who this process is.
     if (before.run != content.run()) {
@@ -273,7 +283,7 @@ private:
       find_routes();
     }
     if (content.wants_plan() && !before.wants_plan)
-      drafts_[channel].add_plan(encode(*plan_));
+      drafts_[channel].add_plan(*plan_, new_fields_);
     if (content.plan_version() <= plan_->version)
       return;
     if (!service_->settings.is_client) {
@@ -281,6 +291,11 @@ private:
         send(self_, service_->addresses.keeper, plan_hinted{});
     } else if (auto plan = decode_plan(flatbuffers::GetStringView(content.plan()))) {
       service_->cluster->publish({.plan = std::make_shared<const cluster_plan>(*std::move(plan))});
+      if (plan_->version == 0)
+        after(unreachable_after, [this] {
+          awaits_new_fields_ = false;
+          find_routes();
+        });
       adopt(service_->cluster->latest().plan);
     }
   }
@@ -329,7 +344,7 @@ private:
     if (!request.if_match.empty() || request.asks > call_request::action::discard)
       return unexpected(call_error{
         call_errc::unavailable, "the actor is on a worker whose release is too old for this request", true});
-    if (has_unknown_field(request.message.table, request.message.body, service_->settings.new_fields))
+    if (has_unknown_field(request.message.table, request.message.body, new_fields_))
       return field_unknown();
     return std::nullopt;
   }
@@ -399,6 +414,9 @@ private:
   std::vector<channel_id> routes_; // The channel to each shard's owner. With 0, its calls stay here.
   std::set<shard_id> paused_;
   bool has_cut_off_ = false;
+  field_names new_fields_; // See worker_settings::new_fields. A client gets them from the workers.
+  bool awaits_new_fields_ =
+    false; // A client has only just got its first plan, and may not have heard from all workers.
   bookmarks::of_generation own_marks_; // As of the last flush().
   std::map<channel_id, transfer_window> windows_;
   std::map<channel_id, packet_writer> drafts_;         // The packets that the next flush() sends.

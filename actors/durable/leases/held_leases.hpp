@@ -25,17 +25,18 @@ public:
   bool has_name() const { return name_.epoch != 0; }
   const lease& name() const { return name_; }
   time_point name_until() const { return name_until_; }
-  void name_claimed(std::uint64_t epoch, time_point until) {
+  void name_claimed(std::uint64_t epoch, time_point at, time_point until) {
     name_.epoch = epoch;
+    name_renewed(at, until);
+  }
+  void name_renewed(time_point at, time_point until) {
+    renewed_at_ = at;
     name_until_ = until;
   }
-  void name_renewed(time_point until) { name_until_ = until; }
-  void name_lost() { name_claimed(0, {}); }
+  void name_lost() { name_claimed(0, {}, {}); }
   /// All leases are renewed together with the name. The margin of half a round keeps a round that comes a
   /// little early from putting the renewal off until the next one.
-  bool is_renewal_due(time_point now) const {
-    return name_until_ - now <= lease_term - renew_every + round_every / 2;
-  }
+  bool is_renewal_due(time_point now) const { return now - renewed_at_ >= renew_every - round_every / 2; }
 
   // ---- the leases on shards
   shard_id shards() const { return static_cast<shard_id>(epochs_.size()); }
@@ -93,6 +94,7 @@ public:
 
 private:
   lease name_;
+  time_point renewed_at_{};
   time_point name_until_{};
   std::vector<std::uint64_t> epochs_;
   std::vector<std::uint64_t> last_epochs_; // Unlike epochs_, these stay when a lease is given up.

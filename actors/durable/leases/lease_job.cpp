@@ -27,15 +27,15 @@ actor_store::result<std::string> load_cluster_record(actor_store& store, const s
 
 /// Calls `change(leases, term)` for the leases before the first shard, and then for the shards.
 template <class Lease, class Result>
-job_step with_terms(const std::vector<Lease>& all, const auto& name_of, duration shard_term,
+job_step with_terms(const std::vector<Lease>& all, const auto& name_of, const lease_job& job,
                     std::vector<Result>& results, const auto& change) {
   const auto shards = std::ranges::find_if(
     all, [](const std::string& name) { return shard_with_lease(name).has_value(); }, name_of);
   const auto add = [&](const std::vector<Result>& more) {
     results.insert(results.end(), more.begin(), more.end());
   };
-  return change(std::span{all.begin(), shards}, lease_term).map(add).and_then([&] {
-    return change(std::span{shards, all.end()}, shard_term).map(add);
+  return change(std::span{all.begin(), shards}, job.term).map(add).and_then([&] {
+    return change(std::span{shards, all.end()}, job.shard_term).map(add);
   });
 }
 
@@ -43,11 +43,11 @@ job_step change_leases(const lease_job& job, actor_store& store, const std::stri
                        lease_job_result& result) {
   return store.release(owner, job.release)
     .and_then([&] {
-      return with_terms(job.renew, &lease::name, job.shard_term, result.renewed,
+      return with_terms(job.renew, &lease::name, job, result.renewed,
                         std::bind_front(&actor_store::renew, &store));
     })
     .and_then([&] {
-      return with_terms(job.claim, std::identity{}, job.shard_term, result.claimed,
+      return with_terms(job.claim, std::identity{}, job, result.claimed,
                         std::bind_front(&actor_store::claim, &store, owner));
     })
     .and_then([&] {
@@ -141,7 +141,7 @@ actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_
   if (result.generation != job.generation)
     return result;
   if (job.limits_leases)
-    store.limit_leases(lease_term);
+    store.limit_leases(lease_term_max, job.term);
   return change_leases(job, store, owner, result)
     .and_then([&] {
       check_claimed_shards(job, store, owner, kinds, result);

@@ -9,6 +9,9 @@
 namespace troupe::durable {
 
 constexpr duration lease_term = std::chrono::seconds{3};
+/// A worker whose store answers slowly takes longer terms, up to this one.
+constexpr duration lease_term_max = std::chrono::seconds{20};
+
 inline std::string member_lease(const std::string& name) {
   return std::string{member_lease_prefix} + name;
 }
@@ -37,8 +40,8 @@ struct lease_job {
   std::uint64_t controller_epoch = 0;
   std::optional<cluster_plan> plan = std::nullopt;
   std::uint64_t known_version = 0; ///< The plan is only read if the stored version is another one.
-  /// The term for the leases of shards, which come last in `renew` and in `claim`. All others get lease_term.
-  duration shard_term = lease_term;
+  duration term = lease_term;
+  duration shard_term = lease_term; ///< For the leases of shards, which come last in `renew` and in `claim`.
   /// If the store has another generation (see store/bookmarks.hpp), the round only reports that.
   std::uint64_t generation = 0;
   bool limits_leases = false; ///< See actor_store::limit_leases(). This step comes first.

@@ -11,6 +11,9 @@ namespace {
 /// while the old owner still has the shard, or while the store fails each commit.
 constexpr duration claim_pause = std::chrono::milliseconds{50};
 constexpr timer_id keeper_timer{1};
+/// A lease has to last until the end of the round after the one that has renewed it, and a round with claims
+/// takes about three times as long as one with renewals. So a term covers this many of the latter.
+constexpr int rounds_in_term = 8;
 
 } // namespace
 
@@ -80,7 +83,8 @@ void lease_keeper::send_job(time_point now) {
   is_hurried_ = false;
   lease_job job{.controller_epoch = controller_.epoch(),
                 .known_version = stored_version_,
-                .shard_term = plan_->find_old_release() == nullptr ? while_member : lease_term,
+                .term = term_,
+                .shard_term = plan_->find_old_release() == nullptr ? while_member : term_,
                 .generation = generation_};
   job.release.assign(leases_.to_release().begin(), leases_.to_release().end());
   job.limits_leases = !leases_.has_name() || now >= strays_due_;
@@ -137,6 +141,8 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
     return send_job(now);
   }
   self_.store_trouble = result.store_trouble;
+  if (!sent.job.renew.empty() || !leases_.has_name())
+    term_ = std::clamp(rounds_in_term * (now - sent.at), lease_term, lease_term_max);
   leases_.released(sent.job.release);
   take_renewals(sent, result);
   take_claims(sent, result, now);
@@ -145,7 +151,9 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
   const bool is_held_up = plan_->owner_of(0) == nullptr && plan_->find_upgraded() != nullptr;
   warn(waits_for_name ? self_.name + " is connected already, or has just ended: this process waits"
        : is_held_up ? "no actor is answered, as this version waits for a lost worker (see `cluster upgrade`)"
-                    : "");
+       : term_ > 2 * lease_term
+         ? "the store answers slowly, so this worker takes longer leases, and a failover takes longer"
+         : "");
   take_plan(sent, result);
   // Only a round that began under the controller's lease has read the notes. After any other round, all
   // workers would seem to be lost.
@@ -167,7 +175,7 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
 void lease_keeper::take_renewals(const sent_job& sent, const lease_job_result& result) {
   // The term counts from when the round was sent. The store began to count later, so the worker never
   // believes in a lease that the store regards as expired.
-  const auto until = sent.at + lease_term;
+  const auto until = sent.at + sent.job.term;
   for (std::size_t i = 0; i < result.renewed.size(); ++i) {
     const auto& [name, epoch] = sent.job.renew[i];
     if (const auto shard = shard_with_lease(name)) {
@@ -179,7 +187,7 @@ void lease_keeper::take_renewals(const sent_job& sent, const lease_job_result& r
       if (!result.renewed[i])
         resign();
     } else if (result.renewed[i]) {
-      leases_.name_renewed(until);
+      leases_.name_renewed(sent.at, until);
     } else {
       effects_.push(note{note::level::warn, "another process has taken over the durable actors"});
       leases_.name_lost();
@@ -198,7 +206,7 @@ void lease_keeper::take_claims(const sent_job& sent, const lease_job_result& res
   if (!result.refusal.empty() && has_foreign_shard && std::exchange(refusal_, result.refusal).empty())
     effects_.push(note{note::level::error, result.refusal});
   self_.is_refused = !refusal_.empty();
-  const auto until = sent.at + lease_term;
+  const auto until = sent.at + sent.job.term;
   for (std::size_t i = 0; i < result.claimed.size(); ++i) {
     const auto& name = sent.job.claim[i];
     const auto [epoch, was_abandoned] = result.claimed[i];
@@ -206,7 +214,7 @@ void lease_keeper::take_claims(const sent_job& sent, const lease_job_result& res
     if (epoch == 0)
       continue;
     if (name == leases_.name().name) {
-      leases_.name_claimed(epoch, until);
+      leases_.name_claimed(epoch, sent.at, until);
       is_hurried_ = true;
     } else if (!leases_.has_name() || (shard && self_.is_refused)) {
       // The claim has succeeded, but the same round has cost the worker its name, or has shown that its kinds

@@ -82,7 +82,8 @@ private:
   std::optional<member> stored_note_; // This worker's note is only written when it differs from this one.
   std::string refusal_;
   std::uint64_t generation_ = 0;
-  time_point strays_due_{}; // When a round next releases the leases that the worker does not know of.
+  duration term_ = lease_term; // Follows the time that the last renewal took.
+  time_point strays_due_{};    // When a round next releases the leases that the worker does not know of.
 
   std::optional<sent_job> sent_; // The round that is at the store.
   bool is_hurried_ = false;      // The next round follows that round without a pause.

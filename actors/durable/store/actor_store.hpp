@@ -154,9 +154,10 @@ public:
   virtual result<> annotate(const std::string& owner, const std::string& name, const std::string& note) = 0;
   /// Returns the notes on the leases that have this state, and whose names begin with `prefix`.
   virtual result<std::vector<std::string>> notes(const std::string& prefix, lease_state state) = 0;
-  /// Lets no lease run for longer than `term` from now. If the store's clock goes back, as in a failover, the
-  /// leases of a dead worker would otherwise last until that clock has caught up. A failure is ignored.
-  virtual void limit_leases(duration /*term*/) {}
+  /// Shortens the leases that end more than `longest` from now to `term`. If the store's clock goes back, as
+  /// in a failover, the leases of a dead worker would otherwise last until that clock has caught up. A
+  /// failure is ignored.
+  virtual void limit_leases(duration /*longest*/, duration /*term*/) {}
 
   /// Returns one value for each key, or nullopt if there is no such record. A damaged record has an empty
   /// value, here and in a page, so that it is not mistaken for a missing one.

@@ -26,6 +26,7 @@ constexpr std::size_t first_map_size = 64U << 20U;
 /// freeze() reserves at least so much address space behind the file. Without it, the commits during a long
 /// read would soon fill the map, and growing the map ends that read.
 constexpr std::size_t long_read_room = std::size_t{4} << 30U;
+constexpr std::size_t lmdb_key_max = 511;
 constexpr std::size_t checksum_size = sizeof(std::uint32_t);
 
 std::uint32_t checksum_of(std::string_view key, std::string_view value) {
@@ -81,8 +82,50 @@ bool is_cut_short(MDB_env* environment, const fs::path& folder) {
   return !is_whole;
 }
 
+/// Returns whether the record's checksum would be right if one bit of its key were different.
+bool has_flipped_key(std::string key, std::string_view stored) {
+  for (auto& byte : key)
+    for (unsigned bit = 1; bit <= 0x80U; bit <<= 1U) {
+      const auto found = std::exchange(byte, static_cast<char>(static_cast<unsigned char>(byte) ^ bit));
+      if (!without_checksum(key, stored).empty())
+        return true;
+      byte = found;
+    }
+  return false;
+}
+
+/// A damaged value does not count here, as it only fails the actor that it belongs to.
+bool has_wrong_key(std::string_view key, std::string_view stored) {
+  return key.size() > lmdb_key_max ||
+         (without_checksum(key, stored).empty() && has_flipped_key(std::string{key}, stored));
+}
+
+/// Returns MDB_CORRUPTED if a search for `wanted` ends beside a record that has a wrong key, or is on the
+/// wrong side. A search that a damaged key has misled always does, and would take a record for missing.
+int check_search(MDB_txn* transaction, MDB_dbi table, std::string_view wanted) {
+  const auto place = lmdb::open_cursor(transaction, table);
+  if (!place)
+    return place.error();
+  auto key = lmdb::value_of(as_bytes(wanted));
+  MDB_val stored{};
+  const auto found = [&] { return as_text(lmdb::view_of(key)); };
+  const auto is_wrong = [&](bool should_be_before) {
+    return (found() < wanted) != should_be_before || has_wrong_key(found(), as_text(lmdb::view_of(stored)));
+  };
+  int code = ::mdb_cursor_get(place->get(), &key, &stored, MDB_SET_RANGE);
+  if (code == 0 ? found() == wanted : code != MDB_NOTFOUND)
+    return code;
+  if (code == 0 && is_wrong(false))
+    return MDB_CORRUPTED;
+  code = ::mdb_cursor_get(place->get(), &key, &stored, code == 0 ? MDB_PREV : MDB_LAST);
+  return code == MDB_NOTFOUND ? 0 : code == 0 && is_wrong(true) ? MDB_CORRUPTED : code;
+}
+
 int put_all(MDB_txn* transaction, MDB_dbi table, const record_changes& changes) {
   for (const auto& [name, value] : changes) {
+    // A write that a damaged key has misled would leave the former value in the table as well.
+    if (const int misled = check_search(transaction, table, name))
+      return misled;
     auto key = lmdb::value_of(as_bytes(name));
     MDB_val room{value ? checksum_size + value->size() : 0, nullptr};
     const int failed = value ? ::mdb_put(transaction, table, &key, &room, MDB_RESERVE)
@@ -99,9 +142,18 @@ int put_all(MDB_txn* transaction, MDB_dbi table, const record_changes& changes) 
 }
 
 int walk_in(MDB_txn* transaction, MDB_dbi table, walked_keys keys, const record_visitor& visit) {
-  return lmdb::walk(transaction, table, as_bytes(keys.from), [&](byte_view key, byte_view stored) {
-    return visit(as_text(key), without_checksum(as_text(key), as_text(stored)));
-  });
+  if (const int misled = check_search(transaction, table, keys.from))
+    return misled;
+  std::string_view last;
+  bool is_damaged = false;
+  const int failed =
+    lmdb::walk(transaction, table, as_bytes(keys.from), [&](byte_view name, byte_view stored) {
+      const auto key = as_text(name);
+      const auto value = key.size() > lmdb_key_max ? "" : without_checksum(key, as_text(stored));
+      is_damaged = key <= std::exchange(last, key) || (value.empty() && has_wrong_key(key, as_text(stored)));
+      return !is_damaged && visit(key, value);
+    });
+  return is_damaged ? MDB_CORRUPTED : failed;
 }
 
 actor_store::result<> result_of_walk(int failed) {
@@ -121,33 +173,12 @@ unexpected<table_error> lmdb_failure(std::string_view what, int code) {
                                 fmt::format("{}: {}", what, ::mdb_strerror(code))});
 }
 
-/// Returns whether the record's checksum would be right if one bit of its key were different.
-bool has_flipped_key(std::string key, std::string_view stored) {
-  for (auto& byte : key)
-    for (unsigned bit = 1; bit <= 0x80U; bit <<= 1U) {
-      const auto found = std::exchange(byte, static_cast<char>(static_cast<unsigned char>(byte) ^ bit));
-      if (!without_checksum(key, stored).empty())
-        return true;
-      byte = found;
-    }
-  return false;
-}
-
-/// Fails if a record is missing, out of order, or under a damaged key. A damaged value is no error here, as
-/// it only fails the actor that it belongs to.
+/// Fails if a record is missing, out of order, or under a damaged key.
 table_result<> check_keys(MDB_txn* transaction, MDB_dbi table) {
-  constexpr std::size_t lmdb_key_max = 511;
-  std::string last;
   std::size_t count = 0;
-  int failed = lmdb::walk(transaction, table, {}, [&](byte_view name, byte_view value) {
-    const auto key = as_text(name);
-    if (key.size() > lmdb_key_max || key <= last ||
-        (without_checksum(key, as_text(value)).empty() && has_flipped_key(std::string{key}, as_text(value))))
-      return false;
-    last = key;
-    ++count;
-    return true;
-  });
+  int failed = walk_in(transaction, table, all_keys, [&](auto, auto) { return ++count > 0; });
+  if (failed == MDB_CORRUPTED)
+    return found_damage("data.mdb has a wrong key or page");
   MDB_stat about{};
   if (failed == 0)
     failed = ::mdb_stat(transaction, table, &about);

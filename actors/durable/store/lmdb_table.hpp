@@ -26,7 +26,7 @@ public:
   /// exists, other processes use no freed page again.
   static table_result<table_walker> view(const std::filesystem::path& folder);
 
-  /// Reads all keys, because a damaged one would later read as a record that does not exist. view() does so,
+  /// Reads and counts all keys, because no later search could tell that a record is gone. view() does so,
   /// too.
   table_result<> check();
   actor_store::result<> walk(walked_keys keys, const record_visitor& visit);

@@ -61,7 +61,7 @@ constexpr auto annotate_steps = R"(
 
 // The names from 'c' on leave the bookmarks out. The second of slack covers a renewal that is under way.
 constexpr auto limit_leases_sql = R"(
-  UPDATE troupe_leases SET expires = clock_timestamp() + $1::bigint * interval '1 ms' WHERE name = ANY(ARRAY(
+  UPDATE troupe_leases SET expires = clock_timestamp() + $2::bigint * interval '1 ms' WHERE name = ANY(ARRAY(
     SELECT name FROM troupe_leases WHERE name >= 'c' AND owner IS NOT NULL
     AND expires > clock_timestamp() + ($1::bigint + 1000) * interval '1 ms' FOR UPDATE SKIP LOCKED)))";
 

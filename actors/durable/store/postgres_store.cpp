@@ -102,8 +102,8 @@ public:
     return write(sql_for().annotate, {name, owner, note}).map([](const sql_rows&) {});
   }
 
-  void limit_leases(duration term) override {
-    static_cast<void>(run(limit_leases_sql, std::array{sql_milliseconds(term)}));
+  void limit_leases(duration longest, duration term) override {
+    static_cast<void>(run(limit_leases_sql, std::array{sql_milliseconds(longest), sql_milliseconds(term)}));
   }
 
   result<std::vector<std::string>> notes(const std::string& prefix, lease_state state) override {
