@@ -52,9 +52,10 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                                                        stored_state& state) {
   const auto shelf = std::make_shared<store::home<library>>();
   const auto census = std::make_shared<file_census>();
+  const auto view = std::make_shared<store::value_view>();
   shelf->open = [open_values =
                    store::values_in(state.directory, state.values, "files", links.self,
-                                    {.quota = with.number("quota_mb") << 20, .evicts_downloads = true}),
+                                    {.quota = with.number("quota_mb") << 20, .evicts_downloads = true}, view),
                  census, context = links.context.named("blocks")] {
     return open_values().and_then([&](const store::value_store::opened& values) {
       if (values.was_index_damaged)
@@ -80,9 +81,11 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   service_parts parts;
   service->price = with.number("price");
   // First, so that the lanes begin again after it has restarted.
-  if (const auto added = add_cashier(service, with.number("credit"), state, parts); !added)
+  if (const auto added = add_cashier(service, with, state, parts); !added)
     return unexpected(added.error());
   add_actors(service, shelf, state.directory != nullptr, parts);
+  if (state.directory != nullptr)
+    service->reader = store::add_reader(view, links, "files", parts);
   const auto count_files = [census, clock = links.context.clock](library& stored) {
     return census->take(stored, clock->now());
   };
@@ -135,9 +138,11 @@ service blocks_service() {
              std::uint64_t{0}}
        .range(0, price_max)
        .with_flag("PRICE"),
-     setting{"credit", "the debt at which a peer gets no more; all strangers share one",
-             std::uint64_t{1'000'000'000}}
-       .range(1, total_max)},
+     setting{"credit", "the debt at which a peer gets no more", std::uint64_t{1'000'000'000}}.range(
+       1, total_max),
+     setting{"strangers", "how many buyers get credit that are neither voters nor in node.peers",
+             std::uint64_t{account_book::strangers_max}}
+       .range(0, account_book::strangers_max)},
     make};
 }
 

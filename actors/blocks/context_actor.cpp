@@ -15,6 +15,7 @@ struct context_state {
   context_pointer self = nullptr;
   peer_id peer;
   service_pointer service;
+  std::deque<std::optional<peer_context::part_read>> reads; ///< Empty while they are under way.
   std::optional<shell<peer_context, context_inside, std::reference_wrapper<context_state>>> core;
   static inline const char* name = "blocks-peer";
   context_state() = default;
@@ -51,11 +52,19 @@ struct context_state {
                          : peer_context::found{order.file, {}, {}});
       });
   }
+  /// The machine needs the parts in the order in which it has asked for them. The reader can overtake a read
+  /// that it has passed on to the store's actor.
   void operator()(const peer_context::read_part& order) {
-    store::ask<&library::read>(
-      service->store, {{content::manifest, order.file}, order.number}, asker{self}, [this, order](auto part) {
-        core->feed(peer_context::part_read{order.file, order.number, std::move(part)});
-      });
+    const auto came = [this, order, slot = &reads.emplace_back()](expected<file_part, blocks_errc> part) {
+      *slot = peer_context::part_read{order.file, order.number, std::move(part)};
+      while (!reads.empty() && reads.front()) {
+        const auto next = *std::move(reads.front());
+        reads.pop_front();
+        core->feed(next);
+      }
+    };
+    store::ask_reader<&library::read, read_stored_part>(
+      *service, {{content::manifest, order.file}, order.number}, asker{self}, came, false);
   }
 };
 

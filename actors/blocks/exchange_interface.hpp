@@ -9,7 +9,7 @@
 #include "actors/overlay/overlay_interface.hpp"
 #include "actors/peer/protocol_interface.hpp"
 #include "actors/store/files/entry_reader.hpp"
-#include "actors/store/files/orders_interface.hpp"
+#include "actors/store/files/reader_interface.hpp"
 
 #include <atomic>
 
@@ -18,14 +18,13 @@ namespace troupe::blocks {
 inline const std::string exchange_protocol = "/troupe/blocks/1";
 constexpr std::size_t lane_bytes_max = 12u << 20; ///< that wait to be sent to a peer
 
-using store_actor =
-  store::store_actor<library, &library::begin_upload, &library::add_to_upload, &library::finish_upload,
-                     &library::add_manifest, &library::add_part, &library::holding, &library::status,
-                     &library::list, &library::read, &library::remove, &library::sync, &library::pin,
-                     &library::make_room_for_pin, &library::unpin, &library::collect_garbage,
-                     &library::free_space, &library::check_some, &library::add_entries,
-                     &library::add_whole_entry, &library::pin_entries, &library::full_status,
-                     &library::read_from, &library::make_room_for_download, &library::check_room>;
+using store_actor = store::store_actor<
+  library, &library::begin_upload, &library::add_to_upload, &library::finish_upload, &library::add_manifest,
+  &library::add_part, &library::holding, &library::status, &library::list, &library::read, &library::remove,
+  &library::sync, &library::pin, &library::make_room_for_pin, &library::unpin, &library::collect_garbage,
+  &library::free_space, &library::check_some, &library::add_entries, &library::add_whole_entry,
+  &library::pin_entries, &library::full_status, &library::read_from, &library::make_room_for_download,
+  &library::check_room, &library::find>;
 
 /// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
 /// when none of its readers exists any more.
@@ -62,6 +61,7 @@ struct running {
   caller_handle uploads = {};                       ///< cuts files into parts
   std::uint64_t price = 0;                          ///< for each byte that this node serves
   std::shared_ptr<payment_desk> payments = nullptr; ///< null only in tests
+  store::side_reader reader = {};
   /// For the metrics.
   mutable std::atomic<std::uint64_t> sent{0}, received{0}, duplicate{0}, control{0}, bans{0}, downloads{0},
     failed{0}, damaged{0};

@@ -70,7 +70,7 @@ private:
       if (const auto self = weak.lock())
         part ? self->pass_on(*part, take) : self->wait(part.error(), take, may_wait);
     };
-    store::ask<&library::read_from>(service_->store, {id_, at_}, service_->links.caller, came, true);
+    store::ask_reader<&library::read_from, read_part_at>(*service_, {id_, at_}, service_->links.caller, came);
   }
   void pass_on(const part_prefix& part, const taker& take) {
     const auto data = byte_view{part.data}.subspan(std::min<std::size_t>(part.data.size(), at_ % part_size));
@@ -166,12 +166,13 @@ folders::file_source file_source_of(const service_pointer& service, const digest
 void find_manifest(const service_pointer& service, const digest& file, std::optional<digest> folder,
                    const files::answer<manifest>& done) {
   const content_id id{content::manifest, file};
-  store::ask<&library::status>(service->store, {id}, service->links.caller, [=](const auto& known) {
-    if (known)
-      return done(known->about);
-    known.error() == blocks_errc::unknown_file ? download_for(service, id, false, folder, done)
-                                               : done(unexpected(file_problem::of(known.error())));
-  });
+  store::ask_reader<&library::find, find_declared>(
+    *service, {id}, service->links.caller, [=](const auto& known) {
+      if (known)
+        return done(known->about);
+      known.error() == blocks_errc::unknown_file ? download_for(service, id, false, folder, done)
+                                                 : done(unexpected(file_problem::of(known.error())));
+    });
 }
 
 file_problem file_problem::of(blocks_errc why) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The HTTP routes of the block exchange.
 #include "actors/blocks/exchange_interface.hpp"
+#include "actors/blocks/payments/payments_interface.hpp"
 #include "actors/store/files/upkeep_interface.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
@@ -162,6 +163,10 @@ void list_debts(const files& of, const http_request&, const http_reply& reply) {
   }));
 }
 
+void tell_spent(const files& of, const http_request&, const http_reply& reply) {
+  reply(json_response(fmt::format(R"({{"spent":{}}})", of.service()->payments->spent.load())));
+}
+
 void settle_debt(const files& of, const http_request& asked, const http_reply& reply) {
   const auto peer = parse_peer_id(asked.last_segment());
   if (!peer)
@@ -239,6 +244,7 @@ std::vector<api_route> file_routes(const files& of) {
     storing({.path = "", .serve = post, .method = "POST", .parameters = {"name"}}),
     storing({.path = "/*", .serve = put_named, .method = "PUT", .parameters = {"name"}}),
     {"/debts", std::bind_front(list_debts, of)},
+    {"/spent", std::bind_front(tell_spent, of)},
     {"/settle/*", std::bind_front(settle_debt, of), "POST", true},
     paid_route(of, "GET", "/*", get),
     paid_route(of, "POST", "/*", fetch_file),
@@ -247,7 +253,7 @@ std::vector<api_route> file_routes(const files& of) {
     storing(paid_route(of, "POST", "/*/pin", pin, {"wait"})),
     {"/*/pin", with_address(unpin), "DELETE"},
     paid_route(of, "POST", "/*/check", check)};
-  for (const auto* name : {"/gc", "/check", "/debts"}) // a file may have the name of a route
+  for (const auto* name : {"/gc", "/check", "/debts", "/spent"}) // a file may have the name of a route
     routes.push_back(storing({.path = name, .serve = put_named, .method = "PUT", .parameters = {"name"}}));
   store::add_upkeep_routes(routes, of, timers,
                            [](const digest& file) { return content_id{content::manifest, file}.text(); });

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/blocks/library.hpp"
 
-#include "messages/codec/utf8.hpp"
 #include "messages/coding/block_tree.hpp"
-#include "messages/crypto/sha256_pair.hpp"
 
 #include <algorithm>
 
@@ -12,59 +10,6 @@ namespace {
 
 using store::value_store;
 
-blocks_errc failure(store::store_errc why) {
-  return why == store::store_errc::quota_exceeded ? blocks_errc::quota_exceeded
-         : why == store::store_errc::no_space     ? blocks_errc::no_space
-                                                  : blocks_errc::store_failed;
-}
-
-template <class T>
-expected<T, blocks_errc> checked(expected<T, store::store_errc> from) {
-  return std::move(from).map_error(failure);
-}
-
-std::vector<digest> hashes_in(byte_view data) {
-  std::vector<digest> made;
-  for (; data.size() >= 2 * block_size; data = data.subspan(2 * block_size))
-    for (const auto& hash : sha256_pair(data.first(block_size), data.subspan(block_size, block_size)))
-      made.push_back(hash);
-  for (; !data.empty(); data = data.subspan(std::min(data.size(), block_size)))
-    made.push_back(hash_block(data.first(std::min(data.size(), block_size))));
-  return made;
-}
-
-std::vector<value_store::value> values_of(byte_view data, const std::vector<digest>& hashes) {
-  std::vector<value_store::value> made;
-  for (const auto& one : hashes) {
-    const auto block = data.first(std::min(data.size(), block_size));
-    made.push_back({one, block});
-    data = data.subspan(block.size());
-  }
-  return made;
-}
-
-/// Small files have fewer levels than a part.
-std::size_t level_of(std::uint64_t leaves) {
-  return std::min(part_level, tree_depth(leaves));
-}
-
-/// Gives the parts of a file, whose blocks are stored, their proofs. The manifest comes last: if the node is
-/// killed before, nothing is left of the file.
-expected<void, blocks_errc> declare_file(value_store& in, const block_tree& tree,
-                                         const value_store::collection_entry& file) {
-  const auto& leaves = tree.leaves();
-  for (std::size_t first = 0; first < leaves.size(); first += part_blocks) {
-    std::vector<value_store::value> blocks;
-    for (auto i = first; i < std::min(first + part_blocks, leaves.size()); ++i)
-      blocks.push_back({leaves[i], {}});
-    if (const auto done = in.put(file.id, static_cast<std::uint32_t>(first / part_blocks),
-                                 joined(tree.path(first, level_of(leaves.size()))), blocks);
-        !done)
-      return checked(done);
-  }
-  return checked(in.declare(file));
-}
-
 /// By how many bytes the quota is exceeded once `coming` more are stored.
 std::uint64_t excess(const value_store& values, std::uint64_t coming) {
   return std::max(values.used() + coming, values.quota()) - values.quota();
@@ -72,133 +17,7 @@ std::uint64_t excess(const value_store& values, std::uint64_t coming) {
 
 } // namespace
 
-const char* describe(blocks_errc code) {
-  constexpr std::array texts{"this node has nothing of this file",
-                             "a part of the file is missing",
-                             "a block of the file is damaged on the disk",
-                             "the file is shorter",
-                             "the part of the file has the wrong size",
-                             "the proof has the wrong length",
-                             "the proof is for something else",
-                             "the file, its name or its type is too long",
-                             "the quota for files is used up (delete some, or raise blocks.quota_mb; without "
-                             "--data it is at most 1 GiB)",
-                             "no space is left on the disk",
-                             "the disk refused a read or a write",
-                             "a part of the node has restarted: try again",
-                             "a pinned folder needs this file (remove or unpin that folder)",
-                             "a listing of the folder is invalid, or the folder is over a limit",
-                             "another pinned folder may need the same files, but lacks a listing (`troupe "
-                             "ls` shows what is incomplete: pin or remove that first)"};
-  static_assert(texts.size() == static_cast<std::size_t>(blocks_errc::damaged_folder));
-  return texts.at(static_cast<std::size_t>(code) - 1);
-}
-
-expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t number, file_part what) {
-  const auto leaves = of.blocks();
-  if (number >= parts_in(of))
-    return unexpected(blocks_errc::beyond_end);
-  if (what.data.size() != size_of_part(of, number))
-    return unexpected(blocks_errc::wrong_size);
-  const auto level = level_of(leaves);
-  if (what.path.size() != tree_depth(leaves) - level)
-    return unexpected(blocks_errc::wrong_path);
-  auto hashes = hashes_in(what.data);
-  if (root_of_range(hashes, level, number * part_blocks, leaves, what.path) != of.tree)
-    return unexpected(blocks_errc::wrong_tree);
-  return checked_part{id_of(of).hash, static_cast<std::uint32_t>(number), std::move(what), std::move(hashes)};
-}
-
-std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content) {
-  if (content.empty() || content.size() > block_size)
-    return std::nullopt;
-  const auto block = hash_block(content);
-  if (id_of({block_tree{std::vector{block}}.root(), content.size()}).hash != file)
-    return std::nullopt;
-  return whole_entry{to_bytes(content), block};
-}
-
 // ---- new files
-
-new_part::new_part(bytes content) : content_(std::move(content)), blocks_(hashes_in(content_)) {}
-
-file_writer::~file_writer() {
-  if (in_)
-    in_->discard(place_);
-}
-
-expected<void, blocks_errc> file_writer::store_blocks(std::span<const value_store::value> blocks) {
-  if (added_ > in_->quota())
-    return unexpected(blocks_errc::quota_exceeded);
-  const auto used = in_->used();
-  return checked(in_->put(place_, parts_++, {}, blocks, store::writer::owner)).map([&] {
-    added_ += in_->used() - std::min(used, in_->used());
-  });
-}
-
-expected<void, blocks_errc> file_writer::add(const new_part& next) {
-  auto& file = files_.empty() ? files_.emplace_back() : files_.back();
-  if (file.size + next.content_.size() > file_size_max)
-    return unexpected(blocks_errc::too_long);
-  if (file.size % part_size != 0 || next.content_.empty() || next.content_.size() > part_size)
-    return unexpected(blocks_errc::wrong_size);
-  return store_blocks(values_of(next.content_, next.blocks_)).map([&] {
-    file.size += next.content_.size();
-    file.leaves.insert(file.leaves.end(), next.blocks_.begin(), next.blocks_.end());
-  });
-}
-
-expected<void, blocks_errc> file_writer::add(new_entries next) {
-  std::vector<value_store::value> blocks;
-  for (byte_view rest{next.content}; const auto& [key, size] : next.blocks) {
-    blocks.push_back({key, rest.first(size)});
-    rest = rest.subspan(size);
-  }
-  std::ranges::move(next.files, std::back_inserter(files_));
-  return blocks.empty() ? expected<void, blocks_errc>{} : store_blocks(blocks);
-}
-
-expected<content_id, blocks_errc>
-file_writer::finish(const std::string& name, const std::string& type, std::uint64_t expires_ms,
-                    const std::function<expected<void, blocks_errc>(const digest& file)>& make_room) {
-  if (files_.empty() || files_.back().size == 0)
-    return unexpected(blocks_errc::wrong_size);
-  if (mended_utf8(name).size() > name_size_max || mended_utf8(type).size() > name_size_max)
-    return unexpected(blocks_errc::too_long);
-  // A listing goes before its entries. So what a crash leaves is an incomplete folder, which `rm` can delete.
-  std::vector<digest> added;
-  std::vector<value_store::collection_entry> changed;
-  content_id id{};
-  expected<void, blocks_errc> done;
-  for (bool is_entry = false; done && !files_.empty(); files_.pop_back(), is_entry = true) {
-    const block_tree tree{std::move(files_.back().leaves)};
-    const manifest about{tree.root(), files_.back().size, is_entry ? "" : mended_utf8(name),
-                         is_entry ? "" : mended_utf8(type)};
-    const auto hash = id_of(about).hash;
-    if (!is_entry) {
-      id = {content::manifest, hash};
-      done = make_room ? make_room(hash) : done;
-    }
-    done = done.and_then([&] { return checked(in_->find(hash)); }).and_then([&](const auto& before) {
-      const auto until = !is_entry ? expires_ms : before && before->expires_ms == 0 ? 0 : kept_for_folder;
-      if (!before)
-        added.push_back(hash);
-      else if (before->expires_ms != until)
-        changed.push_back(*before);
-      return declare_file(*in_, tree, {hash, until, encode(about)});
-    });
-  }
-  done = done.and_then([&] { return checked(in_->sync()); });
-  if (!done) {
-    for (const auto& file : changed) // if that fails, too, the file only stays longer
-      static_cast<void>(in_->declare(file));
-    for (; !added.empty(); added.pop_back())
-      in_->discard(added.back());
-    return unexpected(done.error());
-  }
-  std::exchange(in_, nullptr)->discard(place_);
-  return id;
-}
 
 expected<void, blocks_errc> library::begin_upload(const store::upload_ticket& upload, std::uint64_t size) {
   // If deleting is not enough, the upload may still succeed, as some of its blocks may be stored already.
@@ -360,7 +179,7 @@ expected<void, blocks_errc> library::release(const content_id& id, std::uint64_t
   const auto is_released = find(id).and_then([&](const file& known) {
     return folders_.release({id.hash, known.expires_ms, encode(known.about)}, expires_ms, deletes)
       .map_error([](auto why) {
-        return why == store::store_errc::record_damaged ? blocks_errc::damaged_folder : failure(why);
+        return why == store::store_errc::record_damaged ? blocks_errc::damaged_folder : errc_of(why);
       });
   });
   if (is_released && !*is_released)
@@ -387,7 +206,7 @@ expected<bool, blocks_errc> library::free_space(bool thoroughly) {
 blocks_errc library::drop_damaged(const digest& manifest_hash, std::uint32_t number) {
   damaged_.emplace_back(manifest_hash, number);
   const auto dropped = in_->drop(manifest_hash, number);
-  return dropped ? blocks_errc::damaged_block : failure(dropped.error());
+  return dropped ? blocks_errc::damaged_block : errc_of(dropped.error());
 }
 
 /// Returns whether the part is stored. Fails with damaged_block if it is dropped.
@@ -464,7 +283,7 @@ expected<void, blocks_errc> library::add_manifest(const manifest& what, std::uin
 expected<void, blocks_errc> library::add_part(const checked_part& what) {
   if (const auto known = find({content::manifest, what.file_}); !known)
     return unexpected(known.error());
-  const auto blocks = values_of(what.what_.data, what.blocks_);
+  const auto blocks = blocks_of_part(what.what_.data, what.blocks_);
   return checked(in_->put(what.file_, what.number_, joined(what.what_.path), blocks));
 }
 
@@ -479,13 +298,8 @@ expected<void, blocks_errc> library::add_whole_entry(const whole_entry& entry, s
 // ---- reading
 
 expected<library::file, blocks_errc> library::find(const content_id& id) {
-  const auto known = checked(in_->find(id.hash));
-  if (!known)
-    return unexpected(known.error());
-  const auto about = *known ? decode_manifest((*known)->content) : std::nullopt;
-  if (!about || id.kind != content::manifest)
-    return unexpected(blocks_errc::unknown_file);
-  return file{*about, (*known)->expires_ms};
+  auto values = in_->reader();
+  return find_declared(values, id);
 }
 
 expected<file_holding, blocks_errc> library::holding(const digest& manifest_hash) {
@@ -576,37 +390,22 @@ expected<file_list, blocks_errc> library::list() {
 }
 
 expected<file_part, blocks_errc> library::read(const content_id& id, std::uint64_t number) {
-  const auto known = find(id);
-  if (!known)
-    return unexpected(known.error());
-  if (number * part_size >= known->about.size)
-    return unexpected(blocks_errc::beyond_end);
+  auto values = in_->reader();
+  if (auto part = read_stored_part(values, id, number); part || part.error() != blocks_errc::damaged_block)
+    return part;
   const auto stored = checked(in_->part(id.hash, static_cast<std::uint32_t>(number)));
   if (!stored)
     return unexpected(stored.error());
-  if (!*stored)
-    return unexpected(blocks_errc::missing_part);
-  std::vector<digest> keys;
-  for (const auto& entry : (*stored)->entries)
-    keys.push_back(entry.key);
-  // The last block is stored without its padding, perhaps as a block of another file.
-  auto data = in_->read_all(keys, block_size);
-  if (!data && data.error() == store::store_errc::record_damaged)
-    return unexpected(in_->has_all_of(**stored) ? drop_damaged(id.hash, static_cast<std::uint32_t>(number))
-                                                : blocks_errc::missing_part);
-  if (!data)
-    return unexpected(failure(data.error()));
-  data->resize(size_of_part(known->about, number));
-  return file_part{std::move(*data), path_in((*stored)->about)};
+  const bool is_new_damage = *stored && in_->has_all_of(**stored);
+  return unexpected(is_new_damage ? drop_damaged(id.hash, static_cast<std::uint32_t>(number))
+                                  : blocks_errc::missing_part);
 }
 
 expected<part_prefix, blocks_errc> library::read_from(const content_id& id, std::uint64_t offset) {
   const auto number = offset / part_size;
   auto whole = read(id, number);
-  if (whole) {
-    const bool is_short = whole->data.size() < part_size;
-    return part_prefix{std::move(whole->data), is_short};
-  }
+  if (whole)
+    return as_prefix(*std::move(whole));
   const bool may_have_some = whole.error() == blocks_errc::damaged_block ||
                              (whole.error() == blocks_errc::missing_part && in_->has_losses());
   const auto stored = may_have_some

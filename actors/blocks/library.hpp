@@ -3,90 +3,15 @@
 // are stored in parts of 1 MiB, each with the proof that it belongs to the file. Blocking. Single-threaded.
 #pragma once
 
-#include "actors/blocks/entry_cutter.hpp"
+#include "actors/blocks/file_writer.hpp"
+#include "actors/blocks/part_reader.hpp"
 #include "actors/blocks/stored_folders.hpp"
 #include "actors/store/files/check_report.hpp"
 #include "actors/store/files/upload_table.hpp"
-#include "actors/store/segments/value_store.hpp"
-#include "messages/codec/blocks_codec.hpp"
 
 #include <memory>
 
 namespace troupe::blocks {
-
-constexpr std::size_t part_level = 4;                             ///< of the proof, see block_tree.hpp
-constexpr std::size_t part_blocks = std::size_t{1} << part_level; ///< blocks in a part; the last has fewer
-constexpr std::size_t part_size = part_blocks * block_size;       ///< bytes
-
-inline std::uint32_t parts_in(const manifest& file) {
-  return static_cast<std::uint32_t>((file.size + part_size - 1) / part_size);
-}
-inline std::uint64_t size_of_part(const manifest& file, std::uint64_t number) {
-  return std::min<std::uint64_t>(part_size, file.size - number * part_size);
-}
-
-enum class blocks_errc : std::uint8_t {
-  unknown_file = 1, ///< the store has no such manifest
-  missing_part,     ///< it has not got that part of the file yet
-  damaged_block,    ///< the disk has changed it
-  beyond_end,       ///< the file has no such part, or is shorter
-  wrong_size,       ///< the part has more or fewer bytes than it should
-  wrong_path,       ///< the proof has more or fewer hashes than it should
-  wrong_tree,       ///< the proof is that of another file, another part, or other content
-  too_long,         ///< the file is longer than file_size_max, or its name or type is too long
-  quota_exceeded,
-  no_space,
-  store_failed,
-  restarted, ///< the actor that owns the store has restarted, and the order is lost
-  in_pinned_folder,
-  invalid_folder,
-  damaged_folder,
-};
-/// A one-line explanation.
-const char* describe(blocks_errc code);
-
-/// A part that was checked: it belongs to a file. Only check_part makes one.
-class checked_part {
-public:
-  std::uint32_t number() const { return number_; }
-  const file_part& what() const { return what_; }
-
-private:
-  friend expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t number,
-                                                        file_part what);
-  friend class library;
-  checked_part(digest file, std::uint32_t number, file_part what, std::vector<digest> blocks)
-    : file_(file), number_(number), what_(std::move(what)), blocks_(std::move(blocks)) {}
-
-  digest file_; // the address of its manifest
-  std::uint32_t number_;
-  file_part what_;
-  std::vector<digest> blocks_; // their hashes
-};
-
-/// Hashes the part and checks its proof. This takes about 1 ms, and can be done on any thread.
-expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t number, file_part what);
-
-/// A file of one block, without name and type.
-struct whole_entry {
-  bytes content;
-  digest block; ///< its hash
-};
-/// Nothing unless the content is that of this file.
-std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content);
-
-/// A part of a new file, with the hashes of its blocks. Making it takes about 1 ms, and can be done on any
-/// thread.
-class new_part {
-public:
-  /// 1 to part_size bytes. Only the last part of a file can be shorter than part_size.
-  explicit new_part(bytes content);
-
-private:
-  friend class file_writer;
-  bytes content_;
-  std::vector<digest> blocks_;
-};
 
 /// A file of which something is stored.
 struct file_status {
@@ -110,50 +35,13 @@ struct file_holding {
   std::vector<std::uint32_t> parts; ///< their numbers, ascending
 };
 
-/// The start of a part.
-struct part_prefix {
-  bytes data;
-  bool ends_file;
-};
-
-/// A file that is being written. Its parts are deleted unless finish() succeeds.
-class file_writer {
-public:
-  file_writer(std::shared_ptr<store::value_store> in, const digest& place)
-    : in_(std::move(in)), place_(place) {}
-  file_writer(file_writer&&) = default;
-  file_writer& operator=(file_writer&&) = default;
-  ~file_writer();
-
-  expected<void, blocks_errc> add(const new_part& next);
-  /// In place of parts, for a folder. The last file is its listing.
-  expected<void, blocks_errc> add(new_entries next);
-  /// Returns the file's address when it is durable. After an error, there is no new file.
-  expected<content_id, blocks_errc>
-  finish(const std::string& name, const std::string& type, std::uint64_t expires_ms,
-         const std::function<expected<void, blocks_errc>(const digest& file)>& make_room = nullptr);
-  const digest& place() const { return place_; }
-
-private:
-  expected<void, blocks_errc> store_blocks(std::span<const store::value_store::value> blocks);
-
-  std::shared_ptr<store::value_store> in_; // null after finish()
-  digest place_;                           // the collection of its parts until the address is known
-  std::vector<new_entries::file> files_;   // the last one is that with the address
-  std::uint32_t parts_ = 0;
-  std::uint64_t added_ = 0;
-};
-
 /// Most methods are orders of its actor (actors/store/files/orders_interface.hpp).
 class library {
 public:
   static constexpr const char* actor_name = "files";
   /// When a cached file expires that has no time limit.
   static constexpr std::uint64_t never = ~std::uint64_t{0};
-  struct file {
-    manifest about;
-    std::uint64_t expires_ms; ///< since 1970; 0: never
-  };
+  using file = declared_file;
 
   /// `last_upload`: higher than the numbers of earlier runs, whose uploads may have left something.
   explicit library(std::shared_ptr<store::value_store> in, std::uint64_t last_upload = 0)

@@ -96,8 +96,9 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const auto quota = with.number("quota_mb") << 20;
   const auto filter = std::make_shared<address_filter>(quota / chunk_size);
   const auto chunks = std::make_shared<store::home<chunk_store>>();
-  chunks->open = [open_values =
-                    store::values_in(state.directory, state.values, "chunks", links.self, {.quota = quota}),
+  const auto view = std::make_shared<store::value_view>();
+  chunks->open = [open_values = store::values_in(state.directory, state.values, "chunks", links.self,
+                                                 {.quota = quota}, view),
                   self, filter, context = links.context.named("chunks")]() mutable {
     return open_values().and_then([&](const store::value_store::opened& values) {
       const bool complete = values.lost == 0 && values.damaged == 0;
@@ -121,6 +122,8 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                 !state.directory && !state.values}};
   service_parts parts;
   add_actors(service, chunks, state.directory != nullptr, parts);
+  if (state.directory != nullptr)
+    service->reader = store::add_reader(view, links, "chunks", parts);
   parts.save = save_json([] { return "{}"; }); // for strangers
   parts.save_for_observers =
     save_parts(links, {state_of_store(service->store, chunks, stored_chunks_state), streams_state(service)});
@@ -162,6 +165,7 @@ void add_actors(const std::shared_ptr<running>& service, std::shared_ptr<store::
   parts.children.push_back(make_pins(files{service}));
   add_feed_exchange(service, parts);
   add_feeds(service, parts);
+  add_feed_pins(service, parts);
   custody::add_custody(service, parts);
 }
 

@@ -4,18 +4,20 @@
 // `downloads` reads files for the users of a light node.
 #pragma once
 
-#include "actors/chunks/chunks_interface.hpp"
 #include "actors/chunks/custody/custody_interface.hpp"
+#include "actors/chunks/feeds/feed_exchange.hpp"
+#include "actors/chunks/feeds/feeds_interface.hpp"
 #include "actors/chunks/files/downloads.hpp"
 #include "actors/chunks/retrieval/retrieval.hpp"
+#include "actors/chunks/store/chunk_reader.hpp"
 #include "actors/chunks/sync/handover.hpp"
 #include "actors/chunks/sync/stream_server.hpp"
 #include "actors/chunks/sync/upstream.hpp"
 #include "actors/overlay/overlay_interface.hpp"
 #include "actors/peer/protocol_interface.hpp"
 #include "actors/store/files/entry_reader.hpp"
-#include "actors/store/files/orders_interface.hpp"
 #include "actors/store/files/packed_folder.hpp"
+#include "actors/store/files/reader_interface.hpp"
 
 #include <atomic>
 
@@ -33,7 +35,9 @@ using store_actor = store::store_actor<
   &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin, &chunk_store::end_pin,
   &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe, &chunk_store::kept_files,
   &chunk_store::describe_upload, &chunk_store::list_upload, &chunk_store::latest_update,
-  &chunk_store::add_update, &feed_table::latest, &feed_table::latest_of_own, &chunk_store::check_some,
+  &chunk_store::add_update, &feed_table::latest, &feed_table::latest_of_own, &feed_table::set_unconfirmed,
+  &feed_table::unconfirmed, &pinned_feeds::pin, &pinned_feeds::unpin, &pinned_feeds::keep,
+  &pinned_feeds::list, &pinned_feeds::lacking, &pinned_feeds::sweep, &chunk_store::check_some,
   &chunk_store::collect_garbage, &chunk_store::free_space, &custody::custody_store::lacking,
   &custody::custody_store::insure, &custody::custody_store::next_offer, &custody::custody_store::accept,
   &custody::custody_store::testify, &custody::custody_store::note_cheat,
@@ -119,10 +123,6 @@ inline want_copies copies_of_update(const digest& feed, std::uint64_t number,
 struct feed_peer_came {};
 using feeds_handle = handle<takes<want_latest>, takes<publish_update>, takes<feed_peer_came>>;
 
-struct peers_answer {
-  feed_update latest; ///< Of this node and its peers. The number is 0 if they have none.
-  bool is_answered;   ///< At least one peer has answered.
-};
 /// Asks the peers for their latest updates. The answer comes when all have answered, or after `within`.
 struct ask_peers {
   digest feed;
@@ -142,6 +142,14 @@ struct spread_update {
   bool is_own;
 };
 using feed_exchange_handle = handle<takes<ask_peers>, takes<await_update>, takes<spread_update>>;
+
+/// See feeds::pin.
+struct pin_feed {
+  digest feed;
+  reply_promise<expected<feed_pin_result, chunk_problem>> done;
+};
+struct feed_unpinned {};
+using feed_pins_handle = handle<takes<pin_feed>, takes<feed_unpinned>>;
 
 // ---- the service
 
@@ -171,6 +179,8 @@ struct running {
   custody::lane_handle custody_lane = {};
   custody::insurer_handle insurer = {};
   custody::policyholder_handle policyholder = {};
+  feed_pins_handle feed_pins = {};
+  store::side_reader reader = {};
   mutable chunk_counters counters = {};
   mutable std::atomic<duration> patience{answer_times{}.patience()}; ///< see retrieval::patience
 
@@ -199,6 +209,7 @@ void add_downloads(const std::shared_ptr<running>& service, service_parts& parts
 void add_streams(const std::shared_ptr<running>& service, service_parts& parts);
 void add_feed_exchange(const std::shared_ptr<running>& service, service_parts& parts);
 void add_feeds(const std::shared_ptr<running>& service, service_parts& parts);
+void add_feed_pins(const std::shared_ptr<running>& service, service_parts& parts);
 child make_pins(const files& of);
 std::vector<api_route> chunk_routes(const files& of);
 std::vector<console_command> chunk_commands(const files& of);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The gateway: serves folders and feeds to browsers (docs/guides/publishing.md, "The gateway"). A site is
+// The gateway: serves folders and feeds to browsers (docs/reference/files.md, "The gateway"). A site is
 // either below a path such as /ADDRESS/, or has a host of its own. The answers are made on the node's caller.
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/folders/media_type.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The host names under which the gateway serves sites (docs/guides/publishing.md, "The gateway"). Browsers
+// The host names under which the gateway serves sites (docs/reference/files.md, "The gateway"). Browsers
 // keep the data of two hosts apart, and only on a host of its own does a site have the path `/`. Pure.
 #pragma once
 

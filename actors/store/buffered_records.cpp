@@ -87,17 +87,22 @@ expected<void, store_errc> buffered_records::write(const std::vector<record_chan
   if (!unsynced_.empty() && unsynced_bytes_ + size > unsynced_records_max)
     if (const auto done = sync(); !done)
       return done;
-  for (const auto& change : changes)
-    unsynced_[change.key] =
-      change.value ? std::optional{seal_record(change.key, *change.value)} : std::nullopt;
+  for (const auto& change : changes) {
+    auto sealed = change.value ? std::optional{seal_record(change.key, *change.value)} : std::nullopt;
+    const auto lock = lock_out_reads();
+    unsynced_[change.key] = std::move(sealed);
+  }
   unsynced_bytes_ += size;
   return {};
 }
 
 expected<std::optional<bytes>, store_errc> buffered_records::read(byte_view key) {
-  const auto found = unsynced_.find(to_bytes(key));
+  const auto wanted = to_bytes(key);
+  auto lock = lock_out_reads();
+  const auto found = unsynced_.find(wanted);
   auto sealed =
     found != unsynced_.end() ? expected<std::optional<bytes>, store_errc>{found->second} : load(key);
+  lock.unlock();
   if (!sealed || !*sealed)
     return sealed;
   const auto value = unseal_record(key, **sealed);
@@ -142,7 +147,9 @@ expected<void, store_errc> buffered_records::sync() {
 }
 
 void buffered_records::forget_unsynced() {
-  unsynced_.clear();
+  sealed_changes forgotten; // Freeing them takes milliseconds, so that is done without the lock.
+  const auto lock = lock_out_reads();
+  unsynced_.swap(forgotten);
   unsynced_bytes_ = 0;
 }
 

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The common part of the record stores. Writes wait in memory until the next sync and are then committed
 // together, so the medium never holds a partial write. Reads check the waiting writes first. Every value is
-// stored with a checksum over key and value. A medium overrides the three private functions. Single-threaded.
+// stored with a checksum over key and value. A medium overrides the three private functions. Single-threaded,
+// except that other threads may call read() if the medium says so.
 #pragma once
 
 #include "actors/store/record_store.hpp"
 
 #include <functional>
 #include <map>
+#include <memory>
+#include <mutex>
 
 namespace troupe::store {
 
@@ -29,6 +32,8 @@ protected:
 
   /// Drops unsynced writes, as a crash does.
   void forget_unsynced();
+  /// Keeps out the reads of other threads. load() runs under this lock, but walk() and commit() do not.
+  [[nodiscard]] std::unique_lock<std::mutex> lock_out_reads() { return std::unique_lock{*guard_}; }
 
 private:
   /// The value with its checksum, if the key exists.
@@ -38,7 +43,8 @@ private:
   /// Durable when it returns; all changes or none.
   virtual expected<void, store_errc> commit(const sealed_changes& changes) = 0;
 
-  sealed_changes unsynced_;
+  std::shared_ptr<std::mutex> guard_ = std::make_shared<std::mutex>(); // Stores in memory can be copied.
+  sealed_changes unsynced_;                                            // It only changes under the lock.
   std::size_t unsynced_bytes_ = 0;
 };
 

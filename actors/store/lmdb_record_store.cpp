@@ -57,13 +57,20 @@ struct lmdb_record_store::environment {
   lmdb::environment env{nullptr, nullptr};
   MDB_dbi about = 0; ///< database with the format and identity
   MDB_dbi records = 0;
-  lmdb::transaction reading; ///< It lasts until the next commit, as it costs more than a lookup.
+  lmdb::transaction reading; ///< It lasts until the end of the next commit, as it costs more than a lookup.
 
   int open(const fs::path& folder, std::size_t map_size) {
     auto opened = lmdb::open(folder, MDB_NOLOCK, map_size, databases);
     if (!opened)
       return opened.error();
     env = *std::move(opened);
+    return 0;
+  }
+  int begin_reading() {
+    auto begun = lmdb::begin(env.get(), MDB_RDONLY);
+    if (!begun)
+      return begun.error();
+    reading = *std::move(begun);
     return 0;
   }
   int open_databases(MDB_txn* txn, unsigned how) {
@@ -253,12 +260,9 @@ lmdb_record_store::~lmdb_record_store() = default;
 expected<std::optional<bytes>, store_errc> lmdb_record_store::load(byte_view key) {
   if (key.empty() || key.size() > record_key_max)
     return std::nullopt;
-  if (!in_->reading) {
-    auto begun = lmdb::begin(in_->env.get(), MDB_RDONLY);
-    if (!begun)
-      return unexpected(meaning(begun.error()));
-    in_->reading = *std::move(begun);
-  }
+  // Without LMDB's own lock, a transaction that begins during a commit could see half of that commit.
+  if (const int code = in_->reading ? 0 : is_committing_ ? EBUSY : in_->begin_reading())
+    return unexpected(meaning(code));
   auto at = lmdb::value_of(key);
   MDB_val found{};
   const int code = checks_neighbours_ ? in_->find_between_neighbours(key, found)
@@ -282,13 +286,22 @@ expected<void, store_errc> lmdb_record_store::walk(byte_view from, const visitor
 expected<void, store_errc> lmdb_record_store::commit(const sealed_changes& changes) {
   if (!may_write_in(locked_))
     return unexpected(store_errc::io_failed);
-  in_->reading.reset();
   for (;;) {
+    // Reads go on with the last commit. LMDB leaves the pages of that one alone, but not those of older ones.
+    auto lock = lock_out_reads();
+    if (const int failed = in_->reading ? 0 : in_->begin_reading())
+      return unexpected(meaning(failed));
+    is_committing_ = true;
+    lock.unlock();
     const int code = in_->apply(changes);
+    lock.lock();
+    is_committing_ = false;
+    in_->reading.reset();
     if (code == 0)
       return {};
     if (code == MDB_MAP_FULL && lmdb::grow(in_->env.get(), record_map_max))
       continue;
+    lock.unlock();
     // LMDB reports a write that was cut short as an I/O error. The usual cause is a
     // full disk, so test for that.
     return unexpected(meaning(code == EIO ? in_->probe(size_of(changes)) : code));

@@ -2,7 +2,7 @@
 // Records on disk in an LMDB environment with its own folder. The data directory's lock admits only one
 // process, so LMDB's own lock is off. Each sync is one transaction in LMDB's default, safe mode.
 // MDB_NOSYNC is not used: after a power cut it could also lose records that were durable before.
-// Blocking. Single-threaded.
+// Blocking. Other threads may call read(), which does not wait for a commit.
 #pragma once
 
 #include "actors/store/buffered_records.hpp"
@@ -46,6 +46,7 @@ private:
   std::unique_ptr<environment> in_;
   std::filesystem::path locked_;
   bool checks_neighbours_ = false;
+  bool is_committing_ = false; // It only changes under lock_out_reads().
 };
 
 } // namespace troupe::store

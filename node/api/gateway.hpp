@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Serves the folders and feeds that a node can find to browsers, read-only (docs/guides/publishing.md). It
+// Serves the folders and feeds that a node can find to browsers, read-only (docs/guides/files.md). It
 // has a port and a thread of its own. Destroy it before the node.
 #pragma once
 

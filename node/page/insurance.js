@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What this node answers for, the cheats that it knows, and challenges of insured files (docs/guides/insurance.md).
+// What this node answers for, the cheats that it knows, and challenges of insured files (docs/guides/files.md).
 import {load_if_there} from "./api.js";
 import {make, redraw, tile} from "./elements.js";
 import {run_job} from "./job.js";

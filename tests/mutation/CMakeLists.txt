@@ -51,6 +51,9 @@ troupe_mutation(unheeded_import SOURCE actors/agreement/sync/lock_import.cpp
 troupe_mutation(false_part_paid SOURCE actors/blocks/payments/purchases.cpp
   FIND "if (!part.has_passed)" REPLACE "if (part.bytes == 0)"
   SCENARIO payments-liars CHECK fair-payments SEEDS 20)
+troupe_mutation(unmended_record SOURCE actors/store/segments/value_log.cpp
+  FIND "mend_record(damaged)" REPLACE "mend_record(byte_view{damaged}.first(0))"
+  SCENARIO stores-flipped-bits CHECK damage-small SEEDS 20)
 troupe_mutation(unrepaired_damage SOURCE actors/chunks/store/chunk_store.cpp
   FIND "std::exchange(damage_told_, values_->forgotten()) != values_->forgotten()" REPLACE "false"
   SCENARIO uploads-damage CHECK acknowledged-readable SEEDS 20)

@@ -30,7 +30,7 @@ const example examples[] = {
   {"docs/guides/own-protocols.md", "custom_protocol/main.cpp", "hello\n"},
   {"docs/guides/files.md", "files/main.cpp", "hello.txt: 18 bytes\n"},
   {"docs/guides/files.md", "chunks/main.cpp", "some file contents\n"},
-  {"docs/guides/publishing.md", "site/main.cpp", "sunny\n"},
+  {"docs/guides/files.md", "site/main.cpp", "sunny\n"},
   {"docs/guides/messages.md", "chat/main.cpp"},
   {"docs/guides/testing.md", "protocol_under_faults/high_score_test.cpp"},
 };

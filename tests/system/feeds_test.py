@@ -176,6 +176,21 @@ class Feeds(WithNodes):
             if number == 1:
                 shutil.copytree(self.work / name, self.work / "backup")
 
+    def test_an_update_from_a_backup_without_peers_is_published_again_after_a_restart(self) -> None:
+        full = self.node("full")
+        for text in ("first", "second"):
+            owner = self.owner(peers=(full,))
+            command(owner, "feed", "put", "news", text)
+            owner.stop()
+            if text == "first":
+                shutil.copytree(self.work / "owner", self.work / "backup")
+        full.stop()
+        owner = self.owner(name="backup")
+        expect(report(owner, "feed", "put", "news", "third", "--copies", "0")["number"], 2)
+        owner.stop()
+        full = self.node("full", peers=[self.owner(name="backup")])
+        eventually(lambda: expect(report(full, "feed", "get", NEWS_ID)["content"], "third"))
+
     def test_a_feed_stands_for_the_address_in_its_latest_update(self) -> None:
         owner, feed = self.owner(), f"feed:{NEWS_ID}"
         reader = self.node("reader", "--light", peers=[owner])
@@ -194,6 +209,52 @@ class Feeds(WithNodes):
                 command(reader, name, feed)
         publish(owner, "just words")
         self.assertIn("address", refusal(owner, "get", f"{feed}/docs"))
+
+
+class Pins(WithNodes):
+    def publish_site(self, text: str) -> str:
+        self.feed = output(self.owner, "publish", self.folder(text, {"index.html": noise(20_000, text)}), "site")
+        return output(self.owner, "feed", "get", self.feed)
+
+    def pinned(self, node: Node) -> set[str]:
+        return {file["address"] for file in report(node, "ls")["overlay"]["files"] if file["pinned"]}
+
+    def test_a_pinned_feed_keeps_its_updates_and_moves_on_with_them(self) -> None:
+        self.owner = self.node("owner")
+        friend = self.node("friend", peers=[self.owner])
+        keeper = self.node("keeper", "--light", peers=[self.owner])
+        sites = [self.publish_site(text) for text in ("first", "second")]
+        expect(output(keeper, "pin", self.feed), f"pinned {sites[1]}")
+        sites.append(self.publish_site("third"))
+        eventually(lambda: expect(self.pinned(keeper), {sites[2]}))
+        command(keeper, "pin", sites[2])
+        keeper.stop()
+        sites += [self.publish_site(text) for text in ("fourth", "fifth")]
+        keeper = self.node("keeper", "--light", peers=[self.owner])
+        state = {"id": self.feed.removeprefix("feed:"), "number": 5, "address": sites[4], "complete": True}
+        eventually(lambda: expect((report(keeper, "ls")["feeds"], self.pinned(keeper)), ([state], {sites[2], sites[4]})))
+        expect((report(keeper, "pin", self.feed)["all_updates"], output(keeper, "feed", "ls")), (True, ""))
+
+        for node in (self.owner, friend, keeper):
+            node.stop()
+        keeper = self.node("keeper", "--light")
+        command(keeper, "gc", "--all")
+        expect([output(keeper, "feed", "get", self.feed, "--number", str(n)) for n in range(1, 6)], sites)
+        self.expect_folder(keeper, self.feed, self.work / "fifth")
+        self.assertIn(f"{self.feed}  [pinned, update 5]", output(keeper, "ls"))
+        for address in (self.feed, sites[2]):
+            command(keeper, "unpin", address)
+        command(keeper, "gc", "--all")
+        expect((report(keeper, "ls")["feeds"], keeper.json("/api/v1/chunks")["chunks"]), ([], 0))
+
+    def test_a_feed_of_texts_can_be_pinned_and_an_unknown_one_cannot(self) -> None:
+        owner = self.node("owner")
+        keeper = self.node("keeper", peers=[owner])
+        self.assertIn("no update", refusal(keeper, "pin", f"feed:{NEWS_ID}"))
+        feed = "feed:" + report(owner, "feed", "put", "news", "just words")["id"]
+        for node in (owner, keeper):
+            expect((output(node, "pin", feed), output(node, "unpin", feed)), (f"pinned {feed}", f"unpinned {feed}"))
+        expect(report(owner, "feed", "put", "news", "more words")["number"], 2)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@
 #include "tests/unit/actors/store/segments/numbered_values.hpp"
 
 #include <fstream>
+#include <future>
 #include <numeric>
 
 namespace file_stores_test {
@@ -110,6 +111,42 @@ TEST_CASE("file stores: a key that is damaged in an open index does not read as 
   const auto opened = now.open();
   CHECK(opened.was_index_damaged);
   CHECK(count_lost(*opened.store) == 0);
+}
+
+TEST_CASE("file stores: a view reads while the owner writes, compacts and starts again", "[system][files]") {
+  const filled_store now;
+  const auto view = std::make_shared<store::value_view>();
+  const auto open = store::values_in(&now.directory, nullptr, "values", test::actor_number(1),
+                                     {.segment_size = 20'000}, view);
+  const auto read = [&](std::uint64_t number) {
+    std::optional<std::string> found;
+    view->read([&, key = id(number)](store::value_reader& from) {
+      if (const auto value = from.read_all({&key, 1}, 2'000))
+        found = as_text(*value);
+    });
+    return found;
+  };
+  auto writer = std::async(std::launch::async, [&] {
+    bool has_worked = true;
+    for (std::uint32_t round = 0; round < 100; round += 10) {
+      const auto owner = open().value().store;
+      for (auto part = round; part < round + 10; ++part) {
+        const std::vector<std::uint64_t> values{1'000 + part, 2'000 + part};
+        has_worked &= put(*owner, 3, part, values) && read(values[0]) == text_of(values[0]) &&
+                      owner->sync() && owner->remove(id(3)) && !read(values[0]) && owner->compact(true);
+      }
+    }
+    return has_worked;
+  });
+  std::uint64_t found = 0;
+  for (std::uint64_t number = 0; writer.wait_for(std::chrono::seconds{0}) != std::future_status::ready;
+       ++number)
+    if (const auto value = read(number % value_count);
+        value && ++found > 0 && value != text_of(number % value_count))
+      FAIL("value " << number % value_count << " is wrong");
+  CHECK(writer.get());
+  CHECK(found > 0);
+  CHECK_FALSE(read(0)); // The store is closed.
 }
 
 } // namespace file_stores_test

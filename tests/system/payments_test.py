@@ -127,13 +127,17 @@ class Refusals(Market):
 
 
 class Credit(Market):
-    def test_strangers_share_a_credit_and_configured_peers_have_their_own(self):
+    def test_each_buyer_has_its_own_credit_and_the_seller_limits_the_strangers(self):
         settings = ["TROUPE_BLOCKS_CREDIT=2000"]
         friend = self.node("friend", *PRICE, settings=settings)
-        self.pair(*PRICE, "--peer", friend.address, settings=settings)
+        self.pair(*PRICE, "--peer", friend.address, settings=[*settings, "TROUPE_BLOCKS_STRANGERS=2"])
         self.buy(1_000)
-        other = self.node("other", peers=[self.seller])
-        self.assertIn("no more credit", refusal(other, "get", put(self.seller, b"more"), *PAYING))
+        more, copy = put(self.seller, b"more"), self.work / "more"
+        second, third = (self.node(name, peers=[self.seller]) for name in ("second", "third"))
+        expect(report(second, "get", more, "-o", copy, *PAYING)["paid"], 8)
+        self.assertIn(b"has paid 8 ", command(second, "check", more, *PAYING).stderr)
+        for refused in (self.buyer, third):
+            self.assertIn("no more credit", refusal(refused, "get", more, *PAYING))
         for number in range(100):
             for seller, buyer in ((self.seller, friend), (friend, self.seller)):
                 data = noise(500, (number, seller.id))

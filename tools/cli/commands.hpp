@@ -88,11 +88,17 @@ struct file_options : api_options {
   std::optional<unsigned> wait;        ///< Seconds without progress, after which the command gives up.
   std::uint64_t offset = 0;            ///< bytes
   std::optional<std::uint64_t> length; ///< bytes; empty: up to the end
+  std::optional<std::uint64_t> spent_before; ///< What the node had spent when a command with a price began.
   // for gc
   bool all = false;
   // for check
   bool repair = false;
 };
+/// Runs a command, and says what the node has paid meanwhile, also if the command fails.
+int run_paying(const std::string& command, file_options options, int (*run)(const file_options&));
+/// Adds the field `paid` to the result of a command that run_paying() runs, if it may have bought something.
+boost::json::object with_paid(const file_options& options, boost::json::object result);
+
 int run_put(const file_options& options);
 /// Like run_put(), but gives the address and the line for standard output to `print`.
 int put_and_await(const file_options& given,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe ls`, `stat`, `rm`, `pin` and `unpin`: which files a running node has, and which it keeps.
+#include "messages/codec/folder_listing.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/node_job.hpp"
@@ -124,6 +125,95 @@ void list_entries(const json::object& place) {
     print(entry.as_object());
 }
 
+// ---- pinned feeds
+
+/// Returns nothing if the node cannot pin feeds: it runs without chunks, or is of the release 0.3.0.
+expected<std::optional<json::array>, explained> ask_pinned_feeds(const file_options& options) {
+  return transfer_patiently(options, {"GET", "/feeds/pins"}, answer_limit)
+    .and_then([](const http_response& answer) -> expected<std::optional<json::array>, explained> {
+      if (answer.status == 404 || answer.status == 400)
+        return std::nullopt;
+      boost::system::error_code failed;
+      const auto read = json::parse(answer.body, failed);
+      const auto* const feeds = read.is_object() ? read.get_object().if_contains("feeds") : nullptr;
+      if (feeds == nullptr || !feeds->is_array())
+        return unexpected(explained{refusal(answer)});
+      return feeds->get_array();
+    });
+}
+
+void list_feeds(const json::array& feeds) {
+  for (const auto& each : feeds) {
+    const auto& feed = each.as_object();
+    std::cout << fmt::format("feed:{}  [pinned, update {}{}]\n", text_in(feed, "id"),
+                             number_in(feed, "number").value(),
+                             feed.at("complete").as_bool() ? "" : ", whose file is incomplete");
+  }
+}
+
+/// Returns the route of the pin if the argument is a whole feed, and no path in one.
+std::optional<std::string> pin_route_of_feed(std::string_view argument) {
+  argument = argument.substr(0, argument.find_last_not_of('/') + 1);
+  if (!argument.starts_with("feed:") || argument.find('/') != std::string_view::npos)
+    return std::nullopt;
+  return fmt::format("/feeds/{}/pin", argument.substr(argument.find(':') + 1));
+}
+
+/// Returns whether the argument is a feed that was pinned.
+expected<bool, explained> unpin_feed(const file_options& options) {
+  const auto route = pin_route_of_feed(options.cid);
+  if (!route)
+    return false;
+  return transfer_patiently(options, {"DELETE", *route}, answer_limit)
+    .and_then([](const http_response& answer) -> expected<bool, explained> {
+      if (answer.status != 200 && answer.status != 404)
+        return unexpected(explained{refusal(answer)});
+      return answer.status == 200;
+    });
+}
+
+job_result await_pin(const file_options& options, const std::string& route, http_fields query) {
+  const interruption told{
+    [] { return "pin: interrupted before the node had the whole file (run the same command again)"; }};
+  progress_line shown{options.json ? "" : "pin", 0};
+  shown.show("waiting for the node to get the whole file");
+  return run_job(options, route, std::move(query));
+}
+
+/// The node only follows a feed to files of the overlay. If the feed leads into the block store, this
+/// function pins the file of this moment.
+int pin_feed(const file_options& options, const std::string& route) {
+  auto done = await_pin(options, route, {});
+  if (!done)
+    return fail("pin", done.error().text);
+  const auto number = number_in(*done, "number").value();
+  if (!done->at("all_updates").as_bool())
+    complain("pin: some earlier updates of the feed were not found");
+  if (done->at("address").is_null()) {
+    const auto latest =
+      ask_node(options, "GET", route.substr(0, route.rfind('/')), {{"number", std::to_string(number)}});
+    if (!latest)
+      return fail("pin", latest.error().text);
+    if (folders::path_in_update(json::parse(*latest).at("content").as_string())) {
+      const auto place = resolve_place(options, options.cid);
+      if (const auto file = place.and_then(
+            [&](const file_place& at) { return await_pin(options, at.path + "/pin", {{"wait", "true"}}); });
+          !file)
+        return fail("pin", file.error().text);
+      (*done)["address"] = place->address;
+      complain("pin: the feed leads into the block store, so the files of its later updates are not pinned");
+    }
+  }
+  if (options.json) {
+    std::cout << json::serialize(with_paid(options, *done)) << '\n';
+    return exit_ok;
+  }
+  std::cout << "pinned " << (done->at("address").is_null() ? options.cid : text_in(*done, "address")) << '\n';
+  complain(
+    fmt::format("pin: the node has update {} of the feed, and follows it until `troupe unpin`", number));
+  return exit_ok;
+}
+
 // ---- stat
 
 void describe_blocks(const json::object& file) {
@@ -162,14 +252,17 @@ int run_ls(const file_options& options) {
   const auto blocks = ask_node(options, "GET", "/blocks");
   if (!blocks)
     return fail("ls", blocks.error().text);
-  const auto overlay = ask_overlay_files(options);
+  const auto feeds = ask_pinned_feeds(options);
+  const auto overlay = feeds.and_then([&](const auto&) { return ask_overlay_files(options); });
   const auto code = print_answer("ls", blocks, false, [&](json::object all) {
     all["overlay"] = json::parse(overlay.value_or("null"));
+    all["feeds"] = feeds.value_or(std::nullopt).value_or(json::array{});
     if (options.json) {
       std::cout << json::serialize(all) << '\n';
       return;
     }
     list_blocks(all);
+    list_feeds(all.at("feeds").as_array());
     if (!all.at("overlay").is_null())
       list_overlay(all.at("overlay").as_object());
     std::cout << space_text(all) << '\n';
@@ -188,32 +281,43 @@ int run_stat(const file_options& options) {
 }
 
 int run_rm(const file_options& options) {
-  return print_answer("rm", ask_about(options, "DELETE"), options.json, [](const json::object&) {});
+  auto removed = ask_about(options, "DELETE");
+  const auto was_pinned = unpin_feed(options);
+  if (!was_pinned)
+    return fail("rm", was_pinned.error().text);
+  if (*was_pinned && !removed)
+    return fail("rm", "the feed is unpinned, but no file is deleted: " + removed.error().text);
+  return print_answer("rm", removed, options.json, [](const json::object&) {});
 }
 
 int run_pin(const file_options& options) {
+  if (const auto route = pin_route_of_feed(options.cid);
+      route && ask_pinned_feeds(options) != std::optional<json::array>{})
+    return pin_feed(options, *route);
   const auto place = resolve_place(options, options.cid);
-  const auto done = place.and_then([&](const file_place& at) {
-    const interruption told{
-      [] { return "pin: interrupted before the node had the whole file (run the same command again)"; }};
-    progress_line shown{options.json ? "" : "pin", 0};
-    shown.show("waiting for the node to get the whole file");
-    return run_job(options, at.path + "/pin", {{"wait", "true"}});
-  });
+  const auto done = place.and_then(
+    [&](const file_place& at) { return await_pin(options, at.path + "/pin", {{"wait", "true"}}); });
   if (!done)
     return fail("pin", done.error().text);
-  std::cout << (options.json ? json::serialize(*done)
+  std::cout << (options.json ? json::serialize(with_paid(options, *done))
                              : "pinned " + (is_path(options.cid) ? place->address : options.cid))
             << '\n';
   return exit_ok;
 }
 
 int run_unpin(const file_options& options) {
+  const auto was_pinned = unpin_feed(options);
+  if (!was_pinned)
+    return fail("unpin", was_pinned.error().text);
   const auto place = resolve_place(options, options.cid);
+  // In the overlay, the file's pin has ended with that of the feed, unless the user has pinned the file as
+  // well.
   const auto done =
-    place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path + "/pin"); });
+    *was_pinned && (!place || place->in_overlay)
+      ? expected<std::string, explained>{"{}"}
+      : place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path + "/pin"); });
   return print_answer("unpin", done, options.json, [&](const json::object&) {
-    std::cout << "unpinned " << (is_path(options.cid) ? place->address : options.cid) << '\n';
+    std::cout << "unpinned " << (place && is_path(options.cid) ? place->address : options.cid) << '\n';
   });
 }
 

@@ -58,6 +58,21 @@ void add_put_options(CLI::App& put, file_options& to) {
     ->excludes(only_hash);
 }
 
+void add_get_options(CLI::App& get, file_options& to) {
+  get.add_option("--offset", to.offset, "skip so many bytes")->type_name("BYTES");
+  get.add_option("--length", to.length, "get at most so many bytes")->type_name("BYTES");
+  get
+    .add_option("--wait", to.wait,
+                "keep trying until nothing more has come for so long, even if no peer is connected")
+    ->type_name("SECONDS");
+  get
+    .add_option("-o,--output", to.file,
+                "write to this file, or into this folder, which for a folder must be new or empty; -: "
+                "standard output. Default: the file's own name, "
+                "or standard output if that is piped and --json is not given")
+    ->type_name("FILE");
+}
+
 } // namespace
 
 void add_content_options(CLI::App& put, file_options& to) {
@@ -99,7 +114,8 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
         ->add_option("--max-price", options->max_price, "pay peers up to so much for each byte. Default: 0")
         ->type_name("N")
         ->check(CLI::Range(std::uint64_t{0}, blocks::price_max));
-    command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
+    command->callback(
+      [&chosen, name, options, run] { chosen = [=] { return run_paying(name, *options, run); }; });
     return std::pair{command, options};
   };
   const auto add_address = [](const auto& to, const char* help) {
@@ -115,18 +131,7 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
   const auto* const any_address =
     "zDv.., or 64 hexadecimal digits if it was put into the overlay, or feed:ID; /PATH may follow";
   add_address(get, any_address);
-  get.first->add_option("--offset", get.second->offset, "skip so many bytes")->type_name("BYTES");
-  get.first->add_option("--length", get.second->length, "get at most so many bytes")->type_name("BYTES");
-  get.first
-    ->add_option("--wait", get.second->wait,
-                 "keep trying until nothing more has come for so long, even if no peer is connected")
-    ->type_name("SECONDS");
-  get.first
-    ->add_option("-o,--output", get.second->file,
-                 "write to this file, or into this folder, which for a folder must be new or empty; -: "
-                 "standard output. Default: the file's own name, "
-                 "or standard output if that is piped and --json is not given")
-    ->type_name("FILE");
+  add_get_options(*get.first, *get.second);
   const auto ls =
     add("ls", "list the files of a running node with their pins and expiry, and its downloads; or a folder",
         run_ls);
@@ -134,9 +139,11 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
   add_address(add("stat", "tell what a running node has of a file, and how long it keeps it", run_stat),
               any_address);
   add_address(add("rm", "delete a file from a running node", run_rm), any_address);
-  add_address(add("pin", "let a running node get a whole file, and keep it", run_pin), any_address);
   add_address(
-    add("unpin", "take the pin off a file, so that a running node may delete it for room", run_unpin),
+    add("pin", "let a running node get a whole file and keep it, or keep and follow a feed", run_pin),
+    any_address);
+  add_address(
+    add("unpin", "take the pin off a file or feed, so that a running node may delete it for room", run_unpin),
     any_address);
   const auto gc =
     add("gc", "delete what a running node has only cached, and free the space on its disk", run_gc);

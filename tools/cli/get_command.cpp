@@ -449,7 +449,7 @@ int run_get(const file_options& options) {
     return get_as_folder(options, *about);
   }
   if (options.json)
-    std::cout << json::serialize(json::object{{"file", into->name}, {"size", part.size}}) << '\n';
+    std::cout << json::serialize(with_paid(options, {{"file", into->name}, {"size", part.size}})) << '\n';
   else
     std::cout << fmt::format("{} ({})\n", into->name, size_text(part.size));
   return exit_ok;

@@ -348,7 +348,7 @@ int get_folder(const file_options& options, const std::string& path, const folde
   if (!done)
     return fail("get", done.error().text);
   if (options.json)
-    std::cout << boost::json::object{{"folder", target}, {"files", survey.files}, {"size", survey.size}}
+    std::cout << with_paid(options, {{"folder", target}, {"files", survey.files}, {"size", survey.size}})
               << '\n';
   else
     std::cout << fmt::format("{} ({} file{}, {})\n", target, survey.files, survey.files == 1 ? "" : "s",

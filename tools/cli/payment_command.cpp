@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `troupe debts` and `settle` (docs/guides/payments.md).
+// `troupe debts` and `settle`, and what other commands say about their cost (docs/guides/files.md).
 #include "tools/cli/commands.hpp"
 #include "tools/cli/file_flags.hpp"
 #include "tools/cli/flag_values.hpp"
@@ -48,7 +48,37 @@ int run_settle(const payment_options& options) {
                       print_settlement);
 }
 
+/// Returns nothing if the node does not tell it, as one of the release 0.3.0 does not.
+std::optional<std::uint64_t> spent_by(const api_options& options) {
+  const auto told = transfer(options, {"GET", "/blocks/spent"}, answer_limit);
+  boost::system::error_code failed;
+  const auto read = boost::json::parse(told ? told->body : "", failed);
+  return read.is_object() ? number_in(read.get_object(), "spent") : std::nullopt;
+}
+
+/// The sum starts again when the node does, and is then unknown.
+std::optional<std::uint64_t> paid_meanwhile(const file_options& options) {
+  const auto now = options.spent_before ? spent_by(options) : std::nullopt;
+  return now && *now >= *options.spent_before ? std::optional{*now - *options.spent_before} : std::nullopt;
+}
+
 } // namespace
+
+int run_paying(const std::string& command, file_options options, int (*run)(const file_options&)) {
+  if (options.max_price > 0)
+    options.spent_before = spent_by(options);
+  const int code = run(options);
+  if (const auto paid = paid_meanwhile(options).value_or(0); paid > 0 && (!options.json || code != exit_ok))
+    complain(
+      fmt::format("{}: the node has paid {} (`troupe debts` shows what it owes to whom)", command, paid));
+  return code;
+}
+
+boost::json::object with_paid(const file_options& options, boost::json::object result) {
+  if (const auto paid = paid_meanwhile(options))
+    result["paid"] = *paid;
+  return result;
+}
 
 void add_payments(CLI::App& app, std::function<int()>& chosen) {
   const auto options = std::make_shared<payment_options>();

@@ -165,7 +165,7 @@ int check_file(const file_options& options) {
         ? fmt::format("were missing, and {} are stored again", number_in(*done, "repaired").value_or(0))
         : "are missing (--repair stores those again that it can restore)");
   if (options.json)
-    std::cout << json::serialize(*done) << '\n';
+    std::cout << json::serialize(with_paid(options, *done)) << '\n';
   else if (available->get_bool())
     std::cout << "other nodes can deliver the whole file"
               << (options.cid.starts_with("feed:") ? " (the updates of the feed are not checked)\n" : "\n");

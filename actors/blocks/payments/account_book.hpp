@@ -14,13 +14,16 @@ namespace troupe::blocks {
 /// All amounts are totals since the beginning, up to total_max.
 struct peer_account {
   signed_total received;            ///< the peer's highest payment
-  std::uint64_t unearned = 0;       ///< what of it was for nothing that this node remembers sending
+  std::uint64_t unearned = 0;       ///< Only the release 0.3.0 uses this amount.
   std::uint64_t bought = 0;         ///< what this node has owed the peer
   std::uint64_t settled_in = 0;     ///< what the peer has paid in the group
   std::uint64_t settled_out = 0;    ///< what this node has paid there
   std::uint64_t unsigned_bytes = 0; ///< sent, and neither signed for nor forgiven
-  bool is_known = false;            ///< a voter or a configured peer, so it has an allowance of its own
+  bool is_known = false;            ///< a voter or a configured peer
 
+  /// Whether the peer has limits of its own. Keys are free, so all that have never signed share one
+  /// allowance.
+  bool is_customer() const { return is_known || received.total > 0; }
   std::uint64_t owed_to_us() const { return received.total - std::min(received.total, settled_in); }
   std::uint64_t we_owe() const { return bought - std::min(bought, settled_out); }
   /// The peer's debt less this node's.
@@ -29,7 +32,7 @@ struct peer_account {
   }
   friend bool operator==(const peer_account&, const peer_account&) = default;
 };
-/// The account with the node's own id has the unsigned bytes of all strangers.
+/// The account with the node's own id has the unsigned bytes of all peers that are no customers yet.
 using peer_accounts = std::map<peer_id, peer_account>;
 
 store::record_change account_record(const peer_id& peer, const peer_account& account);

@@ -97,7 +97,7 @@ cashier_inside::behavior_type cashier_actor(cashier_pointer self, node_context c
 
 } // namespace
 
-expected<void, explained> add_cashier(const std::shared_ptr<running>& service, std::uint64_t credit,
+expected<void, explained> add_cashier(const std::shared_ptr<running>& service, const section_values& with,
                                       stored_state& state, service_parts& parts) {
   const auto& links = service->links;
   const auto stored = state.records ? read_accounts(*state.records, state.remarks) : peer_accounts{};
@@ -110,7 +110,12 @@ expected<void, explained> add_cashier(const std::shared_ptr<running>& service, s
     if (const auto* replica = std::any_cast<agreement::running>(&found->second);
         replica != nullptr && replica->type == "at2")
       desk.group.emplace(links, *replica);
-  desk.terms = {links.self, links.network, service->price, credit, desk.group.has_value()};
+  desk.terms = {links.self,
+                links.network,
+                service->price,
+                with.number("credit"),
+                desk.group.has_value(),
+                with.number("strangers")};
   desk.address = spawn_proxy<cashier_handle>(*links.system, links.context.named("cashier-address"));
   parts.children.push_back(
     make_child({"cashier"}, desk.address, [service](auto& system, const auto& context) {
@@ -132,6 +137,7 @@ std::vector<metric> payment_metrics(const payment_desk& desk) {
           gauge("we_owe", "what this node has signed for and not settled", we_owe),
           gauge("unsigned_bytes", "sold content that is neither signed for nor forgiven", unsigned_bytes),
           counter("payments_total", "payments that this node has signed", desk.signatures),
+          counter("spent_total", "the price of all parts that this node has bought", desk.spent),
           counter("credit_refusals_total", "times that a peer got no part for lack of credit", desk.refusals),
           counter("settlements_total", "debts that this node has paid in its group", desk.settlements)};
 }

@@ -39,6 +39,7 @@ struct payment_desk {
   std::optional<agreement::group> group; ///< if its type is at2
   cashier_handle address;
   std::atomic<std::uint64_t> signatures{0}, refusals{0}, settlements{0}; ///< for the metrics
+  std::atomic<std::uint64_t> spent{0}; ///< The price of all parts that this node has bought since its start.
 
   peer_accounts stored() const {
     const std::scoped_lock lock{guard_};
@@ -56,13 +57,18 @@ private:
 };
 
 /// Reads the accounts, adds the actor to `parts`, and sets running::payments.
-expected<void, explained> add_cashier(const std::shared_ptr<running>& service, std::uint64_t credit,
+expected<void, explained> add_cashier(const std::shared_ptr<running>& service, const section_values& with,
                                       stored_state& state, service_parts& parts);
 std::vector<metric> payment_metrics(const payment_desk& desk);
 
 inline void tell_cashier(const running& service, cashier_input news) {
-  if (service.payments)
-    post(service.payments->address, std::move(news));
+  if (!service.payments)
+    return;
+  // Counted here and not by the cashier, so that the sum is complete when a download has ended.
+  if (const auto* part = std::get_if<purchases::part_checked>(&news.input);
+      part != nullptr && part->has_passed)
+    service.payments->spent += part->price * part->bytes;
+  post(service.payments->address, std::move(news));
 }
 /// Calls `done` on the node's caller when all parts so far are paid for.
 void await_payments(const service_pointer& service, const outcome_taker& done);

@@ -34,18 +34,15 @@ void sales::take(const reserve& request, time_point now) {
 void sales::take(const release& unsent, time_point) {
   auto& used = till_->book.change(allowance_of(unsent.peer)).unsigned_bytes;
   used -= std::min(used, unsent.bytes);
+  if (const auto found = buyers_.find(unsent.peer); found != buyers_.end())
+    found->second.shared_bytes -= std::min(found->second.shared_bytes, unsent.bytes);
 }
 
-bool sales::has_credit(const peer_id& peer) const {
-  auto left = static_cast<std::int64_t>(till_->terms.credit);
-  if (const auto own = till_->book.of(peer); own.is_known || own.balance() < 0 || own.balance() >= left)
-    return own.balance() < left;
-  // Without `unearned`, one signature would use up the credit of all strangers.
-  for (const auto& [other, account] : till_->book.all())
-    if (const auto unearned = static_cast<std::int64_t>(account.unearned);
-        !account.is_known && left > 0 && account.balance() > unearned)
-      left -= account.balance() - unearned;
-  return left > 0;
+bool sales::takes_strangers() const {
+  const auto is_stranger = [](const auto& each) {
+    return each.second.is_customer() && !each.second.is_known;
+  };
+  return std::cmp_less(std::ranges::count_if(till_->book.all(), is_stranger), till_->terms.strangers);
 }
 
 /// Nothing: the part goes on waiting.
@@ -58,9 +55,13 @@ std::optional<bool> sales::decide(const waiting_part& part, time_point now) {
     return false;
   if (!found->second.has_standing || book.of(allowance_of(peer)).unsigned_bytes + part_size > unsigned_max)
     return std::nullopt;
-  if (!book.has_room(peer, account_book::strangers_max))
+  const bool is_newcomer = !book.of(peer).is_customer();
+  if (!book.has_room(peer, account_book::strangers_max) || (is_newcomer && !takes_strangers()))
     return false;
-  if (has_credit(peer)) {
+  if (is_newcomer && found->second.shared_bytes + part_size > newcomer_max)
+    return std::nullopt;
+  if (book.of(peer).balance() < static_cast<std::int64_t>(till_->terms.credit)) {
+    found->second.shared_bytes += is_newcomer ? part_size : 0;
     book.change(allowance_of(peer)).unsigned_bytes += part_size;
     return true;
   }
@@ -79,6 +80,10 @@ bool sales::forgive() {
     if (account.unsigned_bytes > 0)
       till_->book.change(peer).unsigned_bytes -= std::min(account.unsigned_bytes, forgiven_bytes);
     has_more = has_more || account.unsigned_bytes > 0;
+  }
+  for (auto& [peer, state] : buyers_) {
+    state.shared_bytes -= std::min(state.shared_bytes, forgiven_bytes);
+    has_more = has_more || state.shared_bytes > 0;
   }
   return has_more;
 }
@@ -114,11 +119,15 @@ void sales::take(const verified& result, time_point now) {
   if (!till_->book.has_room(peer, account_book::strangers_max))
     return; // it gets no more parts, either
   auto& account = till_->book.change(peer);
-  auto& used = till_->book.change(allowance_of(peer)).unsigned_bytes;
-  const auto added = state.claimed.total - account.received.total;
-  const auto covered = std::min(used, added / till_->terms.price);
-  used -= covered;
-  account.unearned += added - covered * till_->terms.price;
+  const auto paid_bytes = (state.claimed.total - account.received.total) / till_->terms.price;
+  if (!account
+         .is_customer()) { // Its first payment moves what it has got from the shared allowance to its own.
+    auto& shared = till_->book.change(till_->terms.self).unsigned_bytes;
+    const auto moved = std::min(shared, std::max(std::exchange(state.shared_bytes, 0), paid_bytes));
+    shared -= moved;
+    account.unsigned_bytes += moved;
+  }
+  account.unsigned_bytes -= std::min(account.unsigned_bytes, paid_bytes);
   account.received = state.claimed;
   acknowledge(peer, state, now);
 }

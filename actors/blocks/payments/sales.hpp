@@ -12,6 +12,8 @@ class sales {
 public:
   static constexpr std::uint64_t unsigned_max = 24U
                                                 << 20; ///< bytes; as many as one download has on their way
+  /// Bytes of the shared allowance that one peer can take before its first payment.
+  static constexpr std::uint64_t newcomer_max = 4U << 20;
   static constexpr std::uint64_t forgiven_bytes = 1U << 20; ///< as parts get lost or taken back
   static constexpr duration forgiven_every = std::chrono::minutes{1};
   /// So long a part waits for a payment. Then the buyer is told, before it takes its request for lost.
@@ -54,6 +56,7 @@ private:
     ticket checking{};
     signed_total claimed; ///< is being checked; a later payment replaces it
     bool is_awaited = false;
+    std::uint64_t shared_bytes = 0;           ///< What it has taken of the shared allowance on this lane.
     std::optional<std::uint64_t> answer_from; ///< it gets its account when this total is stored
   };
   struct waiting_part {
@@ -64,9 +67,9 @@ private:
   void refresh_standing(const peer_id& peer, buyer& state, time_point now);
   /// Whose account has the peer's unsigned bytes.
   const peer_id& allowance_of(const peer_id& peer) const {
-    return till_->book.of(peer).is_known ? peer : till_->terms.self;
+    return till_->book.of(peer).is_customer() ? peer : till_->terms.self;
   }
-  bool has_credit(const peer_id& peer) const;
+  bool takes_strangers() const;
   std::optional<bool> decide(const waiting_part& part, time_point now);
   void acknowledge(const peer_id& peer, buyer& state, time_point now);
 

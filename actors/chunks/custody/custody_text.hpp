@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Policies, terms and verdicts as users see them (docs/guides/insurance.md). Pure.
+// Policies, terms and verdicts as users see them (docs/guides/files.md). Pure.
 #pragma once
 
 #include "messages/codec/custody_records.hpp"

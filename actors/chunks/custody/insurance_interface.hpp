@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Insured files (docs/guides/insurance.md): listed nodes sign that they answer for each chunk. A challenge
+// Insured files (docs/guides/files.md): listed nodes sign that they answer for each chunk. A challenge
 // gets the chunks, or a proof of who has lost them.
 #pragma once
 

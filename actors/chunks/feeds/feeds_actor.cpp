@@ -32,9 +32,7 @@ struct feeds_state {
   feeds_pointer self = nullptr;
   service_pointer service;
   std::map<digest, feed_update> known;
-  std::set<digest> confirmed; ///< The feeds among `known` for which a peer has told its latest update.
-  /// Own updates that got their number without that. If the store is an old backup, the number may be taken.
-  std::map<digest, feed_update> unconfirmed;
+  std::set<digest> confirmed; ///< The known and own feeds for which a peer has told its latest update.
   std::size_t searches = 0;
   digest given{};                         ///< the latest update that is not only here
   std::deque<publish_update> unpublished; ///< the first one is being published
@@ -74,7 +72,8 @@ struct feeds_state {
       const auto told = answer.value_or(peers_answer{{}, false});
       if (told.latest.number > 0)
         remember(feed, told.latest);
-      if (told.is_answered && known.contains(feed))
+      const bool is_own = !unpublished.empty() && unpublished.front().update.feed() == feed;
+      if (told.is_answered && (is_own || known.contains(feed)))
         confirmed.insert(feed);
       then(told);
     };
@@ -172,29 +171,47 @@ struct feeds_state {
       take(want_latest{feed, {asker{self}, [this, next](const auto&) { sign_as(next); }}, true});
   }
 
-  /// Publishes updates again whose numbers turn out to be taken, as no reader would ever see them.
+  /// Checks the own updates that got their numbers while no peer answered. If the store is an old backup,
+  /// such a number may be taken, and no reader would ever see the update.
   void take(feed_peer_came) {
-    for (const auto& [feed, update] : unconfirmed)
-      consult_peers(feed, [this, feed = feed, own = update](const peers_answer& told) {
-        const auto open = unconfirmed.find(feed);
-        if (!told.is_answered || open == unconfirmed.end() || open->second.number != own.number)
-          return;
-        unconfirmed.erase(open);
+    store::ask<&feed_table::unconfirmed>(service->store, {}, asker{self}, [this](const auto& updates) {
+      for (const auto& own : updates.value_or(std::vector<feed_update>{}))
+        consult_peers(own.feed(), [this, own](const peers_answer& told) {
+          if (!told.is_answered)
+            return;
+          if (told.latest.number <= own.number)
+            return settle(own, told.latest.number == own.number && told.latest.content != own.content);
+          // If peers have this very update, the backup was taken after it, and their later ones are newer.
+          const reply_promise<expected<bool, chunk_problem>> compared{
+            asker{self}, [this, own](const auto& is_theirs) { settle(own, !is_theirs.value_or(false)); }};
+          service->probe(hasty_limit())(
+            {address_of_update(own.feed(), own.number)},
+            [=](std::size_t, const found_chunk& chunk) { compared(chunk == encode_update(own)); });
+        });
+    });
+  }
+
+  /// Publishes the update again if it is hidden, unless a later one of this node has replaced it.
+  void settle(const feed_update& own, bool is_hidden) {
+    const auto feed = own.feed();
+    store::ask<&chunk_store::latest_update>(
+      service->store, {feed}, asker{self}, [=, this](const auto& latest) {
         const auto is_of_feed = [&](const publish_update& order) { return order.update.feed() == feed; };
-        if (told.latest.number < own.number || told.latest.content == own.content ||
-            std::ranges::any_of(unpublished, is_of_feed))
-          return;
-        const auto note = [this, number = own.number](const expected<feed_update, chunk_problem>& again) {
-          service->links.context.line(
-            log_level::warn,
-            fmt::format(
-              "peers have an earlier update {} of a feed of this node (is its data from a backup?): {}",
-              number,
-              again ? fmt::format("the new one is published again as {}", again->number)
-                    : again.error().text));
-        };
-        take(publish_update{own, {asker{self}, note}});
+        if (latest == own.number && std::ranges::none_of(unpublished, is_of_feed))
+          is_hidden ? publish_again(own)
+                    : store::tell<&feed_table::set_unconfirmed>(service->store, {feed, 0});
       });
+  }
+
+  void publish_again(const feed_update& own) {
+    const auto note = [this, number = own.number](const expected<feed_update, chunk_problem>& again) {
+      service->links.context.line(
+        log_level::warn,
+        fmt::format(
+          "peers have an earlier update {} of a feed of this node (is its data from a backup?): {}", number,
+          again ? fmt::format("the new one is published again as {}", again->number) : again.error().text));
+    };
+    take(publish_update{own, {asker{self}, note}});
   }
 
   /// The key may have been used with another store, or with a later state of this one.
@@ -224,24 +241,19 @@ struct feeds_state {
     ++signing;
     auto update = unpublished.front().update;
     update.seal = result.signatures.front();
+    // The sync of the update also covers this note.
+    store::tell<&feed_table::set_unconfirmed>(
+      service->store, {update.feed(), confirmed.contains(update.feed()) ? 0 : update.number});
     store::ask<&chunk_store::add_update>(service->store, {update}, asker{self},
                                          [this, update](const auto& is_added) {
                                            if (!is_added)
                                              return answer(unexpected(chunk_problem::of(is_added.error())));
                                            if (!*is_added)
                                              return ask_network();
-                                           note_published(update);
+                                           remember(update.feed(), update);
+                                           post(service->feed_exchange, spread_update{update, true});
                                            give(update.number, "", [this, update] { answer(update); });
                                          });
-  }
-
-  void note_published(const feed_update& update) {
-    const auto feed = update.feed();
-    remember(feed, update);
-    unconfirmed.erase(feed);
-    if (!confirmed.contains(feed) && unconfirmed.size() < known_feeds_max)
-      unconfirmed.emplace(feed, update);
-    post(service->feed_exchange, spread_update{update, true});
   }
 
   void answer(const expected<feed_update, chunk_problem>& result) {

@@ -212,6 +212,23 @@ void feeds::list(answer<std::vector<feed_update>> done) const {
   store::ask_for_user<&feed_table::latest_of_own>(service_, {}, std::move(done));
 }
 
+void feeds::pin(const digest& feed, answer<feed_pin_result> done) const {
+  if (store::admit(service_, done))
+    post(service_->feed_pins, pin_feed{feed, {service_->links.caller, done}});
+}
+
+void feeds::unpin(const digest& feed, answer<std::monostate> done) const {
+  store::ask_for_user<&pinned_feeds::unpin>(
+    service_, {feed}, std::move(done), [service = service_](const auto& user, auto was_pinned) {
+      post(service->feed_pins, feed_unpinned{});
+      *was_pinned ? user(std::monostate{}) : user(unexpected(chunk_problem{404, "this feed is not pinned"}));
+    });
+}
+
+void feeds::pins(answer<std::vector<pinned_feed>> done) const {
+  store::ask_for_user<&pinned_feeds::list>(service_, {}, std::move(done));
+}
+
 expected<std::shared_ptr<feed_follower>, chunk_problem> feeds::follow(const digest& feed,
                                                                       std::uint64_t first) const {
   if (!service_)

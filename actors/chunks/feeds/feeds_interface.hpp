@@ -27,6 +27,11 @@ public:
   }
 };
 
+struct feed_pin_result {
+  pinned_feed pinned;
+  bool has_all_updates; ///< False if some earlier updates were not found.
+};
+
 /// Methods may be called from any thread. Answers come on threads of the runtime, so callbacks must not
 /// block.
 class feeds {
@@ -48,6 +53,13 @@ public:
   void get(const digest& feed, std::uint64_t number, answer<feed_update> done) const;
   /// Answers with the latest update of each feed that this node has added updates to.
   void list(answer<std::vector<feed_update>> done) const;
+  /// Keeps the updates of a feed on this node, and follows new ones, also after a restart. If the latest
+  /// update leads to a file of the overlay, the node keeps that file, too. Answers when it has both. If only
+  /// the file is missing, the call fails, but the feed stays pinned and the node keeps trying.
+  void pin(const digest& feed, answer<feed_pin_result> done) const;
+  /// The status is 404 if the feed is not pinned.
+  void unpin(const digest& feed, answer<std::monostate> done) const;
+  void pins(answer<std::vector<pinned_feed>> done) const;
   /// `first`: 0 for the latest one, or for 1 if there is none yet.
   expected<std::shared_ptr<feed_follower>, chunk_problem> follow(const digest& feed,
                                                                  std::uint64_t first = 0) const;
@@ -69,6 +81,18 @@ public:
   auto get(const digest& feed, std::uint64_t number, completion_token auto token) const {
     return with_token<answer<feed_update>>(std::move(token),
                                            [=, *this](auto done) { this->get(feed, number, done); });
+  }
+  auto pin(const digest& feed, completion_token auto token) const {
+    return with_token<answer<feed_pin_result>>(std::move(token),
+                                               [=, *this](auto done) { this->pin(feed, done); });
+  }
+  auto unpin(const digest& feed, completion_token auto token) const {
+    return with_token<answer<std::monostate>>(std::move(token),
+                                              [=, *this](auto done) { this->unpin(feed, done); });
+  }
+  auto pins(completion_token auto token) const {
+    return with_token<answer<std::vector<pinned_feed>>>(std::move(token),
+                                                        [*this](auto done) { this->pins(done); });
   }
   auto list(completion_token auto token) const {
     return with_token<answer<std::vector<feed_update>>>(std::move(token),

@@ -31,6 +31,34 @@ std::string feeds_json(const std::vector<feed_update>& latest) {
   return fmt::format(R"({{"feeds":[{}]}})", listed);
 }
 
+boost::json::object pin_object(const pinned_feed& pinned) {
+  return {{"id", to_hex(pinned.feed)},
+          {"number", pinned.number},
+          {"address",
+           pinned.content == digest{} ? boost::json::value{} : boost::json::value(to_hex(pinned.content))},
+          {"complete", pinned.complete == pinned.content}};
+}
+
+std::string pins_json(const std::vector<pinned_feed>& pins) {
+  boost::json::array listed;
+  for (const auto& pinned : pins)
+    listed.push_back(pin_object(pinned));
+  return boost::json::serialize(boost::json::object{{"feeds", std::move(listed)}});
+}
+
+void change_pin(const feeds& of, const http_request& asked, const http_reply& reply) {
+  const auto feed = parse_feed_id(address_in_path(asked.path));
+  if (!feed)
+    return reply(http_error(400, feed.error().text));
+  if (asked.method == "DELETE")
+    return of.unpin(*feed, answer_done(reply));
+  of.pin(*feed, job::start(of.service()->links.caller, reply).outcome([](const feed_pin_result& done) {
+    auto told = pin_object(done.pinned);
+    told["all_updates"] = done.has_all_updates;
+    return boost::json::serialize(told);
+  }));
+}
+
 /// A line of JSON for each update. Empty lines show the server whether the client is still there.
 class followed_lines final : public fetched_body {
 public:
@@ -113,6 +141,9 @@ std::vector<api_route> feed_routes(const feeds& of) {
     {"", list},
     storing(
       {.path = "", .serve = std::bind_front(put_update, of), .method = "POST", .parameters = {"topic"}}),
+    {"/pins", [of](const http_request&, const http_reply& reply) { of.pins(answer_with(reply, pins_json)); }},
+    storing({"/*/pin", std::bind_front(change_pin, of), "POST"}),
+    {"/*/pin", std::bind_front(change_pin, of), "DELETE"},
     route_with_id({.path = "/*", .serve = {}, .parameters = {"number"}}, get),
     route_with_id({.path = "/*/follow", .serve = {}, .parameters = {"from"}}, follow),
     route_with_id({.path = "/*/copies", .serve = {}, .method = "POST", .parameters = {"number", "copies"}},

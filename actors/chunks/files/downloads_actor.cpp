@@ -41,7 +41,7 @@ struct downloads_state {
       if (roots.contains(order.reader))
         here && !here->front().empty() ? end_look(order.reader, {}) : read_root(order);
     };
-    store::ask<&chunk_store::read>(service->store, {{order.file}}, self, was_read, true);
+    store::ask_reader<&chunk_store::read, read_intact>(*service, {{order.file}}, self, was_read);
   }
   void read_root(const downloads::look& order) {
     const auto when_late = [this](std::function<void()> then) {

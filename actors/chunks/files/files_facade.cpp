@@ -121,8 +121,12 @@ chunk_problem chunk_problem::of(store::store_errc why) {
 }
 
 chunk_source running::source(const asker& by, duration within, std::uint64_t reader) const {
-  return [=, here = store, others = retrieval, known = filter](const std::vector<digest>& chunks,
-                                                               const auto& each) {
+  struct local_store {
+    store_actor::address store;
+    store::side_reader reader;
+  };
+  return [=, here = local_store{store, this->reader}, others = retrieval,
+          known = filter](const std::vector<digest>& chunks, const auto& each) {
     const auto ask_others = [=](std::size_t place, const digest& chunk) {
       post(others, want_chunk{chunk, within, reader, {by, std::bind_front(each, place)}});
     };
@@ -141,7 +145,7 @@ chunk_source running::source(const asker& by, duration within, std::uint64_t rea
                                       : ask_others(places[i], stored[i]);
     };
     if (!stored.empty()) // somebody waits for this, and nobody for the many orders of streams
-      store::ask<&chunk_store::read>(here, {stored}, by, were_read, true);
+      store::ask_reader<&chunk_store::read, read_intact>(here, {stored}, by, were_read);
   };
 }
 

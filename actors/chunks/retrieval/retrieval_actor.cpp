@@ -119,7 +119,7 @@ struct retrieval_state {
     };
     const auto address = address_in(*order.request.message);
     service->filter->may_have(address)
-      ? store::ask<&chunk_store::read>(service->store, {{address}}, asker{self}, was_read, true)
+      ? store::ask_reader<&chunk_store::read, read_intact>(*service, {{address}}, asker{self}, was_read)
       : was_read(std::vector<bytes>(1));
   }
   void operator()(retrieval::retrieved order) {

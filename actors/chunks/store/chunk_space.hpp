@@ -51,7 +51,7 @@ private:
   std::size_t depth() const { return std::min(ledger_.depth(), counted_on_); }
   bool is_within(const place& at, const confirmed_numbers& confirmed) const {
     const auto& group = groups_.all().at(at);
-    return group.last <= confirmed.of(group.traits)[at.first];
+    return group.last <= confirmed.of(group.traits)[at.first] && !groups_.is_unlisted(at);
   }
   bool is_passed_on(const place& at) const;
 

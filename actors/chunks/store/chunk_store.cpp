@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/chunks/store/chunk_store.hpp"
 
+#include "actors/chunks/store/chunk_reader.hpp"
 #include "actors/overlay/address.hpp"
 #include "messages/codec/chunks_codec.hpp"
 #include "messages/coding/file_tree.hpp"
@@ -21,23 +22,6 @@ store_result<> for_all(const auto& items, const auto& work) {
     if (const auto done = work(item); !done)
       return unexpected(done.error());
   return {};
-}
-
-/// Reads whole data chunks, with one call to the system for neighbours on the disk. All others stay empty,
-/// as do all after an error, and have to be read one by one.
-std::vector<bytes> read_together(store::value_store& values, std::span<const digest> addresses,
-                                 const auto& may_be_read) {
-  constexpr std::size_t together = 16;
-  constexpr auto whole = span_size + chunk_size;
-  std::vector<bytes> chunks(addresses.size());
-  for (std::size_t first = 0; first + together <= addresses.size(); first += together) {
-    const auto some = addresses.subspan(first, together);
-    const auto all = std::ranges::all_of(some, may_be_read) ? values.read_all(some, whole) : bytes{};
-    for (std::size_t i = 0; all && i < all->size() / whole; ++i)
-      if (const auto chunk = byte_view{*all}.subspan(i * whole, whole); unpacker{chunk}.u64() == chunk_size)
-        chunks[first + i] = to_bytes(chunk);
-  }
-  return chunks;
 }
 
 } // namespace
@@ -71,6 +55,7 @@ store_result<> chunk_store::load(std::uint64_t random) {
     return unexpected(collections.error());
   groups_.load(*collections);
   feeds_.load(*collections);
+  feed_pins_.load(*collections);
   for (const auto& [id, expires, content] : *collections)
     if (id[0] == state_kind)
       ledger_.load(content);
@@ -89,7 +74,7 @@ store_result<std::vector<bytes>> chunk_store::read(const std::vector<digest>& ad
   const auto may_be_read = [this](const digest& address) {
     return filter_->may_have(address) && !feeds_.withholds(address);
   };
-  auto chunks = read_together(*values_, addresses, may_be_read);
+  auto chunks = read_together(values_->reader(), addresses, may_be_read);
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     const auto& address = addresses[i];
     if (!chunks[i].empty() || !may_be_read(address))
@@ -127,28 +112,7 @@ store_result<store_state> chunk_store::status() {
 }
 
 store_result<std::vector<kept_file>> chunk_store::kept_files(const std::optional<digest>& only) {
-  std::set<digest> addresses;
-  const auto take_keys = [&](const auto& map) {
-    for (auto at = only ? map.find(*only) : map.begin(); at != map.end() && (!only || at->first == *only);
-         ++at)
-      addresses.insert(at->first);
-  };
-  take_keys(groups_.by_file());
-  take_keys(groups_.pins());
-  std::vector<kept_file> files;
-  return for_all(addresses,
-                 [&](const digest& file) {
-                   return read({file}).map([&](const std::vector<bytes>& root) {
-                     const auto shape = checked_shape(root.front());
-                     const auto pin = groups_.pins().find(file);
-                     const bool is_pinned = pin != groups_.pins().end();
-                     files.push_back({file, shape ? std::optional{shape->size} : std::nullopt, is_pinned,
-                                      !is_pinned || pin->second.chunks == all_chunks,
-                                      groups_.count_above(space_.copied(), file), groups_.is_bundle(file),
-                                      shape.value_or(tree_shape{}).parity});
-                   });
-                 })
-    .map([&] { return std::move(files); });
+  return list_kept_files(groups_, space_.copied(), only, std::bind_front(&chunk_store::read, this));
 }
 
 store_summary chunk_store::summary() const {
@@ -379,11 +343,15 @@ store_result<bool> chunk_store::remove(const digest& file) {
 // ---- pins
 
 store_result<std::uint64_t> chunk_store::begin_pin(const digest& root, bool only_if_listed) {
-  if (const auto known = groups_.pins().find(root); known != groups_.pins().end())
-    return known->second.chunks == all_chunks ? 0 : known->second.chunks;
-  if (only_if_listed)
-    return 0;
-  return groups_.save_pin(root, 0).and_then([&] { return sync(); }).map([] { return std::uint64_t{0}; });
+  const bool is_listed = groups_.pins().contains(root);
+  const auto before = is_listed ? groups_.pins().at(root) : group_table::pin{};
+  const auto pinned = before.chunks == all_chunks ? 0 : before.chunks;
+  if (only_if_listed ||
+      (is_listed && !before.is_for_feeds)) // The user's own pin has to outlast that of a feed.
+    return pinned;
+  return groups_.save_pin(root, before.chunks, false).and_then([&] { return sync(); }).map([=] {
+    return pinned;
+  });
 }
 
 store_result<bool> chunk_store::pin(const ticket& upload, const digest& root, std::uint64_t first,
@@ -431,7 +399,17 @@ store_result<bool> chunk_store::give_up_pin(const digest& root, store_errc why) 
   return unexpected(done ? why : done.error());
 }
 
-// ---- own feeds
+// ---- feeds
+
+/// The owner of a pinned feed decides how many updates come, so they only get the room that chunks of peers
+/// get.
+store_result<> chunk_store::add_pinned(const feed_update& update) {
+  const auto chunk = encode_update(update);
+  const chunk_batch batch{{{address_of_update(update.feed(), update.number), chunk}}};
+  return space_.make_room_for_peer(chunk.size())
+    .and_then([&] { return add(batch, role::pinned, update.feed(), nullptr, update.number); })
+    .and_then([&] { return feeds_.note(batch.chunks); });
+}
 
 /// The group that pins an update is also the record of its number, so a crash leaves both or neither.
 store_result<bool> chunk_store::add_update(const feed_update& update) {
@@ -484,6 +462,7 @@ store_result<bool> chunk_store::tidy(std::uint64_t wall_ms) {
       .and_then([&] { return values_->expire(wall_ms); }) // also what failed uploads have left behind
       .and_then([&](auto) { return values_->size() < before ? ledger_.note_loss() : store_result<>{}; })
       .and_then([&] { return groups_.check_pins(); })
+      .and_then([&] { return feed_pins_.sweep(); })
       .and_then([&] { return sync(); })
       .and_then([&] { return values_->sync(); });
   const auto freed = values_->compact(); // in any case, as the rest may need room on the disk

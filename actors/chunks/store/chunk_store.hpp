@@ -8,6 +8,7 @@
 #include "actors/chunks/store/address_filter.hpp"
 #include "actors/chunks/store/chunk_space.hpp"
 #include "actors/chunks/store/feed_table.hpp"
+#include "actors/chunks/store/kept_files.hpp"
 #include "actors/chunks/store/progress_table.hpp"
 #include "actors/store/files/upload_table.hpp"
 #include "messages/coding/chunk_kinds.hpp"
@@ -35,17 +36,6 @@ struct store_summary {
   friend bool operator==(const store_summary&, const store_summary&) = default;
 };
 struct store_state;
-/// A file that was put or pinned here.
-struct kept_file {
-  digest address;
-  std::optional<std::uint64_t> size; ///< nothing: its first chunk is not here
-  bool is_pinned;
-  bool is_complete;        ///< false: a pin still lacks chunks
-  std::uint64_t only_here; ///< about how many of its chunks no connected peer has
-  bool is_folder = false;  ///< then `size` is that of its listing
-  std::uint8_t parity = 0;
-};
-
 class chunk_store {
 public:
   static constexpr const char* actor_name = "chunk-store";
@@ -149,6 +139,7 @@ public:
 
   // These parts take their own orders.
   explicit operator feed_table&() { return feeds_; }
+  explicit operator pinned_feeds&() { return feed_pins_; }
   explicit operator custody::custody_store&() { return custody_; }
 
   // ---- upkeep
@@ -181,6 +172,7 @@ private:
   store_result<> load(std::uint64_t random);
   store_result<> add(const chunk_batch& batch, role use, const digest& file, open_upload* upload,
                      std::uint64_t update = 0);
+  store_result<> add_pinned(const feed_update& update);
   void rely_on(const digest& address);
   store_result<> publish(open_upload& upload, const digest& file);
   store_result<> make_room_for(std::vector<digest> groups, store::writer by, const open_upload* finishing);
@@ -192,7 +184,9 @@ private:
   bin_ledger ledger_{*values_};
   group_table groups_{*values_};
   chunk_space space_{*values_, groups_, ledger_};
-  feed_table feeds_{*values_, groups_};
+  pinned_feeds feed_pins_{
+    *values_, groups_, {std::bind_front(&chunk_store::add_pinned, this), [this] { return sync(); }}};
+  feed_table feeds_{*values_, groups_, feed_pins_};
   progress_table progress_{*values_};
   custody::custody_store custody_{*values_, ledger_};
   store::upload_table<open_upload> uploads_;

@@ -11,22 +11,16 @@ namespace {
 
 constexpr std::size_t feed_news_max = 1'024; // Followers find further ones by polling.
 
-digest feed_record_id(const digest& feed) {
-  auto id = sha256(feed);
-  id[0] = feed_kind;
-  return id;
-}
-
 } // namespace
 
 void feed_table::load(const std::vector<store::value_store::collection_entry>& collections) {
   for (const auto& [id, expires, content] : collections) {
-    if (id[0] != feed_kind)
+    if (id[0] != feed_kind && id[0] != unconfirmed_kind)
       continue;
     unpacker fields{content};
     digest feed{};
     std::ranges::copy(fields.raw(feed.size()), feed.begin());
-    highest_[feed] = fields.u64();
+    (id[0] == feed_kind ? highest_ : unconfirmed_)[feed] = fields.u64();
   }
 }
 
@@ -42,9 +36,10 @@ store_result<> feed_table::note(std::span<const store::value_store::value> chunk
     if (known == highest_.end() && highest_.size() >= feeds_max) {
       const auto next = highest_.upper_bound(feed); // Ids are random, so this is any other feed.
       values_.discard(
-        feed_record_id(highest_.extract(next == highest_.end() ? highest_.begin() : next).key()));
+        id_about(highest_.extract(next == highest_.end() ? highest_.begin() : next).key(), feed_kind));
     }
-    if (auto done = values_.declare({feed_record_id(feed), 0, packer{}.raw(feed).u64(update->number).take()});
+    if (auto done =
+          values_.declare({id_about(feed, feed_kind), 0, packer{}.raw(feed).u64(update->number).take()});
         !done)
       return done;
     highest_[feed] = update->number;
@@ -78,19 +73,39 @@ store_result<feed_update> feed_table::latest(const digest& feed) {
     for (const auto end = std::max(own, number - std::min(number, looked_back)); number > end; --number)
       if (auto update = read(feed, number); !update || update->number > 0)
         return update;
-    number = 0;
+    number = std::min(number, own);
   }
   return own > 0 ? read(feed, own) : feed_update{};
 }
 
 store_result<std::vector<feed_update>> feed_table::latest_of_own() {
   std::vector<feed_update> updates;
-  for (const auto& [feed, number] : groups_.own_feeds()) {
+  for (const auto& [feed, number] : groups_.kept_feeds()) {
+    if (pins_.is_foreign(feed))
+      continue;
     auto update = read(feed, number);
     if (!update || update->number == 0)
       return unexpected(update ? store::store_errc::record_damaged : update.error());
     updates.push_back(*std::move(update));
   }
+  return updates;
+}
+
+store_result<> feed_table::set_unconfirmed(const digest& feed, std::uint64_t number) {
+  const auto id = id_about(feed, unconfirmed_kind);
+  if (number == 0)
+    return unconfirmed_.erase(feed) > 0 ? values_.remove(id) : store_result<>{};
+  unconfirmed_[feed] = number;
+  return values_.declare({id, 0, packer{}.raw(feed).u64(number).take()});
+}
+
+store_result<std::vector<feed_update>> feed_table::unconfirmed() {
+  std::vector<feed_update> updates;
+  for (const auto& [feed, number] : unconfirmed_)
+    if (auto update = number == groups_.latest_update(feed) ? read(feed, number) : feed_update{}; !update)
+      return unexpected(update.error());
+    else if (update->number > 0)
+      updates.push_back(*std::move(update));
   return updates;
 }
 

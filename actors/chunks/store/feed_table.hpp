@@ -4,7 +4,7 @@
 // Its methods are orders of the store's actor. Blocking. Single-threaded.
 #pragma once
 
-#include "actors/chunks/store/group_table.hpp"
+#include "actors/chunks/store/pinned_feeds.hpp"
 #include "messages/coding/chunk_kinds.hpp"
 
 #include <utility>
@@ -18,7 +18,8 @@ public:
   /// If the latest update was deleted, so many numbers before it are tried.
   static constexpr std::uint64_t looked_back = 1'024;
 
-  feed_table(store::value_store& values, const group_table& groups) : values_(values), groups_(groups) {}
+  feed_table(store::value_store& values, const group_table& groups, const pinned_feeds& pins)
+    : values_(values), groups_(groups), pins_(pins) {}
 
   void load(const std::vector<store::value_store::collection_entry>& collections);
   /// Takes note of the updates among chunks that have come from other nodes, and are stored now.
@@ -38,12 +39,19 @@ public:
   store_result<feed_update> latest(const digest& feed);
   /// Returns the latest update of each own feed. Fails if one is damaged.
   store_result<std::vector<feed_update>> latest_of_own();
+  /// Notes that an own update gets its number although no peer has told its latest one. The number 0 ends
+  /// that.
+  store_result<> set_unconfirmed(const digest& feed, std::uint64_t number);
+  /// Returns those of these updates that are still the latest of their feeds.
+  store_result<std::vector<feed_update>> unconfirmed();
 
 private:
   store_result<feed_update> read(const digest& feed, std::uint64_t number);
 
   store::value_store& values_;
   const group_table& groups_;
+  const pinned_feeds& pins_;
+  std::map<digest, std::uint64_t> unconfirmed_;
   std::map<digest, std::uint64_t> highest_; // The highest number that has come, by feed.
   std::vector<feed_update> news_;
   std::set<digest> withheld_;

@@ -30,7 +30,8 @@ void group_table::load(const std::vector<store::value_store::collection_entry>& 
       std::ranges::copy(fields.raw(root.size()), root.begin());
       const auto chunks = fields.u64();
       pins_[root].chunks = of_file(root, role::pinned).size() >= fields.u64() ? chunks : 0;
-      pins_[root].was_complete = chunks == all_chunks || (!fields.done() && fields.u8() != 0);
+      pins_[root].was_complete = (!fields.done() && fields.u8() != 0) || chunks == all_chunks;
+      pins_[root].is_for_feeds = !fields.done() && fields.u8() != 0;
     }
     if (id[0] != group_kind)
       continue;
@@ -62,8 +63,12 @@ void group_table::load(const std::vector<store::value_store::collection_entry>& 
   }
   // The order of groups in different bins is not stored. But all bins grow at the same time.
   added_ = groups_.size() + 1;
-  for (auto& [at, which] : groups_)
+  for (auto& [at, which] : groups_) {
     which.age = ++seen[at.first] * added_ / counts[at.first];
+    if (which.use == role::own && values_.has_losses())
+      static_cast<void>(
+        chunks_of(at)); // It notes a lost list, which peers may have confirmed in an earlier run.
+  }
 }
 
 void group_table::remember(const place& at, const group& which) {
@@ -102,11 +107,16 @@ store_result<> group_table::change_use(const place& at, role use) {
 }
 
 store_result<> group_table::remove(const place& at) {
-  return values_.remove(groups_.at(at).id).map([&] { forget(at); });
+  return values_.remove(groups_.at(at).id).map([&] {
+    unlisted_.erase(at);
+    forget(at);
+  });
 }
 
-store_result<std::vector<digest>> group_table::chunks_of(const group& which) {
-  return values_.part(which.id, 0).map([](const auto& part) {
+store_result<std::vector<digest>> group_table::chunks_of(const place& at) {
+  return values_.part(groups_.at(at).id, 0).map([&](const auto& part) {
+    if (!part)
+      unlisted_.insert(at);
     std::vector<digest> addresses;
     for (std::size_t i = 0; part && i < part->entries.size(); ++i)
       addresses.push_back(part->entries[i].key);
@@ -122,7 +132,7 @@ store_result<listed_chunks> group_table::list(std::size_t bin, std::uint64_t fir
   if (at != groups_.begin() && std::prev(at)->first.first == bin && std::prev(at)->second.last >= first)
     --at;
   for (const auto end = groups_.upper_bound({bin, last}); first <= last && at != end; ++at) {
-    const auto chunks = chunks_of(at->second);
+    const auto chunks = chunks_of(at->first);
     if (!chunks)
       return unexpected(chunks.error());
     for (auto number = at->first.second; const auto& address : *chunks) {
@@ -151,6 +161,10 @@ std::uint64_t group_table::count_above(const confirmed_numbers& copied,
     if (const auto confirmed = copied.of(which.traits)[at.first]; which.last > confirmed)
       count += which.last - std::max(confirmed, at.second - 1);
   };
+  for (const auto& at : unlisted_)
+    if (const auto& which = groups_.at(at); is_unlisted(at) && which.file == only_of.value_or(which.file) &&
+                                            which.last <= copied.of(which.traits)[at.first])
+      count += which.last - at.second + 1;
   if (only_of) {
     const auto own = of_file(*only_of, role::own); // if the file is pinned, too, it has each chunk twice
     for (const auto& at : own.empty() ? of_file(*only_of, role::pinned) : own)
@@ -177,7 +191,26 @@ std::uint64_t group_table::latest_update(const digest& feed) const {
   return known == feeds_.end() || known->second.empty() ? 0 : known->second.rbegin()->first;
 }
 
-std::vector<std::pair<digest, std::uint64_t>> group_table::own_feeds() const {
+const group_table::group* group_table::find_update(const digest& feed, std::uint64_t number) const {
+  const auto known = feeds_.find(feed);
+  return known != feeds_.end() && known->second.contains(number) ? &groups_.at(known->second.at(number))
+                                                                 : nullptr;
+}
+
+store_result<> group_table::release_updates(const digest& feed) {
+  for (const auto& updates = feeds_[feed]; !updates.empty();) {
+    const auto at = updates.begin()->second;
+    auto changed = groups_.at(at);
+    changed.use = role::held;
+    changed.update = 0;
+    if (const auto done = save(at, changed); !done)
+      return done;
+  }
+  feeds_.erase(feed);
+  return {};
+}
+
+std::vector<std::pair<digest, std::uint64_t>> group_table::kept_feeds() const {
   std::vector<std::pair<digest, std::uint64_t>> all;
   for (const auto& [feed, updates] : feeds_)
     if (!updates.empty())
@@ -234,8 +267,7 @@ store_result<listed_chunks> group_table::list_upload(const digest& address, std:
   for (auto next = ends.upper_bound(found.last); next != ends.end() && found.addresses.size() < count;
        ++next) {
     const auto before = next == ends.begin() ? 0 : std::prev(next)->first;
-    const auto chunks =
-      groups_.contains(next->second) ? chunks_of(groups_.at(next->second)) : std::vector<digest>{};
+    const auto chunks = groups_.contains(next->second) ? chunks_of(next->second) : std::vector<digest>{};
     if (!chunks || chunks->size() != next->first - before)
       return unexpected(chunks ? store::store_errc::record_damaged : chunks.error());
     for (; found.last < next->first && found.addresses.size() < count; ++found.last)
@@ -261,7 +293,7 @@ store_result<store::check_report> group_table::check_some(store::check_report re
   report.is_complete = at == groups_.end();
   if (report.is_complete)
     return count_losses(report).map([&] { return std::move(report); });
-  const auto list = chunks_of(at->second);
+  const auto list = chunks_of(at->first);
   if (!list)
     return unexpected(list.error());
   report.next = {{static_cast<std::uint8_t>(at->first.first)}, at->first.second + 1};
@@ -290,7 +322,7 @@ store_result<> group_table::count_losses(store::check_report& report) {
   std::set<digest> missing, for_others, files;
   for (auto at = groups_.begin(); values_.has_losses() && at != groups_.end(); ++at) {
     const auto& which = at->second;
-    auto lacking = chunks_of(which);
+    auto lacking = chunks_of(at->first);
     if (!lacking)
       return unexpected(lacking.error());
     if (lacking->empty())
@@ -310,13 +342,18 @@ store_result<> group_table::count_losses(store::check_report& report) {
   return check_pins(values_.has_losses());
 }
 
-store_result<> group_table::save_pin(const digest& root, std::uint64_t chunks) {
+store_result<> group_table::save_pin(const digest& root, std::uint64_t chunks,
+                                     std::optional<bool> is_for_feeds) {
   const bool was_complete = chunks == all_chunks || (pins_.contains(root) && pins_.at(root).was_complete);
   packer fields;
   fields.raw(root).u64(chunks).u64(of_file(root, role::pinned).size()).u8(was_complete);
+  is_for_feeds = is_for_feeds.value_or(pins_.contains(root) && pins_.at(root).is_for_feeds);
+  if (*is_for_feeds)
+    fields.u8(1);
   return values_.declare({pin_id(root), 0, fields.take()}).map([&] {
     pins_[root].chunks = chunks;
     pins_[root].was_complete = was_complete;
+    pins_[root].is_for_feeds = *is_for_feeds;
   });
 }
 

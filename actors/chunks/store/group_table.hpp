@@ -33,8 +33,17 @@ enum collection_kind : std::uint8_t {
   receipt_kind,
   cheat_kind,
   horizon_kind,
-  feed_kind
+  feed_kind,
+  feed_pin_kind,
+  unconfirmed_kind
 };
+
+/// Makes the id of the collection of this kind that belongs to a feed.
+inline digest id_about(const digest& feed, collection_kind kind) {
+  auto id = sha256(feed);
+  id[0] = kind;
+  return id;
+}
 
 struct listed_chunks {
   std::vector<digest> addresses; ///< by number, ascending
@@ -94,7 +103,8 @@ public:
     digest file = {};      ///< if it is own or pinned
     std::uint64_t age = 0; ///< the order in which the groups of all bins were added
     group_traits traits = {};
-    std::uint64_t update = 0; ///< not 0: its chunk is this update of the own feed `file`, and stays pinned
+    std::uint64_t update =
+      0; ///< not 0: its chunk is this update of the own or pinned feed `file`, and stays pinned
   };
 
   static constexpr auto all_chunks = ~std::uint64_t{0};
@@ -102,6 +112,7 @@ public:
     std::uint64_t chunks = 0;              ///< so many are pinned, from the first one on, or all_chunks
     std::weak_ptr<const void> upload = {}; ///< that adds more
     bool was_complete = false;             ///< at some time; if it is not now, it has lost chunks
+    bool is_for_feeds = false; ///< Only pinned feeds want the file, so the pin ends when they move on.
   };
 
   explicit group_table(store::value_store& values) : values_(values) {}
@@ -116,7 +127,12 @@ public:
   store_result<> remove(const place& at);
 
   /// Empty if the list of the group is damaged.
-  store_result<std::vector<digest>> chunks_of(const group& which);
+  store_result<std::vector<digest>> chunks_of(const place& at);
+  /// Whether the group is an own one whose list was found damaged. Peers confirm its numbers without getting
+  /// its chunks, so it must never count as copied.
+  bool is_unlisted(const place& at) const {
+    return unlisted_.contains(at) && groups_.at(at).use == role::own;
+  }
   /// Lists at most `count` chunks of a bin whose numbers are from `first` to `last`.
   store_result<listed_chunks> list(std::size_t bin, std::uint64_t first, std::uint64_t last,
                                    std::size_t count);
@@ -133,16 +149,21 @@ public:
   store_result<listed_chunks> list_upload(const digest& address, std::uint64_t first, std::size_t count);
   /// Its chunks count as those of others from now on. They can still be listed for a while.
   store_result<> release(const digest& address);
-  /// Of an own feed, or 0.
+  /// Of an own or pinned feed, or 0.
   std::uint64_t latest_update(const digest& feed) const;
-  /// The ids of the own feeds, each with the number of its latest update.
-  std::vector<std::pair<digest, std::uint64_t>> own_feeds() const;
+  /// The group that keeps this update, or null.
+  const group* find_update(const digest& feed, std::uint64_t number) const;
+  /// The updates of the feed count as chunks of others from now on.
+  store_result<> release_updates(const digest& feed);
+  /// The ids of the own and pinned feeds, each with the number of its latest update.
+  std::vector<std::pair<digest, std::uint64_t>> kept_feeds() const;
   /// Reads the chunks of the next group, and forgets those that are damaged. After the last group, it counts
   /// all that is missing.
   store_result<store::check_report> check_some(store::check_report report);
 
   const std::map<digest, pin>& pins() const { return pins_; }
-  store_result<> save_pin(const digest& root, std::uint64_t chunks);
+  /// Without `is_for_feeds`, that stays as it is.
+  store_result<> save_pin(const digest& root, std::uint64_t chunks, std::optional<bool> is_for_feeds = {});
   void note_pinner(const digest& root, std::weak_ptr<const void> upload) {
     pins_.at(root).upload = std::move(upload);
   }
@@ -163,6 +184,7 @@ private:
   std::map<place, group> groups_;
   std::map<digest, std::set<place>> files_;
   std::map<digest, pin> pins_;
+  std::set<place> unlisted_;
   std::map<digest, std::map<std::uint64_t, place>> feeds_;
   std::deque<std::pair<digest, std::vector<place>>> released_; // the latest first
   // The upload that was listed last: its groups, by the number of their last chunk.

@@ -21,6 +21,7 @@ struct call {
 };
 
 caller_handle spawn_caller(caf::actor_system& system, node_context context);
+
 /// Runs code of a user. Its exceptions are logged, and go no further.
 void run_guarded(const node_context& context, const std::function<void()>& callback);
 

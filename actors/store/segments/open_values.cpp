@@ -33,7 +33,10 @@ expected<std::shared_ptr<record_store>, explained> open_index(const fs::path& fo
 
 /// `log`: used in place of the folder, if it is not null.
 expected<value_store::opened, explained> open_values(const fs::path& folder, std::shared_ptr<storage> log,
-                                                     const peer_id& identity, value_store::options how) {
+                                                     const peer_id& identity, value_store::options how,
+                                                     value_view* view) {
+  if (view != nullptr)
+    view->hide();
   std::shared_ptr<record_store> index = std::make_shared<memory_record_store>();
   bool was_index_damaged = false;
   if (!log) {
@@ -52,6 +55,8 @@ expected<value_store::opened, explained> open_values(const fs::path& folder, std
   auto opened = value_store::open(log, index, how);
   if (!opened)
     return cannot_open(folder, describe(opened.error()));
+  if (view != nullptr)
+    view->show(folder / "log", index);
   opened->was_index_damaged = was_index_damaged;
   return *std::move(opened);
 }
@@ -61,14 +66,14 @@ expected<value_store::opened, explained> open_values(const fs::path& folder, std
 std::function<expected<value_store::opened, explained>()>
 values_in(const data_directory* directory,
           const std::function<std::shared_ptr<storage>(const std::string&)>& logs, const std::string& name,
-          const peer_id& identity, value_store::options how) {
+          const peer_id& identity, value_store::options how, const std::shared_ptr<value_view>& view) {
   const auto folder = directory ? directory->path() / name : fs::path{};
   auto log = logs ? logs(name) : nullptr;
   if (!log && !directory) {
     log = std::make_shared<memory_storage>();
     how.quota = std::min(how.quota, memory_quota_max);
   }
-  return [=] { return open_values(folder, log, identity, how); };
+  return [=] { return open_values(folder, log, identity, how, log ? nullptr : view.get()); };
 }
 
 } // namespace troupe::store

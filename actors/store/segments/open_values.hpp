@@ -4,6 +4,7 @@
 
 #include "actors/store/data_directory.hpp"
 #include "actors/store/segments/value_store.hpp"
+#include "actors/store/segments/value_view.hpp"
 #include "messages/types/peer_id.hpp"
 
 #include <filesystem>
@@ -14,11 +15,12 @@ constexpr std::uint64_t memory_quota_max = 1u << 30; ///< bytes, for nodes witho
 
 /// Makes a function that opens the values called `name`, each time with what was stored before. They are in
 /// the storage that `logs` has under that name, or in the data directory, or else in memory. Both may be
-/// null. Its error is one line for the user.
+/// null. Its error is one line for the user. `view`, unless it is null, shows the values in a data directory.
 std::function<expected<value_store::opened, explained>()>
 values_in(const data_directory* directory,
           const std::function<std::shared_ptr<storage>(const std::string&)>& logs, const std::string& name,
-          const peer_id& identity, value_store::options how);
+          const peer_id& identity, value_store::options how,
+          const std::shared_ptr<value_view>& view = nullptr);
 
 constexpr auto index_was_damaged = "the index of the store was damaged, and is made again (check the disk)";
 

@@ -64,6 +64,7 @@ expected<std::uint64_t, store_errc> value_log::replay(log_place from, const visi
       segments_.insert(*number);
       set_size(*number, *size);
     }
+  knows_segments_ = true;
   end_ = from; // if that segment is gone, its number is not used again
   std::uint64_t lost = 0;
   for (const auto one : segments_) {
@@ -249,7 +250,7 @@ void value_log::evict(std::uint32_t segment) {
 }
 
 expected<bytes, store_errc> value_log::read(log_place at, std::size_t size) {
-  if (!segments_.contains(at.segment)) // somebody has deleted it
+  if (is_gone(at.segment)) // somebody has deleted it
     return unexpected(store_errc::record_damaged);
   auto data = on_->read(name_of(at.segment), at.offset, size);
   if (data && data->size() < size)
@@ -259,7 +260,7 @@ expected<bytes, store_errc> value_log::read(log_place at, std::size_t size) {
 
 /// Returns nullopt if the head or the description is incomplete, or has more than one wrong bit.
 expected<std::optional<value_log::described>, store_errc> value_log::read_record(log_place at) {
-  if (!segments_.contains(at.segment))
+  if (is_gone(at.segment))
     return std::nullopt;
   const auto name = name_of(at.segment);
   auto start = on_->read(name, at.offset, record_head::size);

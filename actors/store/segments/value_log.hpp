@@ -38,8 +38,9 @@ public:
   /// A new segment begins when the last one is longer than `segment_size`.
   value_log(std::shared_ptr<storage> on, std::size_t segment_size);
 
-  /// Visits the records from `from` on. Call it before the others. Returns how many bytes could not be read,
-  /// because a write was interrupted or a head is damaged. It needs no room on the disk.
+  /// Visits the records from `from` on. Call it before all others but the two that read. Returns how many
+  /// bytes could not be read, because a write was interrupted or a head is damaged. It needs no room on the
+  /// disk.
   expected<std::uint64_t, store_errc> replay(log_place from, const visitor& visit);
   /// Returns whether all of it could be read. What could not is copied to files of its own, so the segment
   /// can be deleted without destroying anything that a person might still rescue.
@@ -92,10 +93,12 @@ private:
   expected<void, store_errc> copy_aside(const stretch& unread);
   expected<void, store_errc> end_segment();
   expected<std::optional<described>, store_errc> read_record(log_place at);
+  bool is_gone(std::uint32_t segment) const { return knows_segments_ && !segments_.contains(segment); }
   void set_size(std::uint32_t segment, std::uint64_t size);
 
   std::shared_ptr<storage> on_;
   std::size_t segment_size_;
+  bool knows_segments_ = false; ///< It is set by replay().
   std::set<std::uint32_t> segments_;
   std::map<std::uint32_t, std::uint64_t> sizes_;
   std::uint64_t size_ = 0;

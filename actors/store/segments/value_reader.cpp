@@ -52,4 +52,17 @@ expected<bytes, store_errc> value_reader::read_all(std::span<const digest> keys,
   return made;
 }
 
+expected<std::optional<part_record>, store_errc> value_reader::part(const digest& collection,
+                                                                    std::uint32_t number) {
+  const auto place = index_.find_part(collection, number);
+  if (!place)
+    return unexpected(place.error());
+  if (!*place)
+    return std::nullopt;
+  auto found = log_.read_part(**place);
+  if (found && !*found)
+    return unexpected(store_errc::record_damaged);
+  return found;
+}
+
 } // namespace troupe::store

@@ -470,15 +470,11 @@ bool value_store::has_all_of(const part_record& part) {
 
 expected<std::optional<part_record>, store_errc> value_store::part(const digest& collection,
                                                                    std::uint32_t number) {
-  const auto place = index_.find_part(collection, number);
-  if (!place)
-    return unexpected(place.error());
-  if (!*place)
-    return std::nullopt;
-  if (auto found = log_.read_part(**place); !found || *found)
+  if (auto found = reader().part(collection, number); found || found.error() != store_errc::record_damaged)
     return found;
   // Nobody knows which values it had, so these stay until the index is made again.
   index_.lose_part(collection, number);
+  ++forgotten_;
   has_losses_ = true;
   return index_.commit().map([] { return std::optional<part_record>{}; });
 }

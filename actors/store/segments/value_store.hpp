@@ -91,13 +91,14 @@ public:
   }
   /// Bytes from `from` on, fewer at the end of the value. Nothing if it is not stored.
   expected<std::optional<bytes>, store_errc> read(const digest& key, std::size_t from, std::size_t size) {
-    return value_reader{log_, index_}.read(key, from, size);
+    return reader().read(key, from, size);
   }
   /// Several values at once, each at a multiple of `spacing`, with zeros behind shorter ones. Fails with
   /// record_damaged if one is missing or has changed.
   expected<bytes, store_errc> read_all(std::span<const digest> keys, std::size_t spacing) {
-    return value_reader{log_, index_}.read_all(keys, spacing);
+    return reader().read_all(keys, spacing);
   }
+  value_reader reader() { return {log_, index_}; }
   /// Forgets a part whose record is damaged, and then returns nothing.
   expected<std::optional<part_record>, store_errc> part(const digest& collection, std::uint32_t number);
   bool has_all_of(const part_record& part);
@@ -126,7 +127,7 @@ public:
   std::uint64_t room(writer by) const { return reserve_.room(by, usage_.deleted()); }
   std::uint64_t size() const { return usage_.values(); } ///< number of values
   std::uint64_t used() const { return usage_.used(); }   ///< bytes of values
-  /// Counts the damaged values that open() or later calls have found.
+  /// Counts the damaged values and records of parts that open() or later calls have found.
   std::uint64_t forgotten() const { return forgotten_; }
   std::uint64_t quota() const { return is_.quota; }
 

@@ -60,6 +60,11 @@ public:
   followed_check() : chunk_check("feeds-followed", chunk_event::step::followed, " updates", "feeds") {}
 };
 
+class damage_check final : public chunk_check {
+public:
+  damage_check() : chunk_check("damage-small", chunk_event::step::damaged, " bits flipped", "damage") {}
+};
+
 } // namespace
 
 void add_chunks(service_tables& to) {
@@ -67,21 +72,26 @@ void add_chunks(service_tables& to) {
   to.workloads.push_back(uploads_kind());
   to.workloads.push_back(feeds_kind());
   to.workloads.push_back(insured_kind());
-  to.checks.insert(to.checks.end(),
-                   {
-                     {"chunks-synced", "each chunk ends on all correct nodes that should store it, in time",
-                      new_check<synced_check>, false},
-                     {"chunks-readable", "each correct node can read files from their chunks",
-                      new_check<readable_check>, false},
-                     acknowledged_kind(),
-                     {"feeds-followed",
-                      "no number of a feed has two contents, and followers get each update once and in order",
-                      new_check<followed_check>, false},
-                   });
+  to.workloads.push_back(damage_kind());
+  to.checks.insert(
+    to.checks.end(),
+    {
+      {"chunks-synced", "each chunk ends on all correct nodes that should store it, in time",
+       new_check<synced_check>, false},
+      {"chunks-readable", "each correct node can read files from their chunks", new_check<readable_check>,
+       false},
+      acknowledged_kind(),
+      {"feeds-followed",
+       "no number of a feed has two contents, and followers get each update once and in order",
+       new_check<followed_check>, false},
+      {"damage-small",
+       "a flipped bit in a store costs at most one chunk or block, and `check` reports that loss",
+       new_check<damage_check>, false},
+    });
   add_insured_checks(to);
-  to.actors.insert(to.actors.end(),
-                   {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch", "streams", "syncer",
-                    "downloads", "feeds", "feed-exchange", "custody", "insurer", "policyholder"});
+  to.actors.insert(to.actors.end(), {"chunk-store", "chunk-server", "chunk-pins", "retrieval", "fetch",
+                                     "streams", "syncer", "downloads", "feeds", "feed-exchange", "feed-pins",
+                                     "custody", "insurer", "policyholder"});
   for (const auto& row : chunks::retrieval_messages.rows)
     to.frames.push_back({row.type, row.name});
   for (const auto& row : chunks::stream_messages.rows)

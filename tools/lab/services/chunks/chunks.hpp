@@ -32,6 +32,7 @@ struct chunks_spec {
 
 workload_kind chunks_kind();
 workload_kind feeds_kind();
+workload_kind damage_kind();
 /// The workload "feeds" gives each node one feed.
 constexpr std::string_view feed_topic = "lab";
 /// An update of that feed, without signature and content.
@@ -44,7 +45,7 @@ void add_chunk_liars(service_tables& to);
 /// their updates, or an error.
 class chunk_event final : public service_event {
 public:
-  enum class step : std::uint8_t { stored, read, followed };
+  enum class step : std::uint8_t { stored, read, followed, damaged };
 
   chunk_event(step which, std::size_t count, std::string error)
     : which_(which), count_(count), error_(std::move(error)) {}

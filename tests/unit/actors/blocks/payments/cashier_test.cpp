@@ -49,7 +49,7 @@ TEST_CASE("a flush ends when both disks have the total, which few writes make", 
 }
 
 TEST_CASE("buyers that never sign get 24 MiB, and 1 MiB each minute", "[payments]") {
-  market on{1 + GENERATE(1U, 100U)};
+  market on{1 + GENERATE(6U, 100U)};
   CHECK(steal(on) == 24);
   on.restart(1);
   CHECK(steal(on) == 0);
@@ -64,17 +64,36 @@ TEST_CASE("buyers that never sign get 24 MiB, and 1 MiB each minute", "[payments
   CHECK(on.buy(1, 30 * mib));
 }
 
-TEST_CASE("strangers share one credit, which a mere signature does not use up", "[payments]") {
+TEST_CASE("a buyer that never signs leaves the shared allowance to others", "[payments]") {
+  market on{3};
+  std::size_t parts = 0;
+  for (std::size_t i = 0; i < 30; ++i)
+    parts += on.reserve(1) == true ? 1U : 0U;
+  CHECK(parts * mib == sales::newcomer_max);
+  CHECK(on.buy(2, 50 * mib));
+}
+
+TEST_CASE("strangers that have signed do not share their allowance", "[payments]") {
+  market on{31};
+  for (std::size_t buyer = 1; buyer <= 30; ++buyer) { // Each pays for a part, and is then interrupted.
+    REQUIRE(on.buy(buyer, mib));
+    on.flush(buyer);
+    for (std::size_t i = 0; i < sales::unsigned_max / mib; ++i)
+      REQUIRE(on.reserve(buyer) == true);
+    CHECK(on.reserve(buyer) != true);
+  }
+}
+
+TEST_CASE("each stranger has a credit of its own", "[payments]") {
   market on{5, 4 * mib};
-  on.nodes[4].is_known = true;
   on.say(3, 0, payment_frame(on.id(3), on.id(0), on.signed_by(3, 0, total_max), true));
-  for (const auto buyer : {1U, 2U}) {
+  for (const auto buyer : {1U, 1U, 2U}) {
     REQUIRE(on.buy(buyer, mib));
     on.flush(buyer);
   }
   on.restart(0);
   for (const auto buyer : {1U, 2U, 3U, 4U})
-    CHECK(on.reserve(buyer) == (buyer == 4));
+    CHECK(on.reserve(buyer) == (buyer % 2 == 0));
 }
 
 TEST_CASE("peers that serve each other half their credit 100 times never wait", "[payments]") {

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Reads the chunks of a store, and changes nothing. So these functions can also run beside the store's
+// thread, on a value_view. Blocking.
+#pragma once
+
+#include "actors/store/segments/value_reader.hpp"
+
+namespace troupe::chunks {
+
+/// Reads whole data chunks, with one call to the system for neighbours on the disk. All others stay empty,
+/// as do all after an error, and have to be read one by one.
+std::vector<bytes> read_together(store::value_reader values, std::span<const digest> addresses,
+                                 const std::function<bool(const digest&)>& may_be_read);
+
+/// Fails unless all of these chunks are intact. It also fails for an update of a feed, as only the store
+/// knows whether an own update is durable yet, and so may be passed on.
+expected<std::vector<bytes>, store::store_errc> read_intact(store::value_reader& values,
+                                                            const std::vector<digest>& addresses);
+
+} // namespace troupe::chunks

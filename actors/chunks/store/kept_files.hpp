@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The list of the files that were put or pinned in a chunk store, as `troupe ls` shows it. Blocking.
+#pragma once
+
+#include "actors/chunks/store/group_table.hpp"
+
+namespace troupe::chunks {
+
+/// A file that was put or pinned here.
+struct kept_file {
+  digest address;
+  std::optional<std::uint64_t> size; ///< nothing: its first chunk is not here
+  bool is_pinned;
+  bool is_complete;        ///< false: a pin still lacks chunks
+  std::uint64_t only_here; ///< about how many of its chunks no connected peer has
+  bool is_folder = false;  ///< then `size` is that of its listing
+  std::uint8_t parity = 0;
+};
+
+/// Lists all of these files, or only one. `read` works like chunk_store::read.
+store_result<std::vector<kept_file>>
+list_kept_files(const group_table& groups, const confirmed_numbers& copied, const std::optional<digest>& only,
+                const std::function<store_result<std::vector<bytes>>(const std::vector<digest>&)>& read);
+
+} // namespace troupe::chunks

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/store/segments/value_view.hpp"
+
+#include "actors/store/folder_storage.hpp"
+
+namespace troupe::store {
+
+void value_view::show(std::filesystem::path log, std::weak_ptr<record_store> index) {
+  const std::scoped_lock lock{guard_};
+  log_ = std::move(log);
+  index_ = std::move(index);
+}
+
+void value_view::read(const std::function<void(value_reader&)>& work) {
+  const std::scoped_lock lock{guard_};
+  auto records = index_.lock();
+  if (!records)
+    return;
+  // Neither outlasts the read: an open segment would keep its space on the disk after compaction has deleted
+  // it, and the index remembers which values it has not found.
+  value_log log{std::make_shared<folder_storage>(log_), 0};
+  value_index index{std::move(records)};
+  value_reader reader{log, index};
+  work(reader);
+}
+
+} // namespace troupe::store
