@@ -15,7 +15,8 @@ struct context_state {
   context_pointer self = nullptr;
   peer_id peer;
   service_pointer service;
-  std::deque<std::optional<peer_context::part_read>> reads; ///< Empty while they are under way.
+  std::deque<std::optional<peer_context::part_read>>
+    reads; ///< A slot for each read, empty until its part comes.
   std::optional<shell<peer_context, context_inside, std::reference_wrapper<context_state>>> core;
   static inline const char* name = "blocks-peer";
   context_state() = default;

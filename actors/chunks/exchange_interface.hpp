@@ -37,11 +37,10 @@ using store_actor = store::store_actor<
   &chunk_store::describe_upload, &chunk_store::list_upload, &chunk_store::latest_update,
   &chunk_store::add_update, &feed_table::latest, &feed_table::latest_of_own, &feed_table::set_unconfirmed,
   &feed_table::unconfirmed, &pinned_feeds::pin, &pinned_feeds::unpin, &pinned_feeds::keep,
-  &pinned_feeds::list, &pinned_feeds::lacking, &pinned_feeds::sweep, &chunk_store::check_some,
-  &chunk_store::collect_garbage, &chunk_store::free_space, &custody::custody_store::lacking,
-  &custody::custody_store::insure, &custody::custody_store::next_offer, &custody::custody_store::accept,
-  &custody::custody_store::testify, &custody::custody_store::note_cheat,
-  &custody::custody_store::accusations>;
+  &pinned_feeds::list, &pinned_feeds::lacking, &chunk_store::check_some, &chunk_store::collect_garbage,
+  &chunk_store::free_space, &custody::custody_store::lacking, &custody::custody_store::insure,
+  &custody::custody_store::next_offer, &custody::custody_store::accept, &custody::custody_store::testify,
+  &custody::custody_store::note_cheat, &custody::custody_store::accusations>;
 
 // ---- retrieval
 

@@ -29,6 +29,15 @@ std::pair<std::string, std::string> split_path(std::string_view path) {
   return {std::string{name}, std::string{path.substr(name.size())}};
 }
 
+/// Succeeds if the file has a single part, and that is stored. The gateway then need not wait for the store's
+/// writer.
+expected<void, blocks::blocks_errc> needs_no_room(store::value_reader& from, const digest& file,
+                                                  std::uint64_t size) {
+  if (size > blocks::part_size || !from.part(file, 0).value_or(std::nullopt))
+    return unexpected(blocks::blocks_errc::missing_part);
+  return {};
+}
+
 unexpected<folder_problem> absent(std::string why) {
   return unexpected(folder_problem{404, std::move(why), true});
 }
@@ -49,8 +58,8 @@ void tree::make_room(const place& wanted, const std::function<void()>& then) con
   if (!evicts_ || wanted.root.store != store_kind::blocks)
     return then();
   const auto& service = *blocks_.service();
-  store::ask<&blocks::library::make_room_for_download>(service.store, {wanted.found.hash, wanted.found.size},
-                                                       service.links.caller, [then](const auto&) { then(); });
+  store::ask_reader<&blocks::library::make_room_for_download, needs_no_room>(
+    service, {wanted.found.hash, wanted.found.size}, service.links.caller, [then](const auto&) { then(); });
 }
 
 template <class T>

@@ -116,7 +116,9 @@ void sales::take(const verified& result, time_point now) {
     return;
   auto& [peer, state] = *found;
 
-  if (!till_->book.has_room(peer, account_book::strangers_max))
+  // Without the second condition, a stranger could get a credit by paying before it has asked for any part.
+  if (!till_->book.has_room(peer, account_book::strangers_max) ||
+      (!till_->book.of(peer).is_customer() && state.shared_bytes == 0 && !takes_strangers()))
     return; // it gets no more parts, either
   auto& account = till_->book.change(peer);
   const auto paid_bytes = (state.claimed.total - account.received.total) / till_->terms.price;

@@ -18,7 +18,7 @@ struct trade_terms {
   std::uint64_t price = 0;                             ///< for each byte
   std::uint64_t credit = 0;                            ///< the debt at which a peer gets no more
   bool can_settle = false;                             ///< the node runs the data type at2
-  std::size_t strangers = account_book::strangers_max; ///< So many get credit.
+  std::size_t strangers = account_book::strangers_max; ///< At most this many strangers get credit.
 };
 
 struct till {

@@ -70,8 +70,8 @@ struct feed_pins_state {
   }
 
   /// Fetches the lacking updates below `end`, the latest first, and answers whether it has found all. It
-  /// stops after a batch without any, as a feed can have lost its beginning, and its owner can have left out
-  /// any number.
+  /// stops after a batch without any, as a feed can have lost its beginning, and its owner can have left a
+  /// gap of any length.
   void fill(const digest& feed, std::uint64_t end, bool has_all, const then_with<bool>& then) {
     store::ask<&pinned_feeds::lacking>(
       service->store, {feed, end}, asker{self}, [=, this](const auto& numbers) {
@@ -117,13 +117,19 @@ struct feed_pins_state {
 
   // ---- without a user
 
-  /// If the file of the update cannot be fetched, the actor `pins` tries again.
+  /// If chunks of the update's file are not found, the actor `pins` tries again. A file that does not fit is
+  /// only tried again by a new follower, as each try may download as much as the quota.
   void take_update(const feed_update& update, const std::function<void()>& then) {
     const auto feed = update.feed();
     keep(feed, {update}, [=, this](const outcome<pinned_feed>& kept) {
-      if (!kept)
-        warn(feed, kept.error());
-      else if (all.contains(feed) && !std::exchange(all.at(feed).is_completing, true))
+      if (!all.contains(feed))
+        return;
+      if (!kept) {
+        all.at(feed).follower =
+          nullptr; // The next look makes a new one, which begins with the latest update.
+        return warn(feed, kept.error());
+      }
+      if (!std::exchange(all.at(feed).is_completing, true))
         complete(*kept, [this, feed](const outcome<pinned_feed>& done) {
           if (!done)
             warn(feed, done.error());

@@ -32,7 +32,8 @@ struct feeds_state {
   feeds_pointer self = nullptr;
   service_pointer service;
   std::map<digest, feed_update> known;
-  std::set<digest> confirmed; ///< The known and own feeds for which a peer has told its latest update.
+  std::set<digest> confirmed;   ///< The known and own feeds for which a peer has told its latest update.
+  std::set<digest> signed_here; ///< The feeds to which this run has added an update.
   std::size_t searches = 0;
   digest given{};                         ///< the latest update that is not only here
   std::deque<publish_update> unpublished; ///< the first one is being published
@@ -179,16 +180,28 @@ struct feeds_state {
         consult_peers(own.feed(), [this, own](const peers_answer& told) {
           if (!told.is_answered)
             return;
-          if (told.latest.number <= own.number)
-            return settle(own, told.latest.number == own.number && told.latest.content != own.content);
-          // If peers have this very update, the backup was taken after it, and their later ones are newer.
-          const reply_promise<expected<bool, chunk_problem>> compared{
-            asker{self}, [this, own](const auto& is_theirs) { settle(own, !is_theirs.value_or(false)); }};
-          service->probe(hasty_limit())(
-            {address_of_update(own.feed(), own.number)},
-            [=](std::size_t, const found_chunk& chunk) { compared(chunk == encode_update(own)); });
+          const bool is_other = told.latest.number >= own.number && told.latest.content != own.content;
+          is_other && !signed_here.contains(own.feed()) ? compare_with_peers(own) : settle(own, is_other);
         });
     });
+  }
+
+  /// An update of an earlier run may be an old one from a backup. Publishing it again would take the feed
+  /// back, so that needs the proof that peers have another update with its number.
+  void compare_with_peers(const feed_update& own) {
+    const reply_promise<found_chunk> came{
+      asker{self}, [this, own](const found_chunk& theirs) {
+        if (!theirs && theirs.error() != fetch_errc::not_found)
+          return; // The mark stays, so the next peer that connects is asked again.
+        if (!theirs)
+          service->links.context.line(log_level::warn,
+                                      fmt::format("peers have later updates than {} of a feed of this node, "
+                                                  "which may hide that one (is its data from a backup?)",
+                                                  own.number));
+        settle(own, theirs && *theirs != encode_update(own));
+      }};
+    service->probe(file_find_limit)({address_of_update(own.feed(), own.number)},
+                                    [came](std::size_t, const found_chunk& chunk) { came(chunk); });
   }
 
   /// Publishes the update again if it is hidden, unless a later one of this node has replaced it.
@@ -241,7 +254,7 @@ struct feeds_state {
     ++signing;
     auto update = unpublished.front().update;
     update.seal = result.signatures.front();
-    // The sync of the update also covers this note.
+    // The sync of the update also makes the mark durable that says whether its number is confirmed.
     store::tell<&feed_table::set_unconfirmed>(
       service->store, {update.feed(), confirmed.contains(update.feed()) ? 0 : update.number});
     store::ask<&chunk_store::add_update>(service->store, {update}, asker{self},
@@ -251,6 +264,7 @@ struct feeds_state {
                                            if (!*is_added)
                                              return ask_network();
                                            remember(update.feed(), update);
+                                           signed_here.insert(update.feed());
                                            post(service->feed_exchange, spread_update{update, true});
                                            give(update.number, "", [this, update] { answer(update); });
                                          });

@@ -128,7 +128,7 @@ public:
   store_result<bool> end_pin(const digest& root, std::uint64_t count);
   /// Its chunks count as those of others from now on, unless the file was also put here.
   store_result<> unpin(const digest& root) {
-    return groups_.unpin(root).and_then([this] { return sync(); });
+    return feed_pins_.unpin_file(root).and_then([this] { return sync(); });
   }
 
   // ---- own feeds

@@ -65,9 +65,9 @@ void group_table::load(const std::vector<store::value_store::collection_entry>& 
   added_ = groups_.size() + 1;
   for (auto& [at, which] : groups_) {
     which.age = ++seen[at.first] * added_ / counts[at.first];
+    // chunks_of() notes a lost list, whose numbers peers may have confirmed in an earlier run.
     if (which.use == role::own && values_.has_losses())
-      static_cast<void>(
-        chunks_of(at)); // It notes a lost list, which peers may have confirmed in an earlier run.
+      static_cast<void>(chunks_of(at));
   }
 }
 

@@ -162,7 +162,7 @@ public:
   store_result<store::check_report> check_some(store::check_report report);
 
   const std::map<digest, pin>& pins() const { return pins_; }
-  /// Without `is_for_feeds`, that stays as it is.
+  /// Without `is_for_feeds`, the pin keeps its mark.
   store_result<> save_pin(const digest& root, std::uint64_t chunks, std::optional<bool> is_for_feeds = {});
   void note_pinner(const digest& root, std::weak_ptr<const void> upload) {
     pins_.at(root).upload = std::move(upload);

@@ -58,8 +58,6 @@ store_result<> pinned_feeds::move_on(pinned_feed pinned, const feed_update& to) 
   pinned.content = overlay_file_in(to);
   if (pinned.content == digest{} || groups_.pins().contains(pinned.content))
     return save(pinned);
-  if (pinned.complete == pinned.content) // The user has unpinned the file meanwhile.
-    pinned.complete = {};
   return groups_.save_pin(pinned.content, 0, true).and_then([&] { return save(pinned); });
 }
 
@@ -84,7 +82,7 @@ store_result<std::optional<pinned_feed>> pinned_feeds::keep(const digest& feed,
     return std::nullopt;
   for (const auto& update : updates) {
     const auto done = add(update).and_then([&] {
-      return update.number > feeds_.at(feed).number ? move_on(feeds_.at(feed), update) : store_result<>{};
+      return update.number >= feeds_.at(feed).number ? move_on(feeds_.at(feed), update) : store_result<>{};
     });
     if (!done)
       return unexpected(done.error());
@@ -106,6 +104,8 @@ store_result<bool> pinned_feeds::unpin(const digest& feed) {
 }
 
 store_result<std::vector<pinned_feed>> pinned_feeds::list() {
+  if (const auto swept = sweep(); !swept && swept.error() != store::store_errc::no_space)
+    return unexpected(swept.error());
   std::vector<pinned_feed> all;
   for (const auto& [feed, pinned] : feeds_)
     all.push_back(pinned);
@@ -121,13 +121,25 @@ store_result<std::vector<std::uint64_t>> pinned_feeds::lacking(const digest& fee
   return numbers;
 }
 
+store_result<> pinned_feeds::unpin_file(const digest& file) {
+  const auto needs_it = [&](const auto& each) {
+    return each.second.content == file || each.second.complete == file;
+  };
+  const auto known = groups_.pins().find(file);
+  return known != groups_.pins().end() && std::ranges::any_of(feeds_, needs_it)
+           ? groups_.save_pin(file, known->second.chunks, true)
+           : groups_.unpin(file);
+}
+
 store_result<> pinned_feeds::sweep() {
   std::set<digest> needed;
   for (auto [feed, pinned] : feeds_) {
     const auto file = groups_.pins().find(pinned.content);
     const bool is_complete = pinned.content == digest{} ||
                              (file != groups_.pins().end() && file->second.chunks == group_table::all_chunks);
-    if (is_complete && std::exchange(pinned.complete, pinned.content) != pinned.content)
+    if (is_complete || pinned.complete == pinned.content) // A complete file can be damaged or removed later.
+      pinned.complete = is_complete ? pinned.content : digest{};
+    if (pinned != feeds_.at(feed))
       if (const auto saved = save(pinned); !saved)
         return saved;
     needed.insert({pinned.content, pinned.complete});

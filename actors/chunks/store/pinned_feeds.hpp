@@ -12,7 +12,7 @@ namespace troupe::chunks {
 struct pinned_feed {
   digest feed;
   bool is_own = false;
-  std::uint64_t number = 0; ///< Of the latest update that is kept.
+  std::uint64_t number = 0; ///< The number of the latest update that is kept.
   digest content = {};      ///< The file of the overlay that this update leads to. Zeros if there is none.
   /// The latest such file of which all chunks were here. It stays pinned until `content` is complete, or a
   /// publisher that stops too early would leave this node with neither.
@@ -36,6 +36,8 @@ public:
 
   void load(const std::vector<store::value_store::collection_entry>& collections);
   bool is_foreign(const digest& feed) const { return feeds_.contains(feed) && !feeds_.at(feed).is_own; }
+  /// Ends the user's pin on a file. If a pinned feed needs the file, the pin passes to that feed.
+  store_result<> unpin_file(const digest& file);
 
   // ---- orders. Their changes are durable when they return
 
@@ -43,7 +45,8 @@ public:
   store_result<std::optional<pinned_feed>> pin(const feed_update& latest, bool is_own);
   /// Returns whether the feed was pinned. The updates of an own feed stay.
   store_result<bool> unpin(const digest& feed);
-  /// Keeps updates of a feed. Returns nothing, and keeps none, if the feed is not pinned.
+  /// Keeps updates of a feed. Returns nothing, and keeps none, if the feed is not pinned. The latest update
+  /// pins its file again, if that pin is gone.
   store_result<std::optional<pinned_feed>> keep(const digest& feed, const std::vector<feed_update>& updates);
   store_result<std::vector<pinned_feed>> list();
   /// Returns up to lacking_max numbers below `end` whose updates are not kept, the highest first.

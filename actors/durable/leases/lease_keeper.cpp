@@ -12,7 +12,7 @@ namespace {
 constexpr duration claim_pause = std::chrono::milliseconds{50};
 constexpr timer_id keeper_timer{1};
 /// A lease has to last until the end of the round after the one that has renewed it, and a round with claims
-/// takes about three times as long as one with renewals. So a term covers this many of the latter.
+/// takes about three times as long as one with renewals. So a term is as long as eight rounds with renewals.
 constexpr int rounds_in_term = 8;
 
 } // namespace
@@ -81,10 +81,13 @@ void lease_keeper::expire(timer_id, time_point now) {
 void lease_keeper::send_job(time_point now) {
   next_job_at_.reset();
   is_hurried_ = false;
+  // A renewal must never shorten a lease. If its answer were lost, the shards would still rely on the former
+  // end.
+  const auto term = std::max(term_, leases_.name_until() - now);
   lease_job job{.controller_epoch = controller_.epoch(),
                 .known_version = stored_version_,
-                .term = term_,
-                .shard_term = plan_->find_old_release() == nullptr ? while_member : term_,
+                .term = term,
+                .shard_term = plan_->find_old_release() == nullptr ? while_member : term,
                 .generation = generation_};
   job.release.assign(leases_.to_release().begin(), leases_.to_release().end());
   job.limits_leases = !leases_.has_name() || now >= strays_due_;

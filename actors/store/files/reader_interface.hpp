@@ -42,13 +42,15 @@ void ask_reader(const Service& service, arguments_of<Method> arguments, const as
                 std::function<void(result_of<Method>)> then, bool is_urgent = true) {
   if (!service.reader.values)
     return ask<Method>(service.store, std::move(arguments), by, std::move(then), is_urgent);
-  auto read = [values = service.reader.values, owner = service.store,
+  auto read = [values = service.reader.values, owner = service.store, is_urgent,
                next = order<Method>{std::move(arguments), {by, std::move(then)}}]() mutable {
     std::optional<result_of<Method>> found;
     values->read([&](value_reader& from) {
       found = std::apply([&](const auto&... each) { return Attempt(from, each...); }, next.arguments);
     });
-    found && *found ? next.answer(*std::move(found)) : post_urgent(owner, std::move(next));
+    if (found && *found)
+      return next.answer(*std::move(found));
+    is_urgent ? post_urgent(owner, std::move(next)) : post(owner, std::move(next));
   };
   post(service.reader.actor, resume{std::move(read)});
 }

@@ -38,9 +38,9 @@ public:
   /// A new segment begins when the last one is longer than `segment_size`.
   value_log(std::shared_ptr<storage> on, std::size_t segment_size);
 
-  /// Visits the records from `from` on. Call it before all others but the two that read. Returns how many
-  /// bytes could not be read, because a write was interrupted or a head is damaged. It needs no room on the
-  /// disk.
+  /// Visits the records from `from` on. Call it before all others, except for read() and read_part(). Returns
+  /// how many bytes could not be read, because a write was interrupted or a head is damaged. It needs no room
+  /// on the disk.
   expected<std::uint64_t, store_errc> replay(log_place from, const visitor& visit);
   /// Returns whether all of it could be read. What could not is copied to files of its own, so the segment
   /// can be deleted without destroying anything that a person might still rescue.

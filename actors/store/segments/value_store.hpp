@@ -52,11 +52,10 @@ public:
     discarded_.erase(what.id);
     return append(collection_record{what.id, what.expires_ms, what.content}, {});
   }
-  /// Adds a part with up to 16,384 values and 64 MiB. If the part exists, only the values that it
-  /// has lost are stored. Its values must be
-  /// those that the keys stand for. Not durable before sync.
-  /// If it adds data, it fails with quota_exceeded above the quota, or for the owner above twice the quota.
-  /// It fails with no_space if it needs more than room(by), after it has freed the space of deleted values.
+  /// Adds a part with up to 16,384 values and 64 MiB. If the part exists, only the values that it has lost
+  /// are stored. Its values must be those that the keys stand for. Not durable before sync. If it adds data,
+  /// it fails with quota_exceeded above the quota, or for the owner above twice the quota. It fails with
+  /// no_space if it needs more than room(by), after it has freed the space of deleted values.
   expected<void, store_errc> put(const digest& collection, std::uint32_t number, byte_view about,
                                  std::span<const value> values, writer by = writer::peer);
   /// Makes a part that has turned out wrong ready to be put again. It forgets the values whose data has

@@ -60,6 +60,21 @@ TEST_CASE("pinned feeds: the last complete file stays until a later one is compl
   CHECK_FALSE(on.pins().keep(on.feed, {update_of(1, 4)}).value());
 }
 
+TEST_CASE("pinned feeds: a feed only counts as complete while its file is pinned", "[unit][chunks]") {
+  feed_machine on;
+  const auto file = at(1, 1);
+  const auto update = update_of(1, 1, to_hex(file));
+  REQUIRE(on->begin_pin(file, false));
+  on.complete(file);
+  CHECK(on.pins().pin(update, false).value()->complete == file);
+  REQUIRE(on->unpin(file));
+  CHECK(on.pinned_files() == addresses{file});
+  REQUIRE(on->remove(file));
+  CHECK(on.pins().list().value().at(0).complete != file);
+  REQUIRE(on.pins().keep(on.feed, {update}));
+  CHECK(on.pinned_files() == addresses{file});
+}
+
 TEST_CASE("pinned feeds: a lost update counts as lacking until it has come again", "[unit][chunks]") {
   feed_machine on;
   REQUIRE(on.pins().pin(update_of(1, 100), false));

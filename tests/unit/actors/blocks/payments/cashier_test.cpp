@@ -96,6 +96,16 @@ TEST_CASE("each stranger has a credit of its own", "[payments]") {
     CHECK(on.reserve(buyer) == (buyer % 2 == 0));
 }
 
+TEST_CASE("a stranger beyond the limit gets no credit by paying first", "[payments]") {
+  market on{2};
+  for (std::size_t i = 0; i < 3; ++i)
+    on.nodes[0].disk[actor_of(wire::Key32{sha256(as_bytes(std::to_string(i)))})].received.total = 1;
+  const auto strangers = on.terms.strangers = GENERATE(3U, 4U);
+  on.restart(0);
+  on.say(1, 0, payment_frame(on.id(1), on.id(0), on.signed_by(1, 0, 1), true));
+  CHECK(on.reserve(1) == (strangers == 4));
+}
+
 TEST_CASE("peers that serve each other half their credit 100 times never wait", "[payments]") {
   market on{2, 12'000'000};
   on.nodes[0].is_known = on.nodes[1].is_known = GENERATE(false, true);

@@ -283,6 +283,30 @@ TEST_CASE("leases: a controller without the store resigns when it loses most wor
   CHECK(controller.snapshot().controller_epoch == 0);
 }
 
+TEST_CASE("leases: a slow round makes the term longer, and no renewal shortens it", "[unit][durable]") {
+  memory_store records{std::make_shared<keepers::hand_clock>()};
+  lease_keeper keeper{worker_member(1), 4};
+  time_point now{1h};
+  keeper.start(now);
+  const auto term_of_round = [&](duration takes) {
+    keeper.expire({}, now += 1s);
+    lease_job job;
+    while (auto effect = keeper.poll())
+      if (auto* sent = std::get_if<lease_job>(&*effect))
+        job = *sent;
+    keeper.handle(lease_job_ended{run_lease_job(job, records, "1", {}), 0}, now += takes);
+    return job.term;
+  };
+  for (int round = 0; round < 10; ++round)
+    REQUIRE(term_of_round(0s) == lease_term);
+  term_of_round(1min);
+  CHECK(term_of_round(0s) == lease_term_max);
+  CHECK(term_of_round(0s) == lease_term_max - 1s);
+  for (int round = 0; round < 20; ++round)
+    term_of_round(0s);
+  CHECK(term_of_round(0s) == lease_term);
+}
+
 TEST_CASE("leases: an outage of the store moves no shard", "[unit][durable]") {
   keepers cluster{3};
   const auto before = cluster.version();
