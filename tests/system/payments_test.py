@@ -137,7 +137,7 @@ class Credit(Market):
         expect(report(second, "get", more, "-o", copy, *PAYING)["paid"], 8)
         self.assertIn(b"has paid 8 ", command(second, "check", more, *PAYING).stderr)
         for refused in (self.buyer, third):
-            self.assertIn("no more credit", refusal(refused, "get", more, *PAYING))
+            self.assertIn("no more credit", refusal(refused, "get", put(self.seller, b"other"), *PAYING))
         for number in range(100):
             for seller, buyer in ((self.seller, friend), (friend, self.seller)):
                 data = noise(500, (number, seller.id))

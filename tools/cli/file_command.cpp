@@ -142,6 +142,12 @@ expected<std::optional<json::array>, explained> ask_pinned_feeds(const file_opti
     });
 }
 
+/// After an error, the pin itself reports what is wrong.
+bool can_pin_feeds(const file_options& options) {
+  const auto feeds = ask_pinned_feeds(options);
+  return !feeds || feeds->has_value();
+}
+
 void list_feeds(const json::array& feeds) {
   for (const auto& each : feeds) {
     const auto& feed = each.as_object();
@@ -291,8 +297,7 @@ int run_rm(const file_options& options) {
 }
 
 int run_pin(const file_options& options) {
-  if (const auto route = pin_route_of_feed(options.cid);
-      route && ask_pinned_feeds(options) != std::optional<json::array>{})
+  if (const auto route = pin_route_of_feed(options.cid); route && can_pin_feeds(options))
     return pin_feed(options, *route);
   const auto place = resolve_place(options, options.cid);
   const auto done = place.and_then(
