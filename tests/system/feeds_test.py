@@ -242,10 +242,31 @@ class Pins(WithNodes):
         expect([output(keeper, "feed", "get", self.feed, "--number", str(n)) for n in range(1, 6)], sites)
         self.expect_folder(keeper, self.feed, self.work / "fifth")
         self.assertIn(f"{self.feed}  [pinned, update 5]", output(keeper, "ls"))
+        self.assertIn("needs this file", refusal(keeper, "rm", sites[4]))
         for address in (self.feed, sites[2]):
             command(keeper, "unpin", address)
         command(keeper, "gc", "--all")
         expect((report(keeper, "ls")["feeds"], keeper.json("/api/v1/chunks")["chunks"]), ([], 0))
+
+    def test_a_damaged_update_is_named_and_repaired_and_no_earlier_one_passes_for_it(self) -> None:
+        owner = self.node("owner")
+        keeper = self.node("keeper", "--light", peers=[owner])
+        feed = [report(owner, "feed", "put", "news", text, "--copies", "0")["id"] for text in ("old", "the needle")][0]
+        command(keeper, "pin", f"feed:{feed}")
+        for node in (owner, keeper):
+            node.stop()
+        shutil.copytree(self.work / "owner", self.work / "damaged")
+        for log in [*self.work.glob("keeper/chunks/log/*.seg"), *self.work.glob("damaged/chunks/log/*.seg")]:
+            log.write_bytes(log.read_bytes().replace(b"needle", b"needld"))
+        owner = self.node("damaged")
+        expect(output(owner, "feed", "ls"), f"{feed} 2 (damaged on the disk)")
+        keeper = self.node("keeper", "--light")
+        self.assertIn("update 2 of the feed is damaged", refusal(keeper, "feed", "get", feed))
+        expect(report(keeper, "check", code=1)["overlay"]["incomplete"], [feed])
+        owner.stop()
+        self.node("owner", peers=[keeper])
+        eventually(lambda: command(keeper, "check"))
+        expect(output(keeper, "feed", "get", feed), "the needle")
 
     def test_a_feed_of_texts_can_be_pinned_and_an_unknown_one_cannot(self) -> None:
         owner = self.node("owner")

@@ -162,7 +162,7 @@ std::string content_in(const boost::json::object& update) {
 }
 
 std::string update_line(const boost::json::object& update) {
-  const auto content = content_in(update);
+  const auto content = update.contains("lost") ? "(damaged on the disk)" : content_in(update);
   return fmt::format("{} {}", number_in(update, "number").value_or(0),
                      printable(content.substr(0, content.find_last_not_of("\r\n") + 1)));
 }

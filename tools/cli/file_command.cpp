@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe ls`, `stat`, `rm`, `pin` and `unpin`: which files a running node has, and which it keeps.
 #include "messages/codec/folder_listing.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/node_job.hpp"
@@ -148,6 +149,15 @@ bool can_pin_feeds(const file_options& options) {
   return !feeds || feeds->has_value();
 }
 
+/// Returns a pinned feed whose latest update leads to this file, unless the user's argument names that feed.
+std::optional<std::string> feed_that_needs(const file_options& options, const file_place& file) {
+  for (const auto& each : ask_pinned_feeds(options).value_or(std::nullopt).value_or(json::array{}))
+    if (const auto feed = "feed:" + text_in(each.as_object(), "id");
+        each.at("address") == json::value(file.address) && !typed::lower_case(options.cid).starts_with(feed))
+      return feed;
+  return std::nullopt;
+}
+
 void list_feeds(const json::array& feeds) {
   for (const auto& each : feeds) {
     const auto& feed = each.as_object();
@@ -160,7 +170,7 @@ void list_feeds(const json::array& feeds) {
 /// Returns the route of the pin if the argument is a whole feed, and no path in one.
 std::optional<std::string> pin_route_of_feed(std::string_view argument) {
   argument = argument.substr(0, argument.find_last_not_of('/') + 1);
-  if (!argument.starts_with("feed:") || argument.find('/') != std::string_view::npos)
+  if (!argument.starts_with("feed:") || argument == "feed:" || argument.find('/') != std::string_view::npos)
     return std::nullopt;
   return fmt::format("/feeds/{}/pin", argument.substr(argument.find(':') + 1));
 }
@@ -287,7 +297,11 @@ int run_stat(const file_options& options) {
 }
 
 int run_rm(const file_options& options) {
-  auto removed = ask_about(options, "DELETE");
+  const auto place = resolve_place(options, options.cid);
+  if (const auto feed = place ? feed_that_needs(options, *place) : std::nullopt)
+    return fail("rm", fmt::format("the pinned {} needs this file (unpin that feed first)", *feed));
+  const auto removed =
+    place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path); });
   const auto was_pinned = unpin_feed(options);
   if (!was_pinned)
     return fail("rm", was_pinned.error().text);
@@ -321,6 +335,12 @@ int run_unpin(const file_options& options) {
     *was_pinned && (!place || place->in_overlay)
       ? expected<std::string, explained>{"{}"}
       : place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path + "/pin"); });
+  if (done && pin_route_of_feed(options.cid) && !options.json)
+    complain(*was_pinned
+               ? "unpin: the node no longer follows the feed"
+               : "unpin: the feed was not pinned, so this only concerns the file of its latest update");
+  if (const auto feed = done && place ? feed_that_needs(options, *place) : std::nullopt)
+    complain(fmt::format("unpin: the node still keeps the file for the pinned {}", *feed));
   return print_answer("unpin", done, options.json, [&](const json::object&) {
     std::cout << "unpinned " << (place && is_path(options.cid) ? place->address : options.cid) << '\n';
   });

@@ -69,8 +69,7 @@ int run_paying(const std::string& command, file_options options, int (*run)(cons
     options.spent_before = spent_by(options);
   const int code = run(options);
   if (const auto paid = paid_meanwhile(options).value_or(0); paid > 0 && (!options.json || code != exit_ok))
-    complain(
-      fmt::format("{}: the node has paid {} (`troupe debts` shows what it owes to whom)", command, paid));
+    complain(fmt::format("{}: the node has paid {} on credit (`troupe debts` shows to whom)", command, paid));
   return code;
 }
 

@@ -44,7 +44,7 @@ void purchases::take(const part_checked& part, time_point now) {
   state.spent_at = now;
   add(part.seller, state, part.price * part.bytes, now);
   batched_bytes_ += part.bytes;
-  if (batched_bytes_ >= batch_bytes) {
+  if (batched_bytes_ >= (till_->book.stored(part.seller).bought == 0 ? first_batch_bytes : batch_bytes)) {
     batched_bytes_ = 0;
     till_->write_by(now);
   }

@@ -12,6 +12,8 @@ public:
   /// One sync and one signature serve so many bytes, a third of sales::unsigned_max, or all of this time.
   static constexpr std::uint64_t batch_bytes = 8U << 20;
   static constexpr duration batch_time = std::chrono::milliseconds{50};
+  /// The first payment to a seller comes sooner, or the download would stall at sales::newcomer_max.
+  static constexpr std::uint64_t first_batch_bytes = 2U << 20;
   static constexpr duration repeated_every = std::chrono::seconds{1}; ///< a payment without an answer
   static constexpr duration patience = std::chrono::seconds{10};      ///< of a flush, with a seller
   static constexpr duration settle_pause = std::chrono::seconds{3};   ///< after a failure

@@ -56,7 +56,8 @@ std::optional<bool> sales::decide(const waiting_part& part, time_point now) {
   if (!found->second.has_standing || book.of(allowance_of(peer)).unsigned_bytes + part_size > unsigned_max)
     return std::nullopt;
   const bool is_newcomer = !book.of(peer).is_customer();
-  if (!book.has_room(peer, account_book::strangers_max) || (is_newcomer && !takes_strangers()))
+  if (!book.has_room(peer, account_book::strangers_max) || (is_newcomer && !takes_strangers()) ||
+      (till_->terms.strangers == 0 && !book.of(peer).is_known))
     return false;
   if (is_newcomer && found->second.shared_bytes + part_size > newcomer_max)
     return std::nullopt;

@@ -16,8 +16,9 @@
 namespace troupe::chunks {
 
 struct peers_answer {
-  feed_update latest; ///< Of this node and its peers. The number is 0 if they have none.
-  bool is_answered;   ///< At least one peer has answered.
+  feed_update latest;     ///< Of this node and its peers. The number is 0 if they have none.
+  bool is_answered;       ///< At least one peer has answered.
+  std::uint64_t lost = 0; ///< Not 0: this node has kept the update with this number, and has lost it.
 };
 
 class feed_exchange {

@@ -31,14 +31,22 @@ struct feed_exchange_state {
   }
   void operator()(feed_exchange::peer_came) const { post(service->feeds, feed_peer_came{}); }
 
-  void find_stored(const digest& feed, const std::function<void(const feed_update&)>& then) const {
-    store::ask<&feed_table::latest>(
-      service->store, {feed}, asker{self},
-      [then](const store_result<feed_update>& stored) { then(stored.value_or(feed_update{})); }, true);
+  /// `then` also gets the number of the latest update if the store has lost that one, and otherwise 0.
+  void find_stored(const digest& feed,
+                   const std::function<void(const feed_update&, std::uint64_t lost)>& then) const {
+    const auto came = [=, this](const store_result<feed_update>& stored) {
+      if (stored || stored.error() != store::store_errc::record_damaged)
+        return then(stored.value_or(feed_update{}), 0);
+      store::ask<&chunk_store::latest_update>(
+        service->store, {feed}, asker{self}, [then](const auto& lost) { then({}, lost.value_or(0)); }, true);
+    };
+    store::ask<&feed_table::latest>(service->store, {feed}, asker{self}, came, true);
   }
   void take(const ask_peers& order) {
-    find_stored(order.feed, [this, order](const feed_update& stored) {
-      orders[++last_order] = order.done;
+    find_stored(order.feed, [this, order](const feed_update& stored, std::uint64_t lost) {
+      orders[++last_order] = [done = order.done, lost](const peers_answer& found) {
+        done(peers_answer{found.latest, found.is_answered, lost});
+      };
       core->feed(feed_exchange::ask{last_order, order.feed, stored, order.within});
     });
   }
@@ -50,7 +58,7 @@ struct feed_exchange_state {
   /// The callback holds the peer's credit, so a peer cannot have too many questions open.
   void receive(const peer::received& how, const wire::FeedQuestion& asked) {
     const auto feed = from_wire(*asked.feed());
-    find_stored(feed, [this, how, feed, id = asked.id()](const feed_update& stored) {
+    find_stored(feed, [this, how, feed, id = asked.id()](const feed_update& stored, std::uint64_t) {
       core->feed(feed_exchange::question_came{how.from, id, feed, stored});
     });
   }

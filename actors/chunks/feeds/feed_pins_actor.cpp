@@ -103,7 +103,7 @@ struct feed_pins_state {
 
   /// Fetches the file of the latest update, and answers with the state of the feed afterwards.
   void complete(const pinned_feed& pinned, const then_with<pinned_feed>& then) {
-    if (pinned.content == pinned.complete)
+    if (pinned.is_complete())
       return then(pinned);
     files{service}.complete_pin(
       pinned.content, here<std::uint64_t>([=, this](const auto& fetched) {
@@ -129,6 +129,8 @@ struct feed_pins_state {
           nullptr; // The next look makes a new one, which begins with the latest update.
         return warn(feed, kept.error());
       }
+      if (kept->content == digest{} && folders::path_in_update(update.content))
+        warn(feed, {409, "its latest update leads into the block store, which only `troupe pin` fetches"});
       if (!std::exchange(all.at(feed).is_completing, true))
         complete(*kept, [this, feed](const outcome<pinned_feed>& done) {
           if (!done)
@@ -209,6 +211,10 @@ struct feed_pins_state {
       if (!has_all)
         return order.done(unexpected(has_all.error()));
       complete(pinned, [=](const outcome<pinned_feed>& now) {
+        if (!now && now.error().status != 409)
+          return order.done(unexpected(chunk_problem{
+            now.error().status,
+            "the feed is pinned, but the file of its latest update is incomplete: " + now.error().text}));
         order.done(now.map([&](const pinned_feed& kept) { return feed_pin_result{kept, *has_all}; }));
       });
     });

@@ -21,8 +21,9 @@ struct feeds_state {
   struct search {
     want_latest order;
     feed_update latest;
-    duration within;  ///< The time limit of each lookup.
-    bool is_answered; ///< A peer has told its latest update.
+    duration within;    ///< The time limit of each lookup.
+    bool is_answered;   ///< A peer has told its latest update.
+    std::uint64_t lost; ///< See peers_answer.
     feed_search numbers{latest.number};
     std::size_t steps = 0;
     std::size_t open = 0; ///< lookups
@@ -60,8 +61,9 @@ struct feeds_state {
     consult_peers(order.feed, [this, order](const peers_answer& told) {
       const auto latest = known.contains(order.feed) ? known.at(order.feed) : feed_update{};
       const bool is_hasty = order.is_hasty || told.is_answered;
-      look_up(std::make_shared<search>(
-        search{order, latest, is_hasty ? hasty_limit() : file_find_limit - hasty_limit(), told.is_answered}));
+      look_up(std::make_shared<search>(search{order, latest,
+                                              is_hasty ? hasty_limit() : file_find_limit - hasty_limit(),
+                                              told.is_answered, told.lost}));
     });
   }
 
@@ -111,7 +113,12 @@ struct feeds_state {
     // hurry, if any update is known.
     const bool is_known = (over.is_answered && over.failure == fetch_errc::too_late) ||
                           (over.order.is_hasty && over.latest.number > 0);
-    if (over.failure && !is_known)
+    if (over.latest.number < over.lost) // An earlier update must not pass for the latest one.
+      over.order.done(unexpected(
+        chunk_problem{500, fmt::format("update {} of the feed is damaged on this node, and no peer has "
+                                       "delivered it (`troupe feed get --number N` reads earlier ones)",
+                                       over.lost)}));
+    else if (over.failure && !is_known)
       over.order.done(unexpected(
         chunk_problem{503, std::string{"the latest update is not known: "} + describe(*over.failure)}));
     else if (over.latest.number == 0)

@@ -208,7 +208,7 @@ void feeds::get(const digest& feed, std::uint64_t number, answer<feed_update> do
                 : get_update(service_, feed, number, file_find_limit, done);
 }
 
-void feeds::list(answer<std::vector<feed_update>> done) const {
+void feeds::list(answer<std::vector<own_feed>> done) const {
   store::ask_for_user<&feed_table::latest_of_own>(service_, {}, std::move(done));
 }
 

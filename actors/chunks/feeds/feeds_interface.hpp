@@ -52,7 +52,7 @@ public:
   /// `number`: 0 for the latest one. The status is 404 if there is none.
   void get(const digest& feed, std::uint64_t number, answer<feed_update> done) const;
   /// Answers with the latest update of each feed that this node has added updates to.
-  void list(answer<std::vector<feed_update>> done) const;
+  void list(answer<std::vector<own_feed>> done) const;
   /// Keeps the updates of a feed on this node, and follows new ones, also after a restart. If the latest
   /// update leads to a file of the overlay, the node keeps that file, too. Answers when it has both. If only
   /// the file is missing, the call fails, but the feed stays pinned and the node keeps trying.
@@ -95,8 +95,8 @@ public:
                                                         [*this](auto done) { this->pins(done); });
   }
   auto list(completion_token auto token) const {
-    return with_token<answer<std::vector<feed_update>>>(std::move(token),
-                                                        [*this](auto done) { this->list(done); });
+    return with_token<answer<std::vector<own_feed>>>(std::move(token),
+                                                     [*this](auto done) { this->list(done); });
   }
 
 private:

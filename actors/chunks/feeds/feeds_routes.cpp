@@ -24,10 +24,12 @@ std::string update_json(const feed_update& update) {
   return boost::json::serialize(told);
 }
 
-std::string feeds_json(const std::vector<feed_update>& latest) {
+std::string feeds_json(const std::vector<own_feed>& own) {
   std::string listed;
-  for (const auto& update : latest)
-    listed += (listed.empty() ? "" : ",") + update_json(update);
+  for (const auto& [id, number, latest] : own)
+    listed += (listed.empty() ? "" : ",") +
+              (latest ? update_json(*latest)
+                      : fmt::format(R"({{"id":"{}","number":{},"lost":true}})", to_hex(id), number));
   return fmt::format(R"({{"feeds":[{}]}})", listed);
 }
 
@@ -36,7 +38,7 @@ boost::json::object pin_object(const pinned_feed& pinned) {
           {"number", pinned.number},
           {"address",
            pinned.content == digest{} ? boost::json::value{} : boost::json::value(to_hex(pinned.content))},
-          {"complete", pinned.complete == pinned.content}};
+          {"complete", pinned.is_complete()}};
 }
 
 std::string pins_json(const std::vector<pinned_feed>& pins) {

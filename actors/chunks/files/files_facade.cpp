@@ -109,6 +109,31 @@ void await_numbers(const service_pointer& service, want_copies wanted, std::opti
     });
 }
 
+/// Fetches the latest of the updates that an own or pinned feed lacks, and calls `then` when they are stored.
+void repair_feed(const service_pointer& service, const digest& feed, const std::function<void()>& then) {
+  const auto& by = service->links.caller;
+  const auto fetch_lacking = [=](const store_result<std::vector<std::uint64_t>>& numbers) {
+    std::vector<digest> addresses;
+    for (const auto number : numbers.value_or(std::vector<std::uint64_t>{}))
+      addresses.push_back(address_of_update(feed, number));
+    if (addresses.empty())
+      return then();
+    const auto ended = [then, open = std::make_shared<std::size_t>(addresses.size())](const store_result<>&) {
+      if (--*open == 0)
+        then();
+    };
+    service->source(by, file_find_limit)(addresses, [=](std::size_t place, const found_chunk& chunk) {
+      const auto owner = std::make_shared<bytes>(chunk.value_or(bytes{}));
+      chunk ? store::ask<&chunk_store::put>(service->store,
+                                            {chunk_batch{{{addresses[place], *owner}}, owner}}, by, ended)
+            : ended({});
+    });
+  };
+  store::ask<&chunk_store::latest_update>(service->store, {feed}, by, [=](const auto& latest) {
+    store::ask<&pinned_feeds::lacking>(service->store, {feed, latest.value_or(0) + 1}, by, fetch_lacking);
+  });
+}
+
 } // namespace
 
 chunk_problem chunk_problem::of(store::store_errc why) {
@@ -127,8 +152,14 @@ chunk_source running::source(const asker& by, duration within, std::uint64_t rea
   };
   return [=, here = local_store{store, this->reader}, others = retrieval,
           known = filter](const std::vector<digest>& chunks, const auto& each) {
-    const auto ask_others = [=](std::size_t place, const digest& chunk) {
-      post(others, want_chunk{chunk, within, reader, {by, std::bind_front(each, place)}});
+    // If the store has restarted in the middle of the read, it may have a chunk that no other node has.
+    const auto ask_others = [=](std::size_t place, const digest& chunk, bool may_be_here = false) {
+      const auto came = [=](found_chunk found) {
+        if (may_be_here && !found && found.error() == fetch_errc::not_found)
+          found = unexpected(fetch_errc::restarted);
+        each(place, std::move(found));
+      };
+      post(others, want_chunk{chunk, within, reader, {by, came}});
     };
     std::vector<std::size_t> places;
     std::vector<digest> stored;
@@ -141,8 +172,9 @@ chunk_source running::source(const asker& by, duration within, std::uint64_t rea
       }
     const auto were_read = [=](auto found) { // if the disk has failed, others may have them
       for (std::size_t i = 0; i < places.size(); ++i)
-        found && !(*found)[i].empty() ? each(places[i], std::move((*found)[i]))
-                                      : ask_others(places[i], stored[i]);
+        found && !(*found)[i].empty()
+          ? each(places[i], std::move((*found)[i]))
+          : ask_others(places[i], stored[i], !found && found.error() == store::store_errc::restarted);
     };
     if (!stored.empty()) // somebody waits for this, and nobody for the many orders of streams
       store::ask_reader<&chunk_store::read, read_intact>(here, {stored}, by, were_read);
@@ -318,7 +350,9 @@ void files::check(std::function<bool(const store::check_report&)> goes_on,
   const auto repair = [of = *this](const digest& file, const std::function<void()>& then) {
     const auto ignore_result = [then](const auto&) { then(); };
     of.list(file, [=](const expected<std::vector<kept_file>, chunk_problem>& kept) {
-      if (!kept || kept->empty() || kept->front().is_pinned)
+      if (kept && kept->empty())
+        return repair_feed(of.service_, file, then);
+      if (!kept || kept->front().is_pinned)
         return of.complete_pin(file, answer<std::uint64_t>{ignore_result});
       of.pin(file, answer<std::uint64_t>{
                      [=](const auto&) { of.unpin(file, answer<std::monostate>{ignore_result}); }});

@@ -75,20 +75,23 @@ store_result<feed_update> feed_table::latest(const digest& feed) {
         return update;
     number = std::min(number, own);
   }
-  return own > 0 ? read(feed, own) : feed_update{};
+  auto kept = own > 0 ? read(feed, own) : feed_update{};
+  if (own > 0 && kept && kept->number == 0 && !withholds(address_of_update(feed, own)))
+    return unexpected(store::store_errc::record_damaged);
+  return kept;
 }
 
-store_result<std::vector<feed_update>> feed_table::latest_of_own() {
-  std::vector<feed_update> updates;
+store_result<std::vector<own_feed>> feed_table::latest_of_own() {
+  std::vector<own_feed> feeds;
   for (const auto& [feed, number] : groups_.kept_feeds()) {
     if (pins_.is_foreign(feed))
       continue;
     auto update = read(feed, number);
-    if (!update || update->number == 0)
-      return unexpected(update ? store::store_errc::record_damaged : update.error());
-    updates.push_back(*std::move(update));
+    if (!update)
+      return unexpected(update.error());
+    feeds.push_back({feed, number, update->number > 0 ? std::optional{*std::move(update)} : std::nullopt});
   }
-  return updates;
+  return feeds;
 }
 
 store_result<> feed_table::set_unconfirmed(const digest& feed, std::uint64_t number) {

@@ -11,6 +11,12 @@
 
 namespace troupe::chunks {
 
+struct own_feed {
+  digest id;
+  std::uint64_t number;              ///< That of its latest update.
+  std::optional<feed_update> latest; ///< Nothing if that update is damaged.
+};
+
 class feed_table {
 public:
   /// Feeds of other nodes. Anybody can make feeds, so beyond this number a new one replaces another one.
@@ -35,10 +41,10 @@ public:
 
   // ---- orders
 
-  /// Returns the latest stored update of a feed, or else an empty update, whose `number` is 0.
+  /// Returns the latest stored update of a feed, or else an empty update, whose `number` is 0. Fails with
+  /// record_damaged if the latest update of an own or pinned feed is lost.
   store_result<feed_update> latest(const digest& feed);
-  /// Returns the latest update of each own feed. Fails if one is damaged.
-  store_result<std::vector<feed_update>> latest_of_own();
+  store_result<std::vector<own_feed>> latest_of_own();
   /// Notes that an own update gets its number although no peer has told its latest one. The number 0 ends
   /// that.
   store_result<> set_unconfirmed(const digest& feed, std::uint64_t number);

@@ -329,11 +329,13 @@ store_result<> group_table::count_losses(store::check_report& report) {
       lacking->push_back(which.id);
     std::erase_if(*lacking, [this](const digest& address) { return values_.has(address).value_or(false); });
     (which.use == role::held ? for_others : missing).insert(lacking->begin(), lacking->end());
-    if (!lacking->empty() && which.use != role::held && which.update == 0)
+    if (!lacking->empty() && which.use != role::held)
       files.insert(which.file);
   }
-  for (const auto& [root, state] : pins_) // A pin that has lost a whole group has no list to tell that.
-    if (state.was_complete && state.chunks != all_chunks && files.insert(root).second)
+  // A pin that has lost a whole group, or was interrupted, has no list of what it lacks.
+  for (const auto& [root, state] : pins_)
+    if ((state.was_complete || state.upload.expired()) && state.chunks != all_chunks &&
+        files.insert(root).second)
       missing.insert(root);
   std::erase_if(for_others, [&](const digest& address) { return missing.contains(address); });
   report.missing = missing.size();

@@ -135,8 +135,7 @@ store_result<> pinned_feeds::sweep() {
   std::set<digest> needed;
   for (auto [feed, pinned] : feeds_) {
     const auto file = groups_.pins().find(pinned.content);
-    const bool is_complete = pinned.content == digest{} ||
-                             (file != groups_.pins().end() && file->second.chunks == group_table::all_chunks);
+    const bool is_complete = file != groups_.pins().end() && file->second.chunks == group_table::all_chunks;
     if (is_complete || pinned.complete == pinned.content) // A complete file can be damaged or removed later.
       pinned.complete = is_complete ? pinned.content : digest{};
     if (pinned != feeds_.at(feed))

@@ -14,9 +14,11 @@ struct pinned_feed {
   bool is_own = false;
   std::uint64_t number = 0; ///< The number of the latest update that is kept.
   digest content = {};      ///< The file of the overlay that this update leads to. Zeros if there is none.
-  /// The latest such file of which all chunks were here. It stays pinned until `content` is complete, or a
+  /// The latest such file of which all chunks were here. It stays pinned until another file is complete, or a
   /// publisher that stops too early would leave this node with neither.
   digest complete = {};
+
+  bool is_complete() const { return content == digest{} || content == complete; }
   friend bool operator==(const pinned_feed&, const pinned_feed&) = default;
 };
 

@@ -21,7 +21,7 @@ struct check_report {
   std::uint64_t missing_for_others = 0; ///< Chunks that the node has held for other nodes, and still lacks.
   std::uint64_t repaired = 0;
   std::uint64_t unreadable = 0;        ///< Damaged stretches of the log, which may have listed further files.
-  std::vector<digest> incomplete = {}; ///< The files that `missing` is about.
+  std::vector<digest> incomplete = {}; ///< The files and feeds that `missing` is about.
 };
 
 } // namespace troupe::store

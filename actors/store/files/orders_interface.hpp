@@ -6,7 +6,7 @@
 // Besides its orders, a store has these members:
 //   actor_name
 //   settle()             called before and after each order, for example to undo abandoned uploads
-//   tidy(wall_ms)        called each minute, and again at once while it returns true
+//   tidy(wall_ms)        called each minute, soon after a full disk, and again at once while it returns true
 //   broken_invariant()   empty if all is well
 #pragma once
 
@@ -119,9 +119,16 @@ public:
       home_->tell_changes(store);
       if (!result && !next.answer)
         log(describe(result.error()));
+      has_lacked_space_ |= !result && result.error() == result_of<Method>::error_type::no_space;
       next.answer(std::move(result));
     });
   }
+
+  /// Returns true once between two calls of begin_period(), as soon as an order has found the disk full. What
+  /// a failed upload has left would otherwise keep the node's other stores from writing until the next
+  /// minute.
+  bool wants_early_tidy() { return has_lacked_space_ && !std::exchange(has_tidied_early_, true); }
+  void begin_period() { has_lacked_space_ = has_tidied_early_ = false; }
 
   /// Does a small part of the work, so that orders need not wait long. Returns whether there is more.
   bool tidy() {
@@ -156,10 +163,14 @@ private:
 
   std::shared_ptr<home<Store>> home_;
   std::optional<node_context> context_;
+  bool has_lacked_space_ = false;
+  bool has_tidied_early_ = false;
   bool is_in_order_ = false; // stays set if an order throws
 };
 
-struct tidy_store {};
+struct tidy_store {
+  bool is_early = false;
+};
 
 /// The actor of a store that takes these orders.
 template <class Store, auto... Methods>
@@ -184,18 +195,25 @@ private:
   static auto handler(self_ptr<inside, keeper<Store>> self) {
     return [self](order<Method>& next) {
       self->state.serve(next);
+      if (self->state.wants_early_tidy()) // By then, the upload that has failed is undone.
+        send_after(self, handle<takes<tidy_store>>{self}, std::chrono::milliseconds{200}, tidy_store{true});
       end_mailbox_round(*self);
     };
   }
   static typename inside::behavior_type run(self_ptr<inside, keeper<Store>> self, node_context context,
                                             const std::shared_ptr<home<Store>>& from, std::uint64_t number) {
     self->state.open(from, context, number);
-    const auto tidy_after = [self](duration pause) {
-      send_after(self, handle<takes<tidy_store>>{self}, pause, tidy_store{});
+    const auto tidy_after = [self](duration pause, tidy_store order) {
+      send_after(self, handle<takes<tidy_store>>{self}, pause, order);
     };
-    tidy_after(tidied_every);
-    return {handler<Methods>(self)..., [=](tidy_store) {
-              tidy_after(self->state.tidy() ? duration::zero() : tidied_every);
+    tidy_after(tidied_every, {});
+    return {handler<Methods>(self)..., [=](tidy_store order) {
+              if (self->state.tidy()) {
+                tidy_after(duration::zero(), order);
+              } else if (!order.is_early) {
+                self->state.begin_period();
+                tidy_after(tidied_every, {});
+              }
               end_mailbox_round(*self);
             }};
   }

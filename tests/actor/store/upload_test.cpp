@@ -34,11 +34,15 @@ struct text_store {
   void settle() {
     uploads.sweep([this](const std::string& text) { undone += text; });
   }
-  expected<bool, store_errc> tidy(std::uint64_t) { return false; }
+  expected<bool, store_errc> tidy(std::uint64_t) {
+    ++tidied;
+    return false;
+  }
   std::string broken_invariant() const { return {}; }
 
   store::upload_table<std::string> uploads;
   std::string undone;
+  int tidied = 0;
 };
 using texts = store::store_actor<text_store, &text_store::add, &text_store::finish, &text_store::list_undone,
                                  &text_store::call>;
@@ -77,7 +81,7 @@ struct scene {
   /// Until then, orders wait.
   void start_store() {
     const auto home = std::make_shared<store::home<text_store>>();
-    home->store = std::make_shared<text_store>();
+    home->store = stored;
     root =
       spawn_supervisor(on.system(), on.context("root"), {}, {texts::make({"texts"}, address, home, false)});
     on.run();
@@ -99,6 +103,7 @@ struct scene {
   }
 
   std::optional<text_upload::outcome> told;
+  std::shared_ptr<text_store> stored = std::make_shared<text_store>();
   test::stage on;
   caller_handle caller = spawn_caller(on.system(), on.context("caller"));
   texts::address address = spawn_proxy<texts::address>(on.system(), on.context("address"));
@@ -124,6 +129,25 @@ TEST_CASE("upload: a body that answers at once can have very many pieces", "[act
   now.put(std::make_shared<quick_body>(pieces));
   CHECK(now.told.value().value().size() == pieces);
   CHECK(now.undone().empty());
+}
+
+TEST_CASE("upload: a full disk makes the store tidy up early, once a minute", "[actor][store]") {
+  scene now;
+  now.start_store();
+  const auto fail_twice = [&] {
+    for (int i = 0; i < 2; ++i) {
+      const auto body = std::make_shared<slow_body>();
+      now.put(body);
+      now.give(*body, "too much");
+      now.on.pass(std::chrono::seconds{1});
+    }
+  };
+  fail_twice();
+  CHECK(now.stored->tidied == 1);
+  now.on.pass(std::chrono::minutes{1});
+  CHECK(now.stored->tidied == 2);
+  fail_twice();
+  CHECK(now.stored->tidied == 3);
 }
 
 TEST_CASE("upload: it is undone if the body breaks off, or the store fails", "[actor][store]") {

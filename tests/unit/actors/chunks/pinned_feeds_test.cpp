@@ -54,6 +54,7 @@ TEST_CASE("pinned feeds: the last complete file stays until a later one is compl
   REQUIRE(on->tidy(0));
   CHECK(on.pinned_files() == addresses{files[0], files[2]}); // The other feed needs the first one.
   CHECK(on.pins().unpin(update_of(2, 1).feed()).value());
+  REQUIRE(on.pins().keep(on.feed, {update_of(1, 4, "back soon")}));
   CHECK(on.pinned_files() == addresses{files[2]});
   CHECK(on.pins().unpin(on.feed).value());
   CHECK(on.pinned_files().empty());
@@ -70,7 +71,7 @@ TEST_CASE("pinned feeds: a feed only counts as complete while its file is pinned
   REQUIRE(on->unpin(file));
   CHECK(on.pinned_files() == addresses{file});
   REQUIRE(on->remove(file));
-  CHECK(on.pins().list().value().at(0).complete != file);
+  CHECK(on.pins().list().value().at(0).is_complete() == false);
   REQUIRE(on.pins().keep(on.feed, {update}));
   CHECK(on.pinned_files() == addresses{file});
 }
@@ -119,6 +120,12 @@ TEST_CASE("feed table: a feed beyond the limit replaces another one", "[unit][ch
   }
   CHECK(on.values.store->collections().value().size() == before + feed_table::feeds_max);
   CHECK(on.table().take_news().size() == 1'024);
+}
+
+TEST_CASE("chunk store: a check reports a pin that was interrupted", "[unit][chunks]") {
+  machine on;
+  REQUIRE(on->begin_pin(at(1, 1), false));
+  CHECK(on->check_some({}).value().incomplete == addresses{at(1, 1)});
 }
 
 TEST_CASE("chunk store: a file whose list is lost never counts as copied", "[unit][chunks]") {

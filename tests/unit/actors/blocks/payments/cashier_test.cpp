@@ -44,7 +44,7 @@ TEST_CASE("a flush ends when both disks have the total, which few writes make", 
   REQUIRE(on.buy(1, 100'000'000));
   CHECK(on.flush(1) == true);
   CHECK(on.totals(1) == both(200'000'000));
-  CHECK(on.nodes[1].writes == 12);
+  CHECK(on.nodes[1].writes == 13);
   CHECK(on.nodes[0].writes == 1);
 }
 
@@ -104,6 +104,9 @@ TEST_CASE("a stranger beyond the limit gets no credit by paying first", "[paymen
   on.restart(0);
   on.say(1, 0, payment_frame(on.id(1), on.id(0), on.signed_by(1, 0, 1), true));
   CHECK(on.reserve(1) == (strangers == 4));
+  on.terms.strangers = 0;
+  on.restart(0);
+  CHECK(on.reserve(1) == false);
 }
 
 TEST_CASE("peers that serve each other half their credit 100 times never wait", "[payments]") {

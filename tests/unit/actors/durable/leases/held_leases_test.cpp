@@ -19,11 +19,11 @@ TEST_CASE("held_leases: the name is renewed about once a second, not in each rou
   constexpr time_point start{1h};
   held_leases leases{"w1", 3};
   CHECK_FALSE(leases.has_name());
-  leases.name_claimed(4, start + lease_term);
+  leases.name_claimed(4, start, start + lease_term);
   CHECK((leases.name().name == "worker/w1" && leases.name().epoch == 4));
   CHECK_FALSE(leases.is_renewal_due(start + 750ms));
   CHECK(leases.is_renewal_due(start + 990ms));
-  leases.name_renewed(start + 1s + lease_term);
+  leases.name_renewed(start + 1s, start + 1s + lease_term);
   CHECK_FALSE(leases.is_renewal_due(start + 1250ms));
   leases.name_lost();
   CHECK((!leases.has_name() && leases.name_until() < start));

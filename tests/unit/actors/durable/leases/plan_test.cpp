@@ -289,19 +289,26 @@ TEST_CASE("leases: a slow round makes the term longer, and no renewal shortens i
   time_point now{1h};
   keeper.start(now);
   const auto term_of_round = [&](duration takes) {
-    keeper.expire({}, now += 1s);
-    lease_job job;
-    while (auto effect = keeper.poll())
-      if (auto* sent = std::get_if<lease_job>(&*effect))
-        job = *sent;
-    keeper.handle(lease_job_ended{run_lease_job(job, records, "1", {}), 0}, now += takes);
-    return job.term;
+    for (;;) {
+      const auto effect = keeper.poll();
+      if (!effect) {
+        keeper.expire({}, now += 1s);
+      } else if (const auto* job = std::get_if<lease_job>(&*effect)) {
+        keeper.handle(lease_job_ended{run_lease_job(*job, records, "1", {}), 0}, now += takes);
+        return job->term;
+      }
+    }
   };
   for (int round = 0; round < 10; ++round)
     REQUIRE(term_of_round(0s) == lease_term);
   term_of_round(1min);
   CHECK(term_of_round(0s) == lease_term_max);
-  CHECK(term_of_round(0s) == lease_term_max - 1s);
+  const auto until = now + lease_term_max;
+  for (int round = 0; round < 10; ++round) {
+    const auto term = term_of_round(0s);
+    CHECK(now + term == until);
+  }
+  REQUIRE(until - now < lease_term_max);
   for (int round = 0; round < 20; ++round)
     term_of_round(0s);
   CHECK(term_of_round(0s) == lease_term);
