@@ -75,7 +75,8 @@ class ClusterCase(unittest.TestCase):
     def start_workers(self, count=3, program=None, nodes=0, store=None):
         if nodes:  # whole nodes need the peer-to-peer services
             self.bank = Case.programs / "bank_with_all_services"
-        self.server = self.server if store else self.start_server()
+        if not store:
+            self.server = self.start_server()
         self.original = make_folder(self.bank, self.folder / "original", nodes)
         flags = (*LOOPBACK, "--workers", str(count))
         self.workers = [Worker(self.original, n + 1, store or self.server.url, *flags) for n in range(count)]

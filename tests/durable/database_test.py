@@ -211,8 +211,8 @@ class Servers(DatabaseCase):
             while time.monotonic() < until:
                 workers[0].call(f"account/{key}-{random.random()}/Deposit", {"amount": 1})
 
-        with ThreadPoolExecutor(8) as callers:
-            list(callers.map(pay, range(8)))
+        with ThreadPoolExecutor(2) as callers:
+            list(callers.map(pay, range(2)))
         expect(server.sql(epochs), before)
         self.assertIn("the store answers slowly", workers[1].log.read_text())
 

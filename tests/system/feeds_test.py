@@ -263,8 +263,9 @@ class Pins(WithNodes):
         keeper = self.node("keeper", "--light")
         self.assertIn("update 2 of the feed is damaged", refusal(keeper, "feed", "get", feed))
         expect(report(keeper, "check", code=1)["overlay"]["incomplete"], [feed])
-        owner.stop()
-        self.node("owner", peers=[keeper])
+        for node in (owner, keeper):
+            node.stop()
+        keeper = self.node("keeper", "--light", peers=[self.node("owner")])
         eventually(lambda: command(keeper, "check"))
         expect(output(keeper, "feed", "get", feed), "the needle")
 

@@ -82,6 +82,8 @@ table_result<record_changes> replay_old_journal(const journal_content& journal, 
       salt = value;
     return false;
   });
+  if (!walked && walked.error() == store::store_errc::record_damaged)
+    return found_damage("data.mdb has a wrong key or page");
   if (!walked || (salt && salt->size() != salt_size))
     return found_damage("data.mdb cannot be read");
   if (!salt) // Before the first checkpoint, the journal has no entries, and may be missing.
