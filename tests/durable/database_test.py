@@ -203,17 +203,20 @@ class Servers(DatabaseCase):
         link = self.enterContext(published_port(self.port))
         url = f"postgresql://postgres:{PASSWORD}@127.0.0.1:{link.server_address[1]}/postgres"
         workers = self.start_workers(2, store=url)
-        epochs = "SELECT sum(epoch) FROM troupe_leases WHERE name LIKE 'shard-%' OR name LIKE 'worker/%'"
+        epochs = "SELECT sum(epoch) FROM troupe_leases WHERE name ~ '^(shard-|worker/|controller)'"
         before = server.sql(epochs)
         link.delay_s, until = 0.5, time.monotonic() + 20
 
         def pay(key):
+            statuses = set()
             while time.monotonic() < until:
-                workers[0].call(f"account/{key}-{random.random()}/Deposit", {"amount": 1})
+                statuses.add(workers[0].post(f"account/{key}-{random.random()}/Deposit", {"amount": 1})[0])
+            return statuses
 
-        with ThreadPoolExecutor(2) as callers:
-            list(callers.map(pay, range(2)))
+        with ThreadPoolExecutor(8) as callers:
+            statuses = set().union(*callers.map(pay, range(8)))
         expect(server.sql(epochs), before)
+        expect(statuses - {503}, {200})  # On this link a call takes about 8 s, so some run into the limit of 10 s.
         self.assertIn("the store answers slowly", workers[1].log.read_text())
 
     def test_a_role_needs_a_schema_and_a_publication_does_no_harm(self):

@@ -113,6 +113,10 @@ class Scripts(ShortRun):
     def test_payments(self):
         self.script("payments", "--mb 2 --samples 1")
 
+    def test_reads(self):
+        [report] = self.script("reads", "--mb 64 --samples 1")
+        self.assertEqual(list(report), ["follower", "blocks", "chunks"])
+
     def test_snapshots(self):
         [report] = self.script("snapshots", "--nodes 3 --snapshots 2 --seconds 1 --rate 4 --samples 1 --mb 1")
         self.assertEqual(list(report), ["line", "mesh"])

@@ -232,7 +232,8 @@ class Pins(WithNodes):
         sites += [self.publish_site(text) for text in ("fourth", "fifth")]
         keeper = self.node("keeper", "--light", peers=[self.owner])
         state = {"id": self.feed.removeprefix("feed:"), "number": 5, "address": sites[4], "complete": True}
-        eventually(lambda: expect((report(keeper, "ls")["feeds"], self.pinned(keeper)), ([state], {sites[2], sites[4]})))
+        eventually(lambda: expect(report(keeper, "ls")["feeds"], [state]))
+        eventually(lambda: expect(self.pinned(keeper), {sites[2], sites[4]}))
         expect((report(keeper, "pin", self.feed)["all_updates"], output(keeper, "feed", "ls")), (True, ""))
 
         for node in (self.owner, friend, keeper):

@@ -222,6 +222,7 @@ TEST_CASE("ls: lists both stores with pins and expiry", "[system][files]") {
                                    "2.0 KiB of 4.0 KiB used\n");
   auto all = json::parse(block_files);
   all.as_object()["overlay"] = json::parse(overlay_files);
+  all.as_object()["feeds"] = json::array{};
   CHECK(json::parse(node.ask({"ls", "--json"}).output) == all);
 }
 

@@ -67,7 +67,7 @@ drop = 1.5
       "equal-states, durability, bounded-memory, delivered-once, whole-files, no-orphans, no-restart-storm, "
       "liveness, equivocators-expelled, bounded-history, coverage, no-part-twice, many-sources, "
       "fair-payments, fair-blame, "
-      "overlay-health, chunks-synced, chunks-readable, acknowledged-readable, feeds-followed, "
+      "overlay-health, chunks-synced, chunks-readable, acknowledged-readable, feeds-followed, damage-small, "
       "no-false-guilt, losses-blamed, cheats-shunned, bounded-answers, "
       "few-connections, handled-in-time, budgets-kept, sent-once, shards-consistent, "
       "calls-answered, no-dead-letters, exactly-once, linearizable, ledger-timers-fired, safety, all",
