@@ -68,7 +68,8 @@ private:
     auto& steps = round_.steps;
     for (std::size_t i = 0; i < 2 * std::size_t{spec_.files}; ++i) {
       // Each power of two is as likely as any other. With only large files, hardly a bit would hit a record.
-      const auto most = std::max(spec_.bytes >> options_.rng.below(std::bit_width(spec_.bytes)), 1U);
+      const auto bits = static_cast<std::uint64_t>(std::bit_width(spec_.bytes));
+      const auto most = std::max(spec_.bytes >> options_.rng.below(bits), 1U);
       bytes content(most - options_.rng.below(most / 2 + 1) + 16); // No two files are equal.
       options_.rng.fill(content);
       round_.files.push_back({i % 2 == 0, std::make_shared<const std::string>(as_text(content))});
