@@ -8,7 +8,7 @@
 
 namespace troupe::blocks {
 
-constexpr std::size_t part_level = 4;                             ///< of the proof, see block_tree.hpp
+constexpr std::size_t part_level = 4;                             ///< a proof's level, see block_tree.hpp
 constexpr std::size_t part_blocks = std::size_t{1} << part_level; ///< blocks in a part; the last has fewer
 constexpr std::size_t part_size = part_blocks * block_size;       ///< bytes
 
@@ -21,8 +21,8 @@ inline std::uint64_t size_of_part(const manifest& file, std::uint64_t number) {
 
 enum class blocks_errc : std::uint8_t {
   unknown_file = 1, ///< the store has no such manifest
-  missing_part,     ///< it has not got that part of the file yet
-  damaged_block,    ///< the disk has changed it
+  missing_part,     ///< the store has not got that part of the file yet
+  damaged_block,    ///< a block has changed on the disk
   beyond_end,       ///< the file has no such part, or is shorter
   wrong_size,       ///< the part has more or fewer bytes than it should
   wrong_path,       ///< the proof has more or fewer hashes than it should
@@ -63,10 +63,10 @@ private:
   checked_part(digest file, std::uint32_t number, file_part what, std::vector<digest> blocks)
     : file_(file), number_(number), what_(std::move(what)), blocks_(std::move(blocks)) {}
 
-  digest file_; // the address of its manifest
+  digest file_; // the address of the file's manifest
   std::uint32_t number_;
   file_part what_;
-  std::vector<digest> blocks_; // their hashes
+  std::vector<digest> blocks_; // the hashes of the part's blocks
 };
 
 /// Hashes the part and checks its proof. This takes about 1 ms, and can be done on any thread.
@@ -75,9 +75,9 @@ expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t
 /// A file of one block, without name and type.
 struct whole_entry {
   bytes content;
-  digest block; ///< its hash
+  digest block; ///< the hash of the content
 };
-/// Nothing unless the content is that of this file.
+/// Returns nothing unless `content` is the content of the file with that address.
 std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content);
 
 /// A part of a new file, with the hashes of its blocks. Making it takes about 1 ms, and can be done on any

@@ -7,8 +7,8 @@
 
 namespace troupe::chunks {
 
-/// Reads whole data chunks, with one call to the system for neighbours on the disk. All others stay empty,
-/// as do all after an error, and have to be read one by one.
+/// Reads whole data chunks, with one system call for neighbours on the disk. The result is empty for other
+/// kinds of chunks, and for all chunks after an error. The caller has to read those one by one.
 std::vector<bytes> read_together(store::value_reader values, std::span<const digest> addresses,
                                  const std::function<bool(const digest&)>& may_be_read);
 

@@ -11,8 +11,8 @@ namespace {
 /// while the old owner still has the shard, or while the store fails each commit.
 constexpr duration claim_pause = std::chrono::milliseconds{50};
 constexpr timer_id keeper_timer{1};
-/// A lease has to last until the end of the round after the one that has renewed it, and a round with claims
-/// takes about three times as long as one with renewals. So a term is as long as eight rounds with renewals.
+/// A lease must outlast two rounds with the store: the round that renews it, and the next one. Either can
+/// include claims, which make a round three times as long. Eight plain rounds cover that with a margin.
 constexpr int rounds_in_term = 8;
 
 } // namespace

@@ -16,8 +16,8 @@ void value_view::read(const std::function<void(value_reader&)>& work) {
   auto records = index_.lock();
   if (!records)
     return;
-  // Neither outlasts the read: an open segment would keep its space on the disk after compaction has deleted
-  // it, and the index remembers which values it has not found.
+  // The log and the index are opened anew for each read. A segment that stayed open would keep its space on
+  // the disk after compaction, and an index that stayed open would remember new values as missing.
   value_log log{std::make_shared<folder_storage>(log_), 0};
   value_index index{std::move(records)};
   value_reader reader{log, index};
