@@ -73,8 +73,11 @@ public:
   }
   void unpin(const digest& file, answer<std::monostate> done) const;
   /// Deletes the chunks of a file that was put or pinned here, even if no other node has them. Those that the
-  /// node holds for others stay. The status is 404 if it does not keep the file.
+  /// node holds for others stay. The status is 404 if it does not keep the file, and 409 if a pinned feed
+  /// needs the file.
   void remove(const digest& file, answer<std::monostate> done) const;
+  /// Like remove(), but the pin of the feed with this id does not protect the file.
+  void remove_from_feed(const digest& file, const std::string& feed, answer<std::monostate> done) const;
   void status(answer<store_state> done) const;
   void streams(answer<sync_state> done) const;
   /// The files that were put or pinned here: all, or only this one.

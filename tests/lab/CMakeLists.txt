@@ -16,7 +16,7 @@ set_tests_properties("lab: every scenario holds for 50 seeds" "lab: every long s
 add_test(NAME "lab: no honest insurer is guilty in 1,000 runs"
   COMMAND troupe lab sweep ${folder}/insured-crashes.toml --seeds 1..1000 --out ${failures})
 set_tests_properties("lab: no honest insurer is guilty in 1,000 runs" PROPERTIES LABELS "lab;full" TIMEOUT 1800 RUN_SERIAL ON)
-foreach(name slow-handlers hanging-tasks clock-steps clock-jumps narrow-links slow-links guilty-crashes)
+foreach(name slow-handlers hanging-tasks clock-steps clock-jumps narrow-links slow-links guilty-crashes rollbacks)
   add_test(NAME "lab: durable-${name} holds for 10,000 seeds"
     COMMAND troupe lab sweep ${folder}/durable-${name}.toml --seeds 1..10000 --out ${failures})
   set_tests_properties("lab: durable-${name} holds for 10,000 seeds" PROPERTIES LABELS "lab;full" TIMEOUT 1800 RUN_SERIAL ON)

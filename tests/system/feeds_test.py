@@ -244,6 +244,8 @@ class Pins(WithNodes):
         self.expect_folder(keeper, self.feed, self.work / "fifth")
         self.assertIn(f"{self.feed}  [pinned, update 5]", output(keeper, "ls"))
         self.assertIn("needs this file", refusal(keeper, "rm", sites[4]))
+        expect(fetch(keeper.api, "DELETE", f"/api/v1/chunks/{sites[4]}")[0].status, 409)
+        self.expect_folder(keeper, self.feed, self.work / "fifth")
         for address in (self.feed, sites[2]):
             command(keeper, "unpin", address)
         command(keeper, "gc", "--all")

@@ -300,8 +300,11 @@ int run_rm(const file_options& options) {
   const auto place = resolve_place(options, options.cid);
   if (const auto feed = place ? feed_that_needs(options, *place) : std::nullopt)
     return fail("rm", fmt::format("the pinned {} needs this file (unpin that feed first)", *feed));
+  http_fields query;
+  if (place && place->in_overlay && pin_route_of_feed(options.cid))
+    query = {{"feed", typed::lower_case(options.cid.substr(options.cid.find(':') + 1, 2 * sizeof(digest)))}};
   const auto removed =
-    place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path); });
+    place.and_then([&](const file_place& at) { return ask_node(options, "DELETE", at.path, query); });
   const auto was_pinned = unpin_feed(options);
   if (!was_pinned)
     return fail("rm", was_pinned.error().text);

@@ -310,13 +310,24 @@ void files::unpin(const digest& file, answer<std::monostate> done) const {
 }
 
 void files::remove(const digest& file, answer<std::monostate> done) const {
-  ask_for_user<&chunk_store::remove>(
-    service_, {file}, std::move(done), [service = service_](const auto& user, auto was_kept) {
-      // The user does not wait for this. If it fails, the store tries again, and logs why.
-      store::free_space<&chunk_store::free_space>(service, false, answer<int>{[](const auto&) {}}, 0);
-      *was_kept ? user(std::monostate{})
-                : user(unexpected(chunk_problem{
-                    404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
+  remove_from_feed(file, "", std::move(done));
+}
+
+void files::remove_from_feed(const digest& file, const std::string& feed, answer<std::monostate> done) const {
+  const auto removed = [service = service_](const auto& user, auto was_kept) {
+    // The user does not wait for this. If it fails, the store tries again, and logs why.
+    store::free_space<&chunk_store::free_space>(service, false, answer<int>{[](const auto&) {}}, 0);
+    *was_kept ? user(std::monostate{})
+              : user(unexpected(chunk_problem{
+                  404, "this node does not keep the file (ask the node that it was put or pinned on)"}));
+  };
+  ask_for_user<&pinned_feeds::list>(
+    service_, {}, std::move(done), [=, service = service_](const auto& user, auto pins) {
+      for (const auto& pin : *pins)
+        if ((pin.content == file || pin.complete == file) && file != digest{} && to_hex(pin.feed) != feed)
+          return user(unexpected(chunk_problem{
+            409, "the pinned feed:" + to_hex(pin.feed) + " needs this file (unpin that feed first)"}));
+      ask_for_user<&chunk_store::remove>(service, {file}, user, removed);
     });
 }
 

@@ -179,9 +179,12 @@ void pin_file(const files& of, const digest& file, const http_request& asked, co
     }));
 }
 
-template <void (files::*Change)(const digest&, files::answer<std::monostate>) const>
-void change_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
-  (of.*Change)(file, answer_done(reply));
+void remove_file(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
+  of.remove_from_feed(file, std::string{asked.parameter("feed")}, answer_done(reply));
+}
+
+void unpin_file(const files& of, const digest& file, const http_request&, const http_reply& reply) {
+  of.unpin(file, answer_done(reply));
 }
 
 /// Makes a handler of requests whose path has an address in its second segment.
@@ -244,12 +247,12 @@ std::vector<api_route> chunk_routes(const files& of) {
     storing(
       {.path = "/*", .serve = put, .method = "PUT", .parameters = parameters}), // for `curl -T FILE URL/`
     {"/*", with_file(of, get_file)},
-    {"/*", with_file(of, change_file<&files::remove>), "DELETE"},
+    {"/*", with_file(of, remove_file), "DELETE"},
     {"/*/status", with_file(of, describe_file)},
     {.path = "/*/check", .serve = with_file(of, check_file), .method = "POST", .parameters = {"repair"}},
     {.path = "/*/copies", .serve = with_file(of, await_copies), .method = "POST", .parameters = {"copies"}},
     storing({.path = "/*/pin", .serve = with_file(of, pin_file), .method = "POST", .parameters = {"wait"}}),
-    {"/*/pin", with_file(of, change_file<&files::unpin>), "DELETE"}};
+    {"/*/pin", with_file(of, unpin_file), "DELETE"}};
   for (const auto* name : {"/files", "/gc", "/check"}) // a file may have the name of a route
     routes.push_back(storing({.path = name, .serve = put, .method = "PUT", .parameters = parameters}));
   store::add_upkeep_routes(routes, of, of.service()->links.caller,
