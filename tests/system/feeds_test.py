@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 from storage_nodes import (
+    fetch,
     BLOCKS,
     OVERLAY,
     PATIENCE_S,

@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "compat"))
-from programs import PATIENCE_S, Node, eventually, expect, run  # noqa: E402
+from programs import PATIENCE_S, Node, eventually, expect, fetch, run  # noqa: E402, F401
 
 TROUPE = Path(sys.argv[1]).resolve()
 MIB = 1 << 20

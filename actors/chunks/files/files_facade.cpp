@@ -5,6 +5,7 @@
 #include "actors/chunks/files/opened_file_interface.hpp"
 #include "actors/store/files/facade_interface.hpp"
 #include "actors/store/files/job_interface.hpp"
+#include "messages/codec/hex.hpp"
 
 #include <fmt/format.h>
 
@@ -325,8 +326,8 @@ void files::remove_from_feed(const digest& file, const std::string& feed, answer
     service_, {}, std::move(done), [=, service = service_](const auto& user, auto pins) {
       for (const auto& pin : *pins)
         if ((pin.content == file || pin.complete == file) && file != digest{} && to_hex(pin.feed) != feed)
-          return user(unexpected(chunk_problem{
-            409, "the pinned feed:" + to_hex(pin.feed) + " needs this file (unpin that feed first)"}));
+          return user(unexpected(chunk_problem{409, "the pinned feed:" + to_hex(pin.feed) +
+                                                      " needs this file (unpin that feed first)"}));
       ask_for_user<&chunk_store::remove>(service, {file}, user, removed);
     });
 }
