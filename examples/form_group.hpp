@@ -11,7 +11,8 @@
 #include <iostream>
 #include <utility>
 
-/// Everybody trusts the founder, and the founder lets everybody in who connects. Runs until the process ends.
+/// Everybody trusts the founder, and each member approves everybody who connects. Runs until the process
+/// ends.
 inline void form_group(troupe::node& self, bool is_founder, int founder_port) {
   using namespace troupe;
   const agreement::group group{self};
@@ -28,7 +29,7 @@ inline void form_group(troupe::node& self, bool is_founder, int founder_port) {
         ++members;
       else if (founds)
         group.trust(id, ignore);
-      else if (is_founder && peer.session)
+      else if (peer.session)
         group.join(id, ignore);
     }
     if (std::exchange(printed, members) != members)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The console commands of agreement. Reference: docs/reference/console.md.
 #include "actors/agreement/agreement_interface.hpp"
+#include "actors/agreement/group/approval_rules.hpp"
 #include "actors/agreement/group/quorum_warning.hpp"
 #include "messages/codec/peer_id_text.hpp"
 
@@ -32,7 +33,8 @@ group::answer<outcome> told(console_answer done, std::string doing) {
       return done(std::string{});
     auto why = how.error().text;
     if (why == name(membership::membership_errc::join_without_consent))
-      why += " (it must be connected, run the same --type, and trust only the founders of this group)";
+      why += " (it must be connected, run the same --type and --group-changes, and trust only the founders "
+             "of this group)";
     done(unexpected(explained{doing + ": " + why}));
   };
 }
@@ -153,6 +155,52 @@ void catch_up(const service_links& links, const group& of, const std::string& la
   });
 }
 
+std::string request_line(const membership::reconfig& asked, const membership::view& now) {
+  const auto& given = now.requests.at(asked);
+  const bool joins = asked.kind == membership::change_kind::join;
+  std::vector<std::string> members;
+  for (const auto& one : given)
+    members.push_back(short_name(one.member));
+  const auto missing = membership::approvals_missing(asked, now);
+  const auto state = missing > 0 ? fmt::format("{} more must type this command", missing)
+                     : joins
+                       ? "it happens as soon as a quorum and the joiner are connected, and the group has room"
+                       : "it happens as soon as a quorum is connected";
+  return fmt::format("{} {} ({}): approved by {}; {}", joins ? "join" : "leave", to_base58(asked.who),
+                     short_name(asked.who), fmt::join(members, ", "), state);
+}
+
+console_command requests_command(const group& of) {
+  console_command made{"requests", "help: requests expects no arguments",
+                       "list the joins and leaves that wait for approval"};
+  made.run = [of](const words&, const console_answer& done) {
+    of.view([done](const membership::view_ptr& now) {
+      if (!now)
+        return done(unexpected(explained{"requests: agreement does not answer"}));
+      std::vector<std::string> lines;
+      for (const auto& [asked, given] : now->requests)
+        lines.push_back(request_line(asked, *now));
+      if (lines.empty())
+        lines.emplace_back(now->needs_approval ? "no open requests"
+                                               : "changes of this group need no approval");
+      done(fmt::format("{}", fmt::join(lines, "\n")));
+    });
+  };
+  return made;
+}
+
+/// After a command has succeeded, says whether its change still lacks approvals.
+console_answer with_missing_approvals(const group& of, const membership::reconfig& asked,
+                                      console_answer done) {
+  return [=](const expected<std::string, explained>& how) {
+    if (!how)
+      return done(how);
+    of.view([=](const membership::view_ptr& now) {
+      done(now && membership::approvals_missing(asked, *now) > 0 ? request_line(asked, *now) : "");
+    });
+  };
+}
+
 using change = void (group::*)(const peer_id&, group::answer<outcome>) const;
 
 struct member_command {
@@ -177,7 +225,8 @@ console_command of_members(const member_command& known, const service_links& lin
     const auto who = peer_of(given.front());
     links.context.line(log_level::trace,
                        fmt::format("[P2P] router cmd {}(\"{}\")", known.router, short_name(who)));
-    (of.*known.what)(who, told(done, known.doing(who)));
+    const auto kind = known.comes ? membership::change_kind::join : membership::change_kind::leave;
+    (of.*known.what)(who, told(with_missing_approvals(of, {kind, who}, done), known.doing(who)));
   };
   made.confirm = [=, comes = known.comes](const words& given, const auto& answer) {
     with_reachable(links, lane, [=, who = peer_of(given.front())](const std::set<peer_id>& reachable) {
@@ -236,6 +285,7 @@ std::vector<console_command> console_commands(const service_links& links, const 
     all.push_back(of_type(known, of));
   for (const auto& known : member_commands())
     all.push_back(of_members(known, links, of, lane));
+  all.push_back(requests_command(of));
   const auto trace = [context = links.context](const std::string& line) {
     context.line(log_level::trace, "[P2P] router cmd " + line);
   };

@@ -45,7 +45,9 @@ public:
   /// Counts the actor as a voter, or stops counting it, on this node only.
   void trust(const peer_id& actor, answer<outcome> done) const;
   void untrust(const peer_id& actor, answer<outcome> done) const;
-  /// Proposes to the group that the actor joins or leaves.
+  /// Proposes to the group that the actor joins or leaves. If the group's changes need approval, this is the
+  /// approval of this node, and view() lists the open requests. Success means that the proposal or approval
+  /// is stored; the vote follows.
   void join(const peer_id& actor, answer<outcome> done) const;
   void leave(const peer_id& actor, answer<outcome> done) const;
   void view(answer<membership::view_ptr> done) const; ///< null if the node does not answer

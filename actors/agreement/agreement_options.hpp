@@ -35,6 +35,8 @@ struct agreement_options {
   std::function<void(const delivered_vector&)> checkpointed = nullptr;
   /// What the replica starts from. Null: the service reads it from the node's store.
   std::shared_ptr<replica_memory> memory = nullptr;
+  /// Changes that this node approves without a command, as soon as another member asks for them.
+  std::set<membership::reconfig> approved_in_advance = {};
 };
 
 } // namespace troupe::brb

@@ -2,6 +2,7 @@
 #include "actors/agreement/routes_interface.hpp"
 
 #include "actors/agreement/broadcast/brb_errc.hpp"
+#include "actors/agreement/group/approval_rules.hpp"
 #include "actors/agreement/types/data_types.hpp"
 #include "actors/runtime/message_feed.hpp"
 #include "actors/runtime/shell/error.hpp"
@@ -97,16 +98,49 @@ void serve_value(const group& of, const http_reply& reply) {
   });
 }
 
+json::object member_json(const peer_id& who) {
+  return {{"peer", to_base58(who)}, {"actor", short_name(who)}};
+}
+
+json::array requests_json(const membership::view& now) {
+  json::array all;
+  for (const auto& [change, given] : now.requests) {
+    json::array members;
+    for (const auto& one : given)
+      members.push_back(member_json(one.member));
+    auto request = member_json(change.who);
+    request["change"] = change.kind == membership::change_kind::join ? "join" : "leave";
+    request["approved_by"] = std::move(members);
+    request["missing"] = membership::approvals_missing(change, now);
+    all.push_back(std::move(request));
+  }
+  return all;
+}
+
 void serve_members(const group& of, const http_reply& reply) {
   of.view([type = of.type(), reply](const membership::view_ptr& now) {
     if (!now)
       return reply(try_again_response(group_is_silent));
     json::array members;
     for (const auto& voter : now->voters())
-      members.push_back(json::object{{"peer", to_base58(voter)}, {"actor", short_name(voter)}});
-    const json::object answer{{"type", type}, {"generation", now->gen.value()}, {"members", members}};
+      members.push_back(member_json(voter));
+    const json::object answer{{"type", type},
+                              {"generation", now->gen.value()},
+                              {"members", members},
+                              {"group_changes", now->needs_approval ? "approved" : "open"},
+                              {"requests", requests_json(*now)}};
     reply(json_response(json::serialize(answer)));
   });
+}
+
+api_route member_route(const group& of, const std::string& name,
+                       void (group::*change)(const peer_id&, group::answer<group::outcome>) const) {
+  const auto serve = [of, change](const http_request& asked, const http_reply& reply) {
+    (of.*change)(*parse_peer_id(asked.last_segment()), [of, reply](const group::outcome& how) {
+      how ? serve_members(of, reply) : reply(failed_command_response(how.error().text));
+    });
+  };
+  return {.path = "/" + name + "/*", .serve = serve, .method = "POST", .names_peer = true};
 }
 
 } // namespace
@@ -129,7 +163,11 @@ std::vector<api_route> group_routes(const group& of) {
   return {{"", [of](const http_request&, const http_reply& reply) { serve_members(of, reply); }},
           {"/value", [of](const http_request&, const http_reply& reply) { serve_value(of, reply); }},
           {"/execute", with_command(of, serve_command), "POST"},
-          {"/ask", with_command(of, serve_question), "POST"}};
+          {"/ask", with_command(of, serve_question), "POST"},
+          member_route(of, "trust", &group::trust),
+          member_route(of, "untrust", &group::untrust),
+          member_route(of, "join", &group::join),
+          member_route(of, "leave", &group::leave)};
 }
 
 } // namespace troupe::agreement

@@ -4,7 +4,9 @@
 #include "actors/agreement/checkpoint/recovery.hpp"
 #include "actors/agreement/replica_state_interface.hpp"
 #include "actors/agreement/routes_interface.hpp"
+#include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/promise_codec.hpp"
+#include "messages/codec/typed_text.hpp"
 
 #include <fmt/ranges.h>
 
@@ -42,6 +44,15 @@ std::vector<setting> table(const own_type& own) {
             number{0}}
       .range(0, INT64_MAX)
       .with_flag("AMOUNT"),
+    setting{"group_changes",
+            "who can change the group: any one member (open), or more than a third of them (approved)",
+            std::string{"open"}}
+      .one_of({"open", "approved"})
+      .with_flag("RULE"),
+    setting{"approve_joins", "peer ids whose join this node approves as soon as another member asks for it",
+            std::vector<std::string>{}},
+    setting{"approve_leaves", "peer ids whose leave this node approves as soon as another member asks for it",
+            std::vector<std::string>{}},
     setting{"anti_entropy", "fetch missing votes and operations: auto (regularly) or manual (on command)",
             std::string{"auto"}}
       .one_of({"auto", "manual"})
@@ -88,25 +99,55 @@ known_data_type type_of(const section_values& with, const own_type& own) {
   const auto& name = with.text("type");
   auto type = own && own->name == name ? *own : **find_data_type(name);
   type.opening_balance = with.number("opening_balance");
+  type.needs_approval = with.text("group_changes") == "approved";
   return type;
 }
 
-expected<void, explained> check_opening_balance(const section_values& with) {
+expected<std::set<membership::reconfig>, explained> approved_in_advance(const section_values& with) {
+  using enum membership::change_kind;
+  std::set<membership::reconfig> changes;
+  for (const auto& [key, kind] : {std::pair{"approve_joins", join}, {"approve_leaves", leave}})
+    for (const auto& item : with.list(key)) {
+      if (with.text("group_changes") != "approved")
+        return unexpected(explained{fmt::format(
+          "agreement.{} is only for a group whose changes need approval (add --group-changes approved)",
+          key)});
+      const auto who = parse_peer_id(typed::canonical_id(typed::trimmed(item)));
+      if (!who || !who->ed25519_key())
+        return unexpected(explained{fmt::format(
+          "agreement.{}: '{}' is not the id of a troupe node (write the whole id, such as 12D3KooW..)", key,
+          item)});
+      changes.insert({kind, *who});
+    }
+  return changes;
+}
+
+expected<void, explained> check_rules(const section_values& with) {
   if (with.number("opening_balance") > 0 && with.text("type") != "at2")
     return unexpected(explained{"agreement.opening_balance is only for accounts (add --type at2)"});
-  return {};
+  return approved_in_advance(with).map([](const auto&) {});
 }
 
 expected<void, explained> check_recorded_type(const store::data_directory& data,
                                               const known_data_type& type) {
-  constexpr std::string_view with_balance = "at2-";
   const auto recorded = data.recorded(store::purpose::type).value_or(std::nullopt).value_or("");
-  const bool has_balance = recorded.starts_with(with_balance);
-  if (recorded != type.name_with_rules() && (has_balance || recorded == type.name))
-    return unexpected(
-      explained{fmt::format("the data directory {} cannot be used: its group has other rules (start with "
-                            "--type at2 --opening-balance {}, or choose another directory)",
-                            data.path().string(), has_balance ? recorded.substr(with_balance.size()) : "0")});
+  if (recorded.empty() || recorded == type.name_with_rules())
+    return data.expect(store::purpose::type, type.name_with_rules());
+  const auto other_rules = [&](const std::string& flags) {
+    return unexpected(explained{fmt::format("the data directory {} cannot be used: its group has other rules "
+                                            "(start with {}, or choose another directory)",
+                                            data.path().string(), flags)});
+  };
+  const bool has_approval = recorded.ends_with(approval_suffix);
+  if (has_approval != type.needs_approval)
+    return other_rules(has_approval ? "--group-changes approved" : "--group-changes open");
+  const auto plain = recorded.substr(0, recorded.size() - (has_approval ? approval_suffix.size() : 0));
+  constexpr std::string_view with_balance = "at2-";
+  if (const bool has_balance = plain.starts_with(with_balance); has_balance || plain == type.name)
+    return other_rules("--type at2 --opening-balance " +
+                       (has_balance ? plain.substr(with_balance.size()) : "0"));
+  if (has_approval)
+    return other_rules("--type " + plain);
   return data.expect(store::purpose::type, type.name_with_rules());
 }
 
@@ -123,6 +164,7 @@ brb::agreement_options options_of(const service_links& links, const section_valu
   options.coding = {with.number("coded_send_min"), with.number("coded_send_members")};
   options.checkpoint_every = with.number("checkpoint_every");
   options.checkpoint_at_least_every = std::chrono::seconds{with.number("checkpoint_interval_s")};
+  options.approved_in_advance = approved_in_advance(with).value_or(options.approved_in_advance);
   options.changed = links.changed;
   return options;
 }
@@ -138,6 +180,8 @@ expected<void, explained> check_old_directory(const store::data_directory& data,
                   data.path().string(), why)});
   };
   if (!data.recorded(store::purpose::type).value()) {
+    if (type.needs_approval && !promises.empty())
+      return refused("those of a group without approval (start with --group-changes open");
     std::vector<std::string> names;
     for (const auto& known : data_types())
       names.push_back(signed_name(network, known.name));
@@ -240,7 +284,7 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust, c
   service made;
   made.name = "agreement";
   made.settings = table(own);
-  made.check = check_opening_balance;
+  made.check = check_rules;
   made.fits = [own](const store::data_directory& data,
                     const section_values& with) -> expected<void, explained> {
     return with.text("type") == none ? expected<void, explained>{}
@@ -260,6 +304,11 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust, c
         return unexpected(memory.error());
       options.memory = std::move(*memory);
     }
+    // A smaller group tolerates no faulty member under either rule.
+    if (!options.type.needs_approval && options.memory->members.view.voters().size() >= 4)
+      stored.remarks.push_back(
+        "[MBR] any one member can change this group, and so take it over: only a group "
+        "that is founded with --group-changes approved prevents that");
     return parts_of(links, std::make_shared<const brb::agreement_options>(std::move(options)));
   };
   return made;

@@ -43,7 +43,7 @@ std::optional<frame> read_kind(const frame_run& run, const frame_run::item& at) 
 bool is_voting(const packet& what) {
   using namespace membership;
   return std::holds_alternative<signed_vote_ptr>(what) || std::holds_alternative<consent_request>(what) ||
-         std::holds_alternative<consent_answer>(what);
+         std::holds_alternative<consent_answer>(what) || std::holds_alternative<open_approvals>(what);
 }
 
 std::string lane_name(std::string_view protocol, std::string_view data_type) {

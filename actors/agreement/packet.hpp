@@ -24,7 +24,7 @@ using packet =
   std::variant<send_ptr, fragment_ptr, echo_message, certificate_packet, delivered_message,
                anti_entropy_request, anti_entropy_page, checkpoint_vote, checkpoint_ptr, state_request,
                state_page, equivocation, lock_query, lock_answer_ptr, membership::signed_vote_ptr,
-               membership::consent_request, membership::consent_answer>;
+               membership::consent_request, membership::consent_answer, membership::open_approvals>;
 
 using frame =
   std::variant<flat<wire::BrbSend>, flat<wire::BrbFragment>, flat<wire::BrbEcho>, flat<wire::BrbCertificate>,
@@ -32,7 +32,7 @@ using frame =
                flat<wire::BrbCheckpointVote>, flat<wire::BrbCheckpoint>, flat<wire::CheckpointStateRequest>,
                flat<wire::CheckpointStatePage>, flat<wire::BrbEvidence>, flat<wire::BrbLockQuery>,
                flat<wire::BrbLocks>, flat<wire::MembershipVote>, flat<wire::ConsentRequest>,
-               flat<wire::ConsentAnswer>>;
+               flat<wire::ConsentAnswer>, flat<wire::OpenApprovals>>;
 
 /// Whether the packet belongs to voting_protocol_id instead of protocol_id.
 bool is_voting(const packet& what);

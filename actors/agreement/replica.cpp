@@ -43,6 +43,7 @@ void replica::on_packet(const peer_id& from, const packet& what) {
                [&](const membership::signed_vote_ptr& one) { voting_.on_vote(from, one); },
                [&](const membership::consent_request& one) { consents_.on_request(from, one); },
                [&](const membership::consent_answer& one) { consents_.on_answer(from, one); },
+               [&](const membership::open_approvals& one) { approvals_.on_approvals(from, one); },
              },
              what);
 }
@@ -91,6 +92,7 @@ void replica::on_page(const peer_id& from, const anti_entropy_page& page) {
 
 void replica::on_connected(const peer_id& peer) {
   voting_.on_connected(peer);
+  approvals_.send_to(peer);
   accusations_.on_connected(peer);
   operations_.resend_requests({peer});
   totality_.on_connected(peer);
@@ -106,31 +108,30 @@ void replica::on_disconnected(const peer_id& peer) {
 // ---- events
 
 void replica::on_event(const effect& event) {
-  std::visit(
-    overloaded{
-      [&](const certified& one) { deliveries_.on_certified(one.what); },
-      [&](const delivered& one) {
-        on_progress(one.what->header.source);
-        anti_entropy_.on_progress();
-        totality_.on_progress();
-        checkpoints_.on_delivered(*one.what);
-      },
-      [&](const members_changed&) { on_group_changed(); },
-      [&](const checkpointed& one) {
-        checkpoints_.on_checkpointed();
-        if (one.fetched) {
-          on_group_changed();
-          anti_entropy_.on_behind({});
-        }
-      },
-      [&](const locks_imported& one) { on_progress(one.source); },
-      [&](const behind& one) { anti_entropy_.on_behind(one); },
-      [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
-      // If this fails because we have voted for something else, `accusations` tries again.
-      [&](const expel& one) { voting_.propose({membership::change_kind::leave, one.who}, [](auto) {}); },
-      [&](const log_failed&) { operations_.on_log_failed(); }, [](const auto&) {}, // an order for the actor
-    },
-    event);
+  std::visit(overloaded{
+               [&](const certified& one) { deliveries_.on_certified(one.what); },
+               [&](const delivered& one) {
+                 on_progress(one.what->header.source);
+                 anti_entropy_.on_progress();
+                 totality_.on_progress();
+                 checkpoints_.on_delivered(*one.what);
+               },
+               [&](const members_changed&) { on_group_changed(); },
+               [&](const checkpointed& one) {
+                 checkpoints_.on_checkpointed();
+                 if (one.fetched) {
+                   on_group_changed();
+                   anti_entropy_.on_behind({});
+                 }
+               },
+               [&](const locks_imported& one) { on_progress(one.source); },
+               [&](const behind& one) { anti_entropy_.on_behind(one); },
+               [&](const suspected& one) { accusations_.on_evidence(self_, one.what); },
+               // If this fails because we have voted for something else, `accusations` tries again.
+               [&](const expel& one) { ask_for({membership::change_kind::leave, one.who}, [](auto) {}); },
+               [&](const log_failed&) { on_log_failed(); }, [](const auto&) {}, // an order for the actor
+             },
+             event);
 }
 
 void replica::on_progress(const peer_id& source) {
@@ -145,6 +146,7 @@ void replica::on_progress(const peer_id& source) {
 void replica::on_group_changed() {
   ledger_.refresh();
   operations_.on_members_changed();
+  approvals_.on_members_changed();
   accusations_.on_members_changed();
   anti_entropy_.on_members_changed();
   if (memory_.lost)
@@ -178,16 +180,30 @@ void replica::change_members(request_id id, const membership::reconfig& change, 
                   : (joins ? "Starting join for" : "Starting leave for"),
            short_name(change.who));
   const auto done = [this, id](std::optional<membership::membership_errc> wrong) {
-    out_.push(answer{id, {std::string{wrong ? name(*wrong) : ""}}});
+    wrong ? out_.push(answer{id, {std::string{name(*wrong)}}}) : answer_when_stored(id);
   };
-  if (!forced)
-    return voting_.propose(change, done);
-  if (const auto wrong = voting_.force(change))
-    return done(wrong);
-  // No other node has this change, so it only survives a crash once it is synced.
+  forced ? done(voting_.force(change)) : ask_for(change, done);
+}
+
+void replica::ask_for(const membership::reconfig& change, const membership::completion& done) {
+  view_.needs_approval ? approvals_.approve(change, done) : voting_.propose(change, done);
+}
+
+/// No other node knows of the command yet, so a crash before the sync would lose it.
+void replica::answer_when_stored(request_id id) {
   if (journal_.is_failing())
     return out_.push(answer{id, {std::string{name(brb_errc::store_failed)}}});
-  journal_.when_synced([done] { done(std::nullopt); });
+  storing_.insert(id);
+  journal_.when_synced([this, id] {
+    if (storing_.erase(id) > 0)
+      out_.push(answer{id, {""}});
+  });
+}
+
+void replica::on_log_failed() {
+  operations_.on_log_failed();
+  for (const auto id : std::exchange(storing_, {}))
+    out_.push(answer{id, {std::string{name(brb_errc::store_failed)}}});
 }
 
 std::optional<brb_errc> replica::catch_up(const peer_id& peer) {

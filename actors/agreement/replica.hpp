@@ -9,7 +9,7 @@
 #include "actors/agreement/checkpoint/checkpoints.hpp"
 #include "actors/agreement/checkpoint/state_transfer.hpp"
 #include "actors/agreement/group/accusations.hpp"
-#include "actors/agreement/group/voting.hpp"
+#include "actors/agreement/group/approvals.hpp"
 #include "actors/agreement/sync/lock_export.hpp"
 #include "actors/agreement/sync/page_server.hpp"
 #include "actors/agreement/sync/totality.hpp"
@@ -50,10 +50,14 @@ private:
   void on_page(const peer_id& from, const anti_entropy_page& page);
   void on_progress(const peer_id& source);
   void on_group_changed();
+  void ask_for(const membership::reconfig& change, const membership::completion& done);
+  void answer_when_stored(request_id id);
+  void on_log_failed();
 
   ledger ledger_{options_, memory_};
   membership::consents consents_{*this};
   membership::voting voting_{*this, consents_};
+  membership::approvals approvals_{*this, consents_, voting_};
   accusations accusations_{*this};
   lock_import lock_import_{*this};
   lock_export lock_export_{*this, lock_import_};
@@ -66,6 +70,7 @@ private:
   totality totality_{*this};
   checkpoints checkpoints_{*this};
   state_transfer state_transfer_{*this};
+  std::set<request_id> storing_; ///< commands that change the members, and wait for the disk
 };
 
 } // namespace troupe::brb

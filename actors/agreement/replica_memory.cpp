@@ -43,6 +43,10 @@ struct recall {
     auto& oldest = memory.sources[answered.what.source].answered;
     oldest = std::max(oldest, answered.what.gen);
   }
+  void operator()(const approved_promise& approved) const {
+    memory.members.freeze(approved.what.group);
+    memory.own_approvals = approved.what.all;
+  }
   void operator()(const covered_promise&) const {} // only matters if the checkpoint is lost: recovery.cpp
 };
 

@@ -37,6 +37,7 @@ int main(int count, char** arguments) {
   node_config config;
   config.listen = {"/ip4/127.0.0.1/tcp/" + std::to_string(9100 + number)};
   config.data = "counter-" + std::to_string(number); // a folder, so that a restarted process knows everything
+  config.services["agreement.group_changes"] = std::string{"approved"}; // form_group gives the approvals
   if (number != 1)
     config.peers = {"127.0.0.1:9101"};
 

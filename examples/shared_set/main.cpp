@@ -57,6 +57,7 @@ int main(int count, char** arguments) {
   if (number != 1)
     config.peers = {"127.0.0.1:" + std::to_string(node_ports + 1)};
   config.data = "set-" + std::to_string(number); // a folder, so that a restarted process knows everything
+  config.services["agreement.group_changes"] = std::string{"approved"}; // form_group gives the approvals
 
   runtime threads;
   const auto self = node::start(threads, {.config = config});

@@ -22,6 +22,8 @@ struct frame_type<wire::ConsentRequest> : std::integral_constant<std::uint16_t, 
 template <>
 struct frame_type<wire::ConsentAnswer> : std::integral_constant<std::uint16_t, 0x0203> {};
 template <>
+struct frame_type<wire::OpenApprovals> : std::integral_constant<std::uint16_t, 0x0204> {};
+template <>
 struct frame_type<wire::BrbSend> : std::integral_constant<std::uint16_t, 0x0301> {};
 template <>
 struct frame_type<wire::BrbEcho> : std::integral_constant<std::uint16_t, 0x0302> {};

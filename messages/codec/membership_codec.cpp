@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 #include <map>
 
 namespace troupe::membership {
@@ -11,6 +12,7 @@ namespace {
 
 constexpr std::string_view vote_purpose = "troupe/membership/vote/v1";
 constexpr std::string_view consent_purpose = "troupe/membership/consent/v1";
+constexpr std::string_view approval_purpose = "troupe/membership/approval/v1";
 constexpr std::size_t text_size_max = 2048;
 
 using index = std::map<digest, signed_vote_ptr>;
@@ -60,6 +62,24 @@ std::optional<join_consent> read(const wire::JoinConsent* from) {
   return join_consent{generation{from->first()}, generation{from->last()}, from_wire(*from->signature())};
 }
 
+wire::Approval laid_out(const approval& what) {
+  return {key_of(what.member), what.first.value(), what.last.value(), to_wire(what.seal)};
+}
+
+approval read(const wire::Approval& from, const reconfig& change) {
+  return {change, actor_of(from.member()), generation{from.first()}, generation{from.last()},
+          from_wire(from.signature())};
+}
+
+/// Copies the structs. The verifier only checks that a vector is aligned for its length, not for its items.
+template <class Struct>
+std::vector<Struct> structs_in(const flatbuffers::Vector<const Struct*>* from) {
+  std::vector<Struct> all(from ? from->size() : 0);
+  if (!all.empty())
+    std::memcpy(all.data(), from->Data(), all.size() * sizeof(Struct));
+  return all;
+}
+
 void lay_out(signed_vote& vote, std::string_view network) {
   flatbuffers::FlatBufferBuilder builder;
   std::vector<wire::Digest32> nested;
@@ -73,6 +93,10 @@ void lay_out(signed_vote& vote, std::string_view network) {
   }
   const auto faults_at = faults.empty() ? 0 : builder.CreateVectorOfStructs(faults);
   const auto consent_at = encode_into(builder, vote.consent);
+  std::vector<wire::Approval> approvals;
+  for (const auto& one : vote.approvals)
+    approvals.push_back(laid_out(one));
+  const auto approvals_at = approvals.empty() ? 0 : builder.CreateVectorOfStructs(approvals);
   const bool proposes = vote.ballot == ballot_kind::propose;
   const auto group = to_wire(vote.group);
   const auto voter = key_of(vote.voter);
@@ -80,7 +104,7 @@ void lay_out(signed_vote& vote, std::string_view network) {
   builder.Finish(
     wire::CreateVoteBody(builder, &group, vote.gen.value(), &voter, static_cast<std::uint8_t>(vote.ballot),
                          proposes ? static_cast<std::uint8_t>(vote.change.kind) : std::uint8_t{0},
-                         proposes ? &subject : nullptr, nested_at, consent_at, faults_at));
+                         proposes ? &subject : nullptr, nested_at, consent_at, faults_at, approvals_at));
   vote.body.assign(builder.GetBufferPointer(), builder.GetBufferPointer() + builder.GetSize());
   vote.id = signing_digest(vote_purpose, network, vote.body);
 }
@@ -93,6 +117,10 @@ expected<void, agreement_codec_errc> read_proposal(const wire::VoteBody& body, s
   vote.consent = read(body.consent());
   if (vote.consent && vote.change.kind != change_kind::join)
     return unexpected(agreement_codec_errc::malformed);
+  for (const auto& one : structs_in(body.approvals()))
+    vote.approvals.push_back(read(one, vote.change));
+  if (vote.approvals.size() > approvals_max)
+    return unexpected(agreement_codec_errc::too_many);
   return {};
 }
 
@@ -186,13 +214,14 @@ void append_text(const signed_vote& vote, std::string& out) {
 
 signed_vote make_proposal(std::string_view network, const group_id& group, generation gen,
                           const peer_id& voter, const reconfig& change,
-                          const std::optional<join_consent>& consent) {
+                          const std::optional<join_consent>& consent, std::vector<approval> approvals) {
   signed_vote vote;
   vote.group = group;
   vote.gen = gen;
   vote.voter = voter;
   vote.change = change;
   vote.consent = consent;
+  vote.approvals = std::move(approvals);
   vote.proposals.emplace(voter, change);
   vote.changes.insert(change);
   lay_out(vote, network);
@@ -289,6 +318,37 @@ consent_request decode(const wire::ConsentRequest& frame) {
 
 consent_answer decode(const wire::ConsentAnswer& frame) {
   return {from_wire(*frame.group()), read(frame.consent())};
+}
+
+digest approval_digest(std::string_view network, const group_id& group, const approval& what) {
+  const wire::ApprovalStatement statement{to_wire(group), key_of(what.change.who),
+                                          static_cast<std::uint64_t>(what.change.kind), what.first.value(),
+                                          what.last.value()};
+  return signing_digest(approval_purpose, network,
+                        {reinterpret_cast<const std::uint8_t*>(&statement), sizeof(statement)});
+}
+
+flat<wire::OpenApprovals> encode(const open_approvals& what) {
+  std::vector<wire::ApprovedChange> changes;
+  for (const auto& one : what.all)
+    changes.emplace_back(key_of(one.change.who), static_cast<std::uint64_t>(one.change.kind), laid_out(one));
+  flatbuffers::FlatBufferBuilder builder;
+  const auto group = to_wire(what.group);
+  builder.Finish(wire::CreateOpenApprovalsDirect(builder, &group, &changes));
+  return flat<wire::OpenApprovals>::of(builder);
+}
+
+expected<open_approvals, agreement_codec_errc> decode(const wire::OpenApprovals& frame) {
+  if (frame.changes()->size() > approvals_max)
+    return unexpected(agreement_codec_errc::too_many);
+  open_approvals result{from_wire(*frame.group()), {}};
+  for (const auto& one : structs_in(frame.changes())) {
+    if (one.change() < 1 || one.change() > 2)
+      return unexpected(agreement_codec_errc::malformed);
+    result.all.push_back(
+      read(one.approval(), {static_cast<change_kind>(one.change()), actor_of(one.subject())}));
+  }
+  return result;
 }
 
 std::string text(const reconfig& change) {

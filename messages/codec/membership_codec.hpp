@@ -19,6 +19,7 @@ constexpr std::size_t vote_depth_max = 4;   ///< a correct voter's deepest vote 
 constexpr std::size_t vote_count_max = 64;  ///< distinct votes in one bundle
 constexpr std::size_t vote_body_max = 4096; ///< bytes of a vote's body
 constexpr std::size_t vote_faults_max = 8;  ///< voters that one ballot can prove to be faulty
+constexpr std::size_t approvals_max = 32;   ///< approvals in one proposal, and open approvals of one member
 
 enum class change_kind : std::uint8_t { join = 1, leave = 2 };
 
@@ -42,6 +43,17 @@ struct join_consent {
 digest consent_digest(std::string_view network, const group_id& group, const peer_id& joiner,
                       generation first, generation last);
 
+/// A member's signature for one change, which holds for the generations `first` to `last`, both included.
+struct approval {
+  reconfig change;
+  peer_id member;
+  generation first;
+  generation last;
+  signature seal{}; ///< the member's signature over approval_digest
+  friend bool operator==(const approval&, const approval&) = default;
+};
+digest approval_digest(std::string_view network, const group_id& group, const approval& what);
+
 struct signed_vote;
 using signed_vote_ptr = std::shared_ptr<const signed_vote>;
 
@@ -60,6 +72,7 @@ struct signed_vote {
   ballot_kind ballot = ballot_kind::propose;
   reconfig change;                     ///< proposals only
   std::optional<join_consent> consent; ///< proposed joins only
+  std::vector<approval> approvals;     ///< proposals only; each approves `change`
   std::vector<signed_vote_ptr> nested; ///< other ballots only; ascending by id, distinct
   std::vector<fault> faults; ///< other ballots only; ascending by voter, distinct; do not count as depth
 
@@ -77,7 +90,8 @@ struct signed_vote {
 /// Makes an unsigned vote with its body encoded. The caller signs `id` and sets `seal`.
 signed_vote make_proposal(std::string_view network, const group_id& group, generation gen,
                           const peer_id& voter, const reconfig& change,
-                          const std::optional<join_consent>& consent = std::nullopt);
+                          const std::optional<join_consent>& consent = std::nullopt,
+                          std::vector<approval> approvals = {});
 /// Errors: too_many, too_deep.
 expected<signed_vote, agreement_codec_errc>
 make_ballot(std::string_view network, const group_id& group, generation gen, const peer_id& voter,
@@ -104,6 +118,13 @@ flat<wire::ConsentRequest> encode(const consent_request& what);
 flat<wire::ConsentAnswer> encode(const consent_answer& what);
 consent_request decode(const wire::ConsentRequest& frame);
 consent_answer decode(const wire::ConsentAnswer& frame);
+
+struct open_approvals {
+  group_id group{};
+  std::vector<approval> all;
+};
+flat<wire::OpenApprovals> encode(const open_approvals& what);
+expected<open_approvals, agreement_codec_errc> decode(const wire::OpenApprovals& frame);
 
 /// For example `P(Ji:3497d6)@i:877dcaG1`, `SM{..}@..`, `M{..}@..`; cut off at 2 KiB.
 std::string text(const signed_vote& vote);

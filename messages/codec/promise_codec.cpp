@@ -108,7 +108,9 @@ expected<promise, errc> read_frame(const bytes& body) {
   const auto* table = root<Table>(body);
   if (!table)
     return unexpected(errc::malformed);
-  auto what = brb::decode(*table);
+  using brb::decode;
+  using membership::decode;
+  auto what = decode(*table);
   if (!what)
     return unexpected(what.error());
   return Promise{std::move(*what)};
@@ -151,6 +153,9 @@ struct encoder {
   }
   bytes operator()(const covered_promise& what) const {
     return seal_promise(covered_promise_kind, covered(what.up_to));
+  }
+  bytes operator()(const approved_promise& what) const {
+    return seal_promise(10, membership::encode(what.what).view());
   }
 };
 
@@ -208,6 +213,8 @@ expected<promise, errc> decode_promise(byte_view record, std::string_view networ
     return read_frame<wire::BrbLockQuery, answered_promise>(body);
   case covered_promise_kind:
     return read_covered(body);
+  case 10:
+    return read_frame<wire::OpenApprovals, approved_promise>(body);
   default:
     return unexpected(errc::bad_record);
   }

@@ -55,9 +55,14 @@ struct covered_promise {
   brb::delivered_vector up_to;
 };
 
+/// All open approvals of this node. Stored before they are sent; a later record replaces an earlier one.
+struct approved_promise {
+  membership::open_approvals what;
+};
+
 using promise =
   std::variant<forced_promise, own_vote_promise, decided_promise, lock_promise, delivered_promise,
-               equivocation_promise, imported_promise, answered_promise, covered_promise>;
+               equivocation_promise, imported_promise, answered_promise, covered_promise, approved_promise>;
 
 /// Effect: the promise is stored. The shell keeps it so that a restarted actor gets it back.
 struct remember {

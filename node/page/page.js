@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Opens the view that the address names: #/network/NODE, #/actors/ACTOR, #/traces?search=TEXT, #/traces/ID/SPAN,
-// #/snapshots/ID, #/files/ADDRESS/PATH, #/overlay, #/chunks, #/insurance, #/lab or #/durable/KIND/KEY.
+// #/snapshots/ID, #/files/ADDRESS/PATH, #/overlay, #/chunks, #/insurance, #/group, #/lab or #/durable/KIND/KEY.
 // Each view is a module with these exports:
 //   topics            what it shows: network, actors, trace, snapshot, blocks, overlay or chunks
 //   show(rest, query) is called when the address has changed, and returns the title
@@ -11,6 +11,7 @@ import {is_recorded, load, load_if_there} from "./api.js";
 import * as chunks from "./chunks.js";
 import * as durable from "./durable.js";
 import * as files from "./files.js";
+import * as group from "./group.js";
 import * as insurance from "./insurance.js";
 import * as lab from "./lab.js";
 import {keep_fresh, start} from "./live.js";
@@ -21,8 +22,8 @@ import {colour_of} from "./text.js";
 import * as trace from "./trace.js";
 import * as traces from "./traces.js";
 
-const views = {network, actors, trace, traces, snapshots, files, overlay, chunks, insurance, durable, lab};
-const views_of_peers = ["network", "snapshots", "files", "overlay", "chunks", "insurance"];
+const views = {network, actors, trace, traces, snapshots, files, overlay, chunks, insurance, group, durable, lab};
+const views_of_peers = ["network", "snapshots", "files", "overlay", "chunks", "insurance", "group"];
 /** False for a program with only durable actors. Its page opens on them, and has none of the views above. */
 let has_peers = true;
 

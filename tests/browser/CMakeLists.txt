@@ -16,6 +16,10 @@ set_tests_properties("browser: folders" PROPERTIES LABELS browser TIMEOUT 600 SK
 add_test(NAME "browser: insurance" COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/insurance_test.py)
 set_tests_properties("browser: insurance" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)
 
+add_test(NAME "browser: the voting group"
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/group_test.py $<TARGET_FILE:troupe>)
+set_tests_properties("browser: the voting group" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)
+
 add_test(NAME "browser: snapshots" COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/snapshots_test.py)
 set_tests_properties("browser: snapshots" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)
 

@@ -21,6 +21,9 @@ foreach(name slow-handlers hanging-tasks clock-steps clock-jumps narrow-links sl
     COMMAND troupe lab sweep ${folder}/durable-${name}.toml --seeds 1..10000 --out ${failures})
   set_tests_properties("lab: durable-${name} holds for 10,000 seeds" PROPERTIES LABELS "lab;full" TIMEOUT 1800 RUN_SERIAL ON)
 endforeach()
+add_test(NAME "lab: no group is taken over in 10,000 runs"
+  COMMAND troupe lab sweep ${folder}/takeover.toml --seeds 1..10000 --out ${failures})
+set_tests_properties("lab: no group is taken over in 10,000 runs" PROPERTIES LABELS "lab;full" TIMEOUT 1800 RUN_SERIAL ON)
 
 # On worker processes, in real time.
 function(on_workers scenario)

@@ -38,6 +38,12 @@ troupe_mutation(forgotten_lock SOURCE actors/agreement/broadcast/operations.cpp
 troupe_mutation(forged_vote_accepted SOURCE actors/agreement/group/voting.cpp
   FIND "if (!valid)" REPLACE "if (!valid && checks.empty())"
   SCENARIO forged-votes CHECK votes-cast SEEDS 50)
+troupe_mutation(approvals_not_counted SOURCE actors/agreement/group/approval_rules.cpp
+  FIND "counted.size() >= approvals_needed(now.voters().size())" REPLACE "true"
+  SCENARIO takeover CHECK no-takeover SEEDS 20)
+troupe_mutation(approval_used_twice SOURCE actors/agreement/group/approval_rules.cpp
+  FIND "now.history.lower_bound(given.first)" REPLACE "now.history.end()"
+  SCENARIO takeover CHECK no-takeover SEEDS 50)
 troupe_mutation(premature_prune SOURCE actors/agreement/checkpoint/checkpoint_records.cpp
   FIND "return !slot || slot->sequence > at(covered, slot->source);"
   REPLACE "return !slot || slot->sequence > at(covered, slot->source) + 4;"

@@ -184,7 +184,8 @@ void agreement_cluster::configure(const std::function<void(brb::agreement_option
 void agreement_cluster::send(const peer_id& from, const peer_id& to, brb::packet what) {
   if (!find(to))
     return;
-  if (brb::is_voting(what) && !std::holds_alternative<membership::signed_vote_ptr>(what))
+  if (std::holds_alternative<membership::consent_request>(what) ||
+      std::holds_alternative<membership::consent_answer>(what))
     links[{from, to}].push_front({order_++, std::move(what)}); // for agreement_node::join
   else if (!lose || !lose(from, to, what))
     links[{from, to}].push_back({order_++, std::move(what)});

@@ -5,6 +5,7 @@
 #include "tools/cli/commands.hpp"
 
 #include "actors/agreement/agreement_interface.hpp"
+#include "actors/agreement/group/approval_rules.hpp"
 #include "actors/blocks/blocks_interface.hpp"
 #include "actors/broadcast/broadcast_interface.hpp"
 #include "node/api/api_server.hpp"
@@ -65,8 +66,8 @@ public:
                 "durable", [&] { return count_through_kill(); }) &&
            step("start four nodes on loopback, TLS between them", "start", [&] { return start_all(); }) &&
            step("node 1 founds a voting group of one", "genesis", [&] { return genesis(); }) &&
-           step("node 1 sponsors node 2, then 3, then 4; each vote needs more than two thirds", "join",
-                [&] { return join_all(); }) &&
+           step("nodes 2, 3 and 4 join; more than a third of the members approve each, and then all vote",
+                "join", [&] { return join_all(); }) &&
            step("nodes 1, 2 and 4 add 1, 2 and 4", "add",
                 [&] { return add({0, 1, 3}) && settled({1, 2, 4}, nodes); }) &&
            step("node 1 sends a broadcast, and the others get it once", "broadcast",
@@ -144,6 +145,7 @@ private:
     config.services.insert_or_assign("broadcast.members", std::string{"voting"});
     config.services.insert_or_assign("agreement.type",
                                      std::string{"orswot"}); // a program may have another default
+    config.services.insert_or_assign("agreement.group_changes", std::string{"approved"});
     config.listen = {addresses_[i]};
     std::filesystem::create_directories(config.data);
     auto made = node::start(runtime_, {config, std::make_shared<spectator>(i + 1, quiet_), {}});
@@ -178,8 +180,9 @@ private:
   bool join_all() {
     for (std::size_t i = 1; i < nodes; ++i) {
       const auto& joiner = *running_[i];
-      if (!done([&](auto answer) { group(0).join(joiner.self(), answer); }))
-        return false;
+      for (std::size_t member = 0; member < membership::approvals_needed(i); ++member)
+        if (!done([&](auto answer) { group(member).join(joiner.self(), answer); }))
+          return false;
       // A joiner must ask for the vote, as the others send it nothing before it is a member.
       if (!voting(0, i + 1) || !done([&](auto answer) { group(i).catch_up(running_[0]->self(), answer); }))
         return false;

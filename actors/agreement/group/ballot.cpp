@@ -135,8 +135,10 @@ std::vector<signed_vote_ptr> proposals_of(const votes_by_voter& votes) {
       add(below);
   }
   std::vector<signed_vote_ptr> result;
+  std::set<std::pair<peer_id, reconfig>> taken; // A voter may have proposed one change in several ways.
   for (const auto& [id, vote] : found)
-    result.push_back(vote);
+    if (taken.emplace(vote->voter, vote->change).second)
+      result.push_back(vote);
   return result;
 }
 

@@ -39,6 +39,10 @@ std::string_view name(membership_errc code) {
     return "JoinWithoutConsent";
   case membership_errc::invalid_fault:
     return "InvalidFault";
+  case membership_errc::not_approved:
+    return "NotApproved";
+  case membership_errc::padded_ballot:
+    return "PaddedBallot";
   }
   return "Unknown";
 }

@@ -18,6 +18,9 @@ struct view {
   /// The latest vote of each voter for the next generation, then both votes of each faulty voter.
   std::vector<signed_vote_ptr> in_progress;
   std::set<peer_id> faulty; ///< voters that are proven to contradict themselves in that vote
+  bool needs_approval = false; ///< the group's rule for changes, see approval_rules.hpp
+  /// The changes that members have asked for and that have not happened, each with its verified approvals.
+  std::map<reconfig, std::vector<approval>> requests = {};
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/group/vote_rules.hpp"
 
+#include "actors/agreement/group/approval_rules.hpp"
 #include "actors/agreement/group/ballot.hpp"
 #include "actors/agreement/group/consents.hpp"
 
@@ -11,6 +12,23 @@ namespace {
 bool accuses_rightly(const signed_vote& vote) {
   return std::ranges::all_of(vote.faults,
                              [](const fault& one) { return contradict(*one.first, *one.second); });
+}
+
+/// Whether a ballot has more in it than that of any correct voter. A voter who adopted or nested such a
+/// ballot would have no room left for its later ones, and the generation could never be decided.
+bool is_padded(const signed_vote& vote) {
+  std::set<std::pair<peer_id, std::set<reconfig>>> positions;
+  const auto is_surplus = [&](const signed_vote_ptr& below) {
+    const bool fits =
+      is_binding(vote) ? below->changes == vote.changes : below->ballot == ballot_kind::propose;
+    return !fits || !positions.emplace(below->voter, below->changes).second;
+  };
+  const auto accuses_voter = [&](const signed_vote& one) {
+    return std::ranges::any_of(one.faults,
+                               [&](const fault& proof) { return proof.first->voter == vote.voter; });
+  };
+  return std::ranges::any_of(vote.nested, is_surplus) || accuses_voter(vote) ||
+         std::ranges::any_of(vote.all_nested, [&](const auto& below) { return accuses_voter(*below); });
 }
 
 std::optional<membership_errc> check_one(const signed_vote& vote, const view& now, std::size_t members_max) {
@@ -28,6 +46,8 @@ std::optional<membership_errc> check_one(const signed_vote& vote, const view& no
     return membership_errc::super_majority_ballot_is_not_super_majority;
   if (!now.is_member(vote.voter))
     return membership_errc::non_member;
+  if (now.needs_approval && is_padded(vote))
+    return membership_errc::padded_ballot;
   return std::nullopt;
 }
 
@@ -57,6 +77,17 @@ std::optional<membership_errc> check_change(const reconfig& change, const view& 
   return std::nullopt;
 }
 
+std::optional<membership_errc> check_sponsor(const peer_id& self, const reconfig& change, const view& now,
+                                             std::size_t members_max) {
+  if (!change.who.ed25519_key())
+    return membership_errc::not_an_actor;
+  if (now.voters().empty())
+    return membership_errc::no_members;
+  if (const auto wrong = check_change(change, now, members_max))
+    return wrong;
+  return now.is_member(self) ? std::nullopt : std::optional{membership_errc::non_member};
+}
+
 std::optional<membership_errc> check_vote(const signed_vote& vote, const view& now, std::size_t members_max) {
   if (now.voters().empty())
     return membership_errc::no_members;
@@ -72,7 +103,9 @@ std::optional<membership_errc> check_vote(const signed_vote& vote, const view& n
     if (const auto wrong = check_one(*below, now, members_max))
       return wrong;
   }
-  return check_one(vote, now, members_max);
+  if (const auto wrong = check_one(vote, now, members_max))
+    return wrong;
+  return is_approved(vote, now) ? std::nullopt : std::optional{membership_errc::not_approved};
 }
 
 signed_vote_ptr decision_in(const signed_vote_ptr& vote, const view& now) {

@@ -10,6 +10,10 @@ namespace troupe::membership {
 /// The error if this change may not be proposed. `members_max` is the soft limit of the group.
 std::optional<membership_errc> check_change(const reconfig& change, const view& now, std::size_t members_max);
 
+/// The error if this node may not ask for the change.
+std::optional<membership_errc> check_sponsor(const peer_id& self, const reconfig& change, const view& now,
+                                             std::size_t members_max);
+
 /// The first error in a vote for the next generation, or in the votes that it nests.
 std::optional<membership_errc> check_vote(const signed_vote& vote, const view& now, std::size_t members_max);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/agreement/group/voting.hpp"
 
+#include "actors/agreement/group/approval_rules.hpp"
 #include "actors/agreement/group/quorum.hpp"
 #include "actors/agreement/group/vote_rules.hpp"
 
@@ -8,14 +9,15 @@ namespace troupe::membership {
 
 namespace {
 
-// The key includes the signature, as a copy of a valid vote may have a false one.
+// The key includes the signature, as a copy of a valid vote may have a false one. It includes the signer, as
+// all members approve the same statement, and one signature could otherwise stand for each of them.
 digest key_of_check(const signature_check& check) {
-  return sha256({check.message, check.seal});
+  return sha256({check.signer.multihash(), check.message, check.seal});
 }
 
 /// The signatures in a bundle that are not known to be valid, each once.
 std::vector<signature_check> unverified_in(const signed_vote& vote, std::string_view network,
-                                           const crypto::seen_cache& known) {
+                                           bool with_approvals, const crypto::seen_cache& known) {
   std::vector<signature_check> checks;
   std::set<digest> added;
   const auto add = [&](const signature_check& check) {
@@ -27,6 +29,9 @@ std::vector<signature_check> unverified_in(const signed_vote& vote, std::string_
     if (const auto& given = one.consent)
       add({one.change.who, consent_digest(network, one.group, one.change.who, given->first, given->last),
            given->seal});
+    if (with_approvals)
+      for (const auto& given : one.approvals)
+        add({given.member, approval_digest(network, one.group, given), given.seal});
   };
   for (const auto& below : vote.all_nested)
     add_vote(*below);
@@ -39,6 +44,7 @@ std::vector<signature_check> unverified_in(const signed_vote& vote, std::string_
 voting::voting(const replica_part& shared, consents& joiners)
   : replica_part(shared), consents_(joiners), resend_after_(options_.vote_resend_first),
     resend_timer_(out_, [this] { on_resend_timer(); }) {
+  memory_.members.view.needs_approval = options_.type.needs_approval;
   if (const auto& own = memory_.own_vote; own && own->gen == view_.gen.next()) {
     count_in(own);
     resend_timer_.start(resend_after_);
@@ -61,18 +67,12 @@ std::optional<membership_errc> voting::force(const reconfig& change) {
 }
 
 std::optional<membership_errc> voting::check_proposal(const reconfig& change) const {
-  if (!change.who.ed25519_key())
-    return membership_errc::not_an_actor;
   if (signing_)
     return membership_errc::vote_in_progress;
   if (journal_.is_full())
     return membership_errc::overloaded;
-  if (view_.voters().empty())
-    return membership_errc::no_members;
-  if (const auto wrong = check_change(change, view_, options_.members_soft_max))
+  if (const auto wrong = check_sponsor(self_, change, view_, options_.members_soft_max))
     return wrong;
-  if (!view_.is_member(self_))
-    return membership_errc::non_member;
   const auto own = box_.vote_of(self_);
   if (!may_vote() || (own && (own->ballot != ballot_kind::propose || own->change != change)))
     return membership_errc::existing_vote_incompatible_with_new_vote;
@@ -82,11 +82,25 @@ std::optional<membership_errc> voting::check_proposal(const reconfig& change) co
 void voting::propose(const reconfig& change, const completion& done) {
   if (const auto wrong = check_proposal(change))
     return done(wrong);
+  // One approved proposal is enough, unless `trust` or `untrust` has left it with too few approvals.
+  if (const auto own = box_.vote_of(self_); own && !sufficient_approvals(own->approvals, view_).empty())
+    return done(std::nullopt);
   const auto consent = change.kind == change_kind::join ? consents_.held(change.who) : std::nullopt;
   if (change.kind == change_kind::join && !consent)
     return consents_.ask(change.who, [=, this](auto wrong) { wrong ? done(wrong) : propose(change, done); });
-  sign_vote(make_proposal(options_.network, *view_.group, view_.gen.next(), self_, change, consent), false);
-  done(std::nullopt);
+  const auto asked = view_.requests.find(change);
+  auto vote =
+    proposal_for(change, consent, asked == view_.requests.end() ? std::vector<approval>{} : asked->second);
+  if (!is_approved(vote, view_))
+    return done(membership_errc::not_approved);
+  sign_vote(std::move(vote), false);
+  out_.verify({}, [done](bool) { done(std::nullopt); }); // runs after the signing, which writes the vote
+}
+
+signed_vote voting::proposal_for(const reconfig& change, const std::optional<join_consent>& consent,
+                                 const std::vector<approval>& given) const {
+  return make_proposal(options_.network, *view_.group, view_.gen.next(), self_, change, consent,
+                       view_.needs_approval ? sufficient_approvals(given, view_) : std::vector<approval>{});
 }
 
 // ---- votes of others
@@ -100,7 +114,7 @@ void voting::on_vote(const peer_id& from, const signed_vote_ptr& vote) {
   if (verifying_ + inbox_.size() >= waiting_votes_max)
     return out_.refuse(from, membership_errc::overloaded);
   ++verifying_;
-  const auto checks = unverified_in(*vote, options_.network, verified_);
+  const auto checks = unverified_in(*vote, options_.network, view_.needs_approval, verified_);
   out_.verify(checks, [=, this](bool valid) {
     --verifying_;
     if (!valid)
@@ -165,9 +179,12 @@ bool voting::hold_for_later(const received& input) {
 /// Counts a vote and those that it nests. Returns whether that has proven a voter faulty.
 bool voting::count_in(const signed_vote_ptr& vote) {
   const auto convicted = box_.add(vote);
-  for (const auto& who : convicted)
+  for (const auto& who : convicted) {
     out_.log(warn, "[MBR] {} contradicts itself: its votes for generation {} do not count", short_name(who),
              vote->gen.value());
+    if (view_.needs_approval)
+      out_.push(brb::expel{who});
+  }
   publish_votes();
   return !convicted.empty();
 }
@@ -207,8 +224,7 @@ void voting::respond_to(const signed_vote& latest) {
   // We have not voted yet, so we adopt this vote.
   if (latest.ballot != ballot_kind::propose)
     return cast(latest.ballot, latest.nested);
-  sign_vote(make_proposal(options_.network, *view_.group, latest.gen, self_, latest.change, latest.consent),
-            false);
+  sign_vote(proposal_for(latest.change, latest.consent, latest.approvals), false);
 }
 
 void voting::on_split() {

@@ -20,7 +20,8 @@ public:
 
   /// `trust` and `untrust`. Errors: not_an_actor, overloaded.
   std::optional<membership_errc> force(const reconfig& change);
-  /// `join` and `leave`. `done` is called when our vote is cast, or with the reason why it is not.
+  /// `join` and `leave`. `done` is called when the journal has our vote, or with the reason why there is
+  /// none.
   void propose(const reconfig& change, const completion& done);
 
   void on_vote(const peer_id& from, const signed_vote_ptr& vote);
@@ -36,6 +37,8 @@ private:
   };
 
   std::optional<membership_errc> check_proposal(const reconfig& change) const;
+  signed_vote proposal_for(const reconfig& change, const std::optional<join_consent>& consent,
+                           const std::vector<approval>& given) const;
   void process_inbox();
   void process(const received& input);
   bool hold_for_later(const received& input);

@@ -32,7 +32,8 @@ std::unique_ptr<data_type> known_data_type::first_value() const {
 }
 
 std::string known_data_type::name_with_rules() const {
-  return opening_balance == 0 ? std::string{name} : fmt::format("{}-{}", name, opening_balance);
+  return fmt::format("{}{}{}", name, opening_balance == 0 ? "" : fmt::format("-{}", opening_balance),
+                     needs_approval ? approval_suffix : "");
 }
 
 std::span<const known_data_type> data_types() {

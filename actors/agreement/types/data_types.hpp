@@ -10,6 +10,7 @@
 namespace troupe {
 
 inline constexpr std::string_view default_data_type = "orswot";
+inline constexpr std::string_view approval_suffix = "+approved";
 
 struct known_data_type {
   std::string_view name;
@@ -18,11 +19,13 @@ struct known_data_type {
   std::string (*describe)(byte_view operation);
   /// Only for at2: what each account opens with. 0: any balance, and there is no `pay`.
   std::uint64_t opening_balance = 0;
+  /// Whether a join or leave needs the approval of more than a third of the members.
+  bool needs_approval = false;
 
   /// Like `make`, with the rules of the group.
   std::unique_ptr<data_type> first_value() const;
-  /// Such as "at2-100". Lanes, signatures and data directories have this name, so nodes with different rules
-  /// are never in one group.
+  /// Such as "at2-100" or "orswot+approved". Lanes, signatures, the group's id and data directories have this
+  /// name, so nodes with different rules are never in one group.
   std::string name_with_rules() const;
 };
 

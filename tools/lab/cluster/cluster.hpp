@@ -74,6 +74,7 @@ public:
   const std::shared_ptr<actor_database>& database() const { return database_; }
   const slot_digests& digests() const { return *digests_; }
   const tunables& tuned() const { return options_.tuned; }
+  const scenario& what() const { return *options_.what; }
 
 private:
   struct machine {

@@ -47,7 +47,13 @@ std::vector<packet> one_of_each() {
     std::make_shared<const lock_answer>(lock_answer{group, header.source, gen, 0, {{header, seal}}, {}, {}}),
     vote,
     membership::consent_request{group, generation{1}, generation{2}},
-    membership::consent_answer{group, membership::join_consent{generation{1}, generation{2}, seal}}};
+    membership::consent_answer{group, membership::join_consent{generation{1}, generation{2}, seal}},
+    membership::open_approvals{group,
+                               {{{membership::change_kind::leave, test::actor_number(1)},
+                                 test::actor_number(0),
+                                 generation{1},
+                                 generation{2},
+                                 seal}}}};
 }
 
 bytes bytes_of(const frame& what) {

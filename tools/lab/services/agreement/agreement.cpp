@@ -35,6 +35,8 @@ void add_agreement(service_tables& to) {
        new_check<expelled_check>, false},
       {"bounded-history", "no node keeps more than 128 delivered slots with what proves them",
        new_check<history_check>, false},
+      {"no-takeover", "the group only changes as correct members have asked", new_check<takeover_check>,
+       false},
     });
   to.actors.push_back("replica");
   to.make_life = make_voting_life;

@@ -52,6 +52,7 @@ void add_frames(service_tables& to) {
                                       kind<wire::MembershipVote>("mbr.vote"),
                                       kind<wire::ConsentRequest>("mbr.consent?"),
                                       kind<wire::ConsentAnswer>("mbr.consent"),
+                                      kind<wire::OpenApprovals>("mbr.approvals"),
                                       kind<wire::LabPacket>("lab.packet", true),
                                     });
 }

@@ -160,8 +160,10 @@ private:
   void adapt(std::vector<service>& all) override {
     const auto adjust = [this](brb::agreement_options& how) {
       how.quiet = true; // the lab reads refusals at level info, but needs no lines about other packets
-      if (reads_agreement(options_))
+      if (reads_agreement(options_)) {
         how.memory = memory_;
+        how.network = lab_network_id; // the checks read signed records under this name, whatever the rules
+      }
       how.checkpointed = [of = options_, kept = stored_](const brb::delivered_vector& slots) {
         kept->cover(slots);
         tell_covered(slots, of);

@@ -111,7 +111,7 @@ TEST_CASE("voting group: trust only succeeds once it is synced", "[unit][members
   cluster[0].trust(1);
   driver.answer_write(false);
   cluster[0].trust(2);
-  CHECK(answers == std::vector<std::string>{"StoreFailed"});
+  CHECK(answers == std::vector<std::string>{"StoreFailed", "StoreFailed"});
 }
 
 TEST_CASE("voting group: a restart at any record keeps its vote", "[unit][membership]") {

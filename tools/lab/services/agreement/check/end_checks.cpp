@@ -5,6 +5,7 @@
 #include "actors/agreement/checkpoint/checkpoint_records.hpp"
 #include "actors/store/promise_log.hpp"
 #include "tools/lab/services/agreement/stored_promise.hpp"
+#include "tools/lab/services/agreement/workload/membership.hpp"
 #include "tools/lab/services/agreement/workload/operations.hpp"
 
 #include <algorithm>
@@ -161,6 +162,32 @@ void expelled_check::judge(const final_state& end, duration at) {
       complain(at, node_name(how.second) + " holds two contents of " + text(how.first) + ", and " +
                      node_name(source) + " is still a member of generation " +
                      std::to_string(*last->generation));
+}
+
+void takeover_check::judge(const final_state& end, duration at) {
+  std::map<std::pair<bool, node_index>, int> wanted; // by whether the node joins
+  for (const auto& spec : end.nodes.what().workloads)
+    if (const auto* changes = spec.as<membership_spec>())
+      for (const bool joins : {true, false})
+        for (const auto who : joins ? changes->join : changes->leave)
+          ++wanted[{joins, who}];
+  std::size_t generations = 0;
+  for (const auto& [node, status] : end.status) {
+    generations = std::max(generations, status.members.size());
+    auto left = wanted;
+    const auto* before = status.members.empty() ? nullptr : &status.members.begin()->second;
+    for (const auto& [number, members] : status.members) {
+      std::vector<node_index> changed;
+      std::ranges::set_symmetric_difference(*std::exchange(before, &members), members,
+                                            std::back_inserter(changed));
+      for (const auto who : changed)
+        if (const bool joins = members.contains(who);
+            (joins || !end.nodes.lies(who)) && --left[{joins, who}] < 0)
+          complain(at, node_name(who) + (joins ? " has joined" : " was removed") + " in generation " +
+                         std::to_string(number) + ", although no correct member had asked for that");
+    }
+  }
+  checked(end, generations, " generations");
 }
 
 void history_check::look(const cluster& nodes, duration at) {

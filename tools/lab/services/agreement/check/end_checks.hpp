@@ -52,6 +52,13 @@ private:
   std::map<node_index, std::pair<slot, node_index>> caught_;
 };
 
+/// Each join or leave of a workload allows one change of the group. Faulty nodes may leave at any time.
+class takeover_check final : public check {
+public:
+  takeover_check() : check("no-takeover") {}
+  void judge(const final_state& end, duration at) override;
+};
+
 class history_check final : public check {
 public:
   static constexpr std::size_t kept_max = 128;

@@ -26,6 +26,7 @@ const std::vector<liar_kind>& liars() {
     {.name = "outlive-locks", .make = make_outlive_locks, .broadcasts = true, .machine = lie::equivocate},
     {.name = "other-network", .make = make_other_network, .machine = lie::other_network},
     {.name = "spoil-fragments", .make = make_spoil_fragments},
+    {.name = "take-over", .make = make_take_over},
   };
   return all;
 }

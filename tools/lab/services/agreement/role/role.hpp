@@ -6,6 +6,7 @@
 
 #include "actors/agreement/broadcast/batch_pacer.hpp"
 #include "actors/agreement/packet.hpp"
+#include "actors/agreement/types/data_types.hpp"
 #include "actors/runtime/machine.hpp"
 #include "messages/codec/membership_codec.hpp"
 #include "messages/types/random_stream.hpp"
@@ -32,6 +33,7 @@ struct role_options {
   std::function<signature(const peer_id& joiner, byte_view message)> consent;
   /// Signatures that the voters' keys have made in another network in which they are members too.
   std::function<signature(const peer_id& signer, byte_view message)> elsewhere;
+  std::string rules{default_data_type}; ///< the group's name_with_rules(), which its lanes have
 };
 
 class role {

@@ -10,6 +10,7 @@ using role_inside = with_timers<role_handle>;
 
 struct role_state {
   std::unique_ptr<role> how;
+  std::string rules;
   static inline const char* name = "liar";
 };
 using role_self = role_inside::stateful_pointer<role_state>;
@@ -28,13 +29,17 @@ struct to_frames {
 };
 
 void pump(role_self self, const peer::peers_handle& peers) {
-  while (const auto order = self->state.how->poll())
-    send(self, peers, std::visit(to_frames{order->to}, order->what));
+  while (const auto order = self->state.how->poll()) {
+    auto frames = std::visit(to_frames{order->to}, order->what);
+    frames.protocol = brb::lane_name(frames.protocol, self->state.rules);
+    send(self, peers, std::move(frames));
+  }
 }
 
 role_inside::behavior_type role_actor(role_self self, node_context context, peer::peers_handle peers,
                                       role_maker make, role_options options) {
   self->state.how = make(options);
+  self->state.rules = options.rules;
   const auto wait = [=] {
     send_after(self, handle<takes<timer_fired>>{self}, role_tick,
                timer_fired{context.clock->now() + role_tick});

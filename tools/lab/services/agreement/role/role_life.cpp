@@ -38,10 +38,17 @@ public:
   node_backlog backlog() const override { return {}; }
 
 private:
+  known_data_type type_of_group() const {
+    auto type = data_types().front();
+    type.needs_approval = options().settings.contains(approval_setting);
+    return type;
+  }
+
   role_options role_options_of() const {
     role_options how;
     how.self = options().nodes->id(options().self);
     how.network = lab_network_id;
+    how.rules = type_of_group().name_with_rules();
     how.keys = signing_of(options());
     for (const auto voter : options().voters)
       how.voters.insert(options().nodes->id(voter));
@@ -61,7 +68,7 @@ private:
   peer::peers_options lanes() const {
     auto how = peers_options();
     const auto usual = std::make_shared<const brb::agreement_options>(
-      brb::agreement_options{.self = {}, .network = lab_network_id});
+      brb::agreement_options{.self = {}, .network = lab_network_id, .type = type_of_group()});
     for (auto& lane : brb::replica_lanes(usual, front_))
       mount(how, std::move(lane));
     how.memory->subscribers = {peer::subscriber{front_}};

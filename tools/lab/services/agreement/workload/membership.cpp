@@ -2,6 +2,7 @@
 #include "tools/lab/services/agreement/workload/membership.hpp"
 
 #include "actors/agreement/agreement_options.hpp"
+#include "actors/agreement/group/approval_rules.hpp"
 #include "tools/lab/scenario/scenario_fields.hpp"
 #include "tools/lab/shrink/smaller.hpp"
 #include "tools/lab/workload/workload.hpp"
@@ -14,6 +15,11 @@ namespace troupe::lab {
 namespace {
 
 using namespace std::chrono_literals;
+
+bool needs_approval(const workload_spec& spec) {
+  const auto* changes = spec.as<membership_spec>();
+  return changes && changes->approved;
+}
 
 class membership_workload final : public workload {
 public:
@@ -31,6 +37,7 @@ private:
 
   void plan_next(duration when);
   void propose(const change& what);
+  void approve(const change& what);
   void install(const change& what);
   std::string refusal(node_index whom) const; ///< For example " (MembersAtCapacity)", or empty.
 
@@ -38,6 +45,8 @@ private:
   std::vector<change> changes_;
   std::size_t next_ = 0;
   std::set<node_index> members_;
+  /// For each change, by its kind and subject, the members that have stored their approval.
+  std::map<std::pair<bool, node_index>, std::set<node_index>> approvers_;
   /// The last error of a proposal about each node. Shared, as answers may arrive after
   /// this object is destroyed.
   std::shared_ptr<std::map<node_index, std::string>> refusals_ =
@@ -60,6 +69,7 @@ void membership_workload::start() {
 void membership_workload::plan_next(duration when) {
   options_.plan->at(when, [this, when] {
     const auto what = changes_[next_++];
+    approvers_.erase({what.joins, what.whom});
     if (options_.what->algorithm == algorithm::troupe)
       propose(what);
     else
@@ -69,7 +79,29 @@ void membership_workload::plan_next(duration when) {
   });
 }
 
+/// Asks only as many members as the change lacks. A change with enough approvals has to happen by itself.
+void membership_workload::approve(const change& what) {
+  const auto key = std::pair{what.joins, what.whom};
+  std::vector<node_index> others;
+  std::ranges::set_difference(members_, approvers_[key], std::back_inserter(others));
+  while (!others.empty() && members_.size() - others.size() < membership::approvals_needed(members_.size())) {
+    const auto by = somebody(others);
+    if (!by)
+      return;
+    std::erase(others, *by);
+    const auto told = handed_over([this, key, by](const std::string& error) {
+      (*refusals_)[key.second] = error;
+      if (error.empty())
+        approvers_[key].insert(*by);
+    });
+    auto& life = *options_.nodes->life(*by);
+    what.joins ? life.join(what.whom, told) : life.leave(what.whom, told);
+  }
+}
+
 void membership_workload::propose(const change& what) {
+  if (std::ranges::any_of(options_.what->workloads, needs_approval))
+    return approve(what);
   const auto by = somebody({members_.begin(), members_.end()});
   if (!by)
     return;
@@ -175,6 +207,7 @@ void describe_membership(form& on, workload_spec& value, const scenario& in, nod
   on.span("first", keys.first, {0s, 24h}, presence::optional);
   on.span("every", keys.every, {0s, 24h}, presence::optional);
   on.span("stagger", keys.stagger, {0s, 1h}, presence::optional);
+  on.flag("approved", keys.approved);
   const auto voters = in.voters_at_start();
   // One of these numbers is invalid and was reported.
   if (voters > std::min(in.nodes, voters_max) || nodes != in.nodes)
@@ -205,7 +238,7 @@ bool without_changes_of(workload_spec& from, node_index gone) {
   const bool idle = keys.join.empty() && keys.leave.empty();
   drop_node(keys.join, gone);
   drop_node(keys.leave, gone);
-  return idle || !keys.join.empty() || !keys.leave.empty();
+  return idle || keys.approved || !keys.join.empty() || !keys.leave.empty();
 }
 
 } // namespace
@@ -228,6 +261,11 @@ workload_kind membership_kind() {
     },
     .smaller = fewer_changes,
     .without = without_changes_of,
+    .prepare =
+      [](const workload_spec& spec, life_options& of) {
+        if (needs_approval(spec))
+          of.settings.insert_or_assign(approval_setting, std::string{"approved"});
+      },
   };
 }
 

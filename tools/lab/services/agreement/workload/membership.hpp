@@ -16,9 +16,13 @@ struct membership_spec {
   duration first{};                                ///< time of the first proposal
   duration every = std::chrono::seconds{1};        ///< between two proposals
   duration stagger = std::chrono::milliseconds{0}; ///< between two nodes, when a group is installed
+  bool approved = false;                           ///< whether the changes of the group need approval
 
   friend bool operator==(const membership_spec&, const membership_spec&) = default;
 };
+
+/// The nodes of a run have this setting only if the changes of their group need approval.
+constexpr const char* approval_setting = "agreement.group_changes";
 
 workload_kind membership_kind();
 

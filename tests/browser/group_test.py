@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""group_test.py TROUPE: approves a change of a real group in Chromium.
+
+Where there is no Chromium it ends with 77, which means skipped. With CI=true that is a failure."""
+
+import os
+import sys
+import unittest
+from pathlib import Path
+
+from browser import Browser, find_chromium
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "system"))
+from groups_test import APPROVED, GroupCase  # noqa: E402
+
+
+class Page(GroupCase):
+    def test_an_operator_approves_a_request(self):
+        ann, bob, _, leaver = self.found(*APPROVED)
+        with Browser("127.0.0.1") as browser:
+            browser.open(f"http://{ann.api}/#/group")
+            browser.wait("document.body.innerText.includes('No member asks for a change')")
+            bob.ask(f"leave {leaver.id}")
+            browser.wait("document.querySelector('#group-requests button')")
+            self.assertIn(leaver.id, browser.run("document.getElementById('group-requests').innerText"))
+            browser.run("window.confirm = () => true; document.querySelector('#group-requests button').click()")
+            browser.wait("document.querySelectorAll('#group-members tbody tr').length === 3")
+
+
+if __name__ == "__main__":
+    if not find_chromium():
+        sys.exit("failed: no Chromium" if os.environ.get("CI") == "true" else 77)
+    unittest.main(argv=sys.argv[:1])
