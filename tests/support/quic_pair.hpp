@@ -32,6 +32,7 @@ struct quic_end final : transport::quic::session_host {
   }
   void transmit(const transport::quic::udp_path& path, byte_view packets, std::size_t size) override {
     sent_to = path.remote;
+    sent_by_port[path.remote.endpoint(transport::transport_kind::quic).port] += packets.size();
     for (; !packets.empty(); packets = packets.subspan(outbox.back().size()))
       outbox.push_back(to_bytes(packets.first(std::min(size, packets.size()))));
   }
@@ -43,7 +44,8 @@ struct quic_end final : transport::quic::session_host {
   std::optional<peer_id> remote;
   stream_recorder events;
   std::vector<bytes> outbox;
-  transport::socket_address sent_to; ///< the last packet
+  transport::socket_address sent_to;                 ///< the last packet
+  std::map<std::uint16_t, std::size_t> sent_by_port; ///< bytes
   transport::byte_budget windows, sends;
   transport::quic::session session;
 };

@@ -8,7 +8,8 @@
 namespace troupe::transport::quic {
 namespace {
 
-constexpr std::uint8_t padding_frame = 0x00, ping_frame = 0x01, new_connection_id_frame = 0x18;
+constexpr std::uint8_t padding_frame = 0x00, ping_frame = 0x01, new_connection_id_frame = 0x18,
+                       path_response_frame = 0x1b;
 
 // The fields of each type of frame (RFC 9000, section 19). n: a number. d: a length and so much data. a: a
 // count, a number, and so many pairs of numbers. i: a connection id. 8: eight bytes. *: the rest.
@@ -53,6 +54,7 @@ struct frame_reader {
 } // namespace
 
 bool frame_filter::admit(std::span<std::uint8_t> frames) {
+  last_ = {};
   for (frame_reader reader{frames}; !reader.rest.empty();) {
     auto* const start = reader.rest.data();
     const auto type = reader.byte();
@@ -61,6 +63,10 @@ bool frame_filter::admit(std::span<std::uint8_t> frames) {
     auto fields = reader;
     for (const char kind : frame_layouts[type])
       reader.skip_field(kind);
+    if (type == path_response_frame)
+      std::ranges::generate(last_.path_response.emplace(), [&] { return fields.byte(); });
+    else if (type != padding_frame && type != path_challenge_frame && type != new_connection_id_frame)
+      last_.is_probing = false;
     if (type != new_connection_id_frame)
       continue;
     const auto sequence = fields.number();

@@ -77,11 +77,13 @@ std::variant<proven_initial, bytes> greeter::greet(byte_view datagram, const soc
       header.type != NGTCP2_PKT_INITIAL)
     return bytes{};
   const auto token = token_of(header);
-  if (token.empty() ||
-      ngtcp2_crypto_verify_retry_token(&initial.first_id, token.data(), token.size(), retry_secret_.data(),
+  if (token.empty() || token.front() != NGTCP2_CRYPTO_TOKEN_MAGIC_RETRY)
+    return retry(header, from, now);
+  // A dialler ignores a second Retry, and would wait for its time limit (RFC 9000, 8.1.2).
+  if (ngtcp2_crypto_verify_retry_token(&initial.first_id, token.data(), token.size(), retry_secret_.data(),
                                        retry_secret_.size(), header.version, from.data(), from.size(),
                                        &header.dcid, nanoseconds_of(token_lifetime), timestamp_of(now)) != 0)
-    return retry(header, from, now);
+    return refusal(initial, NGTCP2_INVALID_TOKEN);
   return initial;
 }
 
@@ -99,11 +101,11 @@ bytes greeter::retry(const ngtcp2_pkt_hd& header, const socket_address& from, ti
   });
 }
 
-bytes greeter::refusal(const proven_initial& initial) {
+bytes greeter::refusal(const proven_initial& initial, std::uint64_t code) {
   const auto& header = initial.header;
   return written_by([&](std::uint8_t* out, std::size_t room) {
-    return ngtcp2_crypto_write_connection_close(out, room, header.version, &header.scid, &header.dcid,
-                                                NGTCP2_CONNECTION_REFUSED, nullptr, 0);
+    return ngtcp2_crypto_write_connection_close(out, room, header.version, &header.scid, &header.dcid, code,
+                                                nullptr, 0);
   });
 }
 

@@ -38,7 +38,7 @@ public:
   std::variant<proven_initial, bytes> greet(byte_view datagram, const socket_address& from,
                                             time_point now) const;
   /// The answer to a dialler for which there is no room.
-  static bytes refusal(const proven_initial& initial);
+  static bytes refusal(const proven_initial& initial, std::uint64_t code = NGTCP2_CONNECTION_REFUSED);
   reset_token token_for(const ngtcp2_cid& id) const;
 
 private:

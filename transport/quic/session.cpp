@@ -14,6 +14,7 @@ namespace {
 constexpr std::chrono::milliseconds round_trip_guess{100};
 // ngtcp2 0.12 does not repeat a lost ping.
 constexpr std::chrono::milliseconds ping_again_after{500};
+constexpr std::size_t challenge_size = 1 + sizeof(path_data);
 constexpr std::uint64_t first_tls_alert = NGTCP2_CRYPTO_ERROR, last_tls_alert = first_tls_alert + 255;
 
 /// The result points into `path`, which ngtcp2 does not change.
@@ -61,7 +62,7 @@ private:
 } // namespace
 
 struct session::callbacks {
-  /// The session that has last called ngtcp2. ngtcp2 does not pass it to decrypt().
+  /// The session that has last called ngtcp2. ngtcp2 does not pass it to decrypt() and encrypt().
   static inline thread_local session* receiver = nullptr;
 
   /// No exception may pass through ngtcp2. If a handler throws, only this connection is closed. After an
@@ -96,11 +97,29 @@ struct session::callbacks {
         !receiver->filter_.admit({out, size - cipher->max_overhead}))
       return NGTCP2_ERR_DECRYPT;
     // Only a genuine packet is a sign of life.
-    receiver->has_decrypted_ = true;
     receiver->unanswered_since_.reset();
     receiver->streams_.answer_due.reset();
+    if (is_short(header))
+      receiver->is_newest_ = receiver->ports_.is_newest({header, header_size});
     return 0;
   }
+
+  /// ngtcp2 has no call that sends a PATH_CHALLENGE, so this puts one in front of the frames of a packet. A
+  /// short header has no length, and challenge_new_port() leaves room behind the packet.
+  static int encrypt(std::uint8_t* out, const ngtcp2_crypto_aead* cipher, const ngtcp2_crypto_aead_ctx* key,
+                     const std::uint8_t* data, std::size_t size, const std::uint8_t* nonce,
+                     std::size_t nonce_size, const std::uint8_t* header, std::size_t header_size) {
+    if (receiver->to_insert_ && is_short(header)) {
+      std::memmove(out + challenge_size, data, size);
+      *out = path_challenge_frame;
+      std::ranges::copy(*std::exchange(receiver->to_insert_, std::nullopt), out + 1);
+      data = out;
+      size += challenge_size;
+    }
+    return ngtcp2_crypto_encrypt_cb(out, cipher, key, data, size, nonce, nonce_size, header, header_size);
+  }
+
+  static bool is_short(const std::uint8_t* header) { return (*header & 0x80) == 0; }
 
   static void add_crypto(ngtcp2_callbacks& all) {
     all.client_initial = ngtcp2_crypto_client_initial_cb;
@@ -113,7 +132,7 @@ struct session::callbacks {
       return ngtcp2_crypto_recv_crypto_data_cb(conn, level, offset, data, size, user);
     };
     all.recv_retry = ngtcp2_crypto_recv_retry_cb;
-    all.encrypt = ngtcp2_crypto_encrypt_cb;
+    all.encrypt = encrypt;
     all.decrypt = decrypt;
     all.hp_mask = ngtcp2_crypto_hp_mask_cb;
     all.update_key = ngtcp2_crypto_update_key_cb;
@@ -307,13 +326,33 @@ void session::receive(const udp_path& path, byte_view datagram, time_point now) 
   if (error_ || datagram.empty() || (has_moved && !is_same_host(path.remote, path_.remote)))
     return;
   callbacks::receiver = this;
-  has_decrypted_ = false;
+  is_newest_.reset();
   const auto native = native_path(first_path_);
   if (const int code =
         ngtcp2_conn_read_pkt(conn_, &native, nullptr, datagram.data(), datagram.size(), timestamp_of(now)))
     library_failed(code);
-  else if (has_moved && has_decrypted_) // a router has given the peer another port
-    path_.remote = path.remote;
+  else if (is_newest_)
+    ports_.received(path.remote, datagram.size(), *is_newest_, filter_.last_packet(), path_.remote);
+}
+
+void session::challenge_new_port(time_point now) {
+  const auto* challenge = ports_.due(now);
+  if (!challenge)
+    return;
+  std::array<std::uint8_t, NGTCP2_MAX_UDP_PAYLOAD_SIZE> packet{};
+  const auto room = std::min(challenge->size_max, packet.size()) - challenge_size;
+  to_insert_ = challenge->data;
+  ngtcp2_conn_set_keep_alive_timeout(conn_, 1); // so that there is at least a ping to send
+  const auto written = ngtcp2_conn_write_pkt(conn_, nullptr, nullptr, packet.data(), room, timestamp_of(now));
+  ngtcp2_conn_set_keep_alive_timeout(conn_, nanoseconds_of(keepalive_));
+  const bool is_inserted = !std::exchange(to_insert_, std::nullopt);
+  if (written < 0)
+    library_failed(static_cast<int>(written));
+  if (written <= 0)
+    return;
+  const auto size = static_cast<std::size_t>(written) + (is_inserted ? challenge_size : 0);
+  host_.transmit({path_.local, challenge->to}, {packet.data(), size}, size);
+  ports_.sent(size, now);
 }
 
 time_point session::expiry() const {
@@ -326,6 +365,8 @@ bool session::send(time_point now) {
   if (!error_ && expiry() <= now)
     if (const int code = ngtcp2_conn_handle_expiry(conn_, timestamp_of(now)))
       library_failed(code);
+  if (!error_)
+    challenge_new_port(now);
   if (error_)
     return false;
   streams_.send_resets();
@@ -458,6 +499,7 @@ void session::close(transport_errc why, time_point now) {
       library_error_ == NGTCP2_ERR_DROP_CONN || library_error_ == NGTCP2_ERR_RETRY ||
       library_error_ == NGTCP2_ERR_RECV_VERSION_NEGOTIATION)
     return;
+  callbacks::receiver = this;
   // Never an application's close, for which ngtcp2 0.12 can abort at the end of the handshake.
   close_reason reason{};
   reason.type = transport_close;

@@ -8,6 +8,7 @@
 #include "transport/quic/frame_filter.hpp"
 #include "transport/quic/greeter.hpp"
 #include "transport/quic/library_memory.hpp"
+#include "transport/quic/port_change.hpp"
 #include "transport/quic/streams.hpp"
 
 namespace troupe::transport::quic {
@@ -74,6 +75,7 @@ private:
   void begin(direction side, ngtcp2_settings& settings, ngtcp2_transport_params& limits, time_point now);
   void handshake_completed();
   ngtcp2_ssize write_packet(std::uint8_t* out, time_point now);
+  void challenge_new_port(time_point now);
   void library_failed(int code);
   transport_error why_peer_closed() const;
   void fail(transport_errc code, std::string detail);
@@ -88,9 +90,12 @@ private:
   tls_session tls_{nullptr, gnutls_deinit};
   library_memory memory_;
   ngtcp2_conn* conn_ = nullptr;
-  udp_path path_;              ///< follows the peer's port
-  udp_path first_path_;        ///< the only one that ngtcp2 knows, as it can abort when a peer moves twice
-  bool has_decrypted_ = false; ///< a packet of the current datagram
+  udp_path path_;       ///< follows the peer's port
+  udp_path first_path_; ///< the only one that ngtcp2 knows, as it can abort when a peer moves twice
+  port_change ports_;
+  /// Set if the current datagram had a genuine packet with a short header: whether that is the newest one.
+  std::optional<bool> is_newest_;
+  std::optional<path_data> to_insert_; ///< the challenge for the packet that ngtcp2 is writing
   bool is_inbound_ = false;
   std::optional<peer_id> wanted_;
   std::optional<peer_id> remote_; ///< from its certificate; only proved when the handshake is complete

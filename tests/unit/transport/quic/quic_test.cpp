@@ -79,6 +79,8 @@ TEST_CASE_METHOD(two_nodes, "quic: a token only works from its address, and for 
   CHECK(accepts(a.address, 1s));
   CHECK_FALSE(accepts(b.address, 1s));
   CHECK_FALSE(accepts(a.address, quic::greeter::token_lifetime + 1s));
+  pair.to_dialler(answer_of(b, second, b.address, pair.now));
+  CHECK(pair.dialler.session.error()); // at once, and not after a time limit
 }
 
 TEST_CASE_METHOD(two_nodes, "quic: the answer to a stranger is shorter than its datagram", "[unit][quic]") {
@@ -248,22 +250,42 @@ TEST_CASE_METHOD(two_nodes, "quic: a listener follows its peer to another port, 
                  "[unit][quic]") {
   quic_pair pair{a, b};
   REQUIRE(pair.connect());
-  pair.run_until([] { return false; }, 2'000);
-  pair.dialler.session.streams().probe(1s, pair.now);
-  auto datagram = intercept(pair);
-  const auto is_followed = [&](std::uint8_t host) {
-    const socket_address from{ip_endpoint{false, {10, 0, 0, host}, 5000, {}}};
-    pair.listener.session.receive({b.address, from}, datagram, pair.now);
-    pair.now += 10ms;
-    pair.listener.session.streams().probe(1s, pair.now);
-    pair.listener.session.send(pair.now);
-    return pair.listener.sent_to == from;
+  const auto ping_of_dialler = [&] {
+    pair.run_until([] { return false; }, 2'000);
+    pair.dialler.session.streams().probe(1s, pair.now);
+    return intercept(pair);
   };
-  CHECK_FALSE(is_followed(3));
-  datagram.back() ^= 1;
-  CHECK_FALSE(is_followed(1));
-  datagram.back() ^= 1;
-  CHECK(is_followed(1));
+  const auto bytes_to_port = [&](std::uint8_t host, std::uint16_t port, byte_view datagram) {
+    pair.listener.sent_by_port.clear();
+    pair.listener.session.receive({b.address, socket_address{ip_endpoint{false, {10, 0, 0, host}, port, {}}}},
+                                  datagram, pair.now);
+    for (int turn = 0; turn < 10; ++turn) {
+      pair.listener.session.streams().probe(9s, pair.now += 200ms);
+      pair.listener.session.send(pair.now);
+    }
+    pair.listener.outbox.clear();
+    return pair.listener.sent_by_port[port];
+  };
+  auto datagram = ping_of_dialler();
+  SECTION("a port that has not answered gets only challenges") {
+    CHECK(bytes_to_port(3, 5000, datagram) == 0);
+    datagram.back() ^= 1;
+    CHECK(bytes_to_port(1, 5000, datagram) == 0);
+    datagram.back() ^= 1;
+    const auto challenges = bytes_to_port(1, 5000, datagram);
+    CHECK(challenges > 0);
+    CHECK(challenges <= 3 * datagram.size());
+    CHECK(pair.listener.sent_to == a.address);
+  }
+  SECTION("a port that answers gets all, and a late packet does not undo that") {
+    for (std::uint16_t port = 5000; port < 5003; ++port) {
+      pair.map_port(port);
+      pair.to_listener(ping_of_dialler());
+      pair.run_until([] { return false; }, 500);
+      CHECK(bytes_to_port(1, 4001, datagram) == 0);
+      CHECK(pair.listener.sent_to.endpoint(transport_kind::quic).port == port);
+    }
+  }
 }
 
 TEST_CASE("quic: withdrawn connection ids are hidden from ngtcp2", "[unit][quic]") {
