@@ -154,6 +154,10 @@ assembly::open_services(runtime& on, const node::options& with, const std::vecto
   crypto.counted = signatures_;
   links_ = make_links(on.actors(), context_, key_.id(), with.config.network, crypto);
   links_.may_connect = std::bind_front(&access_filter::admits, access_);
+  links_.reachable = [weak = std::weak_ptr{network_}] {
+    const auto network = weak.lock();
+    return network ? network->reachable() : peer::reachability{};
+  };
   links_.changed = [changes = changes_] { changes->raise(); };
   links_.news = [events = on.events()](std::string_view topic) { events->changed(topic); };
   survey::enable(links_, std::make_shared<survey::observers>(with.may_look));
@@ -216,6 +220,9 @@ expected<void, explained> assembly::open_network(const node::options& with) {
                      fmt::format("{} at {} is not allowed", to_base58(who), address.text()));
       return is_admitted;
     };
+    options.log = [context = context_](const std::string& line) {
+      context.line(log_level::info, "[P2P] " + line);
+    };
     return make_network(std::move(options));
   });
   if (!network)
@@ -225,6 +232,8 @@ expected<void, explained> assembly::open_network(const node::options& with) {
   if (auto restricted = set_access(config.allow, config.deny); !restricted)
     return restricted;
   network_->announce(announced_addresses(config).value());
+  for (const auto& problem : check_announced(config, key_.id()))
+    stored_.remarks.push_back(problem.text);
   for (const auto& address : config.listen)
     if (const auto bound = network_->listen(*multiaddr::parse(address)); !bound)
       return unexpected(explained{bound.error().detail});
@@ -241,6 +250,7 @@ void assembly::start_tree(const node::options& with, std::vector<running_service
   parts.peers.bridge = bridge_;
   parts.peers.unit = unit_;
   parts.peers.network_id = config.network;
+  parts.peers.local_networks = networks_of("peers.local_networks", config.local_networks).value();
   parts.peers.introduce = config.introductions;
   parts.peers.connections_low = config.connections_low;
   parts.peers.connections_high = config.connections_high;

@@ -28,6 +28,9 @@ std::vector<metric> metrics_of(const transport::network_counters& network,
     counter("troupe_sent_bytes_total", "ciphertext sent", network.bytes_sent),
     counter("troupe_socket_reads_total", "read system calls", network.reads),
     counter("troupe_socket_writes_total", "write system calls", network.writes),
+    gauge("troupe_relay_reservations", "nodes that can be dialled through this relay", network.reservations),
+    gauge("troupe_relay_circuits", "connections through this relay now", network.circuits),
+    counter("troupe_relay_bytes_total", "ciphertext that this relay has passed on", network.bytes_relayed),
     gauge("troupe_peers_known", "peers in the book, this node included", peers.size()),
     gauge("troupe_peers_connected", "peers with a connection",
           count(peers, [](const auto& p) { return p.connected; })),
@@ -82,6 +85,12 @@ std::vector<peer_status> peer_lines(const peer::peer_list& known, const node& of
     if (!entry.address.empty())
       made.address = entry.address.text();
     made.connected = entry.connected;
+    for (const auto& [address, dialled] : entry.connections)
+      made.connections.push_back({address.text(),
+                                  address.relay()                         ? "relay"
+                                  : address.value_of(multiaddr_code::udp) ? "quic"
+                                                                          : "tcp",
+                                  dialled == peer::direction::inbound});
     made.session = entry.in_session;
     made.marks = entry.marks;
     made.voting = std::ranges::count(entry.marks, "voting") > 0;

@@ -7,6 +7,12 @@
 
 namespace troupe {
 
+struct connection_status {
+  std::string address;   ///< the other end of the socket, or the address of the relay with /p2p-circuit
+  std::string transport; ///< "tcp", "quic" or "relay"
+  bool inbound = false;  ///< the peer has dialled
+};
+
 struct peer_status {
   std::string peer;    ///< base58
   std::string actor;   ///< "i:877dca"
@@ -17,6 +23,7 @@ struct peer_status {
   std::string agent;
   std::vector<std::string> marks; ///< what services report about it, such as "voting"
   bool voting = false;            ///< deprecated: true if `marks` has "voting"
+  std::vector<connection_status> connections = {}; ///< the one that is in use comes first
 };
 
 } // namespace troupe

@@ -87,6 +87,16 @@ public:
   virtual void close(transport_errc why) = 0;
   /// Sends a ping. If nothing arrives within `limit`, the link closes with keepalive_timeout.
   virtual void probe(duration limit) = 0;
+
+  bool is_relayed() const { return remote_address().relay().has_value(); }
+  /// While somebody holds a pin, the link is not closed for being idle or surplus. A reservation at a relay
+  /// has no traffic, and would end with its link.
+  using pin = std::shared_ptr<const char>;
+  pin pinned() const { return pin_; }
+  bool is_pinned() const { return pin_.use_count() > 1; }
+
+private:
+  pin pin_ = std::make_shared<const char>();
 };
 
 using link_ptr = std::shared_ptr<link>;

@@ -5,6 +5,7 @@
 
 #include "messages/types/expected.hpp"
 #include "messages/types/multiaddr.hpp"
+#include "transport/address/ip_network.hpp"
 #include "transport/link.hpp"
 #include "transport/protocol.hpp"
 
@@ -34,11 +35,22 @@ struct dial_request {
   dial_id id;                       ///< chosen by the caller and returned with the result
   std::optional<peer_id> wanted;    ///< the peer that must answer; any peer if empty
   std::vector<multiaddr> addresses; ///< tried in order, each with its own time limit
+  /// Those of `addresses` that must not win a race against the others. Relayed addresses never do.
+  std::vector<multiaddr> last_resorts = {};
 };
 
 struct transport_error {
   transport_errc code;
   std::string detail; ///< what failed, why, and what to do, in one line
+  bool is_refusal = false; ///< the peer has closed the connection as soon as it knew who had dialled
+};
+
+/// What a node knows about whether others can dial it (docs/guides/networks.md, "Behind a router").
+struct reachability {
+  enum class state : std::uint8_t { unknown, direct, relayed, unreachable };
+  state is = state::unknown;
+  std::string why = "no peer has dialled this node yet"; ///< one line for the user
+  std::vector<multiaddr> relayed_addresses = {};         ///< the node's addresses at relays, without its /p2p
 };
 
 /// Receives the events of a network, on its thread.
@@ -75,6 +87,9 @@ public:
   /// The addresses at which we can be reached, with wildcards expanded, without /p2p.
   virtual std::vector<multiaddr> listen_addresses() const = 0;
   virtual std::vector<std::string> protocols() const = 0;
+  /// The addresses of this machine, with their subnets.
+  virtual std::vector<ip_network> interfaces() const { return {}; }
+  virtual reachability reachable() const { return {}; }
 
   /// Runs `task` on the network's thread, after the tasks queued before.
   virtual void post(std::function<void()> task) = 0;

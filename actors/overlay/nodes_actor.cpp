@@ -47,7 +47,21 @@ table_health own_health(const kademlia& table) {
   return health_of(table, known);
 }
 
-std::string view_json(const hive::view& of) {
+json::object reach_json(const peer::reachability& reach) {
+  constexpr std::array states{"unknown", "direct", "relayed", "unreachable"};
+  json::array addresses;
+  for (const auto& each : reach.relayed_addresses)
+    addresses.emplace_back(each.text());
+  return {{"state", states[static_cast<std::size_t>(reach.is)]},
+          {"reason", reach.why},
+          {"relayed_addresses", std::move(addresses)}};
+}
+
+bool is_cut_off(const peer::reachability& reach) {
+  return reach.is == peer::reachability::state::unreachable;
+}
+
+std::string view_json(const hive::view& of, const peer::reachability& reach) {
   const auto& table = of.table;
   std::map<address, peer_id> names;
   json::array others;
@@ -71,7 +85,8 @@ std::string view_json(const hive::view& of) {
                                       {"saturation", table.saturation()},
                                       {"connected", table.connected_count()},
                                       {"known", table.known_count()},
-                                      {"healthy", health.healthy},
+                                      {"healthy", health.healthy && !is_cut_off(reach)},
+                                      {"reachability", reach_json(reach)},
                                       {"neighbours_connected", health.connected},
                                       {"saturated", health.saturated},
                                       {"bins", std::move(bins)},
@@ -79,7 +94,9 @@ std::string view_json(const hive::view& of) {
                                       {"text", json::value_from(overlay::text_of(table))}});
 }
 
-std::string health_text(const hive::view& of) {
+std::string health_text(const hive::view& of, const peer::reachability& reach) {
+  if (is_cut_off(reach))
+    return "not healthy: nobody can dial this node, because " + reach.why;
   const auto health = own_health(of.table);
   if (of.table.known_count() == 0)
     return of.members.empty()
@@ -88,7 +105,8 @@ std::string health_text(const hive::view& of) {
   const auto nodes = fmt::format("depth {}, {} of {} known nodes are connected", health.depth,
                                  of.table.connected_count(), of.table.known_count());
   if (health.healthy)
-    return fmt::format("healthy: {}, among them all neighbours, and all bins have enough", nodes);
+    return fmt::format("healthy: {}, among them all neighbours, and all bins have enough; {}", nodes,
+                       reach.why);
   return fmt::format("not healthy yet: {}{}{}", nodes,
                      health.connected ? "" : ", a neighbour is missing (it may have left)",
                      health.saturated ? "" : ", a bin has too few");
@@ -138,10 +156,10 @@ void nodes::view(answer<std::shared_ptr<const hive::view>> done) const {
 
 // ---- routes and commands
 
-std::vector<api_route> overlay_routes(const nodes& of) {
-  const auto table = [of](const http_request&, const http_reply& reply) {
-    of.view([reply](const auto& now) {
-      reply(now ? json_response(view_json(**now)) : http_error(503, now.error().text));
+std::vector<api_route> overlay_routes(const nodes& of, const std::function<peer::reachability()>& reachable) {
+  const auto table = [of, reachable](const http_request&, const http_reply& reply) {
+    of.view([reply, reach = reachable()](const auto& now) {
+      reply(now ? json_response(view_json(**now, reach)) : http_error(503, now.error().text));
     });
   };
   const auto answer = [](const http_reply& reply) {
@@ -163,7 +181,8 @@ std::vector<api_route> overlay_routes(const nodes& of) {
   return {{"", table}, {.path = "/nodes/*", .serve = find, .names_peer = true}, {"/closest/*", closest}};
 }
 
-std::vector<console_command> overlay_commands(const nodes& of) {
+std::vector<console_command> overlay_commands(const nodes& of,
+                                              const std::function<peer::reachability()>& reachable) {
   const auto with_view = [of](auto text) {
     return [of, text](const std::vector<std::string>&, const console_answer& done) {
       of.view(
@@ -174,9 +193,10 @@ std::vector<console_command> overlay_commands(const nodes& of) {
                         "show the known nodes of the overlay by their addresses in it, which are no ids"};
   table.run = with_view(
     [](const hive::view& now) { return fmt::format("{}", fmt::join(overlay::text_of(now.table), "\n")); });
-  console_command health{"health", "help: health expects no arguments",
-                         "show whether this node is connected to all nodes that it needs"};
-  health.run = with_view(health_text);
+  console_command health{
+    "health", "help: health expects no arguments",
+    "show whether this node is connected to all nodes that it needs, and can be dialled"};
+  health.run = with_view([reachable](const hive::view& now) { return health_text(now, reachable()); });
   console_command find{"find", "help: find 12D3KooW..", "ask the network where the node <id> listens"};
   find.arguments = {console_command::argument::peer};
   find.arguments_min = 1;

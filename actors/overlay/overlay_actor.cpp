@@ -327,8 +327,8 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
     {"overlay"}, address, [setup](auto& on, const auto& as) { return spawn(on, as, hive_actor, setup); }));
   parts.metrics = [counters] { return metrics_of(*counters); };
   const nodes users{links, at};
-  parts.routes = overlay_routes(users);
-  parts.commands = overlay_commands(users);
+  parts.routes = overlay_routes(users, links.reachable);
+  parts.commands = overlay_commands(users, links.reachable);
   parts.handles = at;
   return parts;
 }

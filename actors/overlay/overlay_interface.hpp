@@ -85,7 +85,11 @@ private:
 };
 
 // Private to this folder:
-std::vector<api_route> overlay_routes(const nodes& of);
-std::vector<console_command> overlay_commands(const nodes& of);
+std::vector<api_route>
+overlay_routes(const nodes& of,
+               const std::function<peer::reachability()>& reachable = service_links{}.reachable);
+std::vector<console_command>
+overlay_commands(const nodes& of,
+                 const std::function<peer::reachability()>& reachable = service_links{}.reachable);
 
 } // namespace troupe::overlay

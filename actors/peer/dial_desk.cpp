@@ -98,7 +98,7 @@ std::optional<dial_desk::owner> dial_desk::reached(dial_id which, const peer_id&
 }
 
 std::optional<dial_desk::owner> dial_desk::missed(dial_id which, transport::transport_errc why,
-                                                  time_point now) {
+                                                  time_point now, bool is_refusal) {
   auto found = take(which);
   if (!found)
     return std::nullopt;
@@ -107,7 +107,7 @@ std::optional<dial_desk::owner> dial_desk::missed(dial_id which, transport::tran
     if (why == transport::transport_errc::self_dial) {
       unknown_.erase(known);
     } else {
-      known->second.when.dial_ended(false, now);
+      known->second.when.dial_ended(false, now, is_refusal);
       drain(found->unknown);
     }
   }

@@ -18,7 +18,7 @@ public:
   static constexpr std::size_t unknown_max = 256;
   static constexpr std::size_t waiting_max = 4096; ///< dials in the queue
 
-  enum class kind : std::uint8_t { peer, unknown, stream, introduced, once };
+  enum class kind : std::uint8_t { peer, unknown, stream, introduced, once, direct };
   struct owner {
     kind what;
     peer_id who;                      ///< not set if a dial to an unknown peer failed
@@ -41,7 +41,8 @@ public:
   /// A dial succeeded. Returns who asked for it.
   std::optional<owner> reached(dial_id which, const peer_id& who, time_point now);
   /// A dial failed. Returns who asked for it. Addresses that lead to this node itself are dropped.
-  std::optional<owner> missed(dial_id which, transport::transport_errc why, time_point now);
+  std::optional<owner> missed(dial_id which, transport::transport_errc why, time_point now,
+                              bool is_refusal = false);
   /// The peer's actor has ended, so nobody waits for its dial any more.
   void forget_peer(const peer_id& who);
 

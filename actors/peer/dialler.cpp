@@ -42,10 +42,10 @@ void dialler::hold(time_point until, time_point now) {
     wait(duration{}, now);
 }
 
-void dialler::dial_ended(bool reached, time_point now) {
+void dialler::dial_ended(bool reached, time_point now, bool is_refusal) {
   if (!std::exchange(dialling_, false) || reached || linked_ || !kept_)
     return;
-  wait(duration{}, now, unreachable_wait_max);
+  wait(duration{}, now, is_refusal ? duration::max() : unreachable_wait_max);
 }
 
 void dialler::expire(timer_id timer, time_point now) {

@@ -18,7 +18,7 @@ constexpr backoff_options redial_backoff{.min = std::chrono::milliseconds{200},
                                          .healthy_after = std::chrono::seconds{10}};
 
 /// After a failed dial, the wait is at most this long, so that a peer is found soon after a long cut. Longer
-/// waits are for peers whose links keep ending.
+/// waits are for peers whose links keep ending, or that refuse this node.
 constexpr duration unreachable_wait_max = std::chrono::seconds{4};
 
 class dialler {
@@ -44,7 +44,7 @@ public:
   /// The peer has no room for this node: no dial before `until`, unless the user asks for one.
   void postpone(time_point until) { postponed_until_ = until; }
   /// A dial has succeeded or failed.
-  void dial_ended(bool reached, time_point now);
+  void dial_ended(bool reached, time_point now, bool is_refusal = false);
   void expire(timer_id timer, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
 

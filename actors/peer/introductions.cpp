@@ -31,7 +31,13 @@ bool is_tcp(const multiaddr& address) {
   return parts.size() == 2 && parts[1].code == multiaddr_code::tcp;
 }
 
-bool usable(const multiaddr& address) {
+bool is_relayed(const multiaddr& address) {
+  return address.relay().has_value();
+}
+
+bool usable(const multiaddr& told) {
+  const auto relay = told.relay();
+  const auto address = relay ? relay->without_peer() : told;
   const auto parts = address.components();
   const bool is_quic =
     parts.size() == 3 && parts[1].code == multiaddr_code::udp && parts[2].code == multiaddr_code::quic_v1;
@@ -59,7 +65,8 @@ bool is_loopback(const multiaddr& address) {
 std::vector<multiaddr> diallable(const std::vector<multiaddr>& addresses, bool loopback) {
   std::vector<multiaddr> kept;
   std::map<bytes, std::size_t> by_host;
-  for (const auto& address : addresses) {
+  for (const auto& told : addresses) {
+    const auto address = is_relayed(told) ? told.without_peer() : told;
     if (kept.size() == addresses_max)
       break;
     if (std::ranges::count(kept, address) == 0 && usable(address) && (loopback || !is_loopback(address)) &&
@@ -73,11 +80,15 @@ std::vector<multiaddr> introducible(const std::vector<multiaddr>& addresses, boo
   auto kept = diallable(addresses, loopback);
   if (kept.size() <= introduction_addresses_max)
     return kept;
-  // UDP may be blocked, and older nodes only have TCP.
-  const auto last = kept.begin() + introduction_addresses_max - 1;
-  if (const auto tcp = std::ranges::find_if(kept, is_tcp); tcp != kept.end() && tcp > last)
-    *last = *tcp;
-  kept.resize(introduction_addresses_max);
+  // UDP may be blocked, older nodes only have TCP, and a router may block all but the relay.
+  const auto first_of = [&](auto is_kind) {
+    const auto found = std::ranges::find_if(kept, is_kind);
+    return found == kept.end() ? multiaddr{} : *found;
+  };
+  const std::array needed{first_of(is_tcp), first_of(is_relayed)};
+  for (auto at = kept.end(); kept.size() > introduction_addresses_max;)
+    if (std::ranges::count(needed, *--at) == 0)
+      at = kept.erase(at);
   return kept;
 }
 
@@ -119,6 +130,10 @@ void introductions::located(known_peer where) {
     return;
   auto& known = found->second;
   const auto before = last_news_;
+  if (const auto relayed = std::ranges::find_if(where.addresses, is_relayed);
+      relayed != where.addresses.end() && known.told_relays.size() < relay_news_max &&
+      known.told_relays.insert(*relayed).second)
+    known.local_news = known.public_news = 0;
   if (known.local_news == 0)
     known.local_news = ++last_news_;
   if (known.public_news == 0 && !introducible(where.addresses, false).empty())
@@ -149,6 +164,9 @@ void introductions::introduce(const peer_id& to, member& listener) {
     if ((listener.loopback ? other.local_news : other.public_news) <= since || who == to || told == told_max)
       continue;
     auto addresses = introducible(other.where->addresses, listener.loopback);
+    if (other.where->record.empty()) // An address at a relay with IPv6 only fits into a record.
+      std::erase_if(addresses,
+                    [](const auto& one) { return one.binary().size() > introduction_address_size_max; });
     if (addresses.empty())
       continue;
     ++told;
@@ -203,15 +221,17 @@ void introductions::heard(const peer_id& from, std::vector<known_peer> peers, ti
     return;
   for (auto& what : peers) {
     ++counts_.heard;
-    const bool known = std::any_of(waiting_.begin(), waiting_.end(),
-                                   [&](const auto& c) { return c.from == from && c.what.peer == what.peer; });
-    if (known)
-      continue;
-    what.addresses = introducible(what.addresses, sender->second.loopback);
-    if (what.addresses.empty() && what.record.empty())
+    const auto known = std::ranges::find_if(
+      waiting_, [&](const auto& c) { return c.from == from && c.what.peer == what.peer; });
+    what.addresses = introducible(within_reach_(what.addresses), sender->second.loopback);
+    if (what.addresses.empty() && what.record.empty()) {
       ++counts_.unusable;
-    else if (make_room(from))
+    } else if (known != waiting_.end()) { // The peer may have found a relay since.
+      known->what = std::move(what);
+      known->attempts = 0;
+    } else if (make_room(from)) {
       waiting_.push_back({from, sender->second.loopback, std::move(what), 0, false, now});
+    }
   }
   pump(now);
 }
@@ -244,7 +264,7 @@ bool introductions::settle(candidate& next) {
       return false;
     }
     next.what.record.clear();
-    next.what.addresses = diallable(record->addresses, next.loopback);
+    next.what.addresses = diallable(within_reach_(record->addresses), next.loopback);
     const auto turns =
       (next.what.addresses.size() + introduction_addresses_max - 1) / introduction_addresses_max;
     next.attempts_max = std::max(attempts_max, static_cast<std::uint32_t>(turns));

@@ -21,10 +21,12 @@ namespace troupe::peer {
 inline const std::string introductions_protocol = "/troupe/introductions/1";
 
 /// Of the addresses that a stranger has told, returns those that may be dialled: TCP or QUIC on an IP address
-/// that is no wildcard or multicast address. DNS names are left out, as they could lead anywhere. Loopback
-/// addresses are included only if `loopback` is true. One host gets at most introduction_addresses_max.
+/// that is no wildcard or multicast address, or a relay at such an address. DNS names are left out, as they
+/// could lead anywhere. Loopback addresses are included only if `loopback` is true. One host gets at most
+/// introduction_addresses_max.
 std::vector<multiaddr> diallable(const std::vector<multiaddr>& addresses, bool loopback);
-/// The first introduction_addresses_max of these, with one of TCP among them if there is any.
+/// The first introduction_addresses_max of these, with one of TCP and one at a relay among them if there are
+/// any.
 std::vector<multiaddr> introducible(const std::vector<multiaddr>& addresses, bool loopback);
 bool is_loopback(const multiaddr& address);
 
@@ -59,6 +61,8 @@ public:
   /// Up to this many sessions, all are told of a new peer at once. Above it, new peers are collected for
   /// news_delay, as each would cost a message to all others. New peers still hear of the others at once.
   static constexpr std::size_t told_at_once_max = 24;
+  /// So often in a session, a peer becomes news again because it has a new address at a relay.
+  static constexpr std::size_t relay_news_max = 8;
   static constexpr duration news_delay = std::chrono::seconds{5};
   static constexpr timer_id news_timer{~std::uint64_t{0} - 3};
   static constexpr duration tick = std::chrono::seconds{1};
@@ -79,9 +83,13 @@ public:
     peer_id from;
   };
   using effect = std::variant<arm, cancel, tell, dial, forged>;
+  using address_filter = std::function<std::vector<multiaddr>(const std::vector<multiaddr>&)>;
 
-  /// `needed` tells which peers are dialled even if enough are connected.
-  explicit introductions(std::function<bool(const peer_id&)> needed = nullptr) : needed_(std::move(needed)) {}
+  /// `needed` tells which peers are dialled even if enough are connected. `within_reach` filters the
+  /// addresses of a peer.
+  explicit introductions(std::function<bool(const peer_id&)> needed = nullptr,
+                         address_filter within_reach = std::identity{})
+    : needed_(std::move(needed)), within_reach_(std::move(within_reach)) {}
 
   /// Sets how many dials may run at once. If there is more room, waiting dials start within a tick.
   void limit(std::size_t dials) { dials_max_ = dials; }
@@ -122,6 +130,7 @@ private:
     std::uint64_t local_news = 0;
     std::uint64_t public_news = 0;
     std::uint64_t told_up_to = 0; ///< the last news that it has got
+    std::set<multiaddr> told_relays = {}; ///< its addresses at relays that have been news
   };
   struct candidate {
     peer_id from;
@@ -141,6 +150,7 @@ private:
   void pump(time_point now);
 
   std::function<bool(const peer_id&)> needed_;
+  address_filter within_reach_;
   std::size_t dials_max_ = ~std::size_t{0};
   std::map<peer_id, member> members_;
   std::uint64_t last_news_ = 0;

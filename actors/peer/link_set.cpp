@@ -11,7 +11,7 @@ std::vector<link_set::entry>::iterator link_set::find(link_id link) {
   return std::ranges::find(links_, link, &entry::link);
 }
 
-void link_set::up(link_id link, bool dialled_by_us, time_point) {
+void link_set::up(link_id link, bool dialled_by_us, time_point, bool is_relayed) {
   for (const auto& known : links_)
     effects_.push(probe{known.link});
   if (links_.size() == links_max) {
@@ -19,7 +19,7 @@ void link_set::up(link_id link, bool dialled_by_us, time_point) {
     effects_.push(close{oldest->link, transport_errc::too_many_connections});
     links_.erase(oldest);
   }
-  links_.push_back({link, dialled_by_us == we_are_smaller_});
+  links_.push_back({link, dialled_by_us == we_are_smaller_, !is_relayed});
   choose();
 }
 
@@ -37,7 +37,7 @@ void link_set::followed(link_id link, time_point) {
     return;
   const bool dialled_by_us = chosen->preferred == we_are_smaller_;
   const auto now = find(*bound_);
-  if (dialled_by_us || now->preferred != chosen->preferred)
+  if (dialled_by_us || now->rank() != chosen->rank())
     return;
   std::rotate(chosen, chosen + 1, links_.end()); // make it the newest
   choose();
@@ -46,7 +46,7 @@ void link_set::followed(link_id link, time_point) {
 void link_set::choose() {
   const entry* best = nullptr;
   for (const auto& candidate : links_)
-    if (!candidate.closing && (!best || candidate.preferred >= best->preferred))
+    if (!candidate.closing && (!best || candidate.rank() >= best->rank()))
       best = &candidate;
   if (!best) {
     if (std::exchange(bound_, std::nullopt))
@@ -80,6 +80,16 @@ void link_set::established(incarnation boot) {
   for (auto& one : links_)
     if (one.was_settled && one.link != bound_)
       close_one(one, transport_errc::connection_lost);
+}
+
+void link_set::greeted(link_id link, incarnation boot) {
+  const auto fresh = find(link);
+  if (remote_boot_.value_or(boot) == boot || fresh == links_.end() || fresh->closing || fresh->was_settled)
+    return;
+  for (auto older = links_.begin(); older != fresh; ++older)
+    if (older->was_settled)
+      close_one(*older, transport_errc::connection_lost);
+  choose();
 }
 
 void link_set::expire(timer_id timer, time_point) {

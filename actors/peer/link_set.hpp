@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The links to one peer, and the choice of the one that carries the session: the newest of those dialled by
-// the node with the smaller peer id. Both ends follow the same rule and so choose the same link. Links
-// dialled by one node may come up in a different order at the other; the other then follows the node that
-// dialled. When a new link comes up, each older one must prove that it is alive. So dead links are gone
-// before surplus links are closed. A surplus link takes no new streams, and ends when its streams have ended.
-// Pure.
+// the node with the smaller peer id. A relayed link is only chosen if there is no direct one. Both ends
+// follow the same rule and so choose the same link. Links dialled by one node may come up in a different
+// order at the other; the other then follows the node that dialled. When a new link comes up, each older one
+// must prove that it is alive. So dead links are gone before surplus links are closed. A surplus link takes
+// no new streams, and ends when its streams have ended. Pure.
 #pragma once
 
 #include "actors/runtime/machine.hpp"
@@ -45,7 +45,7 @@ public:
   /// `we_are_smaller`: our peer id is smaller than the remote's.
   explicit link_set(bool we_are_smaller) : we_are_smaller_(we_are_smaller) {}
 
-  void up(link_id link, bool dialled_by_us, time_point now);
+  void up(link_id link, bool dialled_by_us, time_point now, bool is_relayed = false);
   void down(link_id link, time_point now);
   /// The peer uses this link for the session.
   void followed(link_id link, time_point now);
@@ -54,6 +54,9 @@ public:
   /// A session with this incarnation of the peer has begun on the bound link. If that shows that the peer has
   /// restarted, its former links are closed at once, as all that is written to them is lost.
   void established(incarnation boot);
+  /// A hello has come on a link that does not carry the session. If it shows that the peer has restarted, the
+  /// links from before are closed at once, even those that would be preferred.
+  void greeted(link_id link, incarnation boot);
   /// Closes every link.
   void close_all(transport::transport_errc why);
   void expire(timer_id timer, time_point now);
@@ -66,8 +69,11 @@ private:
   struct entry {
     link_id link;
     bool preferred;       // dialled by the node with the smaller peer id
+    bool is_direct;
     bool closing = false; // must not carry the session any more
     bool was_settled = false;
+
+    auto rank() const { return std::pair{is_direct, preferred}; }
   };
   std::vector<entry>::iterator find(link_id link);
   void choose();

@@ -51,7 +51,7 @@ void network_bridge::link_down(const transport::link_ptr& down, transport_errc w
   if (const auto port = port_of(down->id()))
     port->post({link_went{down->id(), why}});
   links_.erase(down->id());
-  tell({link_gone{down->id()}});
+  tell({link_gone{down->id(), why}});
 }
 
 void network_bridge::dial_failed(dial_id id, const transport::transport_error& why) {

@@ -20,6 +20,7 @@ struct link_came {
 /// The link is gone; its port has been told.
 struct link_gone {
   link_id which;
+  transport::transport_errc why;
 };
 struct dial_missed {
   dial_id which;

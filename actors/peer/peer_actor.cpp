@@ -20,6 +20,8 @@ namespace troupe::peer {
 namespace {
 
 constexpr timer_id linger_timer{21};
+constexpr timer_id direct_timer{23};
+constexpr duration direct_again_after = std::chrono::minutes{1};
 constexpr duration linger = std::chrono::minutes{5};      // keeps the lanes of a peer without a link
 constexpr duration crowded_for = std::chrono::minutes{5}; // no dial to a peer that had no room
 
@@ -73,6 +75,8 @@ public:
         advance_recorder();
         if (*timer == linger_timer && links_.size() == 0)
           tell(idle{});
+        if (*timer == direct_timer)
+          seek_direct_link();
         drain();
       }
       call_me();
@@ -109,9 +113,9 @@ private:
     open_.insert_or_assign(which, open_link{came.link, came.port, {}});
     timers_.cancel(linger_timer);
     dialler_.linked(now());
-    links_.up(which, by_us, now());
+    links_.up(which, by_us, now(), came.link->is_relayed());
   }
-  void take(dial_missed_for_peer&) { dialler_.dial_ended(false, now()); }
+  void take(dial_missed_for_peer& missed) { dialler_.dial_ended(false, now(), missed.is_refusal); }
   void take(keep_peer&) {
     // If the user names a connected peer again, the connection may be dead.
     if (auto* on = bound_link())
@@ -194,6 +198,18 @@ private:
     if (bound(came.on) && std::ranges::count(came.told->protocols, session_protocol) > 0)
       session_.spoken(now());
     tell(std::move(came));
+    if (!is_seeking_direct_)
+      seek_direct_link();
+  }
+
+  /// Both ends do this. So a node behind a router calls back a peer that could only reach it through a relay.
+  void seek_direct_link() {
+    const auto* on = bound_link();
+    is_seeking_direct_ = on && on->link->is_relayed();
+    if (!is_seeking_direct_)
+      return;
+    tell(want_direct{});
+    arm_timer({direct_timer, direct_again_after});
   }
   void take(link_went& went) {
     links_.down(went.which, now());
@@ -268,6 +284,10 @@ private:
     const auto on = open_.find(came.on);
     if (came.protocol != session_protocol || on == open_.end())
       return;
+    for (const auto& item : came.run.items)
+      if (item.type == frame_type_v<wire::SessionHello>)
+        if (const auto hello = decode_session_hello(came.run.payload(item)))
+          links_.greeted(came.on, hello->boot);
     if (on->second.early.size() < held_control_max)
       on->second.early.push_back(std::move(came));
     links_.followed(on->first, now());
@@ -328,6 +348,9 @@ private:
     streams_.end();
     session_.link_up(now());
     tell(kept_link{order.link});
+    is_seeking_direct_ = false; // until identify has told the peer's addresses
+    if (open_.at(order.link).link->is_relayed())
+      arm_timer({direct_timer, direct_again_after});
     for (auto& run : std::exchange(open_.at(order.link).early, {}))
       take(run);
   }
@@ -419,6 +442,7 @@ private:
   std::map<slot, std::weak_ptr<transport::lane>> refused_;  // the last stream with a bad message
   std::map<slot, decltype(send_frames::receipt)> receipts_; // the last one of each unacknowledged lane
   bool draining_ = false;
+  bool is_seeking_direct_ = false;
 };
 
 struct peer_state {

@@ -23,7 +23,9 @@ struct take_link {
   std::shared_ptr<link_port> port;
   bool ends_dial; ///< it is the result of the dial that the actor asked for
 };
-struct dial_missed_for_peer {};
+struct dial_missed_for_peer {
+  bool is_refusal = false;
+};
 /// Connect and stay connected.
 struct keep_peer {};
 /// Stop redialling.
@@ -49,6 +51,8 @@ struct peer_order {
 struct want_dial {
   bool again; ///< a redial that nobody waits for
 };
+/// The peer is only connected through a relay, so its own addresses are worth a try.
+struct want_direct {};
 /// The link that carries the session, or would carry it if there was one.
 struct kept_link {
   link_id which;
@@ -62,7 +66,8 @@ struct idle {};
 struct peer_news {
   peer_id who;
   incarnation life; ///< of the peer's actor
-  std::variant<session::established, session::ended, identity_came, want_dial, kept_link, complaint, idle>
+  std::variant<session::established, session::ended, identity_came, want_dial, want_direct, kept_link,
+               complaint, idle>
     what;
 };
 

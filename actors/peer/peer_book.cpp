@@ -119,6 +119,50 @@ std::vector<multiaddr> peer_book::addresses(const peer_id& who) const {
   return all;
 }
 
+void peer_book::link_ended(const peer_id& who, const multiaddr& at, transport::transport_errc why,
+                           duration lasted, time_point now) {
+  using transport::transport_errc;
+  const auto known = entries_.find(who);
+  if (known == entries_.end())
+    return;
+  auto& deaths = known->second.deaths;
+  if (lasted >= options_.link_proven_after)
+    std::erase_if(deaths, [&](const death& one) { return one.at == at; });
+  else if (why == transport_errc::keepalive_timeout || why == transport_errc::connection_lost)
+    deaths.push_back({at, now});
+  if (deaths.size() > addresses_max)
+    deaths.erase(deaths.begin());
+}
+
+/// A single death counts as none, as the peer may just have crashed.
+std::size_t peer_book::deaths_at(const peer_id& who, const multiaddr& at, time_point now) const {
+  const auto known = entries_.find(who);
+  if (known == entries_.end())
+    return 0;
+  const auto count = std::ranges::count_if(known->second.deaths, [&](const death& one) {
+    return one.at == at && now - one.when < options_.deaths_kept_for;
+  });
+  return count < 2 ? 0 : static_cast<std::size_t>(count);
+}
+
+transport::dial_request peer_book::ranked(transport::dial_request dial, time_point now) const {
+  if (!dial.wanted)
+    return dial;
+  const auto deaths = [&](const multiaddr& at) { return deaths_at(*dial.wanted, at, now); };
+  std::ranges::stable_sort(dial.addresses, {}, deaths);
+  // The dial may have a DNS name that leads to a dying address, so all of them are listed.
+  for (const auto& at : addresses(*dial.wanted))
+    if (deaths(at) > 0)
+      dial.last_resorts.push_back(at);
+  return dial;
+}
+
+std::vector<multiaddr> peer_book::direct_addresses(const peer_id& who, time_point now) const {
+  auto all = addresses(who);
+  std::erase_if(all, [&](const multiaddr& at) { return at.relay() || deaths_at(who, at, now) > 0; });
+  return all;
+}
+
 std::vector<peer_id> peer_book::peers() const {
   std::vector<peer_id> all;
   for (const auto& [who, known] : entries_)

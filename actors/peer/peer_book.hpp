@@ -7,6 +7,7 @@
 #include "messages/types/multiaddr.hpp"
 #include "messages/types/peer_id.hpp"
 #include "messages/types/time.hpp"
+#include "transport/network.hpp"
 
 #include <map>
 #include <optional>
@@ -27,6 +28,9 @@ struct peer_book_options {
   std::size_t peers_max = 4096;
   duration point_decays_in = std::chrono::seconds{6};
   duration banned_for = std::chrono::minutes{5};
+  duration link_proven_after =
+    std::chrono::minutes{2}; ///< a link that lasts so long shows that its path works
+  duration deaths_kept_for = std::chrono::minutes{10};
 };
 
 class peer_book {
@@ -58,15 +62,28 @@ public:
 
   /// The most likely first: where it was last found, then what it announces, then where it was found earlier.
   std::vector<multiaddr> addresses(const peer_id& who) const;
+  /// A link that this node had dialled has ended. If two in a row die early, their address counts as dying: a
+  /// firewall may let each handshake pass, and cut the connection later.
+  void link_ended(const peer_id& who, const multiaddr& at, transport::transport_errc why, duration lasted,
+                  time_point now);
+  /// Moves the dying addresses of a dial to the back, and makes them last resorts.
+  transport::dial_request ranked(transport::dial_request dial, time_point now) const;
+  /// The addresses that are better than a relay: neither relayed nor dying.
+  std::vector<multiaddr> direct_addresses(const peer_id& who, time_point now) const;
   bool knows(const peer_id& who) const { return entries_.contains(who); }
   /// Sorted by id.
   std::vector<peer_id> peers() const;
   std::size_t size() const { return entries_.size(); }
 
 private:
+  struct death {
+    multiaddr at;
+    time_point when;
+  };
   struct entry {
     std::vector<multiaddr> found; ///< newest first
     std::vector<multiaddr> told;
+    std::vector<death> deaths; ///< oldest first, at most addresses_max
     time_point last_seen{};
     bool held = false;
     bool shunned = false;
@@ -75,6 +92,7 @@ private:
     std::optional<time_point> banned_until;
   };
   entry* find_or_add(const peer_id& who, time_point now);
+  std::size_t deaths_at(const peer_id& who, const multiaddr& at, time_point now) const;
   std::uint32_t points_now(const entry& e, time_point now) const;
 
   peer_book_options options_;

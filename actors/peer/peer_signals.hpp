@@ -21,6 +21,7 @@ namespace troupe::peer {
 
 /// Who dialled; outbound: this node. Defined here for subsystems that may not include transport.
 using transport::direction;
+using transport::reachability;
 
 /// The protocol of a session's control stream. Peers that do not list it do not speak troupe's protocols.
 inline const std::string session_protocol = "/troupe/session/1";
@@ -156,6 +157,7 @@ struct open_stream {
   std::shared_ptr<transport::lane_handler_ptr> handler;
   bool is_background = false; ///< see mount_protocol
   std::uint8_t lost = 0;      ///< connections that ended before the stream was open
+  bool may_dial = true;       ///< false: the stream fails if the peer is not connected
 };
 
 // ---- commands
@@ -202,6 +204,11 @@ struct misbehaved {
   bool close = false;
 };
 
+struct open_connection {
+  multiaddr address; ///< the other end of the socket, or the relay's address with /p2p-circuit
+  direction dialled;
+};
+
 /// What is known about a peer that is in the book or protected.
 struct peer_entry {
   peer_id peer;
@@ -211,6 +218,7 @@ struct peer_entry {
   transport::identity_ptr identity; ///< null until identify is done
   std::vector<std::string> marks;   ///< marks under which it is protected, sorted
   bool is_configured = false;       ///< it is in `node.peers`
+  std::vector<open_connection> connections = {};
 };
 
 } // namespace troupe::peer

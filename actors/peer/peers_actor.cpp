@@ -30,7 +30,8 @@ peers_shell::peers_shell(self_base* self, node_context context, peers_options op
   : self_(self), context_(std::move(context)), options_(std::move(options)), memory_(*options_.memory),
     children_(self, context_, rules_of(options_), {}, hooks()),
     desk_(context_.rng.split("dials"), options_.dials_max),
-    introductions_([this](const peer_id& who) { return is_needed(who); }) {}
+    introductions_([this](const peer_id& who) { return is_needed(who); },
+                   [this](const std::vector<multiaddr>& told) { return scope_.within(told); }) {}
 
 peers_shell::~peers_shell() {
   while (const auto who = streams_.first()) // handlers must be called on the network thread
@@ -144,7 +145,7 @@ void peers_shell::take(const reach& order) {
 
 /// Strangers must not make this node dial services on its own machine.
 std::vector<multiaddr> peers_shell::usable(const std::vector<multiaddr>& addresses) const {
-  return diallable(addresses,
+  return diallable(scope_.within(addresses),
                    std::ranges::any_of(memory_.connected, [&](const auto& who) { return on_loopback(who); }));
 }
 
@@ -225,21 +226,18 @@ void peers_shell::take(open_stream& order) {
   if (order.lost == 0) // from now on, it is told if this actor stops first
     *order.handler = std::make_unique<guarded_handler>(std::move(*order.handler), context_);
   const auto known = peers_.find(order.peer);
-  if (known != peers_.end() && !known->second.links.empty()) {
-    const auto& links = known->second.links;
-    const auto kept = known->second.kept_link ? links.find(*known->second.kept_link) : links.end();
-    return open_on(kept == links.end() ? links.rbegin()->second : kept->second, std::move(order));
-  }
+  if (known != peers_.end() && !known->second.links.empty())
+    return open_on(known->second.links.current(), std::move(order));
   const auto who = order.peer;
   const bool dialled = streams_.has(who);
-  if (!streams_.add(order))
+  if (!order.may_dial || !streams_.add(order))
     return fail(order, transport_errc::dial_failed);
   if (!dialled)
     dial_for_streams(who, transport_errc::dial_failed);
   drain();
 }
 
-void peers_shell::open_on(const connection& on, open_stream order) {
+void peers_shell::open_on(const open_links::entry& on, open_stream order) {
   on.link->probe(answer_within); // on a dead connection, the stream would wait for long
   auto inner = std::move(*order.handler);
   order.handler.reset();
@@ -268,9 +266,10 @@ peer_entry peers_shell::entry_of(const peer_id& who) const {
   auto where = memory_.book.addresses(who);
   if (const auto known = peers_.find(who); known != peers_.end()) {
     line.connected = !known->second.links.empty();
+    line.connections = known->second.links.listed();
     line.in_session = known->second.joined;
     line.identity = known->second.identity;
-    if (const auto reached = reached_at(known->second))
+    if (const auto reached = known->second.links.reached_at())
       where = {*reached};
     else if (line.connected && line.identity && !line.identity->listen_addresses.empty())
       where = line.identity->listen_addresses;

@@ -65,6 +65,7 @@ struct peers_options {
   std::shared_ptr<retained_budget> retained = std::make_shared<retained_budget>(); ///< shared by all sessions
   std::shared_ptr<peer_counters> counters = std::make_shared<peer_counters>();
   std::shared_ptr<peers_memory> memory = std::make_shared<peers_memory>();
+  std::vector<transport::ip_network> local_networks = {}; ///< private networks that can be reached from here
 };
 
 constexpr std::size_t subscribers_max = 64; ///< of each kind

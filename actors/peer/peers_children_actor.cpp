@@ -58,7 +58,8 @@ peer_handle peers_shell::ensure(const peer_id& who) {
 bool peers_shell::make_room(bool linked) {
   // Introduced peers may be dropped. Otherwise those that never return would fill the table.
   const auto stays = [&](const auto& one) {
-    return one.second.joined || (linked && one.second.links.empty()) || is_needed(one.first);
+    return one.second.joined || (linked && one.second.links.empty()) || is_needed(one.first) ||
+           one.second.links.is_pinned();
   };
   const auto use = [this](const auto& one) {
     return std::tuple{memory_.introduced.contains(one.first), !one.second.links.empty(), one.second.since};
@@ -82,7 +83,7 @@ void peers_shell::forget(const peer_id& who, transport_errc why) {
   say_disconnected(who);
   desk_.forget_peer(who);
   const auto known = peers_.extract(who);
-  for (const auto& [which, link] : known.mapped().links)
+  for (const auto& [which, link] : known.mapped().links.all)
     links_.erase(which);
   keys_.erase(known.mapped().key);
   memory_.book.hold(who, false);
@@ -128,7 +129,7 @@ void peers_shell::child_ended(const child_down& down) {
 
 void peers_shell::close_links(const peer_id& who, transport_errc why) {
   if (const auto known = peers_.find(who); known != peers_.end())
-    for (const auto& [which, on] : known->second.links)
+    for (const auto& [which, on] : known->second.links.all)
       on.link->close(why);
 }
 

@@ -34,7 +34,8 @@ void peers_shell::take(link_came& came) {
   auto& known = peers_.at(who);
   if (known.links.empty())
     known.since = now(), known.used.reset();
-  known.links.emplace(came.link->id(), connection{came.link, came.port});
+  known.links.all[came.link->id()] = {came.link, came.port, now()};
+  scope_.met(came.link->remote_address());
   if (memory_.connected.insert(who).second)
     tell_all(memory_.connection_watchers, connected{who, came.link->dialled(), came.link->remote_address()});
   count_connected();
@@ -64,13 +65,13 @@ void peers_shell::refuse(const link_came& came, const dial_owner& owner, transpo
   fail_streams(came.link->remote(), why);
 }
 
-void peers_shell::dial_lost(const dial_owner& owner) {
+void peers_shell::dial_lost(const dial_owner& owner, bool is_refusal) {
   if (owner && owner->what == dial_desk::kind::introduced)
     introductions_.ended(owner->who, false, now());
   if (!owner || owner->what != dial_desk::kind::peer)
     return;
   if (const auto to = child_of(owner->who))
-    send(self_, to, peer_order{dial_missed_for_peer{}});
+    send(self_, to, peer_order{dial_missed_for_peer{is_refusal}});
 }
 
 void peers_shell::take(const link_gone& gone) {
@@ -79,7 +80,9 @@ void peers_shell::take(const link_gone& gone) {
     return;
   const auto who = record.mapped();
   auto& known = peers_.at(who);
-  known.links.erase(gone.which);
+  const auto ended = known.links.all.extract(gone.which).mapped();
+  if (ended.link->dialled() == transport::direction::outbound)
+    memory_.book.link_ended(who, ended.link->remote_address(), gone.why, now() - ended.since, now());
   if (!known.links.empty())
     return;
   say_disconnected(who);
@@ -104,8 +107,8 @@ void peers_shell::follow_address(const peer_id& former) {
 void peers_shell::take(const dial_missed& missed) {
   ++options_.counters->dials_failed;
   context_.line(log_level::debug, "dial failed: " + missed.why.detail);
-  const auto owner = desk_.missed(missed.which, missed.why.code, now());
-  dial_lost(owner);
+  const auto owner = desk_.missed(missed.which, missed.why.code, now(), missed.why.is_refusal);
+  dial_lost(owner, missed.why.is_refusal);
   if (const auto known = owner ? peers_.find(owner->who) : peers_.end(); known != peers_.end())
     known->second.dial_error = missed.why.detail;
   if (owner && missed.why.code != transport_errc::self_dial && !memory_.connected.contains(owner->who))
@@ -168,15 +171,11 @@ void peers_shell::manage_connections() {
   for (auto& [who, known] : peers_) {
     if (known.links.empty())
       continue;
-    bool used = std::exchange(known.sent, false);
-    bool streams = false;
-    for (const auto& [which, on] : known.links) {
-      used = on.port->use.used.exchange(false) || used;
-      streams = streams || on.port->use.streams > 0;
-    }
-    if (used || streams)
+    const bool used = known.links.take_use();
+    const bool streams = known.links.has_streams();
+    if (std::exchange(known.sent, false) || used || streams)
       known.used = now();
-    all.push_back({who, known.since, known.used, streams || is_needed(who)});
+    all.push_back({who, known.since, known.used, streams || is_needed(who) || known.links.is_pinned()});
   }
   for (const auto& who : surplus(std::move(all), options_.connections_high, options_.grace, now())) {
     context_.line(log_level::debug, "closing " + short_name(who) + ": idle, and too many are connected");
@@ -215,7 +214,7 @@ void peers_shell::take(const watch_connections& order) {
     return;
   for (const auto& [who, peer] : peers_) {
     if (!peer.links.empty()) {
-      const auto& link = *peer.links.begin()->second.link;
+      const auto& link = *peer.links.all.begin()->second.link;
       send(self_, order.who, connected{who, link.dialled(), link.remote_address()});
     }
     if (peer.identified)
@@ -242,8 +241,9 @@ void peers_shell::say_disconnected(const peer_id& who) {
 }
 
 void peers_shell::hear(const peer_id& who, identity_came& came) {
-  memory_.book.told(who, came.told->listen_addresses, now());
   auto& known = peers_.at(who);
+  const auto remote = known.links.empty() ? multiaddr{} : known.links.current().link->remote_address();
+  memory_.book.told(who, scope_.within(came.told->listen_addresses, remote), now());
   const bool news = !known.identified || !same_identity(*known.identity, *came.told);
   known.identity = std::move(came.told);
   update_location(who);

@@ -30,23 +30,10 @@ lane_spec peers_shell::introduction_lane() const {
   return spec;
 }
 
-bool peers_shell::on_loopback(const peer_id& who) const {
-  const auto& links = peers_.at(who).links;
-  return std::ranges::any_of(links,
-                             [](const auto& one) { return is_loopback(one.second.link->remote_address()); });
-}
-
 bool peers_shell::needs_no_dial(const peer_id& who) const {
   const auto known = peers_.find(who);
   return who == options_.network->self() || memory_.book.is_shunned(who) ||
          memory_.book.is_banned(who, now()) || (known != peers_.end() && !known->second.links.empty());
-}
-
-std::optional<multiaddr> peers_shell::reached_at(const tracked& known) const {
-  for (auto at = known.links.rbegin(); at != known.links.rend(); ++at)
-    if (at->second.link->dialled() == transport::direction::outbound)
-      return at->second.link->remote_address();
-  return std::nullopt;
 }
 
 /// Collects the peer's addresses: first where it was reached, then those that it announces.
@@ -54,13 +41,14 @@ void peers_shell::update_location(const peer_id& who) {
   const auto& known = peers_.at(who);
   if (!known.joined)
     return;
-  const auto reached = reached_at(known);
+  const auto reached = known.links.reached_at();
   const auto listens = known.identity ? known.identity->listen_addresses : std::vector<multiaddr>{};
   known_peer where{who, {}, known.identity ? known.identity->signed_record : bytes{}};
   if (reached)
     where.addresses.push_back(*reached);
   if (options_.remember) {
-    const auto found = merged_addresses(where.addresses, introducible(listens, on_loopback(who)));
+    const auto found =
+      merged_addresses(where.addresses, introducible(scope_.within(listens), on_loopback(who)));
     memory_.remembered.met(who, found, reached || is_redialled(who), now());
   }
   if (!options_.introduce)

@@ -4,8 +4,10 @@
 // peers_children_actor.cpp the peer actors, and peers_introductions_actor.cpp introductions.
 #pragma once
 
+#include "actors/peer/address_scope.hpp"
 #include "actors/peer/dial_desk.hpp"
 #include "actors/peer/introductions.hpp"
+#include "actors/peer/open_links.hpp"
 #include "actors/peer/peer_actor.hpp"
 #include "actors/peer/peers_actor.hpp"
 #include "actors/peer/waiting_streams.hpp"
@@ -64,17 +66,12 @@ private:
 
   peer_entry entry_of(const peer_id& who) const;
 
-  struct connection {
-    transport::link_ptr link;
-    std::shared_ptr<link_port> port;
-  };
   /// What is known about a peer that has an actor.
   struct tracked {
     std::string key;
     incarnation life; ///< of its actor
     incarnation remote;
-    std::map<link_id, connection> links;
-    std::optional<link_id> kept_link; ///< carries the session; new streams are opened on it
+    open_links links;
     std::string dial_error = {};      ///< of the last dial; told if a search finds no other address
     time_point since{};               ///< when its first link came up or its last one went
     std::optional<time_point> used;   ///< when it was last seen in use
@@ -95,17 +92,15 @@ private:
   void take(const link_gone& gone);
   void take(const dial_missed& missed);
   void refuse(const link_came& came, const dial_owner& owner, transport::transport_errc why);
-  void dial_lost(const dial_owner& owner);
+  void dial_lost(const dial_owner& owner, bool is_refusal = false);
   void follow_address(const peer_id& former);
   /// The number of connected peers has changed.
   void count_connected();
   /// Checks which peers are in use, and closes surplus connections.
   void manage_connections();
-  /// The address where this node dialled it, if it did.
-  std::optional<multiaddr> reached_at(const tracked& known) const;
 
   // Streams of public protocols.
-  void open_on(const connection& on, open_stream order);
+  void open_on(const open_links::entry& on, open_stream order);
   void dial_for_streams(const peer_id& who, transport::transport_errc why);
   /// Asks where the peer is now, if anybody can tell. Its address comes as `located`.
   bool search(const peer_id& who);
@@ -120,7 +115,7 @@ private:
   void drop_unmet(const peer_id& who);
   void serve(transport::dial_request& order) {
     ++options_.counters->dials;
-    options_.network->dial(std::move(order));
+    options_.network->dial(memory_.book.ranked(std::move(order), now()));
   }
   template <class Machine>
   bool drain_one(Machine& machine) {
@@ -135,7 +130,7 @@ private:
 
   // Introductions.
   lane_spec introduction_lane() const;
-  bool on_loopback(const peer_id& who) const;
+  bool on_loopback(const peer_id& who) const { return peers_.at(who).links.has_loopback(); }
   bool needs_no_dial(const peer_id& who) const;
   void update_location(const peer_id& who);
   void serve(introductions::tell& order);
@@ -189,7 +184,10 @@ private:
   void hear(const peer_id& who, const session::ended&) { say_left(who); }
   void hear(const peer_id& who, identity_came& came);
   void hear(const peer_id& who, const want_dial& want);
-  void hear(const peer_id& who, const kept_link& news) { peers_.at(who).kept_link = news.which; }
+  void hear(const peer_id& who, const want_direct&) {
+    desk_.dial(dial_desk::kind::direct, who, memory_.book.direct_addresses(who, now()), true);
+  }
+  void hear(const peer_id& who, const kept_link& news) { peers_.at(who).links.kept = news.which; }
   void hear(const peer_id& who, const complaint& about);
   void hear(const peer_id& who, const idle&);
 
@@ -205,6 +203,7 @@ private:
   std::shared_ptr<std::atomic<std::size_t>> held_bytes_ = std::make_shared<std::atomic<std::size_t>>();
   supervisor children_;
   dial_desk desk_;
+  address_scope scope_{options_.local_networks, [this] { return options_.network->interfaces(); }};
   introductions introductions_;
   bool managing_ = false; // the timer for manage_connections is running
 };

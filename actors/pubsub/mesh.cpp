@@ -316,9 +316,6 @@ void mesh::count_first(const peer_id& from, time_point now) {
 // ---- who gets what
 
 const std::vector<member*>& mesh::receivers(bool is_own) {
-  const auto is_served = [&](const member& each) {
-    return each.subscribed && (each.direct || each.score >= scoring_.publish_threshold);
-  };
   const bool to_all = with_.routing == forwarding::floodsub ||
                       (with_.routing == forwarding::gossipsub && is_own && with_.flood_publish);
   const auto is_eager = [](const member& each) {

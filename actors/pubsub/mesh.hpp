@@ -80,6 +80,11 @@ public:
   bool joined() const { return joined_; }
   std::size_t backoffs() const { return backoffs_.size(); }
   std::size_t subscribers() const { return count(&member::subscribed); }
+  /// Whether the peer has subscribed, and its score lets it get messages.
+  bool serves(const peer_id& peer) const {
+    const auto known = members_.find(peer);
+    return known != members_.end() && is_served(known->second);
+  }
   bool has_fanout() const { return fanout_until_.has_value(); }
   members& all() { return members_; }
   const members& all() const { return members_; }
@@ -106,6 +111,9 @@ public:
   std::optional<effect> poll() { return effects_.poll(); }
 
 private:
+  bool is_served(const member& each) const {
+    return each.subscribed && (each.direct || each.score >= scoring_.publish_threshold);
+  }
   struct backoff {
     time_point until;
     time_point pruned;

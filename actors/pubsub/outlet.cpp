@@ -15,9 +15,32 @@ std::size_t outlet::send(rpc_writer what) {
     on_.reset();
     return dropped;
   }
-  auto frames = what.take_frames();
+  if (doubt_until_.load() != time_point{} && !is_in_doubt())
+    hand_over(nullptr);
+  const bool is_copied = doubt_until_.load() != time_point{} && what.message_count() > 0;
+  enqueue(what.take_frames(), is_copied);
+  return dropped;
+}
+
+void outlet::hand_over(const std::shared_ptr<outlet>& next) {
   const std::lock_guard lock{guard_};
+  doubt_until_ = time_point{};
+  copied_ = 0;
+  if (auto copies = std::exchange(copies_, {}); next) {
+    next->enqueue(std::move(copies), false);
+    next_ = next;
+  }
+}
+
+void outlet::enqueue(std::vector<chunk_ptr> frames, bool is_copied) {
+  const std::lock_guard lock{guard_};
+  if (const auto next = next_.lock())
+    return next->enqueue(std::move(frames), false);
   for (auto& frame : frames) {
+    if (is_copied && copied_ < messages_max) {
+      copied_ += frame->size();
+      copies_.push_back(frame);
+    }
     all_->fetch_add(frame->size(), std::memory_order_relaxed);
     if (waiting_.fetch_add(frame->size(), std::memory_order_relaxed) == 0)
       progress_.store(clock_->now(), std::memory_order_relaxed);
@@ -26,7 +49,6 @@ std::size_t outlet::send(rpc_writer what) {
     else
       held_.push_back(std::move(frame));
   }
-  return dropped;
 }
 
 /// Needs the lock.

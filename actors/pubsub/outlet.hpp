@@ -32,6 +32,9 @@ public:
   /// So after an RPC that is close to this limit, the outlet pauses until the peer has read it.
   static constexpr std::size_t rust_rpc_max = 64u << 10;
 
+  /// A connection that is in doubt has answered a ping by then, or is closed.
+  static constexpr duration doubt_lasts = std::chrono::seconds{10};
+
   /// Counts the bytes in all queues.
   using total = std::shared_ptr<std::atomic<std::size_t>>;
 
@@ -55,6 +58,14 @@ public:
   void resume();
   /// Call this if the peer does not run rust-libp2p. Large RPCs then cause no pause.
   void never_pause() { may_pause_ = false; }
+  /// The connection may be dead. For doubt_lasts, the outlet keeps copies of up to messages_max bytes of
+  /// messages.
+  void doubt() { doubt_until_ = clock_->now() + doubt_lasts; }
+  bool is_in_doubt() const { return clock_->now() < doubt_until_.load(); }
+  /// Ends the doubt. The copies and all later RPCs go to `next`, unless that is null. The peer drops the
+  /// messages that it has got already.
+  void hand_over(const std::shared_ptr<outlet>& next);
+
   /// True if senders should wait: its queue is long, or all together are, but the peer reads.
   bool is_crowded() const { return is_long(waiting_) && reads(); }
   /// True if its queue is long and the peer does not read. Further messages will soon be dropped.
@@ -63,6 +74,7 @@ public:
 private:
   enum class pause : std::uint8_t { none, until_drained, until_answered };
 
+  void enqueue(std::vector<chunk_ptr> frames, bool is_copied);
   void write(chunk_ptr frame);
   bool is_long(std::size_t waiting) const {
     return waiting >= crowded_from || (waiting >= short_max && *all_ >= all_messages_max / 2);
@@ -76,10 +88,14 @@ private:
   std::atomic<time_point> progress_{time_point{}}; ///< when the queue was last empty, or has become shorter
   const std::function<void()> probe_;
   std::atomic<bool> may_pause_{true};
+  std::atomic<time_point> doubt_until_{time_point{}};
   std::mutex guard_; // guards the members below
   pause pause_ = pause::none;
   std::size_t in_stream_ = 0; ///< bytes of `waiting_` that were written to the stream
   fifo<chunk_ptr> held_;      ///< frames that wait for the end of the pause
+  std::weak_ptr<outlet> next_;
+  std::vector<chunk_ptr> copies_;
+  std::size_t copied_ = 0; ///< bytes in `copies_`
 };
 
 using outlet_ptr = std::shared_ptr<outlet>;

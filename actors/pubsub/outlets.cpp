@@ -53,9 +53,12 @@ peer::open_stream outlets::open(const peer_id& to) {
   };
   // A peer that closes its half reads no more.
   events.finished = [=, tell = tell_] { tell(outlet_closed{to, attempt}); };
-  events.closed = [=, tell = tell_](transport::transport_errc) { tell(outlet_closed{to, attempt}); };
+  events.closed = [=, tell = tell_](transport::transport_errc why) {
+    tell(outlet_closed{to, attempt, why == transport::transport_errc::link_closed});
+  };
   auto order = peer::open_stream_to(to, {}, protocols(), std::move(events));
   order.is_background = true;
+  order.may_dial = false;
   return order;
 }
 
@@ -65,8 +68,29 @@ bool outlets::take(outlet_opened& up) {
     return false;
   if (not_rust_.contains(up.to))
     up.queue->never_pause();
+  if (const auto former = doubted_.extract(up.to))
+    former.mapped()->hand_over(up.queue);
   known->second.queue = std::move(up.queue);
   return true;
+}
+
+void outlets::peer_opened_stream(const peer_id& who) {
+  if (!writers_.insert(who).second)
+    doubt(who);
+}
+
+void outlets::doubt(const peer_id& who) {
+  std::erase_if(doubted_, [](const auto& one) {
+    const bool is_over = !one.second->is_in_doubt();
+    if (is_over)
+      one.second->hand_over(nullptr);
+    return is_over;
+  });
+  const auto queue = find(who);
+  if (!queue || doubted_.size() == doubted_max)
+    return;
+  queue->doubt();
+  doubted_[who] = queue;
 }
 
 void outlets::identified(const peer_id& who, std::string_view agent) {
@@ -82,6 +106,10 @@ bool outlets::take(const outlet_closed& down) {
   const auto known = all_.find(down.to);
   if (known == all_.end() || known->second.attempt != down.attempt)
     return false;
+  if (down.is_link_lost)
+    doubt(down.to);
+  else
+    doubted_.erase(down.to);
   all_.erase(known);
   return true;
 }

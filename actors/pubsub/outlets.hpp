@@ -26,6 +26,7 @@ struct outlet_opened {
 struct outlet_closed {
   peer_id to;
   std::uint64_t attempt;
+  bool is_link_lost = false;
 };
 /// A peer's queue has room again.
 struct outlet_drained {};
@@ -33,6 +34,8 @@ using outlet_news = std::variant<outlet_opened, outlet_closed, outlet_drained>;
 
 class outlets {
 public:
+  static constexpr std::size_t doubted_max = 16; ///< outlets that keep copies at one time
+
   /// `tell` is called on the network thread. So is `post_order`, which passes an order to the peers.
   outlets(std::function<void(outlet_news)> tell, std::function<void(peer::open_stream)> post_order,
           std::shared_ptr<const node_clock> clock, outlet::total queued)
@@ -44,17 +47,24 @@ public:
   // False if it is about an old stream:
   bool take(outlet_opened& up);
   bool take(const outlet_closed& down);
+  /// The peer has opened a stream. A second one may come from a new connection, while this node still writes
+  /// into a dead one. If the outlet's connection then ends, its next outlet sends the messages since again.
+  void peer_opened_stream(const peer_id& who);
   /// Turns off the pauses for this peer if `agent` (from the identify protocol) shows that it is not
   /// rust-libp2p.
   void identified(const peer_id& who, std::string_view agent);
   void forget(const peer_id& who) {
     all_.erase(who);
     not_rust_.erase(who);
+    writers_.erase(who);
+    doubted_.erase(who);
   }
   /// Null if there is no open stream to the peer.
   outlet_ptr find(const peer_id& who) const;
 
 private:
+  void doubt(const peer_id& who);
+
   struct entry {
     std::uint64_t attempt = 0;
     outlet_ptr queue = nullptr;
@@ -67,6 +77,8 @@ private:
   std::uint64_t last_attempt_ = 0;
   std::map<peer_id, entry> all_;
   std::set<peer_id> not_rust_; ///< a peer without identify may be rust-libp2p
+  std::set<peer_id> writers_;  ///< the peers that have opened a stream
+  std::map<peer_id, outlet_ptr> doubted_;
 };
 
 } // namespace troupe::pubsub

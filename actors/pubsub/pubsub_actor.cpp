@@ -62,6 +62,20 @@ state_part topics_state(const topics& facade, const std::shared_ptr<router_memor
   };
 }
 
+http_handler topic_list(const topics& of, const peer_id& self, bool is_scoring) {
+  return [=](const http_request&, const http_reply& reply) {
+    const auto failed = [reply](const std::string& why) { reply(http_error(503, why)); };
+    const auto with_scores = [=](const topic_reports& all) {
+      of.scores(
+        [=](const score_reports& scores) {
+          reply(json_response(topics_json(self, all, scores, is_scoring)));
+        },
+        failed);
+    };
+    of.list(with_scores, failed);
+  };
+}
+
 /// Answers with the messages of a topic, once the topic's actor has subscribed.
 http_handler topic_events(const topics& of) {
   return [of, feed = message_feed{}](const http_request& request, const http_reply& reply) {
@@ -116,17 +130,7 @@ service pubsub_service() {
       parts.metrics = [kept = setup.kept] { return metrics_of(*kept); };
       parts.commands = console_commands(links, facade);
       parts.conditions = console_conditions(facade);
-      parts.routes.push_back(
-        {"", [facade, self = links.self](const http_request&, const http_reply& reply) {
-           const auto failed = [reply](const std::string& why) { reply(http_error(503, why)); };
-           facade.list(
-             [=](const topic_reports& all) {
-               facade.scores(
-                 [=](const score_reports& scores) { reply(json_response(topics_json(self, all, scores))); },
-                 failed);
-             },
-             failed);
-         }});
+      parts.routes.push_back({"", topic_list(facade, links.self, chosen->all_topics.scoring.is_on)});
       parts.routes.push_back({"/*",
                               [facade](const http_request& asked, const http_reply& reply) {
                                 read_whole(asked, [=, topic = asked.name](const auto& body) {

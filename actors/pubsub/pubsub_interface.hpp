@@ -17,6 +17,9 @@ using outcome = submission::outcome;
 constexpr std::size_t topics_max = 1'000; ///< in use at the same time, with an actor each
 /// The error of topics::publish when the queues of all subscribers are long and do not move.
 constexpr const char* nobody_reads = "no subscriber reads its messages at the moment: try again later";
+/// The error of topics::publish when the scores of all subscribers are below the threshold for own messages.
+constexpr const char* nobody_is_served =
+  "every subscriber has too low a score to get messages (see: troupe peer scores)";
 /// The error of topics::publish when a validator of this node rejects or ignores the message.
 constexpr const char* not_accepted = "a validator of this node does not accept the message";
 

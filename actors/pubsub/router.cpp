@@ -72,6 +72,7 @@ void router::handle(const stream_opened& up, time_point now) {
   if (known == peers_.end())
     return;
   auto& to = known->second;
+  tell_went(to); // if the stream has moved, the peer may have restarted and left all meshes
   to.stream = stream_state::open;
   to.since = now;
   to.speaks = up.speaks;
@@ -93,6 +94,10 @@ void router::handle(const stream_closed& down, time_point now) {
   if (known == peers_.end())
     return;
   auto& to = known->second;
+  if (down.is_link_lost && to.stream == stream_state::open) {
+    to.stream = stream_state::moving;
+    return effects_.push(open_stream{down.to});
+  }
   tell_went(to);
   announcer_.forget(down.to);
   to.stream = stream_state::closed;
@@ -128,6 +133,8 @@ void router::expire(timer_id timer, time_point now) {
 
 void router::heartbeat(time_point now) {
   scores_.heartbeat(now);
+  for (auto& line : scores_.take_changes([this](const peer_id& peer) { return peers_.at(peer).is.direct; }))
+    effects_.push(std::move(line));
   suggestions_tried_ = 0;
   for (auto& [peer, one] : peers_) {
     one.used = {};
@@ -196,7 +203,7 @@ void router::tell_came(const peer_state& who, const std::string& name) {
 }
 
 void router::tell_went(const peer_state& who) {
-  if (who.stream != stream_state::open)
+  if (who.stream != stream_state::open && who.stream != stream_state::moving)
     return;
   for (const auto& [name, how] : topics_)
     effects_.push(tell_topic{name, topic::peer_went{who.is.peer}});

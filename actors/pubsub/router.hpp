@@ -48,6 +48,7 @@ public:
   };
   struct stream_closed {
     peer_id to;
+    bool is_link_lost = false; ///< the stream has ended with its connection
   };
   /// The peer has opened a stream to this node, so it speaks gossipsub, whatever identify says.
   struct peer_opened_stream {
@@ -91,7 +92,7 @@ public:
     peer_id peer;
     std::vector<multiaddr> addresses;
   };
-  using effect = std::variant<open_stream, send_rpc, tell_topic, refused, dial, mesh::observed, arm>;
+  using effect = std::variant<open_stream, send_rpc, tell_topic, refused, dial, mesh::observed, arm, note>;
 
   router(options chosen, random_stream rng);
 
@@ -117,7 +118,8 @@ public:
   std::vector<score_report> scores() const { return scores_.report(); }
 
 private:
-  enum class stream_state : std::uint8_t { closed, opening, open };
+  /// While a stream is `moving` to another connection, the topics go on writing to its old outlet.
+  enum class stream_state : std::uint8_t { closed, opening, open, moving };
   struct peer_state {
     connected is;
     backoff retries;

@@ -247,6 +247,8 @@ void state::take(const peer::stream_opened& up) {
   with->kept->silent = silent.size();
   if (!core->machine().is_connected(up.peer))
     early.emplace(up.peer, peer::stream_messages{up.on, up.peer, {}, nullptr});
+  else
+    out->peer_opened_stream(up.peer);
   core->feed(router::peer_opened_stream{up.peer});
 }
 
@@ -257,6 +259,8 @@ void state::take(self_pointer self, const peer::connected& who) {
     core->feed(router::peer_opened_stream{who.peer});
     if (next->second.run)
       take(self, next->second);
+    else
+      out->peer_opened_stream(who.peer);
   }
 }
 
@@ -384,7 +388,7 @@ inside::behavior_type router_actor(self_pointer self, node_context context, cons
           },
           [&state, &core](const outlet_closed& down) {
             if (state.out->take(down))
-              core.feed(router::stream_closed{down.to});
+              core.feed(router::stream_closed{down.to, down.is_link_lost});
           },
           [&state, self](outlet_drained ready) {
             for (const auto& [name, place] : state.places)

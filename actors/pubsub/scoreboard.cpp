@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/pubsub/scoreboard.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace troupe::pubsub {
 namespace {
 
 /// Returns the keys under which P6 counts a peer: its IP address, and for IPv6 also its /64 prefix.
+/// A relayed peer has none, or all peers behind one relay would count as one host.
 std::vector<std::string> counted_addresses(const multiaddr& address, const std::set<std::string>& shared) {
   const auto parts = address.components();
-  if (parts.empty() || (parts[0].code != multiaddr_code::ip4 && parts[0].code != multiaddr_code::ip6))
+  if (parts.empty() || address.relay() ||
+      (parts[0].code != multiaddr_code::ip4 && parts[0].code != multiaddr_code::ip6))
     return {};
   const auto text = address.value_of(parts[0].code).value_or("");
   if (text.starts_with("127.") || text == "::1" || shared.contains(text))
@@ -26,6 +30,21 @@ std::string_view state_at(double score, const peer_scoring& with) {
          : score < with.gossip_threshold  ? "no gossip"
          : score < 0                      ? "out of meshes"
                                           : "good";
+}
+
+std::string_view cause_of(const score_parts& parts) {
+  switch (std::ranges::min_element(parts.values) - parts.values.begin()) {
+  case score_parts::p4:
+    return "it has sent invalid messages (do both nodes have the same pubsub.signed?)";
+  case score_parts::p5:
+    return "this program rates it low";
+  case score_parts::p6:
+    return "too many peers share its IP address";
+  case score_parts::p7:
+    return "it has broken the rules of gossipsub";
+  default:
+    return "it has forwarded too few messages";
+  }
 }
 
 } // namespace
@@ -52,7 +71,7 @@ void scoreboard::disconnect(const peer_id& peer, time_point now) {
   const auto known = present_.extract(peer);
   if (!known)
     return;
-  const auto& [record, addresses] = known.mapped();
+  const auto& [record, addresses, is_shut_out] = known.mapped();
   for (const auto& ip : addresses)
     if (--peers_on_address_.at(ip) == 0)
       peers_on_address_.erase(ip);
@@ -85,6 +104,27 @@ void scoreboard::heartbeat(time_point now) {
         entry.record->decay();
   for (const auto& [peer, entry] : present_)
     update(entry, now);
+}
+
+std::vector<note> scoreboard::take_changes(const std::function<bool(const peer_id&)>& is_direct) {
+  std::vector<note> lines;
+  for (auto& [peer, entry] : present_) {
+    const auto score = entry.record->score();
+    const bool is_shut_out = score < options_.with.publish_threshold && !is_direct(peer);
+    if (std::exchange(entry.is_shut_out, is_shut_out) == is_shut_out)
+      continue;
+    if (is_shut_out)
+      lines.push_back(
+        {note::level::warn,
+         fmt::format("[PUBSUB] {} {} until its score of {:.0f} recovers: {}", short_name(peer),
+                     score < options_.with.graylist_threshold ? "is ignored and gets no messages"
+                                                              : "gets no messages",
+                     score, cause_of(entry.record->parts()))});
+    else
+      lines.push_back({note::level::info, fmt::format("[PUBSUB] {} takes part again: its score has recovered",
+                                                      short_name(peer))});
+  }
+  return lines;
 }
 
 std::vector<score_report> scoreboard::report() const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/pubsub/standing.hpp"
+#include "actors/runtime/machine.hpp"
 #include "messages/types/multiaddr.hpp"
 
 #include <functional>
@@ -40,6 +41,9 @@ public:
   void disconnect(const peer_id& peer, time_point now);
   /// Brings all scores up to date.
   void heartbeat(time_point now);
+  /// Returns a line for each peer that has been shut out or let in again since the last call.
+  /// Direct peers are served whatever their score is.
+  std::vector<note> take_changes(const std::function<bool(const peer_id&)>& is_direct);
   /// Sorted by score, the lowest first.
   std::vector<score_report> report() const;
 
@@ -47,6 +51,7 @@ private:
   struct present {
     standing_ptr record;
     std::vector<std::string> addresses; ///< for IPv6 also its /64
+    bool is_shut_out = false;           ///< as the log has last said
   };
   struct absent {
     standing_ptr record;

@@ -128,6 +128,7 @@ public:
   std::size_t check_load() const { return checks_.load(); }
   std::size_t bytes_to_sign() const { return bytes_to_sign_; }
   std::size_t subscribers() const { return mesh_.subscribers(); }
+  bool serves(const peer_id& peer) const { return mesh_.serves(peer); }
 
 private:
   using check = running_checks::check;

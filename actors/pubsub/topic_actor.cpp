@@ -47,7 +47,7 @@ struct topic_wiring {
       ask_validators();
   }
   void operator()(const topic::deliver& order) const;
-  void operator()(const topic::published& done) { answer(done.seqno, {}); }
+  void operator()(const topic::published& done);
   void operator()(const topic::lost& one) { publishing.erase(one.seqno); } // which answers with an error
   void operator()(const topic::refused& one) { answer(one.seqno, unexpected(explained{not_accepted})); }
   void operator()(topic::idle) const;
@@ -71,17 +71,7 @@ struct topic_wiring {
     return full > 0 && 2 * full >= subscribers;
   }
   /// Why an own message would reach nobody, or null.
-  const char* obstacle() const {
-    const char* why = nobody_listens;
-    for (const auto& [id, one] : peers) {
-      if (!one.who.subscribed)
-        continue;
-      if (!one.to->is_stalled())
-        return nullptr;
-      why = nobody_reads;
-    }
-    return why;
-  }
+  const char* obstacle() const;
 };
 
 struct topic_state {
@@ -99,6 +89,26 @@ struct topic_state {
 /// The message queues behind those that wait already, so that their results share an RPC.
 void topic_wiring::operator()(mesh::flush_soon) const {
   send(self, handle<takes<topic::flush>>{self}, topic::flush{});
+}
+
+const char* topic_wiring::obstacle() const {
+  const char* why = nobody_listens;
+  for (const auto& [id, one] : peers) {
+    if (!one.who.subscribed)
+      continue;
+    const bool is_served = self->state.core->machine().serves(id);
+    if (is_served && !one.to->is_stalled())
+      return nullptr;
+    if (why != nobody_reads)
+      why = is_served ? nobody_reads : nobody_is_served;
+  }
+  return why;
+}
+
+/// The last subscriber may have gone while the message was signed.
+void topic_wiring::operator()(const topic::published& done) {
+  const auto* const why = obstacle();
+  answer(done.seqno, why && why != nobody_reads ? outcome{unexpected(explained{why})} : outcome{});
 }
 
 void topic_wiring::operator()(topic::idle) const {

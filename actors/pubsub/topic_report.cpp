@@ -31,7 +31,8 @@ boost::json::array scores_json(const score_reports& scores) {
 
 } // namespace
 
-std::string topics_json(const peer_id& self, const topic_reports& all, const score_reports& scores) {
+std::string topics_json(const peer_id& self, const topic_reports& all, const score_reports& scores,
+                        bool is_scoring) {
   boost::json::array topics;
   for (const auto& one : all) {
     boost::json::array peers;
@@ -46,8 +47,10 @@ std::string topics_json(const peer_id& self, const topic_reports& all, const sco
                       {"subscribers", one.subscribers},
                       {"peers", std::move(peers)}});
   }
-  return boost::json::serialize(boost::json::object{
-    {"node", short_name(self)}, {"topics", std::move(topics)}, {"scores", scores_json(scores)}});
+  return boost::json::serialize(boost::json::object{{"node", short_name(self)},
+                                                    {"topics", std::move(topics)},
+                                                    {"scores", scores_json(scores)},
+                                                    {"scoring", is_scoring}});
 }
 
 std::string line_of(const topic_report& one) {

@@ -18,7 +18,8 @@ using topic_reports = std::vector<topic_report>; // sorted by name
 using score_reports = std::vector<score_report>;
 
 /// The answer of the HTTP API (docs/reference/http-api.md). `self` is this node.
-std::string topics_json(const peer_id& self, const topic_reports& all, const score_reports& scores = {});
+std::string topics_json(const peer_id& self, const topic_reports& all, const score_reports& scores = {},
+                        bool is_scoring = true);
 /// A line for the console.
 std::string line_of(const topic_report& one);
 

@@ -54,6 +54,8 @@ struct service_links {
   /// For actors/survey/survey_interface.hpp. The surveyor is null if the node takes no part in surveys.
   caf::actor surveyor = nullptr;
   std::shared_ptr<survey::observers> observers = nullptr;
+  /// Whether others can dial this node. From any thread.
+  std::function<peer::reachability()> reachable = [] { return peer::reachability{}; };
 };
 
 /// The state that earlier runs of the node have stored in its data directory.

@@ -175,17 +175,33 @@ std::optional<peer_id> multiaddr::peer() const {
   for (const auto& part : components())
     if (part.code == multiaddr_code::p2p)
       last = peer_id::from_multihash(part.value);
+    else if (part.code == multiaddr_code::p2p_circuit)
+      last.reset();
   return last;
 }
 
 multiaddr multiaddr::without_peer() const {
   auto parts = components();
-  for (auto i = parts.size(); i-- > 0;)
+  for (auto i = parts.size(); i-- > 0 && parts[i].code != multiaddr_code::p2p_circuit;)
     if (parts[i].code == multiaddr_code::p2p) {
       parts.resize(i);
       return from_components(parts);
     }
   return *this;
+}
+
+std::optional<multiaddr> multiaddr::relay() const {
+  auto parts = without_peer().components();
+  if (parts.size() < 2 || parts.back().code != multiaddr_code::p2p_circuit)
+    return std::nullopt;
+  parts.pop_back();
+  return parts.back().code == multiaddr_code::p2p ? std::optional{from_components(parts)} : std::nullopt;
+}
+
+multiaddr multiaddr::with_circuit() const {
+  auto parts = components();
+  parts.push_back({multiaddr_code::p2p_circuit, {}});
+  return from_components(parts);
 }
 
 multiaddr multiaddr::with_peer(const peer_id& id) const {

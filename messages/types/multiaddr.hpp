@@ -43,9 +43,13 @@ public:
 
   /// The value of the first component with this code, as text.
   std::optional<std::string> value_of(std::uint32_t code) const;
+  // A /p2p in front of /p2p-circuit names the relay, so the next three functions leave it alone.
   std::optional<peer_id> peer() const;          ///< the peer of the last /p2p component
   multiaddr without_peer() const;               ///< cut off before the last /p2p
   multiaddr with_peer(const peer_id& id) const; ///< without_peer() and /p2p/id; unchanged if not known()
+  /// If the address leads through a relay, returns the relay's own address, which ends with its /p2p.
+  std::optional<multiaddr> relay() const;
+  multiaddr with_circuit() const; ///< appends /p2p-circuit to the address of a relay
 
   friend bool operator==(const multiaddr& a, const multiaddr& b) { return a.binary_ == b.binary_; }
   friend auto operator<=>(const multiaddr& a, const multiaddr& b) { return a.binary_ <=> b.binary_; }

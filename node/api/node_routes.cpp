@@ -15,6 +15,11 @@ namespace {
 namespace json = boost::json;
 
 json::object peer_json(const peer_status& one) {
+  json::array connections;
+  for (const auto& each : one.connections)
+    connections.push_back({{"address", each.address},
+                           {"transport", each.transport},
+                           {"direction", each.inbound ? "inbound" : "outbound"}});
   return {{"peer", one.peer},
           {"actor", one.actor},
           {"address", one.address},
@@ -23,7 +28,8 @@ json::object peer_json(const peer_status& one) {
           {"voting", one.voting}, // deprecated
           {"connected", one.connected},
           {"session", one.session},
-          {"agent", one.agent}};
+          {"agent", one.agent},
+          {"connections", std::move(connections)}};
 }
 
 std::string peers_json(const std::vector<peer_status>& peers) {

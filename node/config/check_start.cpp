@@ -33,6 +33,16 @@ expected<void, explained> check_key_and_data(const node_config& config,
   return *data ? check_purpose(**data, config, services) : expected<void, explained>{};
 }
 
+/// Empty if the node has no key yet.
+peer_id configured_id(const node_config& config) {
+  if (const auto key = read_configured_key(config); key && *key)
+    return (*key)->id();
+  if (config.data.empty())
+    return {};
+  const auto data = store::data_directory::inspect(config.data);
+  return data && *data ? (*data)->identity().id() : peer_id{};
+}
+
 expected<void, explained> check_collector(const node_config& config) {
   const auto found = config.services.find("trace.otlp");
   if (found == config.services.end() || std::get<std::string>(found->second).empty())
@@ -74,6 +84,7 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
     problems.push_back({fmt::format("node.agent_version must have at most {} bytes", agent_version_max)});
   note(announced_addresses(config));
   note(network_options_of(key_pair::from_seed({}), config));
+  note(networks_of("peers.local_networks", config.local_networks));
   note(read_peer_access(config.allow, config.deny));
   note(read_observers(config.observers));
   note(check_key_and_data(config, services));
@@ -86,7 +97,7 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
 }
 
 std::vector<explained> check_own_addresses(const node_config& config) {
-  std::vector<explained> problems;
+  auto problems = check_announced(config, configured_id(config));
   for (const auto& place : listening_places(config))
     if (const auto bound = try_to_bind(place); !bound)
       problems.push_back(

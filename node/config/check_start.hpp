@@ -17,7 +17,7 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
 
 /// Returns one line for each address to listen on that this machine lacks, or this user may not use. Unlike
 /// the problems of check_start, that may change by itself, when an interface comes up. A port in use is no
-/// problem, as the node that is checked may have it.
+/// problem, as the node that is checked may have it. Also returns the lines of check_announced.
 std::vector<explained> check_own_addresses(const node_config& config);
 
 /// Reads the key file that the settings name. Nothing if the key is that of the data directory, or a new one.

@@ -56,7 +56,19 @@ expected<transport::network_options, explained> network_options_of(const key_pai
     protocols_named<transport::muxer_protocol>("transport.muxers", config.muxers, {"yamux", "mplex"});
   if (!muxers)
     return unexpected(muxers.error());
+  const auto denied = networks_of("peers.deny_addresses", config.deny_addresses);
+  if (!denied)
+    return unexpected(denied.error());
   transport::network_options options{key};
+  options.denied_networks = *denied;
+  options.relay = {.serves = config.relay,
+                   .reservations_max = config.relay_reservations,
+                   .reservations_per_host = config.relay_reservations_per_host,
+                   .circuits_max = config.relay_circuits,
+                   .circuits_per_peer = config.relay_circuits_per_peer,
+                   .circuit_seconds = static_cast<std::uint32_t>(config.relay_circuit_seconds),
+                   .circuit_bytes = config.relay_circuit_bytes,
+                   .relays_wanted = config.use_relays && !config.relay && config.announce.empty() ? 2U : 0U};
   options.reuse_address = config.reuse_address;
   options.admission.connections_max = config.max_connections;
   options.admission.inbound_handshakes_max = config.max_pending_handshakes;
@@ -71,6 +83,39 @@ expected<transport::network_options, explained> network_options_of(const key_pai
   options.security = *security;
   options.muxers = *muxers;
   return options;
+}
+
+expected<std::vector<transport::ip_network>, explained> networks_of(std::string_view key,
+                                                                    const std::vector<std::string>& items) {
+  std::vector<transport::ip_network> networks;
+  for (const auto& item : items) {
+    const auto network = transport::ip_network::parse(typed::trimmed(item));
+    if (!network)
+      return unexpected(explained{fmt::format(
+        "{}: '{}' is no network (write it like 10.0.0.0/8, fd00::/8 or 203.0.113.7)", key, item)});
+    networks.push_back(*network);
+  }
+  return networks;
+}
+
+std::vector<explained> check_announced(const node_config& config, const peer_id& self) {
+  const auto listens_with = [&](std::uint32_t code) {
+    return std::ranges::any_of(config.listen, [code](const std::string& text) {
+      return multiaddr::parse(text).value_or(multiaddr{}).value_of(code).has_value();
+    });
+  };
+  std::vector<explained> problems;
+  for (const auto& text : config.announce) {
+    const auto address = parse_peer_address(text).value_or(multiaddr{});
+    if (address.peer().value_or(self) != self)
+      problems.push_back(
+        {fmt::format("node.announce: {} has the id of another node (leave out /p2p/..)", text)});
+    for (const auto& [code, name] : {std::pair{multiaddr_code::tcp, "TCP"}, {multiaddr_code::udp, "QUIC"}})
+      if (address.value_of(code) && !listens_with(code))
+        problems.push_back(
+          {fmt::format("node.announce: {} is an address of {}, but node.listen has none", text, name)});
+  }
+  return problems;
 }
 
 expected<std::vector<multiaddr>, explained> announced_addresses(const node_config& config) {

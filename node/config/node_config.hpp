@@ -78,6 +78,20 @@ struct node_config {
   /// Settings of services that differ from their defaults, such as {"agreement.type", "at2"}. The
   /// services' own tables define them.
   std::map<std::string, setting_value, std::less<>> services;
+
+  // [peers]; each item is a network such as 10.0.0.0/8, or one IP address
+  std::vector<std::string> deny_addresses = {}; ///< never dialled or accepted
+  std::vector<std::string> local_networks = {}; ///< private, but dialled when a peer tells an address there
+
+  // [relay]
+  bool relay = false; ///< node.relay: carry connections for nodes that nobody can dial
+  std::uint64_t relay_reservations = 256;
+  std::uint64_t relay_reservations_per_host = 16;
+  std::uint64_t relay_circuits = 1024;
+  std::uint64_t relay_circuits_per_peer = 64;
+  std::uint64_t relay_circuit_seconds = 0; ///< 0 = no limit
+  std::uint64_t relay_circuit_bytes = 0;   ///< 0 = no limit
+  bool use_relays = true; ///< peers.use_relays: reserve a place at relays, unless others can dial this node
 };
 
 } // namespace troupe

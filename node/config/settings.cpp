@@ -32,6 +32,8 @@ std::vector<node_setting> node_settings() {
      one("announce", "multiaddrs that peers are told; empty: those that the node listens on")
        .with_flag("MULTIADDR"),
      &node_config::announce},
+    {"node.relay", one("relay", "carry connections for nodes that nobody can dial").with_flag("-"),
+     &node_config::relay},
     {"node.data",
      one("data", "data directory; empty: use a new key and store nothing").with_flag("DIR").as_path(),
      &node_config::data},
@@ -103,6 +105,39 @@ std::vector<node_setting> peer_settings() {
     {"peers.deny",
      one("deny", "peer ids, or files of them, that may not connect").with_flag("ID|FILE").as_path(),
      &node_config::deny},
+    {"peers.deny_addresses",
+     one("deny_addresses", "networks such as 10.0.0.0/8 that are never dialled or accepted"),
+     &node_config::deny_addresses},
+    {"peers.local_networks",
+     one("local_networks", "private networks beyond this machine's subnets in which peers can be dialled"),
+     &node_config::local_networks},
+    {"peers.use_relays",
+     one("use_relays", "reserve a place at up to two relays, unless others can dial this node"),
+     &node_config::use_relays},
+  };
+}
+
+std::vector<node_setting> relay_settings() {
+  return {
+    {"relay.reservations",
+     one("reservations", "limit of nodes that can be dialled through this relay").range(1, 65'536),
+     &node_config::relay_reservations},
+    {"relay.reservations_per_host",
+     one("reservations_per_host", "limit of such nodes with one IP address").range(1, 65'536),
+     &node_config::relay_reservations_per_host},
+    {"relay.circuits", one("circuits", "limit of connections through this relay").range(1, 65'536),
+     &node_config::relay_circuits},
+    {"relay.circuits_per_peer",
+     one("circuits_per_peer", "limit of such connections from and to one node").range(1, 96),
+     &node_config::relay_circuits_per_peer},
+    {"relay.circuit_seconds",
+     one("circuit_seconds", "seconds after which the relay ends a connection; 0: never")
+       .range(0, 365 * day_s),
+     &node_config::relay_circuit_seconds},
+    {"relay.circuit_bytes",
+     one("circuit_bytes", "bytes in one direction after which the relay ends a connection; 0: no limit")
+       .range(0, std::uint64_t{1} << 50),
+     &node_config::relay_circuit_bytes},
   };
 }
 
@@ -149,7 +184,9 @@ std::vector<node_setting> transport_settings() {
 bool is_offered(std::string_view key) {
   if (key.starts_with("node.gateway"))
     return linked_catalog().gateway != nullptr;
-  constexpr std::array<std::string_view, 7> of_peers{"peers.",
+  constexpr std::array<std::string_view, 9> of_peers{"peers.",
+                                                     "relay.",
+                                                     "node.relay",
                                                      "transport.",
                                                      "node.announce",
                                                      "node.observers",
@@ -164,7 +201,7 @@ const std::vector<node_setting>& table() {
   static const std::vector<node_setting> all = [] {
     std::vector<node_setting> made;
     const auto defaults = default_config();
-    for (const auto& section : {node_settings(), peer_settings(), transport_settings()})
+    for (const auto& section : {node_settings(), peer_settings(), relay_settings(), transport_settings()})
       for (auto each : section) {
         if (!is_offered(each.key))
           continue;

@@ -126,6 +126,10 @@ class Scripts(ShortRun):
         self.needs(*OWN_NETWORK, "true")
         self.reports(*OWN_NETWORK, sys.executable, SCRIPTS / "lossy_link.py", TROUPE, GO_PEER, "1")
 
+    def test_relay(self):
+        self.needs("test", "-x", GO_PEER)
+        self.script("relay", f"{GO_PEER} --samples 1 --mb 8 --reservations 20", free="alone")
+
     def test_libtorrent_transfer(self):
         self.needs(DEBIANS_PYTHON, "-c", "import libtorrent")
         with tempfile.TemporaryDirectory() as work:

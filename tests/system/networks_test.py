@@ -91,6 +91,11 @@ class Settings(NodesCase):
             f"node.announce = {[f'192.0.2.{n}:1' for n in range(17)]}": "at most 16",
             'node.listen = ["/ip4/127.0.0.1/udp/0"]': "quic-v1",
             'peers.allow = ["12D3KooWshort"]': "is no peer id, and as a file",
+            'node.announce = ["/ip4/192.0.2.7/udp/1/quic-v1"]': "node.listen has none",
+            f'node.announce = ["/ip4/192.0.2.7/tcp/1/p2p/{self.start().id}"]': "the id of another node",
+            'peers.deny_addresses = ["10.0.0.0/33"]': "is no network",
+            'peers.local_networks = ["office"]': "is no network",
+            'agreement.approve_joins = ["me"]': "add --group-changes approved",
             'transport.muxers = ["spdy"]': "give yamux, mplex or both",
             "transport.security = []": "give tls, noise or both",
         }
@@ -113,9 +118,21 @@ class Settings(NodesCase):
 
     def test_the_log_names_a_refused_peer(self):
         stranger = self.start()
-        node = self.start("--deny", stranger.id, level="debug")
+        node = self.start("--deny", stranger.id, level="info")
         stranger.ask(f"peer {node.address}")
-        node.wait_for_line(rf"({stranger.id}) at \S+ is not allowed")
+        node.wait_for_line(rf"refused ({stranger.id}) from 127.0.0.1")
+
+    def test_a_node_says_that_it_shuts_a_subscriber_out(self):
+        judge = self.start()
+        other = self.start("--peer", judge.address, prefix=["env", "TROUPE_PUBSUB_SIGNED=false"])
+        judge.ask("subscribe t")
+        other.ask("subscribe t", "wait topic t 60", *(f"publish t unsigned{number}" for number in range(60)))
+        judge.wait_for_line("(gets no messages until .* pubsub.signed)")
+        self.assertIn("too low a score", judge.ask("publish t hello"))
+
+    def test_scores_that_are_off_are_not_shown_as_good(self):
+        node = self.start_service("pubsub.scoring = false")
+        self.assertIn("pubsub.scoring is off", run(TROUPE, "peer", "scores", "--api", node.api))
 
     def test_a_failed_dial_says_what_failed(self):
         node, other, stranger = self.start(), self.start("--muxer", "mplex"), self.start(*QUIC)

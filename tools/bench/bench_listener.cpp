@@ -28,10 +28,24 @@ std::size_t identified_peers(node& of) {
   }));
 }
 
+/// Returns the node's address at the relay.
+expected<multiaddr, explained> place_at_relay(node& running, const std::string& relay) {
+  const auto address = multiaddr::parse(relay);
+  if (!address)
+    return address;
+  running.set_peers({*address});
+  const auto places = [&] { return running.links().reachable().relayed_addresses; };
+  for (int tries = 0; tries < 100; ++tries)
+    if (running.wait_until([&] { return !places().empty(); }, std::chrono::milliseconds{100}))
+      return places().front().with_peer(running.self());
+  return unexpected(explained{"got no place at the relay " + relay});
+}
+
 } // namespace
 
 expected<std::unique_ptr<node>, explained> quiet_node(runtime& on, const std::string& transport,
-                                                      const std::string& host) {
+                                                      const std::string& host,
+                                                      const std::optional<peer_id>& relay) {
   node_config config;
   config.listen = {"/ip4/" + host + (transport == "quic" ? "/udp/0/quic-v1" : "/tcp/0")};
   config.security = {transport == "noise" ? "noise" : "tls"};
@@ -39,7 +53,12 @@ expected<std::unique_ptr<node>, explained> quiet_node(runtime& on, const std::st
   config.max_connections = 4096;
   config.host_rate = 100'000; // all connections come from one host
   config.host_burst = 1'000'000;
-  return node::start(on, {config, std::make_shared<silent>(), {}});
+  node::options options{config, std::make_shared<silent>(), {}};
+  if (relay)
+    options.may_connect = [relay](const peer_id& who, const multiaddr& at) {
+      return who == relay || at.relay();
+    };
+  return node::start(on, std::move(options));
 }
 
 std::uint64_t resident_bytes() {
@@ -80,9 +99,10 @@ std::size_t listener::identified() {
 
 namespace troupe::cli {
 
-int run_bench_link_listener(const std::string& transport, const std::string& host) {
+int run_bench_link_listener(const std::string& transport, const std::string& host, const std::string& relay) {
   runtime shared{1};
-  auto started = bench::quiet_node(shared, transport, host);
+  auto started =
+    bench::quiet_node(shared, transport, host, multiaddr::parse(relay).value_or(multiaddr{}).peer());
   if (!started) {
     complain(started.error().text);
     return exit_failed;
@@ -92,7 +112,13 @@ int run_bench_link_listener(const std::string& transport, const std::string& hos
   running.mount(bench::echo());
   running.mount(bench::stuck());
   const bench::message_receiver receiver{shared, running};
-  std::cout << running.listen_addresses().front().text() << std::endl;
+  const auto address =
+    relay.empty() ? running.listen_addresses().front() : bench::place_at_relay(running, relay);
+  if (!address) {
+    complain(address.error().text);
+    return exit_failed;
+  }
+  std::cout << address->text() << std::endl;
   for (std::string line; std::getline(std::cin, line);)
     std::cout << (line == "resident" ? bench::resident_bytes()
                   : line == "cpu"    ? bench::cpu_microseconds()

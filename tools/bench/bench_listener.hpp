@@ -12,9 +12,10 @@
 namespace troupe::bench {
 
 /// A node on loopback without log and data directory. Both processes of the benchmark use one.
-/// `transport` is tcp, noise or quic.
+/// `transport` is tcp, noise or quic. With a `relay`, all others must connect through that one.
 expected<std::unique_ptr<node>, explained> quiet_node(runtime& on, const std::string& transport,
-                                                      const std::string& host = "127.0.0.1");
+                                                      const std::string& host = "127.0.0.1",
+                                                      const std::optional<peer_id>& relay = {});
 
 /// Resident memory of this process in bytes.
 std::uint64_t resident_bytes();

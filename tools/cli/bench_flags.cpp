@@ -139,8 +139,10 @@ void add_link_bench(CLI::App& bench, action& chosen, const benchmarks& run) {
   auto host = std::make_shared<std::string>("127.0.0.1");
   listener->add_option("--transport", options->transport);
   listener->add_option("--host", *host);
-  listener->callback([&chosen, options, host, run] {
-    chosen = [options, host, run] { return run.link_listener(options->transport, *host); };
+  auto relay = std::make_shared<std::string>();
+  listener->add_option("--relay", *relay);
+  listener->callback([&chosen, options, host, relay, run] {
+    chosen = [options, host, relay, run] { return run.link_listener(options->transport, *host, *relay); };
   });
 }
 

@@ -115,6 +115,7 @@ int run_check(const file_options& options);
 struct localnet_options {
   std::string folder = "localnet"; ///< for keys, data and logs of its nodes
   bool json = false;
+  std::string group_changes = {}; ///< the rule of the voting group that the nodes found; empty: no group
 };
 int run_localnet_up(const localnet_options& options);
 int run_localnet_status(const localnet_options& options);
@@ -268,6 +269,6 @@ int run_bench_cluster(const cluster_bench_options& options);
 /// A process of this benchmark.
 int run_bench_cluster_member(std::uint16_t port);
 /// The second process of the benchmark. Started by run_bench_link only.
-int run_bench_link_listener(const std::string& transport, const std::string& host);
+int run_bench_link_listener(const std::string& transport, const std::string& host, const std::string& relay);
 
 } // namespace troupe::cli

@@ -109,13 +109,12 @@ expected<void, explained> start_node(const localnet_options& options_of, std::ve
   auto& one = all.back();
   const auto peer = all.size() == 1 ? std::string{} : all.front().address;
   const auto log = folder / (one.name + ".log");
-  std::vector<std::string> command{fs::read_symlink("/proc/self/exe").string(),
-                                   "node",
-                                   "--no-repl",
-                                   "--type",
-                                   "none",
-                                   "--data",
+  std::vector<std::string> command{fs::read_symlink("/proc/self/exe").string(), "node", "--no-repl", "--data",
                                    (folder / one.name).string()};
+  if (options_of.group_changes.empty())
+    command.insert(command.end(), {"--type", "none"});
+  else
+    command.insert(command.end(), {"--group-changes", options_of.group_changes});
   if (!peer.empty())
     command.insert(command.end(), {"--peer", peer});
   process_options options;
@@ -148,6 +147,17 @@ expected<void, explained> prepare(const fs::path& folder) {
   list.close();
   return list ? expected<void, explained>{}
               : unexpected(explained{(folder / "members").string() + " cannot be written"});
+}
+
+expected<void, explained> found_group(const std::vector<local_node>& all) {
+  const auto* const token = std::getenv("TROUPE_NODE_API_TOKEN"); // the nodes have inherited it
+  for (const auto& one : all)
+    for (const auto& founder : all)
+      if (const auto done =
+            ask_node({one.api, token ? token : ""}, "POST", "/agreement/trust/" + founder.peer);
+          !done)
+        return unexpected(explained{one.name + " cannot found the group: " + done.error().text});
+  return {};
 }
 
 void print(const std::vector<local_node>& all, bool as_json) {
@@ -187,6 +197,8 @@ int run_localnet_up(const localnet_options& options) {
     all.push_back({fmt::format("node{}", i + 1), {}, {}, {}, {}, i < local_members});
     ready = start_node(options, all);
   }
+  if (ready && !options.group_changes.empty())
+    ready = found_group(all);
   if (!ready) {
     for (const auto& one : all)
       end_process(one.process, local_stop_limit);

@@ -133,6 +133,12 @@ void add_localnet(CLI::App& app, action& chosen) {
       ->capture_default_str();
     command->add_flag("--json", options->json, "print JSON only");
     command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
+    if (run == run_localnet_up)
+      command
+        ->add_option("--group-changes", options->group_changes,
+                     "let the four found a voting group with this rule for changes")
+        ->type_name("RULE")
+        ->check(CLI::IsMember({"open", "approved"}));
   };
   add("up", "start them: two members of an agreed list, and two others", run_localnet_up);
   add("status", "show whether they run, and where", run_localnet_status);

@@ -15,36 +15,50 @@ namespace json = boost::json;
 
 namespace {
 
-/// `wanted`: which peers to print. The API has no filter, so JSON is filtered here as well.
-int print_peers(const api_options& options, bool (*wanted)(const json::object&)) {
-  const auto body = ask_node(options, "GET", "/peers");
-  return print_answer("peer", body, false, [&](const json::object& answer) {
-    json::array chosen;
-    for (const auto& each : answer.at("peers").as_array())
-      if (wanted(each.as_object()))
-        chosen.push_back(each);
-    if (options.json) {
-      std::cout << json::serialize(json::object{{"peers", std::move(chosen)}}) << '\n';
-      return;
+const char* state_of(const json::object& peer) {
+  return peer.at("self").as_bool()        ? "self"
+         : peer.at("session").as_bool()   ? "session"
+         : peer.at("connected").as_bool() ? "connected"
+                                          : "away";
+}
+
+/// A relayed address is too long for a table, and its /p2p would be mistaken for the peer's id.
+std::string without_circuit(const std::string& address) {
+  return address.substr(0, address.find("/p2p/"));
+}
+
+void print_peers(const json::object& answer) {
+  constexpr auto row = "{:<10}{:<11}{:<47} {:<24}{}\n";
+  std::cout << fmt::format(row, "short id", "state", "address", "agent", "peer id");
+  for (const auto& each : answer.at("peers").as_array()) {
+    const auto& one = each.as_object();
+    std::cout << fmt::format(row, text_in(one, "actor"), state_of(one), text_in(one, "address"),
+                             text_in(one, "agent"), text_in(one, "peer"));
+  }
+}
+
+void print_connections(const json::array& peers) {
+  constexpr auto row = "{:<10}{:<11}{:<47} {:<24}{:<53} {:<10} {}\n";
+  std::cout << fmt::format(row, "short id", "state", "address", "agent", "peer id", "transport", "direction");
+  const json::array unknown(1, json::object{{"address", "?"}, {"transport", "?"}, {"direction", "?"}});
+  for (const auto& each : peers) {
+    const auto& peer = each.as_object();
+    const auto* listed = peer.if_contains("connections"); // a node of an earlier release has none
+    for (const auto& connection : listed ? listed->as_array() : unknown) {
+      const auto& one = connection.as_object();
+      std::cout << fmt::format(row, text_in(peer, "actor"), state_of(peer),
+                               without_circuit(text_in(one, "address")), text_in(peer, "agent"),
+                               text_in(peer, "peer"), text_in(one, "transport"), text_in(one, "direction"));
     }
-    std::cout << fmt::format("{:<10}{:<11}{:<48}{:<24}{}\n", "short id", "state", "address", "agent",
-                             "peer id");
-    for (const auto& each : chosen) {
-      const auto& one = each.as_object();
-      const auto* state = one.at("self").as_bool()        ? "self"
-                          : one.at("session").as_bool()   ? "session"
-                          : one.at("connected").as_bool() ? "connected"
-                                                          : "away";
-      std::cout << fmt::format("{:<10}{:<11}{:<48}{:<24}{}\n", text_in(one, "actor"), state,
-                               text_in(one, "address"), text_in(one, "agent"), text_in(one, "peer"));
-    }
-  });
+  }
 }
 
 /// For people, without the signs of JSON. Some texts come from strangers.
 std::string field_text(const json::value& field) {
   if (field.is_string())
     return printable({field.get_string().data(), field.get_string().size()});
+  if (field.is_object()) // a connection
+    return field_text(field.at("address"));
   if (!field.is_array())
     return json::serialize(field);
   std::string all;
@@ -56,11 +70,20 @@ std::string field_text(const json::value& field) {
 } // namespace
 
 int run_peer_list(const api_options& options) {
-  return print_peers(options, [](const json::object&) { return true; });
+  return print_answer("peer", ask_node(options, "GET", "/peers"), options.json, print_peers);
 }
 
 int run_peer_connections(const api_options& options) {
-  return print_peers(options, [](const json::object& one) { return one.at("connected").as_bool(); });
+  return print_answer("peer", ask_node(options, "GET", "/peers"), false, [&](const json::object& answer) {
+    json::array connected; // The API has no filter.
+    for (const auto& each : answer.at("peers").as_array())
+      if (each.at("connected").as_bool())
+        connected.push_back(each);
+    if (options.json)
+      std::cout << json::serialize(json::object{{"peers", std::move(connected)}}) << '\n';
+    else
+      print_connections(connected);
+  });
 }
 
 int run_peer_mesh(const api_options& options) {
@@ -86,8 +109,13 @@ int run_peer_scores(const api_options& options) {
   return print_answer("peer", ask_node(options, "GET", "/pubsub"), false, [&](const json::object& answer) {
     const auto* listed = answer.if_contains("scores"); // a node of an earlier release has none
     const auto peers = listed ? listed->as_array() : json::array{};
+    const bool is_scoring = !answer.contains("scoring") || answer.at("scoring").as_bool();
     if (options.json) {
-      std::cout << json::serialize(json::object{{"peers", peers}}) << '\n';
+      std::cout << json::serialize(json::object{{"peers", peers}, {"scoring", is_scoring}}) << '\n';
+      return;
+    }
+    if (!is_scoring) {
+      std::cout << "this node does not score its peers (pubsub.scoring is off)\n";
       return;
     }
     std::cout << (peers.empty()
@@ -113,6 +141,10 @@ int run_peer_table(const api_options& options) {
                         std::cout << fmt::format("overlay address {}, {}, {}\n", text_in(now, "overlay"),
                                                  role == "bootnode" ? role : role + " node",
                                                  now.at("healthy").as_bool() ? "healthy" : "not healthy yet");
+                        if (const auto* reach = now.if_contains("reachability");
+                            reach && reach->at("state") == "unreachable")
+                          std::cout << "nobody can dial this node, because "
+                                    << text_in(reach->as_object(), "reason") << '\n';
                         for (const auto& line : now.at("text").as_array())
                           std::cout << std::string_view{line.as_string()} << '\n';
                       });
@@ -142,7 +174,7 @@ int run_peer_info(const api_options& options, const std::string& peer) {
                       [](const json::object& known_of) {
                         for (const auto& [key, value] : known_of)
                           if (const auto text = field_text(value); !text.empty())
-                            std::cout << fmt::format("{:<11}{}\n", std::string_view{key}, text);
+                            std::cout << fmt::format("{:<10} {}\n", std::string_view{key}, text);
                       });
 }
 

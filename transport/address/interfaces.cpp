@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <bit>
 #include <memory>
 
 namespace troupe::transport {
@@ -33,18 +34,35 @@ bool is_loopback(const ip_endpoint& endpoint) {
   return endpoint.v6 ? endpoint.host == v6_loopback : endpoint.host[0] == 127;
 }
 
+bool is_this_machine(const std::vector<ip_network>& interfaces, const ip_endpoint& host) {
+  return is_loopback(host) || std::ranges::count(interfaces, host, &ip_network::address) > 0;
+}
+
 std::vector<ip_endpoint> interface_addresses() {
   std::vector<ip_endpoint> found;
+  for (const auto& one : interface_networks())
+    found.push_back(one.address);
+  return found;
+}
+
+std::vector<ip_network> interface_networks() {
+  std::vector<ip_network> found;
   ifaddrs* raw = nullptr;
   if (getifaddrs(&raw) != 0)
     return found;
   const std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> list{raw, freeifaddrs};
   for (const auto* at = list.get(); at; at = at->ifa_next) {
     const auto address = (at->ifa_flags & IFF_UP) ? read_address(at->ifa_addr) : std::nullopt;
-    if (address && !is_link_local(*address))
-      found.push_back(*address);
+    if (!address || is_link_local(*address))
+      continue;
+    const auto mask = read_address(at->ifa_netmask).value_or(ip_endpoint{});
+    unsigned prefix = 0;
+    for (const auto octet : mask.host)
+      prefix += static_cast<unsigned>(std::popcount(octet));
+    found.push_back({*address, prefix});
   }
-  std::stable_partition(found.begin(), found.end(), [](const auto& one) { return !is_loopback(one); });
+  std::stable_partition(found.begin(), found.end(),
+                        [](const auto& one) { return !is_loopback(one.address); });
   return found;
 }
 

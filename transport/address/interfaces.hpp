@@ -3,7 +3,7 @@
 // never announces 0.0.0.0 or ::.
 #pragma once
 
-#include "transport/address/endpoint.hpp"
+#include "transport/address/ip_network.hpp"
 
 #include <vector>
 
@@ -18,6 +18,10 @@ bool is_loopback(const ip_endpoint& endpoint);
 /// The addresses of the interfaces that are up, loopback last, with port 0. Leaves out link-local ones, which
 /// peers cannot use without our zone. Empty if the system reports none.
 std::vector<ip_endpoint> interface_addresses();
+/// The same addresses, each with the length of its subnet's prefix.
+std::vector<ip_network> interface_networks();
+/// Whether the host is on loopback, or is the address of one of these interfaces.
+bool is_this_machine(const std::vector<ip_network>& interfaces, const ip_endpoint& host);
 
 /// Returns `bound` itself, or for a wildcard host one address for each interface of its family. A
 /// `dual_stack` :: includes IPv4.

@@ -22,6 +22,19 @@ std::vector<multiaddr> best_of(const std::vector<multiaddr>& told, const link& o
   return made;
 }
 
+/// Peers only pass on signed records of up to 1 KiB, so the last direct addresses make room for the long
+/// relayed ones. Those end with this node's id: the release 0.3.0 cuts off the last /p2p, and would otherwise
+/// take the relay's address for ours.
+std::vector<multiaddr> with_relayed(std::vector<multiaddr> all, const std::vector<multiaddr>& relayed,
+                                    const peer_id& self) {
+  constexpr std::size_t direct_max = 12;
+  if (!relayed.empty())
+    all.resize(std::min(all.size(), direct_max));
+  for (const auto& address : relayed)
+    all.push_back(address.with_peer(self));
+  return all;
+}
+
 } // namespace
 
 std::vector<multiaddr> identify_service::core::addresses_now() const {
@@ -36,7 +49,7 @@ std::vector<multiaddr> identify_service::core::addresses_now() const {
 
 const identify_service::core::announcement& identify_service::core::current() {
   auto protocols = seams.protocols();
-  auto addresses = addresses_now();
+  auto addresses = with_relayed(addresses_now(), relayed_addresses, host.id());
   const bool moved = addresses != now.addresses;
   if (now.version != 0 && !moved && protocols == now.protocols)
     return now;
@@ -107,7 +120,7 @@ void identify_service::core::heard(link_id from, identify_message message, bool 
     told.observed_address = *message.observed_address;
     // Only an address that the peer dialled is ours. On outbound connections the port is a temporary one.
     const auto seen = to_endpoint(told.observed_address);
-    if (seen && peer.on->dialled() == direction::inbound)
+    if (seen && peer.on->dialled() == direction::inbound && !peer.on->is_relayed())
       observed.tell(from, host_of(peer.on->remote_address()), *seen);
   }
   const auto on = peer.on;

@@ -62,6 +62,7 @@ struct identify_service::core : std::enable_shared_from_this<core> {
   identify_seams seams;
   observed_addresses observed;
   std::vector<multiaddr> chosen_addresses; ///< announced in place of all others, if there are any
+  std::vector<multiaddr> relayed_addresses;
   announcement now;
   std::uint64_t record_seq = 0;
   std::map<link_id, peer_state> peers;

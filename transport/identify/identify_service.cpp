@@ -178,6 +178,11 @@ void identify_service::announce(std::vector<multiaddr> addresses) {
   changed();
 }
 
+void identify_service::announce_relayed(const std::vector<multiaddr>& addresses) {
+  if (std::exchange(core_->relayed_addresses, addresses) != addresses)
+    changed();
+}
+
 std::vector<multiaddr> identify_service::announced_addresses() const {
   return core_->addresses_now();
 }

@@ -64,7 +64,9 @@ public:
   /// Sets the addresses that peers are told. With an empty list, those are the listen addresses and the
   /// confirmed observed ones.
   void announce(std::vector<multiaddr> addresses);
-  std::vector<multiaddr> announced_addresses() const;
+  /// Sets the addresses at relays, which peers are told behind the others.
+  void announce_relayed(const std::vector<multiaddr>& addresses);
+  std::vector<multiaddr> announced_addresses() const; ///< without those at relays
 
 private:
   struct core;

@@ -85,13 +85,15 @@ void connection::tick(time_point now) {
       fail(transport_errc::phase_timeout, "the peer took too long");
     return;
   }
-  if (closing_ != transport_errc::none && now >= due_)
+  const bool is_spared = closing_ == transport_errc::superseded && link_->is_pinned();
+  if (closing_ != transport_errc::none && now >= due_ && !is_spared)
     return finish_closing();
   link_->tick(now);
   watch_peer(now);
   const auto& options = *setup_.options;
   const auto idle = facts_.dialled == direction::inbound ? options.idle_inbound : options.idle_outbound;
-  if (alive() && idle != duration::zero() && !link_->has_lanes() && now - link_->quiet_since() >= idle)
+  if (alive() && idle != duration::zero() && !link_->has_lanes() && !link_->is_pinned() &&
+      now - link_->quiet_since() >= idle)
     close_link(transport_errc::idle);
 }
 

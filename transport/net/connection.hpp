@@ -15,13 +15,16 @@ namespace troupe::transport {
 namespace tls {
 class context;
 }
+namespace noise {
+struct identity;
+}
 
 class connection;
 
 /// The I/O thread's own copy of network_counters.
 struct live_counters {
   std::atomic<std::uint64_t> accepted{0}, dialled{0}, links{0}, links_open{0}, bytes_received{0},
-    bytes_sent{0}, reads{0}, writes{0};
+    bytes_sent{0}, reads{0}, writes{0}, reservations{0}, circuits{0}, bytes_relayed{0};
   std::array<std::atomic<std::uint64_t>, 32> ended{}, lanes_ended{};
 
   static void add(std::atomic<std::uint64_t>& to, std::uint64_t n = 1) {
@@ -60,6 +63,7 @@ struct connection_setup {
   byte_budget* node_sends = nullptr;
   live_counters* counters = nullptr;
   connection_owner* owner = nullptr;
+  const noise::identity* noise = nullptr;
 };
 
 class connection : public std::enable_shared_from_this<connection>, public link_carrier, public flushable {

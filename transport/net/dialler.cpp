@@ -32,8 +32,21 @@ void dialler::dial(dial_request request) {
 void dialler::add(dial_in_progress& dial, const std::vector<multiaddr>& addresses) {
   for (const auto& address : addresses) {
     const auto peer = dial.request.wanted ? dial.request.wanted : address.peer();
+    const auto relay = address.relay();
+    const auto host = first_host(address);
     if (peer && options_.may_connect && !options_.may_connect(*peer, address.without_peer()))
       dial.failed({transport_errc::not_allowed, std::string{meaning_of(transport_errc::not_allowed)}});
+    else if (host && is_in(options_.denied_networks, *host))
+      dial.failed(
+        {transport_errc::not_allowed, "this node does not dial that address (peers.deny_addresses)"});
+    else if (address.value_of(multiaddr_code::p2p_circuit) &&
+             (!peer || !relay || relay->relay() || relay->peer() == peer ||
+              relay->peer() == options_.key.id()))
+      dial.failed(
+        {transport_errc::address_unusable,
+         "a relayed address ends with /p2p/RELAY/p2p-circuit/p2p/PEER, and the relay is a third node"});
+    else if (relay) // The node may be connected to the relay in another way than this address says.
+      dial.add({address});
     else if (!to_endpoint(address))
       dial.failed({transport_errc::address_unusable,
                    "an address needs /tcp/PORT or /udp/PORT/quic-v1 behind its host"});
@@ -87,12 +100,13 @@ bool dialler::attempt(dial_in_progress& dial, dial_candidate& address) {
   }
   dial.began(address, id, now, options_.address_timeout);
   const auto to = address.at;
+  const auto relay = address.relay;
   const auto wanted = dial.request.wanted ? dial.request.wanted : address.named;
   if (!std::ranges::all_of(dial.addresses, &dial_candidate::tried))
     host_.after(dial_in_progress::silence, [this, dial_key] { advance(dial_key); });
   if (verdict.evicted)
     host_.end_handshake(*verdict.evicted, {transport_errc::too_many_handshakes, "a dial took its place"});
-  host_.connect(id, to, wanted);
+  relay ? host_.connect_through(id, *relay, *wanted) : host_.connect(id, to, wanted);
   return true;
 }
 
@@ -122,7 +136,8 @@ void dialler::missed(link_id by, const multiaddr& address, const transport_error
     return;
   // With several addresses, the user needs to know which one the error is about.
   const bool is_ambiguous = dial->addresses.size() > 1;
-  dial->missed(by, {why.code, is_ambiguous ? why.detail + " (at " + address.text() + ")" : why.detail});
+  dial->missed(
+    by, {why.code, is_ambiguous ? why.detail + " (at " + address.text() + ")" : why.detail, why.is_refusal});
   advance(dial->request.id);
 }
 

@@ -21,6 +21,7 @@ public:
   virtual link_id next_link_id() = 0;
   /// Starts a connection. It may fail at once.
   virtual void connect(link_id id, const ip_endpoint& to, std::optional<peer_id> wanted) = 0;
+  virtual void connect_through(link_id id, const multiaddr& relay, const peer_id& wanted) = 0;
   /// Closes a connection, unless its link is up.
   virtual void end_handshake(link_id id, const transport_error& why) = 0;
   virtual void dial_failed(dial_id id, const transport_error& why) = 0;

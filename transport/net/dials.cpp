@@ -29,19 +29,26 @@ int weight(transport_errc code) {
 void dial_in_progress::add(const std::vector<multiaddr>& resolved) {
   for (const auto& address : resolved) {
     const auto named = address.peer();
-    const auto at = to_endpoint(address);
+    const auto relay = address.relay();
+    const auto at = relay ? to_endpoint(*relay).value_or(ip_endpoint{}) : to_endpoint(address);
     if (!at || (named && request.wanted && *named != *request.wanted) || addresses.size() == addresses_max)
       continue;
-    const bool known = std::any_of(addresses.begin(), addresses.end(),
-                                   [&](const auto& one) { return one.at == *at && one.named == named; });
+    const bool known = std::any_of(addresses.begin(), addresses.end(), [&](const auto& one) {
+      return one.at == *at && one.named == named && one.relay == relay;
+    });
     if (!known)
-      addresses.push_back({*at, named});
+      addresses.push_back(
+        {*at, named, false, relay, relay || std::ranges::count(request.last_resorts, address) > 0});
   }
 }
 
 dial_candidate* dial_in_progress::next(time_point now) {
+  const bool has_better =
+    (!trying.empty() && now < last_resort_at_) ||
+    std::ranges::any_of(addresses, [](const auto& one) { return !one.tried && !one.is_last_resort; });
   const auto found = std::ranges::find_if(addresses, [&](const dial_candidate& address) {
-    return !address.tried && (trying.empty() || now >= next_at(address.at.kind));
+    return !address.tried && !(address.is_last_resort && has_better) &&
+           (trying.empty() || now >= next_at(address.at.kind));
   });
   return found == addresses.end() ? nullptr : &*found;
 }
@@ -51,11 +58,13 @@ void dial_in_progress::began(dial_candidate& address, link_id connection, time_p
   if (trying.empty())
     next_at_.fill(now + silence);
   next_at(address.at.kind) = now + silence;
-  trying.push_back({connection, address.at.kind, now + limit});
+  last_resort_at_ = std::max(last_resort_at_, now + last_resort_after);
+  // A circuit may need a connection to the relay first, and each of its round trips takes two hops.
+  trying.push_back({connection, address.at.kind, now + (address.relay ? 2 : 1) * limit});
 }
 
 void dial_in_progress::progressed(link_id connection, time_point now) {
-  next_at(transport_kind::quic) = now + patience;
+  last_resort_at_ = next_at(transport_kind::quic) = now + patience;
   // A network may let the first packets of UDP through and drop later ones, so TCP never waits for QUIC.
   if (std::ranges::find(trying, connection, &dial_attempt::connection)->kind == transport_kind::tcp)
     next_at(transport_kind::tcp) = now + patience;
@@ -73,7 +82,7 @@ bool dial_in_progress::is_hopeless() const {
 }
 
 void dial_in_progress::failed(const transport_error& why) {
-  if (weight(why.code) >= weight(last.code))
+  if (std::pair{why.is_refusal, weight(why.code)} >= std::pair{last.is_refusal, weight(last.code)})
     last = why;
 }
 

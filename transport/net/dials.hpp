@@ -4,7 +4,8 @@
 // TCP and QUIC addresses race separately, so that a network that blocks one of them does not hold up the
 // other. Within a kind, addresses are tried in order, as in Happy Eyeballs (RFC 8305): the next one starts
 // when the last has failed or has been silent for a moment. The kind that is not first in the list starts one
-// such moment later. Pure. Owned by the dialler.
+// such moment later. Relayed addresses and other last resorts wait until the rest has had its chance. Pure.
+// Owned by the dialler.
 #pragma once
 
 #include "messages/types/time.hpp"
@@ -20,6 +21,8 @@ struct dial_candidate {
   ip_endpoint at;
   std::optional<peer_id> named; ///< the peer in the address's /p2p
   bool tried = false;
+  std::optional<multiaddr> relay = {}; ///< if it is set, `at` is where that relay listens
+  bool is_last_resort = false;
 };
 
 struct dial_attempt {
@@ -36,6 +39,8 @@ struct dial_in_progress {
   static constexpr duration silence = std::chrono::milliseconds{250};
   /// The same after a step of the handshake: the peer is alive, perhaps busy.
   static constexpr duration patience = std::chrono::seconds{2};
+  /// Time without an answer at the last ordinary address until a last resort is tried.
+  static constexpr duration last_resort_after = std::chrono::milliseconds{500};
 
   dial_request request;
   std::vector<dial_candidate> addresses; ///< in the order of preference
@@ -62,6 +67,7 @@ private:
 
   /// For each kind, when to try its next address even if attempts are unfinished.
   std::array<time_point, 2> next_at_{};
+  time_point last_resort_at_{};
 };
 
 class dials {

@@ -14,6 +14,19 @@
 
 namespace troupe::transport {
 
+/// Circuit relay v2 (docs/protocols/relay.md).
+struct relay_options {
+  bool serves = false; ///< whether this node relays for others; the limits below are for that
+  std::size_t reservations_max = 256;
+  std::size_t reservations_per_host = 16;
+  std::size_t circuits_max = 1024;
+  std::size_t circuits_per_peer = 64;
+  std::uint32_t circuit_seconds = 0; ///< how long a circuit may last; 0: no limit
+  std::uint64_t circuit_bytes = 0;   ///< what a circuit may carry in each direction; 0: no limit
+  duration reservation_lasts = std::chrono::hours{1};
+  std::size_t relays_wanted = 0; ///< relays at which this node reserves a place, unless others can dial it
+};
+
 struct network_options {
   explicit network_options(key_pair host) : key(std::move(host)) {}
 
@@ -57,6 +70,11 @@ struct network_options {
   duration unanswered_timeout = std::chrono::seconds{8};
   duration linger = std::chrono::seconds{2}; ///< how long a closing connection may take to send queued data
   duration drain = std::chrono::seconds{60}; ///< how long the lanes of a superseded link may take to end
+
+  relay_options relay;
+  std::vector<ip_network> denied_networks; ///< their hosts are neither dialled nor accepted
+  /// Gets lines for the operator about refused peers and about relays, on the I/O thread. May be null.
+  std::function<void(const std::string&)> log;
 };
 
 /// Totals since the network was made. The numbers are read one by one, so they may not fit together exactly.
@@ -72,6 +90,10 @@ struct network_counters {
   std::array<std::uint64_t, 32> ended{}; ///< closed connections by transport_errc, including refused ones
   /// Closed streams of both directions by transport_errc, including refused ones.
   std::array<std::uint64_t, 32> lanes_ended{};
+  // These three count what this node does as a relay.
+  std::uint64_t reservations = 0;
+  std::uint64_t circuits = 0;
+  std::uint64_t bytes_relayed = 0;
 };
 
 using tcp_options = network_options;   ///< deprecated

@@ -3,12 +3,15 @@
 // used on the I/O thread only, except for mounts, addresses and counters.
 #include "transport/net/socket_network.hpp"
 
+#include "messages/codec/peer_id_text.hpp"
 #include "messages/types/assert.hpp"
 #include "transport/address/own_addresses.hpp"
 #include "transport/net/connection.hpp"
 #include "transport/net/dialler.hpp"
+#include "transport/net/notice_filter.hpp"
 #include "transport/ping/responder.hpp"
 #include "transport/quic/quic_connector.hpp"
+#include "transport/relay/relay_service.hpp"
 #include "transport/tcp/tcp_connector.hpp"
 #include "transport/tls/context.hpp"
 
@@ -33,7 +36,7 @@ std::uint64_t system_wall_ms() {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
 }
 
-class network_core final : public socket_network, connection_owner, dial_host {
+class network_core final : public socket_network, connection_owner, dial_host, relay_host {
 public:
   network_core(network_options options, std::unique_ptr<tls::context> identity);
   ~network_core() override;
@@ -56,6 +59,8 @@ public:
   std::size_t connections_max() const override { return options_.admission.connections_max; }
   void announce(std::vector<multiaddr> addresses) override;
   void check_links() override;
+  std::vector<ip_network> interfaces() const override;
+  reachability reachable() const override;
 
 private:
   // ---- connection_owner
@@ -70,10 +75,21 @@ private:
   // ---- dial_host
   link_id next_link_id() override { return std::exchange(next_id_, next_id_.next()); }
   void connect(link_id id, const ip_endpoint& to, std::optional<peer_id> wanted) override;
+  void connect_through(link_id id, const multiaddr& relay, const peer_id& wanted) override {
+    relay_.connect(id, relay, wanted);
+  }
   void end_handshake(link_id id, const transport_error& why) override;
   void dial_failed(dial_id id, const transport_error& why) override;
   void after(duration delay, std::function<void()> task) override;
 
+  // ---- relay_host
+  link_ptr direct_link_to(const peer_id& peer) const override;
+  std::vector<multiaddr> announced_addresses() const override { return identify_.announced_addresses(); }
+  std::uint64_t unix_seconds() const override { return system_wall_ms() / 1000; }
+  void notice(const std::string& line) override;
+
+  bool is_denied(const multiaddr& address) const;
+  void note_refusal(const std::string& who, const multiaddr& from, std::string_view why);
   connector& connector_for(transport_kind kind) { return kind == transport_kind::tcp ? *tcp_ : *quic_; }
   connection_setup setup();
   void arm_tick();
@@ -87,6 +103,7 @@ private:
   network_options options_;
   peer_id self_;
   std::unique_ptr<tls::context> identity_;
+  noise::identity noise_{options_.key};
   live_counters counters_;
   mounts mounts_;
   byte_budget node_windows_;
@@ -104,8 +121,13 @@ private:
   std::atomic<bool> stopping_{false};
   identify_service identify_;
   unsigned ticks_ = 0;
+  std::multimap<peer_id, link_ptr> direct_links_; ///< the links of one peer are in the order of their age
+  relay_service relay_{*this, setup()};
+  notice_filter notices_;
   mutable std::mutex addresses_mutex_;
   own_addresses addresses_{options_.dual_stack};
+  std::vector<ip_network> interfaces_ = interface_networks();
+  reachability reachable_;
 };
 
 } // namespace
@@ -140,6 +162,8 @@ network_core::network_core(network_options options, std::unique_ptr<tls::context
     dialler_(*this, *loop_, gate_, options_), ticker_(loop_->context()),
     identify_(options_.key, options_.identify, seams_for_identify()) {
   for (auto& one : identify_.protocols())
+    mounts_.add(std::move(one));
+  for (auto& one : relay_.protocols())
     mounts_.add(std::move(one));
   mounts_.add(ping::responder());
 }
@@ -243,12 +267,50 @@ std::vector<multiaddr> network_core::listen_addresses() const {
   return addresses_.all();
 }
 
+std::vector<ip_network> network_core::interfaces() const {
+  const std::lock_guard guard{addresses_mutex_};
+  return interfaces_;
+}
+
+reachability network_core::reachable() const {
+  const std::lock_guard guard{addresses_mutex_};
+  return reachable_;
+}
+
+link_ptr network_core::direct_link_to(const peer_id& peer) const {
+  const auto [first, end] = direct_links_.equal_range(peer);
+  return first == end ? nullptr : std::prev(end)->second;
+}
+
+bool network_core::is_denied(const multiaddr& address) const {
+  const auto host = options_.denied_networks.empty() ? std::nullopt : first_host(address);
+  return host && is_in(options_.denied_networks, *host);
+}
+
+void network_core::notice(const std::string& line) {
+  if (options_.log && !stopping_ && notices_.admits(line, io_loop::now()))
+    options_.log(line);
+}
+
+// The port is left out, or each new attempt of the peer would be another line.
+void network_core::note_refusal(const std::string& who, const multiaddr& from, std::string_view why) {
+  const auto host =
+    from.value_of(multiaddr_code::ip4).value_or(from.value_of(multiaddr_code::ip6).value_or("?"));
+  notice("refused " + who + (from.relay() ? " through the relay at " : " from ") + host + ": " +
+         std::string{why});
+}
+
 identify_seams network_core::seams_for_identify() {
   return {[this] { return mounts_.served_ids(); },
-          [this] { return listen_addresses(); },
+          [this] {
+            auto all = listen_addresses();
+            std::erase_if(all, [this](const multiaddr& one) { return is_denied(one); });
+            return all;
+          },
           system_wall_ms,
           [this](duration delay, std::function<void()> task) { after(delay, std::move(task)); },
           [this](const link_ptr& on, const identity& told) {
+            relay_.identified(on, told, interfaces());
             if (observer_)
               observer_->link_identified(on, told);
           },
@@ -288,7 +350,10 @@ network_counters network_core::counters() const {
                       from.reads,
                       from.writes,
                       {},
-                      {}};
+                      {},
+                      from.reservations,
+                      from.circuits,
+                      from.bytes_relayed};
   for (std::size_t i = 0; i < to.ended.size(); ++i) {
     to.ended[i] = from.ended[i];
     to.lanes_ended[i] = from.lanes_ended[i];
@@ -314,7 +379,10 @@ void network_core::arm_tick() {
 void network_core::tick() {
   const auto now = io_loop::now();
   if (++ticks_ % ticks_per_address_check == 0)
-    change_addresses([](own_addresses& own) { return own.set_interfaces(interface_addresses()); });
+    change_addresses([this](own_addresses& own) {
+      interfaces_ = interface_networks();
+      return own.set_interfaces(interface_addresses());
+    });
   // Copied, because a closing connection is removed from the map.
   std::vector<std::shared_ptr<connection>> all;
   all.reserve(connections_.size());
@@ -323,10 +391,15 @@ void network_core::tick() {
   for (const auto& one : all)
     one->tick(now);
   dialler_.tick(now);
+  auto found = relay_.tick(now);
+  identify_.announce_relayed(found.relayed_addresses);
+  const std::lock_guard guard{addresses_mutex_};
+  reachable_ = std::move(found);
 }
 
 connection_setup network_core::setup() {
-  return {loop_, &options_, identity_.get(), &mounts_, &node_windows_, &node_sends_, &counters_, this};
+  return {loop_,      &options_, identity_.get(), &mounts_, &node_windows_, &node_sends_,
+          &counters_, this,      &noise_};
 }
 
 void network_core::connect(link_id id, const ip_endpoint& to, std::optional<peer_id> wanted) {
@@ -340,16 +413,21 @@ void network_core::end_handshake(link_id id, const transport_error& why) {
 }
 
 void network_core::dial_failed(dial_id id, const transport_error& why) {
-  if (observer_)
+  if (relay_service::owns(id))
+    relay_.dial_failed(id, why);
+  else if (observer_)
     observer_->dial_failed(id, why);
 }
 
 std::optional<link_id> network_core::accepted(const multiaddr& from) {
   live_counters::add(counters_.accepted);
   const auto id = next_link_id();
-  const auto verdict = gate_.accepted(id, host_of(from), io_loop::now());
+  const auto verdict = is_denied(from) ? gate_verdict{transport_errc::not_allowed, {}}
+                                       : gate_.accepted(id, host_of(from), io_loop::now());
   if (verdict.refused != transport_errc::none) {
     count_end(verdict.refused);
+    note_refusal("a connection", from,
+                 is_denied(from) ? "the address is in peers.deny_addresses" : meaning_of(verdict.refused));
     return std::nullopt;
   }
   if (verdict.evicted)
@@ -381,21 +459,37 @@ void network_core::up(connection& on) {
   change_addresses(
     [&](own_addresses& own) { return own.used(on.local_address().endpoint(transport_kind::tcp)); });
   const auto wanted = dialler_.reached(on.id());
+  if (!on.link()->is_relayed())
+    direct_links_.emplace(on.facts().remote, on.link());
+  relay_.link_up(*on.link());
   if (observer_)
-    observer_->link_up(on.link(), wanted);
+    observer_->link_up(on.link(), wanted && relay_service::owns(*wanted) ? std::nullopt : wanted);
   identify_.link_up(on.link());
 }
 
 void network_core::down(connection& on, const transport_error& why) {
   count_end(why.code);
+  const auto& facts = on.facts();
+  if (why.code == transport_errc::not_allowed)
+    note_refusal(to_base58(facts.remote), facts.address, meaning_of(why.code));
+  else if (facts.dialled == direction::inbound && (why.code == transport_errc::negotiation_failed ||
+                                                   why.code == transport_errc::certificate_refused))
+    note_refusal("a connection", facts.address, why.detail);
   if (on.is_up()) {
     counters_.links_open.fetch_sub(1, std::memory_order_relaxed);
     identify_.link_down(on.id());
+    for (auto [next, end] = direct_links_.equal_range(facts.remote); next != end;)
+      next = next->second == on.link() ? direct_links_.erase(next) : std::next(next);
+    relay_.link_down(*on.link());
     if (observer_)
       observer_->link_down(on.link(), why.code);
     return;
   }
-  dialler_.missed(on.id(), on.facts().address, why);
+  // Our part of the handshake was done, so the peer knew who we are when it closed.
+  const bool is_refusal =
+    on.link() && (why.code == transport_errc::connection_lost || why.code == transport_errc::closed_remotely);
+  dialler_.missed(on.id(), facts.address,
+                  {why.code, why.detail + (is_refusal ? "; it may not allow this node" : ""), is_refusal});
 }
 
 void network_core::gone(connection& on) {

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/tcp/tcp_connection_asio.hpp"
 
-#include "transport/mplex/mplex_muxer.hpp"
 #include "transport/tcp/acceptor_asio.hpp"
-#include "transport/yamux/yamux_muxer.hpp"
 
 #include <exception>
 
@@ -18,9 +16,7 @@ namespace {
 constexpr int reads_per_turn = 2; // then other connections get their turn
 // The buffer for reading grows to this size when a read fills it.
 constexpr std::size_t bulk_read_size = 256 * 1024;
-// Encrypted data collected for one write; one more frame may be added. A socket that blocks gets the small
-// size, as urgent frames wait behind what it has not taken.
-constexpr std::size_t write_size = 64 * 1024;
+// A socket that blocks gets small writes, as urgent frames wait behind what it has not taken.
 constexpr std::uint8_t write_doublings_max = 2;
 // No new frames are encrypted while the socket is blocked, so this only guards against a faulty channel.
 constexpr std::size_t unsent_max = 1u << 20;
@@ -35,10 +31,10 @@ ssize_t send_some(int socket, byte_view data) {
 
 } // namespace
 
-tcp_connection::tcp_connection(const connection_setup& setup, link_facts facts, upgrade_options how,
-                               tcp::socket socket, tcp::endpoint peer)
-  : connection(setup, std::move(facts)), socket_(std::move(socket)), peer_(std::move(peer)),
-    upgrade_(std::make_unique<upgrade>(std::move(how))), moved_(io_loop::now()) {}
+tcp_connection::tcp_connection(const connection_setup& setup, const link_facts& facts,
+                               std::optional<peer_id> wanted, tcp::socket socket, tcp::endpoint peer)
+  : upgraded_connection(setup, facts, std::move(wanted)), socket_(std::move(socket)), peer_(std::move(peer)),
+    moved_(io_loop::now()) {}
 
 void tcp_connection::start() {
   if (facts().dialled == direction::inbound)
@@ -67,12 +63,9 @@ void tcp_connection::begin_upgrade() {
   socket_.non_blocking(true, failed);
   if (failed)
     return fail(transport_errc::connection_lost, failed.message());
-  upgrade_->start();
-  send_outgoing();
-  if (!alive())
-    return;
-  upgrade_->work_ahead();
-  arm_read();
+  start_upgrade();
+  if (alive())
+    arm_read();
 }
 
 // ---- reading
@@ -110,7 +103,7 @@ bool tcp_connection::receive_once() {
   if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
     return false;
   if (n <= 0) {
-    ended_by_peer(muxer_ && (muxer_->expects_end() || channel_->closed()));
+    input_has_ended();
     return false;
   }
   const auto size = static_cast<std::size_t>(n);
@@ -121,74 +114,6 @@ bool tcp_connection::receive_once() {
     return false;
   room.resize(bulk_read_size);
   return true;
-}
-
-void tcp_connection::ended_by_peer(bool is_orderly) {
-  input_ended_ = is_orderly && is_linked() && muxer_->holds_data();
-  if (input_ended_)
-    return close_link(transport_errc::closed_remotely);
-  fail(is_orderly ? transport_errc::closed_remotely : transport_errc::connection_lost,
-       is_up() ? "the peer closed the connection" : "the peer closed the connection during the handshake");
-}
-
-void tcp_connection::feed(byte_view data) {
-  if (is_lingering())
-    return;
-  if (is_linked())
-    return read_link(data);
-  const auto before = upgrade_->phase();
-  const auto after = upgrade_->feed(data);
-  send_outgoing();
-  if (!alive())
-    return;
-  if (after == upgrade_phase::failed)
-    return fail(upgrade_->error().code, upgrade_->error().detail);
-  if (before != after)
-    progressed();
-  if (after == upgrade_phase::done)
-    upgraded();
-}
-
-void tcp_connection::upgraded() {
-  channel_ = upgrade_->take_engine();
-  const auto protocol = std::exchange(upgrade_, nullptr)->muxer();
-  if (auto refusal = authenticated(channel_->remote()))
-    return fail(refusal->code, std::move(refusal->detail));
-  const auto& limits = setup_.options->session;
-  const auto now = io_loop::now();
-  const bool is_inbound = facts().dialled == direction::inbound;
-  if (protocol == muxer_protocol::yamux)
-    muxer_ = std::make_unique<yamux::yamux_muxer>(is_inbound ? yamux::role::listener : yamux::role::dialer,
-                                                  limits, windows_, sends_, *link(), now);
-  else
-    muxer_ = std::make_unique<mplex::mplex_muxer>(limits, windows_, sends_, *link(), now);
-  muxer_->greet(now);
-  // The dialler finishes the handshake before the listener has checked its identity. It knows that it was
-  // accepted only when the listener sends something.
-  if (is_inbound)
-    heard();
-  read_link({});
-}
-
-void tcp_connection::read_link(byte_view data) {
-  channel_->feed(data);
-  const auto why = muxer_->read(*channel_, io_loop::now());
-  if (why != transport_errc::none) {
-    muxer_->go_away(why);
-    produce(setup_.loop->cipher.outgoing.size() + 1);
-  }
-  if (!setup_.loop->cipher.outgoing.empty())
-    send_outgoing();
-  if (!alive())
-    return;
-  if (why != transport_errc::none)
-    return fail(why, std::string{meaning_of(why)});
-  if (channel_->error() != transport_errc::none)
-    return fail(channel_->error(), channel_->error_detail());
-  if (channel_->closed())
-    return ended_by_peer(true);
-  if (muxer_->wants_to_send())
-    touch();
 }
 
 // ---- sending
@@ -220,15 +145,6 @@ void tcp_connection::send() {
 
 bool tcp_connection::is_sending() const {
   return !input_ended_ && (blocked_ || muxer_->wants_to_send() || muxer_->has_queued());
-}
-
-// Encrypts up to about `limit` bytes of waiting frames. Returns false if the channel fails.
-bool tcp_connection::produce(std::size_t limit) {
-  record_writer writer{*channel_, setup_.loop->cipher, setup_.loop->staging, limit};
-  muxer_->produce(writer);
-  const bool is_written = writer.flush();
-  link()->tell_drained();
-  return is_written;
 }
 
 void tcp_connection::send_outgoing() {
@@ -305,10 +221,7 @@ void tcp_connection::watch_peer(time_point now) {
     return fail(transport_errc::keepalive_timeout, "the peer reads nothing");
   if (is_unanswered(now))
     return fail(transport_errc::keepalive_timeout, "the peer's host acknowledges nothing");
-  if (const auto why = muxer_->tick(now); why != transport_errc::none)
-    return fail(why, std::string{meaning_of(why)});
-  if (muxer_->wants_to_send())
-    touch();
+  upgraded_connection::watch_peer(now);
 }
 
 // The kernel would keep trying for minutes, with ever longer pauses. A ping of ours could not tell more, as
@@ -331,12 +244,8 @@ bool tcp_connection::is_unanswered(time_point now) {
 }
 
 bool tcp_connection::say_goodbye() {
-  if (input_ended_)
+  if (!upgraded_connection::say_goodbye())
     return false;
-  muxer_->go_away(transport_errc::none);
-  produce(write_size);
-  channel_->shutdown();
-  send_outgoing();
   if (alive() && !blocked_)
     ::shutdown(socket_.native_handle(), SHUT_WR);
   if (alive() && std::exchange(paused_, false))
@@ -344,10 +253,8 @@ bool tcp_connection::say_goodbye() {
   return true;
 }
 
-void tcp_connection::release(transport_errc) {
-  // The buffers are shared. Data of this connection left in them would be sent to the next peer.
-  setup_.loop->cipher.outgoing.clear();
-  setup_.loop->staging.clear();
+void tcp_connection::release(transport_errc why) {
+  upgraded_connection::release(why);
   boost::system::error_code ignored;
   socket_.close(ignored);
 }

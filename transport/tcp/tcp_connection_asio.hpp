@@ -4,30 +4,26 @@
 // Only the rest is stored per connection.
 #pragma once
 
-#include "transport/net/connection.hpp"
-#include "transport/tcp/framed_muxer.hpp"
-#include "transport/tcp/upgrade.hpp"
+#include "transport/tcp/upgraded_connection.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 
 namespace troupe::transport {
 
-class tcp_connection final : public connection {
+class tcp_connection final : public upgraded_connection {
 public:
   using tcp = boost::asio::ip::tcp;
 
   /// The socket of an inbound connection is connected. That of an outbound one is not open yet.
-  tcp_connection(const connection_setup& setup, link_facts facts, upgrade_options how, tcp::socket socket,
-                 tcp::endpoint peer);
+  tcp_connection(const connection_setup& setup, const link_facts& facts, std::optional<peer_id> wanted,
+                 tcp::socket socket, tcp::endpoint peer);
 
   void start() override;
   socket_address local_address() const override;
-  muxer& streams() override { return *muxer_; }
 
 private:
   void send() override;
   bool is_sending() const override;
-  bool is_delivering() const override { return input_ended_ && muxer_->holds_data(); }
   void watch_peer(time_point now) override;
   bool say_goodbye() override;
   void release(transport_errc why) override;
@@ -36,24 +32,15 @@ private:
   void arm_read();
   void on_readable();
   bool receive_once();
-  void feed(byte_view data);
-  void upgraded();
-  void read_link(byte_view data);
-  void ended_by_peer(bool is_orderly);
-  bool produce(std::size_t limit);
-  void send_outgoing();
+  void send_outgoing() override;
   bool send_unsent();
   void arm_write();
   bool is_unanswered(time_point now);
 
   tcp::socket socket_;
   tcp::endpoint peer_;
-  std::unique_ptr<upgrade> upgrade_;
-  std::unique_ptr<secure_channel> channel_;
-  std::unique_ptr<framed_muxer> muxer_;
   bool blocked_ = false;                    ///< waits until the socket accepts data again
   bool paused_ = false;                     ///< does not read until the muxer takes input again
-  bool input_ended_ = false;                ///< the peer has closed, but the muxer still holds data of it
   std::uint8_t write_doublings_ = 0;        ///< writes grow while the socket takes them whole
   time_point moved_;                        ///< when the socket last accepted data
   std::optional<time_point> sending_since_; ///< since when the kernel may have had unacknowledged data

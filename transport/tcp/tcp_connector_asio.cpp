@@ -14,7 +14,7 @@ class tcp_connector final : public connector {
 public:
   using tcp = boost::asio::ip::tcp;
 
-  explicit tcp_connector(const connection_setup& setup) : setup_(setup), noise_(setup.options->key) {}
+  explicit tcp_connector(const connection_setup& setup) : setup_(setup) {}
 
   expected<std::uint16_t, explained> listen(const ip_endpoint& at) override {
     const auto& options = *setup_.options;
@@ -39,8 +39,8 @@ public:
   std::shared_ptr<connection> dial(link_id id, const ip_endpoint& to,
                                    std::optional<peer_id> wanted) override {
     return std::make_shared<tcp_connection>(setup_, link_facts{id, {}, to_multiaddr(to), direction::outbound},
-                                            upgrade_for(direction::outbound, std::move(wanted)),
-                                            tcp::socket{setup_.loop->context()}, to_asio(to));
+                                            std::move(wanted), tcp::socket{setup_.loop->context()},
+                                            to_asio(to));
   }
 
   void close() override {
@@ -57,12 +57,6 @@ private:
     return endpoint;
   }
 
-  upgrade_options upgrade_for(direction side, std::optional<peer_id> wanted) const {
-    const auto& options = *setup_.options;
-    return {setup_.identity, &setup_.loop->cipher, side,          std::move(wanted), options.early_muxers,
-            &noise_,         options.security,     options.muxers};
-  }
-
   // Destroying the socket closes it.
   void accept(tcp::socket socket) {
     boost::system::error_code error;
@@ -75,12 +69,10 @@ private:
     const auto from = to_multiaddr(socket_address{peer.data()}.endpoint(transport_kind::tcp));
     if (const auto id = setup_.owner->accepted(from))
       setup_.owner->adopt(std::make_shared<tcp_connection>(
-        setup_, link_facts{*id, {}, from, direction::inbound}, upgrade_for(direction::inbound, std::nullopt),
-        std::move(socket), peer));
+        setup_, link_facts{*id, {}, from, direction::inbound}, std::nullopt, std::move(socket), peer));
   }
 
   connection_setup setup_;
-  noise::identity noise_;
   std::vector<std::shared_ptr<acceptor>> listeners_;
   bool closed_ = false;
 };

@@ -148,11 +148,18 @@ func collect(events event.Subscription, identified map[peer.ID]event.EvtPeerIden
 }
 
 func makeNode(more ...libp2p.Option) (host.Host, error) {
-	return libp2p.New(libp2p.NoTransports, chosenTransport, libp2p.DisableRelay(),
+	node, err := libp2p.New(libp2p.NoTransports, chosenTransport, relayTransport(),
 		libp2p.ResourceManager(&network.NullResourceManager{}), libp2p.ChainOptions(more...))
+	if err != nil {
+		return nil, err
+	}
+	return node, takeRelayRole(node)
 }
 
 func fullAddrs(node host.Host) []string {
+	if listensAtRelay() {
+		return []string{relayRole + "/p2p-circuit/p2p/" + node.ID().String()}
+	}
 	addrs := []string{}
 	for _, each := range node.Addrs() {
 		addrs = append(addrs, each.Encapsulate(multiaddr.StringCast("/p2p/"+node.ID().String())).String())
@@ -182,6 +189,9 @@ func run(args []string) error {
 	}
 	if len(args) > 2 && args[0] == "bench-stream" {
 		return benchStream(args[1], args[2])
+	}
+	if len(args) > 2 && args[0] == "bench-reserve" {
+		return benchReserve(args[1], args[2])
 	}
 	if len(args) > 1 && args[0] == "bench-topics" {
 		return benchTopics(args[1])

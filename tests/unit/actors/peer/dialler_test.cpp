@@ -228,4 +228,15 @@ TEST_CASE("dial desk: keeps the latest addresses of unknown peers and limits wai
   REQUIRE_FALSE(desk.dial(dial_desk::kind::stream, someone(1), {}, false));
 }
 
+TEST_CASE("dialler: a node that is refused backs off further than one that gets no answer", "[unit][peer]") {
+  const bool is_refusal = GENERATE(true, false);
+  dialler machine{random_stream{1}};
+  machine.keep({});
+  for (int dials = 0; dials < 10; ++dials) {
+    machine.dial_ended(false, {}, is_refusal);
+    machine.expire(dialler::redial_timer, {});
+  }
+  CHECK((drained(machine).wait.value() >= redial_backoff.max) == is_refusal);
+}
+
 } // namespace dialler_test

@@ -399,4 +399,25 @@ TEST_CASE("introductions: QUIC leaves room for TCP, and one host gets few dials"
   CHECK(dialled[introduction_addresses_max] == addresses[9]);
 }
 
+TEST_CASE("introductions: a new address at a relay is news again, but not without end", "[unit][peer]") {
+  fixture f;
+  f.join(1);
+  f.join(2, "/ip4/10.0.0.2/tcp/1");
+  auto where = entry(2);
+  for (int host = 2; host < 8; ++host)
+    where.addresses.push_back(at("/ip4/10.0.0." + std::to_string(host) + "/tcp/1"));
+  for (std::size_t relay = 1; relay < 20; ++relay) {
+    where.addresses.back() = at("/ip4/203.0.113.1/tcp/1").with_peer(number(100 + relay)).with_circuit();
+    f.machine.located(where);
+    f.machine.located(where);
+    f.drain();
+    REQUIRE(f.told[number(1)].size() == 1 + std::min(relay, introductions::relay_news_max));
+  }
+  f.hear(1, {entry(2)});
+  f.hear(1, {where});
+  f.miss(2);
+  f.pass(6s);
+  CHECK(f.last.back() == where.addresses.back());
+}
+
 } // namespace peer_introductions_test

@@ -248,4 +248,52 @@ TEST_CASE("peer book: the latest addresses are kept and tried first", "[unit][pe
   REQUIRE(known[1] == port(3000));
 }
 
+TEST_CASE("link set: a direct link wins against a relayed one, whoever dialled", "[unit][peer]") {
+  link_set links{true};
+  links.up(one, by_us, {}, true);
+  links.up(two, by_them, {});
+  links.up(three, by_them, {}, true);
+  links.followed(three, {});
+  CHECK(links.bound() == two);
+  links.down(two, {});
+  CHECK(links.bound() == one);
+}
+
+TEST_CASE("link set: the hello of a restarted peer ends the preferred link from before", "[unit][peer]") {
+  link_set links{true};
+  links.up(one, by_us, {});
+  links.established(incarnation{1});
+  links.settled();
+  links.up(two, by_them, {});
+  drained(links);
+  links.greeted(two, incarnation{1});
+  CHECK(drained(links).empty());
+  links.greeted(two, incarnation{2});
+  CHECK(drained(links) == lines{"close 1 connection_lost", "bind 2"});
+}
+
+TEST_CASE("peer book: an address whose links keep dying goes to the back for a while", "[unit][peer]") {
+  const auto quic = *multiaddr::parse("/ip4/10.0.0.1/udp/1/quic-v1");
+  const auto tcp = *multiaddr::parse("/ip4/10.0.0.1/tcp/1");
+  peer_book book;
+  book.found_at(someone(1), {quic, tcp}, {});
+  const auto dial = [&](duration now) { return book.ranked({{}, someone(1), {quic, tcp}}, at(now)); };
+  book.link_ended(someone(1), quic, transport_errc::closed_remotely, 9s, {});
+  book.link_ended(someone(1), quic, transport_errc::keepalive_timeout, 9s, {});
+  CHECK(dial(0s).addresses.front() == quic);
+  book.link_ended(someone(1), quic, transport_errc::keepalive_timeout, 9s, {});
+  CHECK(dial(0s).addresses.front() == tcp);
+  CHECK(dial(0s).last_resorts == std::vector{quic});
+  CHECK(book.direct_addresses(someone(1), {}) == std::vector{tcp});
+  CHECK(dial(10min).last_resorts.empty());
+  SECTION("a link that lasts clears it") {
+    book.link_ended(someone(1), quic, transport_errc::keepalive_timeout, 2min, {});
+  }
+  SECTION("only the latest deaths are kept") {
+    for (std::size_t deaths = 0; deaths < addresses_max; ++deaths)
+      book.link_ended(someone(1), tcp, transport_errc::connection_lost, 9s, {});
+  }
+  CHECK(std::ranges::count(dial(0s).last_resorts, quic) == 0);
+}
+
 } // namespace link_set_test

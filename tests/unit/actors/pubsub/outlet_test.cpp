@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The queues of RPCs to peers.
-#include "actors/pubsub/outlet.hpp"
+#include "actors/pubsub/outlets.hpp"
+
+#include "tests/support/machine_driver.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -148,6 +150,68 @@ TEST_CASE("pubsub: messages that a pause holds back count against the limit of t
     dropped += one.publish(60'000);
   REQUIRE(dropped == 10);
   REQUIRE(one.queue.is_crowded());
+}
+
+/// Opens outlets as the router's actor does.
+struct all_queues {
+  outlet::total total = std::make_shared<std::atomic<std::size_t>>(0);
+  std::shared_ptr<stopped_clock> clock = std::make_shared<stopped_clock>();
+  outlets all{nullptr, nullptr, clock, total};
+  std::uint64_t attempts = 0;
+
+  std::shared_ptr<full_lane> open(const peer_id& to) {
+    all.open(to).handler->reset();
+    auto lane = std::make_shared<full_lane>();
+    outlet_opened up{to, ++attempts, std::make_shared<outlet>(peer::stream{lane, true}, clock, total), {}};
+    REQUIRE(all.take(up));
+    return lane;
+  }
+  void publish(const peer_id& to, std::size_t size) const {
+    rpc_writer rpc;
+    rpc.publish(encode_message("t", bytes(size)));
+    all.find(to)->send(std::move(rpc));
+    all.find(to)->drained(size);
+  }
+};
+
+TEST_CASE_METHOD(all_queues, "pubsub: what went into a replaced connection is sent again, up to a limit",
+                 "[unit][pubsub]") {
+  const bool is_link_lost = GENERATE(true, false);
+  const auto peer = test::actor_number(1);
+  open(peer);
+  all.peer_opened_stream(peer);
+  publish(peer, 100'000);
+  all.peer_opened_stream(peer);
+  for (int count = 0; count < 8; ++count)
+    publish(peer, 900'000);
+  all.take(outlet_closed{peer, attempts, is_link_lost});
+  CHECK(open(peer)->written / 100'000 == (is_link_lost ? 45 : 0));
+}
+
+TEST_CASE_METHOD(all_queues, "pubsub: only a few outlets keep copies at one time", "[unit][pubsub]") {
+  for (std::size_t number = 0; number <= outlets::doubted_max; ++number) {
+    const auto peer = test::actor_number(number);
+    open(peer);
+    all.peer_opened_stream(peer);
+    all.peer_opened_stream(peer);
+    CHECK(all.find(peer)->is_in_doubt() == (number < outlets::doubted_max));
+  }
+}
+
+TEST_CASE_METHOD(all_queues, "pubsub: a topic that still has the outlet of a lost connection loses nothing",
+                 "[unit][pubsub]") {
+  const auto peer = test::actor_number(1);
+  open(peer);
+  const auto publish_on_old = [old = all.find(peer)] {
+    rpc_writer rpc;
+    rpc.publish(encode_message("t", bytes(1'000)));
+    old->send(std::move(rpc));
+  };
+  all.take(outlet_closed{peer, attempts, true});
+  publish_on_old();
+  const auto lane = open(peer);
+  publish_on_old();
+  CHECK(lane->written / 1'000 == 2);
 }
 
 } // namespace outlet_test

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/net/dials.hpp"
+#include "transport/net/notice_filter.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -82,6 +83,30 @@ TEST_CASE("dials: silent QUIC addresses delay those of TCP by one step, however 
     }
   constexpr auto step = dial_in_progress::silence;
   CHECK(tcp_starts == std::vector{step, 2 * step, 3 * step});
+}
+
+TEST_CASE("dials: relays and dying addresses wait until the others have had their chance", "[unit][tcp]") {
+  const auto last = GENERATE(at(1), other.with_circuit());
+  dials all{1};
+  auto* dial = all.add({dial_id{1}, wanted.peer(), {}, {at(1)}});
+  dial->add({last, at(3)});
+  const time_point now{std::chrono::hours{1}};
+  REQUIRE(dial->next(now)->at.port == 3);
+  dial->began(*dial->next(now), link_id{1}, now, std::chrono::seconds{5});
+  CHECK_FALSE(dial->next(now + dial_in_progress::silence));
+  CHECK(dial->next(now + dial_in_progress::last_resort_after));
+  dial->progressed(link_id{1}, now);
+  CHECK_FALSE(dial->next(now + dial_in_progress::last_resort_after));
+}
+
+TEST_CASE("dials: strangers cannot fill the log with refusals", "[unit][tcp]") {
+  notice_filter filter;
+  for (std::size_t line = 0; line < notice_filter::lines_max; ++line) {
+    REQUIRE(filter.admits(std::to_string(line), {}));
+    REQUIRE_FALSE(filter.admits(std::to_string(line), {}));
+  }
+  CHECK_FALSE(filter.admits("another", {}));
+  CHECK(filter.admits("0", time_point{} + notice_filter::period));
 }
 
 } // namespace dials_test

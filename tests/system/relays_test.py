@@ -1,0 +1,225 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""relays_test.py TROUPE CLASS [GO_PEER]: nodes that nobody can dial, and paths that fail (docs/guides/networks.md).
+
+The classes run in network namespaces, and are skipped if those cannot be made."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+import unittest
+from pathlib import Path
+
+from namespaces import SKIPPED, add_machine, address, run_again_in_namespace
+from networks_test import TROUPE, NodesCase
+from programs import Node, eventually, expect, run
+
+PUBLIC = "203.0.113.1"
+TCP, QUIC = "/tcp/4001", "/udp/4001/quic-v1"
+ANYWHERE = ("--listen", "/ip4/0.0.0.0/tcp/4001")
+
+
+def firewall(*rules):
+    """Replaces the rules of the router."""
+    chains = [
+        "flush ruleset",
+        "add table ip t",
+        "add chain ip t passing { type filter hook forward priority 0; }",
+        "add chain ip t leaving { type nat hook postrouting priority 100; }",
+    ]
+    run("nft", "-f", "-", typed="\n".join([*chains, *(f"add rule ip t {rule}" for rule in rules), ""]))
+
+
+def command(node, *words):
+    return run(*node.inside, TROUPE, *words, "--api", node.api)
+
+
+def transport_to(node, other_id):
+    peers = json.loads(command(node, "peer", "connections", "--json"))["peers"]
+    return next((each["connections"][0]["transport"] for each in peers if each["peer"] == other_id), None)
+
+
+class Machines(NodesCase):
+    def setUp(self):
+        super().setUp()
+        Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
+        firewall()
+        self.machines = {number: add_machine(number, self.at_the_end) for number in (1, 2, 3)}
+        for number in self.machines:  # The kernel takes its time to remove the cables of an ended namespace.
+            self.at_the_end.callback(run, "ip", "link", "del", f"cable{number}")
+
+    def start_on(self, number, *flags, name=""):
+        inside = self.machines[number]
+        node = Node(TROUPE, self.folder / f"{number}{name}", *flags, level="info", prefix=inside)
+        node.inside = inside
+        return self.at_the_end.enter_context(node)
+
+    def check_file(self, holder, reader, size=1_000_000):
+        file, copy = self.folder / "file", self.folder / "copy"
+        file.write_bytes(os.urandom(size))
+        copy.unlink(missing_ok=True)
+        name = command(holder, "put", file).split()[0]
+        eventually(lambda: command(reader, "get", name, "-o", copy))
+        self.assertTrue(file.read_bytes() == copy.read_bytes())
+
+
+class Homes(Machines):
+    """Machines 1 and 2 are each behind a NAT that lets nothing in. Machine 3 has a public address."""
+
+    def setUp(self):
+        super().setUp()
+        run(*self.machines[3], "ip", "addr", "add", f"{PUBLIC}/32", "dev", "eth0")
+        run("ip", "route", "add", PUBLIC, "dev", "cable3")
+        masks = (f"leaving iifname cable{n} snat to 198.51.100.{n} random" for n in (1, 2))
+        firewall(*masks, "passing ct state new oifname != cable3 counter drop")
+
+    def start_public(self, *flags, tail=TCP):
+        return self.start_on(3, "--listen", f"/ip4/{PUBLIC}{tail}", *flags)
+
+
+class Routers(Homes):
+    def check_group(self, tail):
+        rule = ("--group-changes", "approved")
+        public = self.start_public("--relay", *rule, tail=tail)
+        ann, bob = (self.start_on(n, *ANYWHERE, *rule, "--peer", public.address) for n in (1, 2))
+        for node in (public, ann, bob):
+            node.wait_until("peers 3")
+            node.ask(f"trust {ann.id}")
+        for size, (sponsor, joiner) in enumerate(((ann, bob), (bob, public)), 2):
+            sponsor.ask(f"join {joiner.id}")
+            joiner.wait_until(f"voting {size}")
+        numbers = []
+        for is_restarted in (False, True):
+            if is_restarted:
+                public.process.kill()
+                eventually(lambda: expect(transport_to(ann, bob.id), None))
+                public = self.start_public("--relay", *rule, tail=tail)
+            eventually(lambda: expect((transport_to(ann, bob.id), transport_to(bob, ann.id)), ("relay", "relay")))
+            for sender, receiver in ((ann, bob), (bob, ann), (public, ann), (bob, public)):
+                sender.wait_until("peers 3")
+                numbers.append(str(len(numbers)))
+                sender.ask(f"send {receiver.id} hello {numbers[-1]}", f"add {numbers[-1]}")
+                receiver.wait_for_line(rf"\[to me\] \S+: (hello {numbers[-1]})")
+                receiver.wait_until(f"read {{{', '.join(numbers)}}}")
+                self.check_file(sender, receiver)
+            eventually(lambda: self.assertRegex(ann.ask("health"), "(?m)^healthy: .* through the relay"))
+        self.assertIn("counter packets 0 ", run("nft", "list", "ruleset"), "a private address was dialled")
+
+    def test_a_group_works_and_outlives_a_restart_of_the_relay_over_tcp(self):
+        self.check_group(TCP)
+
+    def test_a_group_works_and_outlives_a_restart_of_the_relay_over_quic(self):
+        self.check_group(QUIC)
+
+    def test_health_knows_that_nobody_can_dial(self):
+        public = self.start_public()
+        ann = self.start_on(1, *ANYWHERE, "--peer", public.address)
+        eventually(lambda: self.assertRegex(ann.ask("health"), "not healthy: .*behind a router"))
+        self.assertFalse(json.loads(command(ann, "peer", "table", "--json"))["healthy"])
+        eventually(lambda: self.assertIn("peers have dialled this node", public.ask("health")))
+        self.assertRegex(command(public, "peer", "connections"), r"/ip4/198\.51\.100\.1/tcp/.* tcp +inbound")
+
+    def test_an_allow_list_covers_relayed_peers(self):
+        public = self.start_public("--relay")
+        ann = self.start_on(1, "--peer", public.address, "--allow", public.id)
+        bob = self.start_on(2, "--peer", ann.wait_for_line(r"through the relay \S+ at (\S+)"))
+        ann.wait_for_line(f"(refused {bob.id} through the relay)")
+        bob.wait_for_line("(it may not allow this node)")
+        expect(transport_to(ann, bob.id), None)
+
+    def test_a_node_that_can_be_dialled_is_called_back(self):
+        public = self.start_public("--relay")
+        quiet = self.folder / "quiet.toml"
+        quiet.write_text("peers.introductions = false\noverlay.discovery = false\n")
+        ann = self.start_on(1, "--peer", public.address, "--config", quiet)
+        flags = ("--listen", f"/ip4/{PUBLIC}/tcp/0", "--peer", ann.wait_for_line(r"through the relay \S+ at (\S+)"))
+        server = self.start_on(3, *flags, "--config", quiet, name="server")
+        eventually(lambda: expect((transport_to(server, ann.id), transport_to(ann, server.id)), ("tcp", "tcp")), 30)
+
+
+class Go(Homes):
+    def start_go(self, number, role, *words):
+        host = PUBLIC if number == 3 else address(number)
+        words = [*self.machines[number], "env", f"PEER_HOST={host}", f"PEER_RELAY={role}", sys.argv[3], *words]
+        peer = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+        self.at_the_end.enter_context(peer)
+        return peer, json.loads(peer.stdout.readline())
+
+    def test_as_the_relay(self):
+        relay = self.start_go(3, "serve")[1]["addrs"][0]
+        ann = self.start_on(1, "--peer", relay)
+        bob = self.start_on(2, "--peer", ann.wait_for_line(r"through the relay \S+ at (\S+)"))
+        self.check_file(ann, bob, 5_000_000)
+        expect(transport_to(ann, bob.id), "relay")
+
+    def test_as_the_dialler(self):
+        ann = self.start_on(1, "--peer", self.start_public("--relay").address)
+        peer, ready = self.start_go(2, "dial")
+        place = ann.wait_for_line(r"through the relay \S+ at (\S+)")
+        print(json.dumps({"cmd": "ping", "addr": place, "count": 100}), file=peer.stdin)
+        expect(len(json.loads(peer.stdout.readline())["ms"]), 100)
+        expect(transport_to(ann, ready["peer"]), "relay")
+
+    def test_as_the_listener(self):
+        peer, ready = self.start_go(2, self.start_public("--relay").address, "StrictSign")
+        print(json.dumps({"cmd": "subscribe", "topic": "t"}), file=peer.stdin)
+        peer.stdout.readline()
+        ann = self.start_on(1, "--peer", ready["addrs"][0])
+        ann.wait_until("topic t")
+        ann.ask("publish t hello")
+
+        def check_received():
+            print(json.dumps({"cmd": "received", "topic": "t"}), file=peer.stdin)
+            expect(json.loads(peer.stdout.readline())["count"], 1)
+
+        eventually(check_received)
+        expect(transport_to(ann, ready["peer"]), "relay")
+
+
+class Paths(Machines):
+    def test_a_node_leaves_quic_if_each_of_its_connections_is_cut(self):
+        holder = self.start_on(2, "--listen", f"/ip4/{address(2)}{QUIC}", *ANYWHERE)
+        reader = self.start_on(1, "--peer", holder.address)
+        reader.wait_until("peers 2")
+        Path("/proc/sys/net/netfilter/nf_conntrack_acct").write_text("1")
+        firewall("passing meta l4proto udp ct bytes > 100000 drop")
+        self.check_file(holder, reader, 3_000_000)
+        expect(transport_to(reader, holder.id), "tcp")
+
+    def test_a_restarted_subscriber_gets_all_that_is_sent_although_its_old_connection_hangs(self):
+        nodes = {number: self.start_on(number, "--listen", f"/ip4/{address(number)}{TCP}") for number in (1, 2)}
+        # The link that the smaller id has dialled is the preferred one.
+        (_, writer), (place, reader) = sorted(nodes.items(), key=lambda each: each[1].id)
+        reader.ask("subscribe t")
+        writer.ask(f"peer {reader.address}")
+        writer.wait_until("topic t")
+        firewall(*(f"passing ip {end}addr {address(place)} tcp {end}port 4001 drop" for end in "sd"))
+        reader.process.kill()
+        reader.process.wait()
+        reader = self.start_on(place)
+        reader.ask("subscribe t", f"peer {writer.address}")
+        time.sleep(0.5)
+        sent = [n for n in range(30) if "sent" in writer.ask(f"publish t m{n}").splitlines()]
+        self.assertGreater(len(sent), 10)
+        eventually(lambda: expect(sorted(map(int, re.findall(r": m(\d+)", reader.log.read_text()))), sent), 15)
+
+    def test_denied_addresses_are_neither_dialled_nor_accepted(self):
+        settings = self.folder / "deny.toml"
+        settings.write_text('peers.deny_addresses = ["10.7.2.0/24"]\n')
+        picky = self.start_on(1, *ANYWHERE, "--config", settings)
+        denied, other = (self.start_on(n, *ANYWHERE, "--peer", picky.address) for n in (2, 3))
+        picky.wait_for_line(r"(refused a connection from 10\.7\.2\.2: .*deny_addresses)")
+        self.assertIn("does not dial that address", picky.ask(f"peer {denied.address}"))
+        eventually(lambda: expect(transport_to(picky, other.id), "tcp"))
+        expect(transport_to(picky, denied.id), None)
+
+
+if __name__ == "__main__":
+    os.environ["PATH"] += ":/usr/sbin"
+    if sys.argv[2] == "Go" and not Path(sys.argv[3]).exists():
+        sys.exit("there is no Go peer" if os.environ.get("CI") == "true" else SKIPPED)
+    if "--in-namespace" not in sys.argv:
+        sys.exit(run_again_in_namespace())
+    unittest.main(argv=[sys.argv[0], sys.argv[2]])
