@@ -120,6 +120,7 @@ class Routers(Homes):
         self.assertFalse(json.loads(command(ann, "peer", "table", "--json"))["healthy"])
         eventually(lambda: self.assertIn("peers have dialled this node", public.ask("health")))
         self.assertRegex(command(public, "peer", "connections"), r"/ip4/198\.51\.100\.1/tcp/.* tcp +inbound")
+        ann.wait_for_line(r"(\[P2P\] nobody can dial this node)")
 
     def test_an_allow_list_covers_relayed_peers(self):
         public = self.start_public("--relay")

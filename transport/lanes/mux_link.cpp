@@ -42,7 +42,10 @@ void mux_link::probe(duration limit) {
     return setup_.loop->post([self = shared_from_this(), limit] { self->probe(limit); });
   if (!setup_.carrier)
     return;
-  streams().probe(limit, io_loop::now());
+  // A relay may hold a whole window in front of the ping, which takes half a minute on a slow link. The relay
+  // itself ends the circuits of a peer that has gone.
+  constexpr duration relayed_limit_min = std::chrono::seconds{45};
+  streams().probe(is_relayed() ? std::max(limit, relayed_limit_min) : limit, io_loop::now());
   setup_.carrier->touch();
 }
 

@@ -86,6 +86,7 @@ private:
   link_ptr direct_link_to(const peer_id& peer) const override;
   std::vector<multiaddr> announced_addresses() const override { return identify_.announced_addresses(); }
   std::uint64_t unix_seconds() const override { return system_wall_ms() / 1000; }
+  void log(const std::string& line) override;
   void notice(const std::string& line) override;
 
   bool is_denied(const multiaddr& address) const;
@@ -287,9 +288,14 @@ bool network_core::is_denied(const multiaddr& address) const {
   return host && is_in(options_.denied_networks, *host);
 }
 
-void network_core::notice(const std::string& line) {
-  if (options_.log && !stopping_ && notices_.admits(line, io_loop::now()))
+void network_core::log(const std::string& line) {
+  if (options_.log && !stopping_)
     options_.log(line);
+}
+
+void network_core::notice(const std::string& line) {
+  if (notices_.admits(line, io_loop::now()))
+    log(line);
 }
 
 // The port is left out, or each new attempt of the peer would be another line.

@@ -16,7 +16,8 @@ public:
   /// The direct addresses that peers are told.
   virtual std::vector<multiaddr> announced_addresses() const = 0;
   virtual std::uint64_t unix_seconds() const = 0;
-  /// Writes a line for the operator, unless the same line was written a moment ago.
+  virtual void log(const std::string& line) = 0;
+  /// Logs a line that strangers can cause, unless the same line was written a moment ago.
   virtual void notice(const std::string& line) = 0;
 };
 

@@ -87,7 +87,16 @@ void relay_service::link_down(const link& down) {
 reachability relay_service::tick(time_point now) {
   server_.tick(now);
   places_.tick(evidence_.is_open_to_all(now) ? 0 : setup_.options->relay.relays_wanted, now);
-  return evidence_.judge(host_.announced_addresses(), places_.addresses(), now);
+  auto found = evidence_.judge(host_.announced_addresses(), places_.addresses(), now);
+  if (found.is != reachability::state::unreachable) {
+    warn_at_.reset();
+  } else if (!warn_at_) {
+    warn_at_ = now + relay_patience; // A reservation may be on its way.
+  } else if (now >= *warn_at_) {
+    warn_at_ = time_point::max();
+    host_.log("nobody can dial this node, because " + found.why);
+  }
+  return found;
 }
 
 } // namespace troupe::transport

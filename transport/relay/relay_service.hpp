@@ -50,6 +50,7 @@ private:
   reach_evidence evidence_;
   std::vector<waiting_circuit> waiting_;
   dial_id last_dial_ = first_dial;
+  std::optional<time_point> warn_at_; ///< set while nobody can dial this node
 };
 
 } // namespace troupe::transport

@@ -57,7 +57,7 @@ void reservations::identified(const link_ptr& on, const identity& told) {
 
 void reservations::link_down(link_id down) {
   if (const auto gone = candidates_.extract(down); gone && !gone.mapped().addresses.empty())
-    host_.notice("lost its place at the relay " + short_name(gone.mapped().on->remote()));
+    host_.log("lost its place at the relay " + short_name(gone.mapped().on->remote()));
 }
 
 void reservations::tick(std::size_t wanted, time_point now) {
@@ -111,9 +111,8 @@ void reservations::take_answer(candidate& relay, time_point now) {
   relay.due = now + std::clamp<duration>(std::chrono::seconds{seconds_left / 2}, std::chrono::seconds{1},
                                          reserve_again_max);
   if (is_new)
-    host_.notice(fmt::format("reachable through the relay {} at {}{}", name,
-                             relay.addresses.front().with_peer(host_.self()).text(),
-                             limits_of_relay(*answer)));
+    host_.log(fmt::format("reachable through the relay {} at {}{}", name,
+                          relay.addresses.front().with_peer(host_.self()).text(), limits_of_relay(*answer)));
 }
 
 bool reservations::uses(const peer_id& relay) const {

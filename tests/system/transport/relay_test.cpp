@@ -179,4 +179,13 @@ TEST_CASE("relay: a relayed link leads no further, and brings no circuits", "[sy
   CHECK(with.nodes.tcp(listener).counters().accepted == accepted);
 }
 
+TEST_CASE("relay: a circuit outlives a ping that waits at the relay", "[system][transport][relay]") {
+  scene with;
+  const auto ends = with.all.connect(dialler, listener);
+  with.nodes.node(relay).post([] { std::this_thread::sleep_for(1500ms); });
+  std::this_thread::sleep_for(200ms);
+  ends.dialler->probe(100ms);
+  CHECK(with.all.wait_received(with.send(ends.dialler, 10), 10));
+}
+
 } // namespace relay_test
