@@ -248,10 +248,10 @@ std::vector<member_command> member_commands() {
           {"untrust", "Untrust", "help: untrust id:8f4e", "stop counting <id> as a voter, on this node only",
            false, &group::untrust, always("[CLI] Failed to untrust")},
           {"join", "RequestJoin", "help: join expects one argument: id:8f4e | me",
-           "propose that <id> joins the voting group", true, &group::join,
+           "propose or approve that <id> joins the voting group", true, &group::join,
            naming("[CLI] Failed to request join for ")},
           {"leave", "RequestLeave", "help: leave expects one argument: id:8f4e | me",
-           "propose that <id> leaves the voting group", false, &group::leave,
+           "propose or approve that <id> leaves the voting group", false, &group::leave,
            naming("[CLI] Failed to request leave for ")}};
 }
 

@@ -37,6 +37,7 @@ class Approval(GroupCase):
         expect((len(group["members"]), asked["missing"], asked["approved_by"][0]["peer"]), (4, 1, eve.id))
         bob.http(f"/api/v1/agreement/leave/{leaver.id}", b"")
         eventually(lambda: expect(len(ann.json("/api/v1/agreement")["members"]), 3))
+        ann.wait_for_line("(has left the group)")
         self.assertIn("no open requests", ann.ask("requests"))
         expect(fetch(ann.api, "POST", f"/api/v1/agreement/leave/{leaver.id}")[0].status // 100, 4)
 

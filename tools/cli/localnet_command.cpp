@@ -205,6 +205,8 @@ int run_localnet_up(const localnet_options& options) {
     return fail("localnet", ready.error().text);
   }
   print(all, options.json);
+  if (!options.json && !options.group_changes.empty())
+    std::cout << "all four are in the voting group; the column member is about the list for broadcasts\n";
   if (!options.json)
     std::cout << fmt::format("logs are in {}; try: curl -d hello http://{}/api/v1/broadcast\n",
                              options.folder, all.back().api);

@@ -37,6 +37,8 @@ void approvals::approve_if_listed(const reconfig& change) {
   const auto own = own_open();
   if (is_used || own.size() == approvals_max || std::ranges::count(own, change, &approval::change) > 0)
     return;
+  out_.log(info, "[MBR] approves the request for {}, which is listed in the settings",
+           short_name(change.who));
   is_signing_in_advance_ = true;
   sign(change, [this](auto) { is_signing_in_advance_ = false; });
 }
