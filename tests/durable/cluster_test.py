@@ -47,9 +47,18 @@ def published_port(target):
         def handle(self):
             self.server.connections += 1
             with suppress(OSError), socket.create_connection(("127.0.0.1", target)) as inner:
-                while data := (source := select.select([inner, self.request], [], [])[0][0]).recv(65536):
-                    time.sleep(self.server.delay_s if source is inner else 0)
-                    (self.request if source is inner else inner).sendall(data)
+                under_way = []  # The pieces of an answer travel together. A sleep for each would add their delays up.
+                while True:
+                    wait = max(under_way[0][0] - time.monotonic(), 0) if under_way else None
+                    for source in select.select([inner, self.request], [], [], wait)[0]:
+                        if not (data := source.recv(65536)):
+                            return
+                        if source is inner:
+                            under_way.append((time.monotonic() + self.server.delay_s, data))
+                        else:
+                            inner.sendall(data)
+                    while under_way and under_way[0][0] <= time.monotonic():
+                        self.request.sendall(under_way.pop(0)[1])
 
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Forward) as server:
         server.connections, server.delay_s, server.daemon_threads = 0, 0, True

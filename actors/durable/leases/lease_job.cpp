@@ -41,10 +41,13 @@ job_step with_terms(const std::vector<Lease>& all, const auto& name_of, const le
 
 job_step change_leases(const lease_job& job, actor_store& store, const std::string& owner,
                        lease_job_result& result) {
-  return store.release(owner, job.release)
+  // The renewals come first. If the store has just become slow, each step before them uses up the old term.
+  return with_terms(job.renew, &lease::name, job, result.renewed,
+                    std::bind_front(&actor_store::renew, &store))
     .and_then([&] {
-      return with_terms(job.renew, &lease::name, job, result.renewed,
-                        std::bind_front(&actor_store::renew, &store));
+      if (job.limits_leases)
+        store.limit_leases(lease_term_max, job.term);
+      return store.release(owner, job.release);
     })
     .and_then([&] {
       return with_terms(job.claim, std::identity{}, job, result.claimed,
@@ -140,8 +143,6 @@ actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_
   lease_job_result result{.generation = store.history() != nullptr ? store.history()->generation() : 0};
   if (result.generation != job.generation)
     return result;
-  if (job.limits_leases)
-    store.limit_leases(lease_term_max, job.term);
   return change_leases(job, store, owner, result)
     .and_then([&] {
       check_claimed_shards(job, store, owner, kinds, result);

@@ -144,7 +144,8 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
     return send_job(now);
   }
   self_.store_trouble = result.store_trouble;
-  if (!sent.job.renew.empty() || !leases_.has_name())
+  const bool was_slow = 2 * (now - sent.at) > sent.job.term;
+  if (!sent.job.renew.empty() || !leases_.has_name() || was_slow)
     term_ = std::clamp(rounds_in_term * (now - sent.at), lease_term, lease_term_max);
   leases_.released(sent.job.release);
   take_renewals(sent, result);
@@ -164,6 +165,8 @@ void lease_keeper::handle(const lease_job_ended& ended, time_point now) {
       !controller_.lead(*plan_, self_, result.members, ended.wall_ms, now))
     resign();
 
+  // After a round that has taken half of the term, a pause could let the leases expire.
+  is_hurried_ = is_hurried_ || was_slow;
   // A new plan is stored at once, unless this round has just tried that. A full disk would otherwise be asked
   // in a tight loop.
   if (is_hurried_ || !leases_.to_release().empty() || (controller_.has_next_plan() && !sent.job.plan))
