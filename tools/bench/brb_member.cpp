@@ -2,9 +2,12 @@
 #include "tools/bench/brb_member.hpp"
 
 #include "actors/agreement/broadcast/batch_pacer.hpp"
+#include "actors/agreement/broadcast/brb_errc.hpp"
 #include "messages/codec/register_codec.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <cstdio>
 #include <stdexcept>
 
 namespace troupe::bench {
@@ -73,8 +76,16 @@ void brb_member::ask(std::size_t commands, std::function<void(std::size_t refuse
   group_->execute_all(
     std::vector<command>(commands, one),
     [done = std::move(done)](const std::vector<std::string>& errors) {
-      done(static_cast<std::size_t>(
-        std::count_if(errors.begin(), errors.end(), [](const auto& error) { return !error.empty(); })));
+      // A member turns commands away while a slow sync keeps its window full. That lowers the rate, which
+      // only counts deliveries, but it is no failure of the run.
+      const auto is_error = [](const std::string& error) {
+        return !error.empty() && error != name(brb::brb_errc::source_already_has_pending_msg);
+      };
+      static std::atomic_flag has_complained;
+      if (const auto first = std::ranges::find_if(errors, is_error);
+          first != errors.end() && !has_complained.test_and_set())
+        std::fprintf(stderr, "bench brb: a member refuses commands: %s\n", first->c_str());
+      done(static_cast<std::size_t>(std::ranges::count_if(errors, is_error)));
     },
     brb::answer_when::delivered);
 }
