@@ -11,8 +11,7 @@
 #include <iostream>
 #include <utility>
 
-/// Everybody trusts the founder, and each member approves everybody who connects. Runs until the process
-/// ends.
+/// All trust the founder, and each member approves everybody who connects. Runs until the process ends.
 inline void form_group(troupe::node& self, bool is_founder, int founder_port) {
   using namespace troupe;
   const agreement::group group{self};

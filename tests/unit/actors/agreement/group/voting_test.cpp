@@ -172,10 +172,13 @@ TEST_CASE("voting group: a consent is used again if the proposal did not win", "
 TEST_CASE("voting group: a vote is sent only after it is signed and stored", "[unit][membership]") {
   voter at{3};
   at.node.holds_jobs = at.node.holds_writes = true;
-  CHECK_FALSE(at.leave(2));
+  bool is_cast = false;
+  at.machine->propose({change_kind::leave, actor_number(2)}, [&](outcome wrong) { is_cast = !wrong; });
   CHECK(at.join(3) == vote_in_progress);
   CHECK(at.node.writes.empty());
+  CHECK_FALSE(is_cast);
   at.node.answer_job();
+  CHECK(is_cast);
   at.machine->resend();
   CHECK(at.votes_sent() == 0);
   SECTION("stored") {
