@@ -32,6 +32,7 @@ void dialler::dial(dial_request request) {
 void dialler::add(dial_in_progress& dial, const std::vector<multiaddr>& addresses) {
   for (const auto& address : addresses) {
     const auto peer = dial.request.wanted ? dial.request.wanted : address.peer();
+    // The transport of a relayed address is not checked, as the node may have another link to that relay.
     const auto relay = address.relay();
     const auto host = first_host(address);
     if (peer && options_.may_connect && !options_.may_connect(*peer, address.without_peer()))
@@ -45,12 +46,10 @@ void dialler::add(dial_in_progress& dial, const std::vector<multiaddr>& addresse
       dial.failed(
         {transport_errc::address_unusable,
          "a relayed address ends with /p2p/RELAY/p2p-circuit/p2p/PEER, and the relay is a third node"});
-    else if (relay) // The node may be connected to the relay in another way than this address says.
-      dial.add({address});
-    else if (!to_endpoint(address))
+    else if (!relay && !to_endpoint(address))
       dial.failed({transport_errc::address_unusable,
                    "an address needs /tcp/PORT or /udp/PORT/quic-v1 behind its host"});
-    else if (!options_.dial_quic && address.value_of(multiaddr_code::udp))
+    else if (!relay && !options_.dial_quic && address.value_of(multiaddr_code::udp))
       dial.failed({transport_errc::address_unusable, "this node does not dial QUIC (transport.dial_quic)"});
     else
       dial.add({address});

@@ -59,7 +59,7 @@ TEST_CASE("overlay: health only names what is missing", "[actor][overlay]") {
   for (const int near : {0x01, 0x02, 0x04})
     table.connect(beginning_with(near), {});
   CHECK(health_told(table) == "healthy: depth 1, 5 of 5 known nodes are connected, among them all "
-                              "neighbours, and all bins have enough");
+                              "neighbours, and all bins have enough; no peer has dialled this node yet");
   table.disconnect(beginning_with(0x01), {});
   CHECK(health_told(table) == "not healthy yet: depth 1, 4 of 5 known nodes are connected, a neighbour is "
                               "missing (it may have left)");

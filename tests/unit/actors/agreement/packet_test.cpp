@@ -103,10 +103,10 @@ TEST_CASE("packet: frames of unknown types and invalid tables are not read", "[u
   CHECK_FALSE(read_frame(invalid, invalid.items.at(0)));
 }
 
-TEST_CASE("packet: only votes and consents take the voting lane", "[unit][brb]") {
+TEST_CASE("packet: only votes, consents and approvals take the voting lane", "[unit][brb]") {
   const auto packets = one_of_each();
   for (std::size_t kind = 0; kind < packets.size(); ++kind)
-    CHECK(is_voting(packets[kind]) == (kind >= packets.size() - 3));
+    CHECK(is_voting(packets[kind]) == (kind >= packets.size() - 4));
 }
 
 TEST_CASE("packet: the name of a lane has the data type unless it is the default", "[unit][brb]") {
