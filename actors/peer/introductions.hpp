@@ -25,8 +25,8 @@ inline const std::string introductions_protocol = "/troupe/introductions/1";
 /// could lead anywhere. Loopback addresses are included only if `loopback` is true. One host gets at most
 /// introduction_addresses_max.
 std::vector<multiaddr> diallable(const std::vector<multiaddr>& addresses, bool loopback);
-/// The first introduction_addresses_max of these, with one of TCP and one at a relay among them if there are
-/// any.
+/// Returns at most introduction_addresses_max diallable addresses, in their order. The first TCP address and
+/// the first relayed address are always among them.
 std::vector<multiaddr> introducible(const std::vector<multiaddr>& addresses, bool loopback);
 bool is_loopback(const multiaddr& address);
 
@@ -130,7 +130,7 @@ private:
     std::uint64_t local_news = 0;
     std::uint64_t public_news = 0;
     std::uint64_t told_up_to = 0; ///< the last news that it has got
-    std::set<multiaddr> told_relays = {}; ///< its addresses at relays that have been news
+    std::set<multiaddr> told_relays = {}; ///< the peer's relayed addresses that others were told of
   };
   struct candidate {
     peer_id from;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The links to one peer, and the choice of the one that carries the session: the newest of those dialled by
-// the node with the smaller peer id. A relayed link is only chosen if there is no direct one. Both ends
-// follow the same rule and so choose the same link. Links dialled by one node may come up in a different
-// order at the other; the other then follows the node that dialled. When a new link comes up, each older one
-// must prove that it is alive. So dead links are gone before surplus links are closed. A surplus link takes
-// no new streams, and ends when its streams have ended. Pure.
+// Keeps the links to one peer, and chooses the link that carries the session. Direct links come before
+// relayed ones, then links that the node with the smaller peer id has dialled, and then newer links. Both
+// nodes apply this rule, so they choose the same link. If they disagree on which link is newer, the node that
+// has dialled decides. When a new link comes up, each older one must prove that it is alive. So dead direct
+// links are gone before surplus links are closed. A surplus link takes no new streams, and ends when its
+// streams have ended. Pure.
 #pragma once
 
 #include "actors/runtime/machine.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Works out whether others can dial this node, from what identify tells on its direct links. A peer that has
-// dialled in proves that it works. A peer that sees the node at a foreign address shows that a router is in
-// between. Pure; owned by the network.
+// Decides whether others can dial this node. An inbound link shows that they can. Each peer also reports the
+// address at which it sees this node; if this machine lacks that address, a router is in between. Pure; owned
+// by the network.
 #pragma once
 
 #include "transport/network.hpp"

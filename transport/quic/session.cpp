@@ -342,7 +342,8 @@ void session::challenge_new_port(time_point now) {
   std::array<std::uint8_t, NGTCP2_MAX_UDP_PAYLOAD_SIZE> packet{};
   const auto room = std::min(challenge->size_max, packet.size()) - challenge_size;
   to_insert_ = challenge->data;
-  ngtcp2_conn_set_keep_alive_timeout(conn_, 1); // so that there is at least a ping to send
+  // The challenge needs a packet to travel in. This timeout makes ngtcp2 write at least a ping.
+  ngtcp2_conn_set_keep_alive_timeout(conn_, 1);
   const auto written = ngtcp2_conn_write_pkt(conn_, nullptr, nullptr, packet.data(), room, timestamp_of(now));
   ngtcp2_conn_set_keep_alive_timeout(conn_, nanoseconds_of(keepalive_));
   const bool is_inserted = !std::exchange(to_insert_, std::nullopt);

@@ -93,7 +93,8 @@ private:
   udp_path path_;       ///< follows the peer's port
   udp_path first_path_; ///< the only one that ngtcp2 knows, as it can abort when a peer moves twice
   port_change ports_;
-  /// Set if the current datagram had a genuine packet with a short header: whether that is the newest one.
+  /// Whether the packet that was just decrypted has the highest number so far. Empty if the current datagram
+  /// has no valid packet with a short header.
   std::optional<bool> is_newest_;
   std::optional<path_data> to_insert_; ///< the challenge for the packet that ngtcp2 is writing
   bool is_inbound_ = false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// All that a network does for circuit relay v2 (docs/protocols/relay.md): it dials and accepts circuits,
-// finds out whether it needs a relay, and may be one. Owned by the network; I/O thread only.
+// Joins the parts of circuit relay v2 (docs/protocols/relay.md). This service dials and accepts circuits,
+// reserves places if the node needs a relay, and runs the relay server. Owned by the network; I/O thread
+// only.
 #pragma once
 
 #include "transport/address/reach_evidence.hpp"

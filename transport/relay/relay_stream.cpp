@@ -126,7 +126,8 @@ void relay_stream::write(chunk_ptr data) {
   if (!lane_ || has_finished_ || data->size() == 0)
     return;
   unsent_ += data->size();
-  // Budgets count bytes, so a few bytes must not hold on to a large buffer while they wait.
+  // A mostly empty chunk is copied into a smaller one. The send budget only counts the bytes in use, so such
+  // chunks could otherwise take far more memory than it allows.
   lane_->write(data->size() < data->capacity() / 4 ? chunk::copy_of(data->view()) : std::move(data));
 }
 

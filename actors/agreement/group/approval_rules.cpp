@@ -8,8 +8,8 @@ bool counts_now(const approval& given, const view& now) {
   if (!now.is_member(given.member) || next < given.first || given.last < next ||
       given.last.value() - given.first.value() >= approval_window)
     return false;
-  // An approval is used up once a vote has changed its subject. Otherwise, anybody who has kept the approvals
-  // of a join could bring the joiner back after the group has removed it.
+  // An approval is used up once the node that it names has joined or left by a vote. Otherwise, anybody who
+  // has kept the approvals of a join could bring that node back after the group has removed it.
   const auto uses_it = [&](const auto& decided) {
     return std::ranges::count(decided.second->changes, given.change.who, &reconfig::who) > 0;
   };

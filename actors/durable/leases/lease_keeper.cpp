@@ -11,8 +11,9 @@ namespace {
 /// while the old owner still has the shard, or while the store fails each commit.
 constexpr duration claim_pause = std::chrono::milliseconds{50};
 constexpr timer_id keeper_timer{1};
-/// A lease must outlast two rounds with the store: the round that renews it, and the next one. Either can
-/// include claims, which make a round three times as long. Eight plain rounds cover that with a margin.
+/// A lease must last from the start of the round that renews it until the end of the next round. A round with
+/// claims takes three times as long as a plain one, so these two can take as long as six plain rounds. Eight
+/// leave a margin.
 constexpr int rounds_in_term = 8;
 
 } // namespace
