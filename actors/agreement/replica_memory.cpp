@@ -15,6 +15,8 @@ struct recall {
   void operator()(const own_vote_promise& own) const {
     memory.members.freeze(own.vote->group);
     memory.own_vote = own.vote;
+    if (own.vote->ballot == membership::ballot_kind::super_majority)
+      memory.own_lock = own.vote;
   }
   void operator()(const decided_promise& decided) const { memory.members.decide(decided.vote); }
   void operator()(const lock_promise& lock) const {

@@ -72,6 +72,7 @@ public:
 
   membership::member_history members;
   membership::signed_vote_ptr own_vote;     ///< our last one, or null
+  membership::signed_vote_ptr own_lock;     ///< our last super-majority ballot, or null
   std::vector<membership::approval> own_approvals; ///< the oldest comes first
   std::map<peer_id, equivocation> evidence; ///< by source
   std::map<peer_id, source_memory> sources;

@@ -251,10 +251,14 @@ expected<std::optional<std::string>, explained> read_purpose(const std::filesyst
   const auto text = as_text(*content);
   const auto prefix = prefix_of(of);
   if (!text.starts_with(prefix) || text.size() < prefix.size() + 2 || text.back() != '\n')
-    return refused(directory,
-                   fmt::format("its {0} file is damaged (write the line \"{1}NAME\" into it, with the "
-                               "--{0} that the directory was made with)",
-                               file, prefix));
+    return refused(
+      directory,
+      fmt::format("its {0} file is damaged (write the line \"{1}NAME\" into it, with the "
+                  "--{0} that the directory was made with{2})",
+                  file, prefix,
+                  of == purpose::type
+                    ? ", then -AMOUNT for an opening balance, and +approved if the group has that rule"
+                    : ""));
   return std::string{text.substr(prefix.size(), text.size() - prefix.size() - 1)};
 }
 

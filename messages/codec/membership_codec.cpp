@@ -101,10 +101,10 @@ void lay_out(signed_vote& vote, std::string_view network) {
   const auto group = to_wire(vote.group);
   const auto voter = key_of(vote.voter);
   const auto subject = proposes ? key_of(vote.change.who) : wire::Key32{};
-  builder.Finish(
-    wire::CreateVoteBody(builder, &group, vote.gen.value(), &voter, static_cast<std::uint8_t>(vote.ballot),
-                         proposes ? static_cast<std::uint8_t>(vote.change.kind) : std::uint8_t{0},
-                         proposes ? &subject : nullptr, nested_at, consent_at, faults_at, approvals_at));
+  builder.Finish(wire::CreateVoteBody(
+    builder, &group, vote.gen.value(), &voter, static_cast<std::uint8_t>(vote.ballot),
+    proposes ? static_cast<std::uint8_t>(vote.change.kind) : std::uint8_t{0}, proposes ? &subject : nullptr,
+    nested_at, consent_at, faults_at, approvals_at, vote.round));
   vote.body.assign(builder.GetBufferPointer(), builder.GetBufferPointer() + builder.GetSize());
   vote.id = signing_digest(vote_purpose, network, vote.body);
 }
@@ -151,7 +151,10 @@ expected<void, agreement_codec_errc> read_faults(const wire::VoteBody& body, con
 
 expected<void, agreement_codec_errc> read_nested(const wire::VoteBody& body, const index& earlier,
                                                  signed_vote& vote) {
-  if (!body.nested() || body.nested()->size() == 0 || body.change() != 0 || body.consent())
+  if (vote.ballot == ballot_kind::round_change && vote.round > 0 && !body.nested())
+    return {};
+  if (vote.ballot == ballot_kind::round_change || !body.nested() || body.nested()->size() == 0 ||
+      body.change() != 0 || body.consent())
     return unexpected(agreement_codec_errc::malformed);
   if (body.nested()->size() > vote_count_max - 1)
     return unexpected(agreement_codec_errc::too_many);
@@ -177,12 +180,13 @@ expected<signed_vote_ptr, agreement_codec_errc> read_vote(const wire::SignedVote
   if (!verifier.VerifyBuffer<wire::VoteBody>(nullptr))
     return unexpected(agreement_codec_errc::malformed);
   const auto& body = *flatbuffers::GetRoot<wire::VoteBody>(vote->body.data());
-  if (body.ballot() < 1 || body.ballot() > 3)
+  if (body.ballot() < 1 || body.ballot() > 4)
     return unexpected(agreement_codec_errc::malformed);
   vote->group = from_wire(*body.group());
   vote->gen = generation{body.generation()};
   vote->voter = actor_of(*body.voter());
   vote->ballot = static_cast<ballot_kind>(body.ballot());
+  vote->round = body.round();
   vote->seal = from_wire(*from.signature());
   vote->id = signing_digest(vote_purpose, network, vote->body);
   const auto read =
@@ -199,6 +203,8 @@ void append_text(const signed_vote& vote, std::string& out) {
     return;
   if (vote.ballot == ballot_kind::propose) {
     out += "P(" + text(vote.change) + ")";
+  } else if (vote.ballot == ballot_kind::round_change) {
+    out += "RC";
   } else {
     out += vote.ballot == ballot_kind::merge ? "M{" : "SM{";
     for (std::size_t i = 0; i < vote.nested.size(); ++i) {
@@ -208,13 +214,16 @@ void append_text(const signed_vote& vote, std::string& out) {
     out += "}";
   }
   out += fmt::format("@{}G{}", short_name(vote.voter), vote.gen.value());
+  if (vote.round > 0)
+    out += fmt::format("R{}", vote.round);
 }
 
 } // namespace
 
 signed_vote make_proposal(std::string_view network, const group_id& group, generation gen,
                           const peer_id& voter, const reconfig& change,
-                          const std::optional<join_consent>& consent, std::vector<approval> approvals) {
+                          const std::optional<join_consent>& consent, std::vector<approval> approvals,
+                          std::uint32_t round) {
   signed_vote vote;
   vote.group = group;
   vote.gen = gen;
@@ -222,15 +231,18 @@ signed_vote make_proposal(std::string_view network, const group_id& group, gener
   vote.change = change;
   vote.consent = consent;
   vote.approvals = std::move(approvals);
+  vote.round = round;
   vote.proposals.emplace(voter, change);
   vote.changes.insert(change);
   lay_out(vote, network);
   return vote;
 }
 
-expected<signed_vote, agreement_codec_errc>
-make_ballot(std::string_view network, const group_id& group, generation gen, const peer_id& voter,
-            ballot_kind ballot, std::vector<signed_vote_ptr> nested, std::vector<fault> faults) {
+expected<signed_vote, agreement_codec_errc> make_ballot(std::string_view network, const group_id& group,
+                                                        generation gen, const peer_id& voter,
+                                                        ballot_kind ballot,
+                                                        std::vector<signed_vote_ptr> nested,
+                                                        std::vector<fault> faults, std::uint32_t round) {
   signed_vote vote;
   vote.group = group;
   vote.gen = gen;
@@ -238,6 +250,7 @@ make_ballot(std::string_view network, const group_id& group, generation gen, con
   vote.ballot = ballot;
   vote.nested = std::move(nested);
   vote.faults = std::move(faults);
+  vote.round = round;
   const auto by_id = [](const signed_vote_ptr& a, const signed_vote_ptr& b) { return a->id < b->id; };
   std::sort(vote.nested.begin(), vote.nested.end(), by_id);
   const auto same = [](const signed_vote_ptr& a, const signed_vote_ptr& b) { return a->id == b->id; };

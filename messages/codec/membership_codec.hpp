@@ -31,7 +31,7 @@ struct reconfig {
   friend bool operator==(const reconfig&, const reconfig&) = default;
 };
 
-enum class ballot_kind : std::uint8_t { propose = 1, merge = 2, super_majority = 3 };
+enum class ballot_kind : std::uint8_t { propose = 1, merge = 2, super_majority = 3, round_change = 4 };
 
 /// The joiner agrees to be proposed in the generations `first` to `last`, both included.
 struct join_consent {
@@ -85,17 +85,19 @@ struct signed_vote {
   std::vector<signed_vote_ptr> all_nested;
   std::set<std::pair<peer_id, reconfig>> proposals; ///< the proposals at the leaves, with their proposers
   std::set<reconfig> changes;                       ///< the same changes without the proposers
+  std::uint32_t round = 0; ///< only a group whose changes need approval votes in rounds
 };
 
 /// Makes an unsigned vote with its body encoded. The caller signs `id` and sets `seal`.
 signed_vote make_proposal(std::string_view network, const group_id& group, generation gen,
                           const peer_id& voter, const reconfig& change,
                           const std::optional<join_consent>& consent = std::nullopt,
-                          std::vector<approval> approvals = {});
+                          std::vector<approval> approvals = {}, std::uint32_t round = 0);
 /// Errors: too_many, too_deep.
 expected<signed_vote, agreement_codec_errc>
 make_ballot(std::string_view network, const group_id& group, generation gen, const peer_id& voter,
-            ballot_kind ballot, std::vector<signed_vote_ptr> nested, std::vector<fault> faults = {});
+            ballot_kind ballot, std::vector<signed_vote_ptr> nested, std::vector<fault> faults = {},
+            std::uint32_t round = 0);
 
 /// The bundle for `vote`: the votes nested in it, then the vote itself.
 flat<wire::MembershipVote> encode(const signed_vote& vote);

@@ -38,19 +38,15 @@ std::size_t approvals_missing(const reconfig& change, const view& now) {
 }
 
 bool is_approved(const signed_vote& vote, const view& now) {
-  // `untrust` is the remedy for a stalled vote, so it must not spoil the proposals that were accepted before.
-  const auto was_accepted = [&](const signed_vote& one) {
-    return std::ranges::any_of(now.in_progress, [&](const auto& held) {
-      return held->id == one.id || std::ranges::count(held->all_nested, one.id, &signed_vote::id) > 0;
-    });
+  // `untrust` is the remedy for lost members, so it must not spoil a change that was accepted before.
+  const auto is_allowed = [&](const reconfig& change) {
+    const auto proves_it = [&](const signed_vote& one) {
+      return one.change == change && !sufficient_approvals(one.approvals, now).empty();
+    };
+    return now.is_voted_on(change) || proves_it(vote) ||
+           std::ranges::any_of(vote.all_nested, [&](const auto& below) { return proves_it(*below); });
   };
-  const auto is_allowed = [&](const signed_vote& one) {
-    return one.ballot != ballot_kind::propose || !sufficient_approvals(one.approvals, now).empty() ||
-           was_accepted(one);
-  };
-  return !now.needs_approval ||
-         (is_allowed(vote) &&
-          std::ranges::all_of(vote.all_nested, [&](const auto& below) { return is_allowed(*below); }));
+  return !now.needs_approval || std::ranges::all_of(vote.changes, is_allowed);
 }
 
 } // namespace troupe::membership

@@ -41,8 +41,8 @@ std::string_view name(membership_errc code) {
     return "InvalidFault";
   case membership_errc::not_approved:
     return "NotApproved";
-  case membership_errc::padded_ballot:
-    return "PaddedBallot";
+  case membership_errc::invalid_ballot:
+    return "InvalidBallot";
   }
   return "Unknown";
 }

@@ -27,7 +27,7 @@ enum class membership_errc : std::uint8_t {
   join_without_consent = 19, ///< the joiner did not agree, or not for this generation
   invalid_fault = 20,        ///< a ballot accuses a voter of votes that do not contradict each other
   not_approved = 21,         ///< a proposal lacks the approvals that the group demands
-  padded_ballot = 22,        ///< a ballot nests votes that no correct voter would nest
+  invalid_ballot = 22,       ///< no correct voter casts such a ballot under the group's rule
 };
 
 std::string_view name(membership_errc code);

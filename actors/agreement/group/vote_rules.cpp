@@ -14,30 +14,31 @@ bool accuses_rightly(const signed_vote& vote) {
                              [](const fault& one) { return contradict(*one.first, *one.second); });
 }
 
-/// Whether a ballot has more in it than that of any correct voter. A voter who adopted or nested such a
-/// ballot would have no room left for its later ones, and the generation could never be decided.
-bool is_padded(const signed_vote& vote) {
-  std::set<std::pair<peer_id, std::set<reconfig>>> positions;
-  const auto is_surplus = [&](const signed_vote_ptr& below) {
-    const bool fits =
-      is_binding(vote) ? below->changes == vote.changes : below->ballot == ballot_kind::propose;
-    return !fits || !positions.emplace(below->voter, below->changes).second;
+/// In rounds, a ballot nests one vote of each voter, all of the step before, and for its own round and
+/// change. Votes of different rounds prove nothing together, and padding would leave a decision no room.
+bool fits_rule(const signed_vote& vote, const view& now) {
+  if (!now.needs_approval)
+    return vote.ballot != ballot_kind::round_change;
+  std::set<peer_id> voters;
+  const auto belongs = [&](const signed_vote_ptr& below) {
+    return below->round == vote.round && below->depth + 1 == vote.depth && below->changes.size() == 1 &&
+           below->changes == vote.changes && voters.insert(below->voter).second;
   };
-  const auto accuses_voter = [&](const signed_vote& one) {
-    return std::ranges::any_of(one.faults,
-                               [&](const fault& proof) { return proof.first->voter == vote.voter; });
-  };
-  return std::ranges::any_of(vote.nested, is_surplus) || accuses_voter(vote) ||
-         std::ranges::any_of(vote.all_nested, [&](const auto& below) { return accuses_voter(*below); });
+  return vote.ballot != ballot_kind::merge && vote.faults.empty() &&
+         std::ranges::all_of(vote.nested, belongs);
 }
 
 std::optional<membership_errc> check_one(const signed_vote& vote, const view& now, std::size_t members_max) {
   if (vote.ballot == ballot_kind::propose) {
-    if (const auto wrong = check_change(vote.change, now, members_max))
+    // Members may be locked on a change that `trust` or `untrust` has made meanwhile, so it must still pass.
+    if (const auto wrong = check_change(vote.change, now, members_max);
+        wrong && !(now.needs_approval && now.is_voted_on(vote.change)))
       return wrong;
     if (vote.change.kind == change_kind::join && !(vote.consent && is_valid_in(*vote.consent, vote.gen)))
       return membership_errc::join_without_consent;
   }
+  if (!fits_rule(vote, now))
+    return membership_errc::invalid_ballot;
   if (!accuses_rightly(vote))
     return membership_errc::invalid_fault;
   // A valid summary of super majorities is a decision, and does not get here.
@@ -46,14 +47,12 @@ std::optional<membership_errc> check_one(const signed_vote& vote, const view& no
     return membership_errc::super_majority_ballot_is_not_super_majority;
   if (!now.is_member(vote.voter))
     return membership_errc::non_member;
-  if (now.needs_approval && is_padded(vote))
-    return membership_errc::padded_ballot;
   return std::nullopt;
 }
 
 bool proves_decision(const signed_vote& vote, const view& now) {
   const auto fits = [&](const signed_vote& one) {
-    return one.gen == now.gen.next() && one.group == now.group && accuses_rightly(one);
+    return one.gen == now.gen.next() && one.group == now.group && fits_rule(one, now) && accuses_rightly(one);
   };
   const auto holds = [&](const signed_vote_ptr& below) {
     return fits(*below) &&

@@ -2,7 +2,7 @@
 #include "actors/agreement/group/voting.hpp"
 
 #include "actors/agreement/group/approval_rules.hpp"
-#include "actors/agreement/group/quorum.hpp"
+#include "actors/agreement/group/rounds.hpp"
 #include "actors/agreement/group/vote_rules.hpp"
 
 namespace troupe::membership {
@@ -45,10 +45,18 @@ voting::voting(const replica_part& shared, consents& joiners)
   : replica_part(shared), consents_(joiners), resend_after_(options_.vote_resend_first),
     resend_timer_(out_, [this] { on_resend_timer(); }) {
   memory_.members.view.needs_approval = options_.type.needs_approval;
-  if (const auto& own = memory_.own_vote; own && own->gen == view_.gen.next()) {
-    count_in(own);
-    resend_timer_.start(resend_after_);
+  std::vector stored{memory_.own_vote};
+  if (view_.needs_approval) {
+    election_ = std::make_unique<rounds>(shared, [this] { respond_to(vote_of(self_)); });
+    stored.push_back(memory_.own_lock);
+  } else {
+    election_ = std::make_unique<merging>(shared);
   }
+  for (const auto& own : stored)
+    if (own && own->gen == view_.gen.next()) {
+      count_in(self_, own);
+      resend_timer_.start(resend_after_);
+    }
   publish_votes();
 }
 
@@ -61,6 +69,8 @@ std::optional<membership_errc> voting::force(const reconfig& change) {
     return membership_errc::overloaded;
   out_.log(info, "[BRB] {} is forcing {} to {}", short_name(self_), short_name(change.who),
            change.kind == change_kind::join ? "join" : "leave");
+  if (view_.needs_approval && !view_.in_progress.empty() && former_voters_.size() < forced_max)
+    former_voters_.push_back(view_.voters());
   journal_.write(forced_promise{view_.gen, change});
   out_.push(brb::members_changed{});
   return std::nullopt;
@@ -73,8 +83,7 @@ std::optional<membership_errc> voting::check_proposal(const reconfig& change) co
     return membership_errc::overloaded;
   if (const auto wrong = check_sponsor(self_, change, view_, options_.members_soft_max))
     return wrong;
-  const auto own = box_.vote_of(self_);
-  if (!may_vote() || (own && (own->ballot != ballot_kind::propose || own->change != change)))
+  if (!may_vote() || !election_->may_propose(change))
     return membership_errc::existing_vote_incompatible_with_new_vote;
   return std::nullopt;
 }
@@ -82,25 +91,16 @@ std::optional<membership_errc> voting::check_proposal(const reconfig& change) co
 void voting::propose(const reconfig& change, const completion& done) {
   if (const auto wrong = check_proposal(change))
     return done(wrong);
-  // One approved proposal is enough, unless `trust` or `untrust` has left it with too few approvals.
-  if (const auto own = box_.vote_of(self_); own && !sufficient_approvals(own->approvals, view_).empty())
-    return done(std::nullopt);
   const auto consent = change.kind == change_kind::join ? consents_.held(change.who) : std::nullopt;
   if (change.kind == change_kind::join && !consent)
     return consents_.ask(change.who, [=, this](auto wrong) { wrong ? done(wrong) : propose(change, done); });
   const auto asked = view_.requests.find(change);
-  auto vote =
-    proposal_for(change, consent, asked == view_.requests.end() ? std::vector<approval>{} : asked->second);
+  auto vote = make_proposal(options_.network, *view_.group, view_.gen.next(), self_, change, consent,
+                            asked == view_.requests.end() ? std::vector<approval>{} : asked->second);
   if (!is_approved(vote, view_))
     return done(membership_errc::not_approved);
-  sign_vote(std::move(vote), false);
+  cast(election_->propose(std::move(vote)));
   out_.verify({}, [done](bool) { done(std::nullopt); }); // runs after the signing, which writes the vote
-}
-
-signed_vote voting::proposal_for(const reconfig& change, const std::optional<join_consent>& consent,
-                                 const std::vector<approval>& given) const {
-  return make_proposal(options_.network, *view_.group, view_.gen.next(), self_, change, consent,
-                       view_.needs_approval ? sufficient_approvals(given, view_) : std::vector<approval>{});
 }
 
 // ---- votes of others
@@ -147,19 +147,28 @@ void voting::process(const received& input) {
     out_.log(info, "[MBR] Adding vote to history");
     return decide(decision);
   }
-  if (const auto wrong = check_vote(*vote, view_, options_.members_soft_max))
+  if (const auto wrong = check_vote(*vote, view_, options_.members_soft_max); wrong && !was_valid_lock(*vote))
     return out_.refuse(from, *wrong);
   memory_.members.freeze(vote->group);
-  const auto known = box_.vote_of(vote->voter);
-  if (count_in(vote))
+  const auto known = vote_of(vote->voter);
+  if (count_in(from, vote))
     resend(); // the others need the proof of the fault, too
-  if (const auto kept = box_.vote_of(from); kept && kept->id == vote->id && !is_binding(*kept))
-    renewed_.insert(from);
-  if (vote->voter == from && box_.faults().contains(from))
+  if (vote->voter == from && election_->faults().contains(from))
     out_.refuse(from, known && contradict(*known, *vote)
                         ? membership_errc::existing_vote_incompatible_with_new_vote
                         : membership_errc::voter_changed_mind);
-  respond_to(*vote);
+  respond_to(vote);
+}
+
+/// A precommit still locks its voter after `trust` or `untrust`. If the others refused it, they would never
+/// learn which change that voter insists on.
+bool voting::was_valid_lock(const signed_vote& vote) const {
+  return is_binding(vote) && view_.is_member(vote.voter) &&
+         std::ranges::any_of(former_voters_, [&](const auto& voters) {
+           auto then = view_;
+           then.members[then.gen] = voters;
+           return !check_vote(vote, then, options_.members_soft_max);
+         });
 }
 
 // A joiner gets the decision that let it in before the decisions that led to it.
@@ -177,8 +186,8 @@ bool voting::hold_for_later(const received& input) {
 }
 
 /// Counts a vote and those that it nests. Returns whether that has proven a voter faulty.
-bool voting::count_in(const signed_vote_ptr& vote) {
-  const auto convicted = box_.add(vote);
+bool voting::count_in(const peer_id& from, const signed_vote_ptr& vote) {
+  const auto convicted = election_->add(from, vote);
   for (const auto& who : convicted) {
     out_.log(warn, "[MBR] {} contradicts itself: its votes for generation {} do not count", short_name(who),
              vote->gen.value());
@@ -193,9 +202,11 @@ void voting::publish_votes() {
   auto& shown = memory_.members.view;
   shown.in_progress.clear();
   shown.faulty.clear();
-  for (const auto& [voter, vote] : box_.votes())
+  for (const auto& [voter, vote] : election_->votes())
     shown.in_progress.push_back(vote);
-  for (const auto& [voter, proof] : box_.faults()) {
+  if (const auto highest = election_->justification())
+    shown.in_progress.push_back(highest);
+  for (const auto& [voter, proof] : election_->faults()) {
     shown.faulty.insert(voter);
     shown.in_progress.insert(shown.in_progress.end(), {proof.first, proof.second});
   }
@@ -204,77 +215,30 @@ void voting::publish_votes() {
 // ---- our votes
 
 bool voting::may_vote() const {
-  return view_.is_member(self_) && !box_.faults().contains(self_);
+  return view_.is_member(self_) && !election_->faults().contains(self_);
 }
 
-void voting::respond_to(const signed_vote& latest) {
-  if (!may_vote())
-    return;
-  const auto& votes = box_.votes();
-  if (is_split(votes, voters()))
-    return on_split();
-  if (is_decided(votes, voters())) {
-    out_.log(info, "[MBR] Detected super majority over super majorities");
-    return cast(ballot_kind::super_majority, super_majorities_for(count(votes).winner, votes), true);
-  }
-  if (is_super_majority(votes, voters()))
-    return on_super_majority();
-  if (votes.contains(self_) || !votes.contains(latest.voter))
-    return;
-  // We have not voted yet, so we adopt this vote.
-  if (latest.ballot != ballot_kind::propose)
-    return cast(latest.ballot, latest.nested);
-  sign_vote(proposal_for(latest.change, latest.consent, latest.approvals), false);
+signed_vote_ptr voting::vote_of(const peer_id& voter) const {
+  const auto found = election_->votes().find(voter);
+  return found == election_->votes().end() ? nullptr : found->second;
 }
 
-void voting::on_split() {
-  out_.log(debug, "[MBR] Detected split vote");
-  const auto proposals = proposals_of(box_.votes());
-  std::set<reconfig> changes;
-  for (const auto& one : proposals)
-    changes.insert(one->change);
-  // If our vote binds us, somebody may have seen its changes decided.
-  const auto own = box_.vote_of(self_);
-  if (!own ||
-      (own->changes != changes && (!is_binding(*own) || is_dead(own->changes, box_.votes(), voters()))))
-    cast(ballot_kind::merge, proposals);
+void voting::respond_to(const signed_vote_ptr& latest) {
+  if (latest && may_vote() && !signing_)
+    cast(election_->respond_to(*latest));
 }
 
-void voting::on_super_majority() {
-  out_.log(info, "[MBR] Detected super majority");
-  const auto winner = count(box_.votes()).winner;
-  if (const auto own = box_.vote_of(self_)) {
-    const auto& ours = own->changes;
-    if (!std::ranges::includes(winner, ours) ||
-        (is_binding(*own) && (ours == winner || !is_dead(ours, box_.votes(), voters()))))
-      return;
-  }
-  out_.log(info, "[MBR] broadcasting super majority");
-  cast(ballot_kind::super_majority, grounds_for(winner, box_.votes()));
-}
-
-void voting::cast(ballot_kind ballot, const std::vector<signed_vote_ptr>& nested, bool decides) {
-  const auto make = [&](std::vector<fault> faults) {
-    return make_ballot(options_.network, *view_.group, view_.gen.next(), self_, ballot, nested,
-                       std::move(faults));
-  };
-  auto vote = make(box_.provable_faults());
+void voting::cast(election::next_vote vote) {
   if (!vote)
-    vote = make({}); // no room for the faults; most quorums do not need them
-  if (!vote)
-    return out_.log(error, "[MBR] cannot cast: {}", name(vote.error()));
-  sign_vote(*std::move(vote), decides);
-}
-
-void voting::sign_vote(signed_vote vote, bool decides) {
+    return;
   signing_ = true;
-  memory_.members.freeze(vote.group);
-  const auto own = std::make_shared<signed_vote>(std::move(vote));
+  memory_.members.freeze(vote->group);
+  const auto own = std::make_shared<signed_vote>(*std::move(vote));
   out_.sign(own->id, [=, this](const signature& seal) {
     signing_ = false;
     own->seal = seal;
     verified_.insert(key_of_check({self_, own->id, seal}));
-    if (decides) {
+    if (is_summary(*own)) {
       auto told = view_.voters();
       decide(own);
       if (!options_.manual_anti_entropy)
@@ -291,23 +255,22 @@ void voting::sign_vote(signed_vote vote, bool decides) {
 
 void voting::on_own_vote(const signed_vote_ptr& vote) {
   journal_.write(own_vote_promise{vote});
-  if (const auto last = box_.vote_of(self_);
+  if (const auto last = vote_of(self_);
       !last || last->changes != vote->changes || last->ballot != vote->ballot)
     resend_timer_.start(resend_after_ = options_.vote_resend_first);
-  count_in(vote);
+  count_in(self_, vote);
   for (const auto& member : view_.voters())
     if (member != self_)
-      journal_.send_when_synced(member, vote);
+      send_vote(member, vote);
   log_handling(self_);
-  respond_to(*vote);
+  respond_to(vote);
 }
 
 void voting::decide(const signed_vote_ptr& vote) {
   journal_.write(decided_promise{vote});
-  box_ = {};
+  election_->reset();
+  former_voters_.clear();
   publish_votes();
-  votes_at_resend_.clear();
-  renewed_.clear();
   resend_timer_.stop();
   for (const auto& change : vote->changes) {
     consents_.forget(change.who);
@@ -343,12 +306,18 @@ void voting::on_connected(const peer_id& peer) {
   resend_to(peer);
 }
 
+void voting::send_vote(const peer_id& member, const signed_vote_ptr& vote) {
+  if (const auto first = is_binding(*vote) ? nullptr : election_->justification())
+    journal_.send_when_synced(member, first);
+  journal_.send_when_synced(member, vote);
+}
+
 void voting::resend_to(const peer_id& member) {
   if (member == self_ || !view_.is_member(member))
     return;
-  if (const auto own = box_.vote_of(self_))
-    journal_.send_when_synced(member, own);
-  for (const auto& [voter, proof] : box_.faults())
+  if (const auto own = vote_of(self_))
+    send_vote(member, own);
+  for (const auto& [voter, proof] : election_->faults())
     if (voter != member)
       for (const auto& vote : {proof.first, proof.second})
         journal_.send_when_synced(member, vote);
@@ -360,21 +329,14 @@ void voting::resend() {
 }
 
 void voting::on_resend_timer() {
-  const auto own = box_.vote_of(self_);
+  const auto own = vote_of(self_);
   if (!own)
     return;
   resend();
   out_.push(brb::behind{});
-  if (!signing_)
-    respond_to(*own); // after a restart or `untrust`, the votes that we have may be enough
-  // Silent members may be faulty, so nobody may wait for them for ever. We merge if no vote has changed for
-  // a long time, and a quorum of voters that are not bound is still waiting.
-  const bool unchanged = same_positions(std::exchange(votes_at_resend_, box_.votes()), box_.votes());
-  const auto waiting = std::exchange(renewed_, {}).size() + 1; // with us
-  if (resend_after_ >= std::min(stall_after, options_.resend_max) && unchanged && !signing_ && may_vote() &&
-      brb::is_quorum(waiting + voters().faulty, voters().members) &&
-      !is_super_majority(box_.votes(), voters()))
-    on_split();
+  respond_to(own); // after a restart or `untrust`, the votes that we have may be enough
+  if (may_vote() && !signing_)
+    cast(election_->on_resend(resend_after_));
   resend_timer_.start(resend_after_ = std::min(2 * resend_after_, options_.resend_max));
 }
 

@@ -100,7 +100,8 @@ TEST_CASE_METHOD(group_of_four, "approvals: a voter counts only those that hold"
   of_other_group.seal =
     stub_sign(actor_number(1), approval_digest(cluster_network, group_id{}, of_other_group));
   CHECK(with(of_other_group) == reasons(membership_errc::signature));
-  CHECK(refusals_of(crafted_votes{}.merge(3, {proposal(change, {signed_by(3, change)})})) == too_few);
+  CHECK(refusals_of(crafted_votes{}.merge(3, {proposal(change, {signed_by(3, change)})})) ==
+        reasons(membership_errc::invalid_ballot));
   REQUIRE(size_after_a_while() == 4);
   CHECK(with(signed_by(1, change)).empty());
   CHECK(size_after_a_while() == 3);
@@ -197,7 +198,7 @@ TEST_CASE_METHOD(group_of_four, "approvals: a member cannot block the vote with 
   const auto wish = [&](std::uint64_t window) {
     return proposal(leave_of(3), {signed_by(3, leave_of(3), 1, window)});
   };
-  const auto padded = reasons(membership_errc::padded_ballot);
+  const auto padded = reasons(membership_errc::invalid_ballot);
   CHECK(refusals_of(by.merge(3, {by.merge(3, {by.merge(3, {wish(1)})})})) == padded);
   CHECK(refusals_of(by.merge(3, {wish(1), wish(2)})) == padded);
   CHECK(refusals_of(by.ballot(3, ballot_kind::merge, {wish(1)},

@@ -50,6 +50,8 @@ private:
   void voted(const peer_id&, const signed_vote_ptr& vote) override {
     if (vote->ballot == ballot_kind::propose)
       valid_ = vote;
+    if (vote->gen == next_)
+      round_ = is_summary(*vote) ? 0 : vote->round;
     if (!is_summary(*vote) || vote->gen < next_)
       return;
     next_ = vote->gen.next();
@@ -97,7 +99,7 @@ private:
         next_, next_,
         with().consent(change.who, consent_digest(with().network, group(), change.who, next_, next_))};
     return sealed(
-      make_proposal(with().network, group(), next_, with().self, change, consent, std::move(given)));
+      make_proposal(with().network, group(), next_, with().self, change, consent, std::move(given), round_));
   }
 
   signed_vote_ptr sealed(signed_vote made) const {
@@ -107,6 +109,7 @@ private:
 
   std::set<peer_id> members_;
   generation next_{1};
+  std::uint32_t round_ = 0;
   std::map<reconfig, std::map<peer_id, approval>> heard_;
   std::set<reconfig> happened_;
   signed_vote_ptr valid_; ///< the last proposal of another member

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/agreement/group/rounds.hpp"
+
+#include "actors/agreement/group/approval_rules.hpp"
+#include "actors/agreement/group/quorum.hpp"
+#include "actors/agreement/group/vote_rules.hpp"
+
+namespace troupe::membership {
+namespace {
+
+/// Orders the votes of one voter. In each round, it casts a round change, a prevote and a precommit at most.
+auto position_of(const signed_vote& vote) {
+  return std::tuple{vote.round, vote.ballot != ballot_kind::round_change, vote.ballot};
+}
+
+const reconfig& change_of(const signed_vote& vote) {
+  return *vote.changes.begin();
+}
+
+} // namespace
+
+// ---- counting
+
+std::vector<peer_id> rounds::add(const peer_id&, const signed_vote_ptr& vote) {
+  std::vector bundles{vote};
+  if (vote->voter == self_ && vote->round > round_.number) {
+    round_ = {vote->round};
+    for (const auto& [voter, early] : latest_)
+      bundles.push_back(early);
+  }
+  std::vector<peer_id> convicted;
+  for (const auto& bundle : bundles) {
+    auto all = bundle->nested;
+    all.push_back(bundle);
+    for (const auto& one : all)
+      if (!count_one(one))
+        convicted.push_back(one->voter);
+  }
+  return convicted;
+}
+
+/// Returns false if this vote proves its voter faulty.
+bool rounds::count_one(const signed_vote_ptr& vote) {
+  if (!vote->changes.empty()) {
+    auto& known = candidates_[change_of(*vote)];
+    if (!is_binding(*vote) && (!known.prevote || !sufficient_approvals(vote->approvals, view_).empty()))
+      known.prevote = vote;
+    if (is_binding(*vote) && (!known.precommit || known.precommit->round < vote->round))
+      known.precommit = vote;
+  }
+  // Own votes always count. A node that trusts itself again could otherwise prevote twice.
+  if (faults_.contains(vote->voter) || (vote->voter != self_ && !view_.is_member(vote->voter)))
+    return true;
+
+  auto& latest = latest_[vote->voter];
+  if (!latest || position_of(*latest) < position_of(*vote))
+    latest = vote;
+  auto first = latest;
+  if (vote->round == round_.number && !vote->changes.empty())
+    first =
+      (is_binding(*vote) ? round_.precommits : round_.prevotes).try_emplace(vote->voter, vote).first->second;
+  if (vote->ballot != ballot_kind::propose || position_of(*first) != position_of(*vote) ||
+      first->id == vote->id)
+    return true;
+  faults_[vote->voter] = {first, vote};
+  latest_.erase(vote->voter);
+  return false;
+}
+
+void rounds::reset() {
+  round_ = {};
+  latest_.clear();
+  faults_.clear();
+  candidates_.clear();
+  timer_.stop();
+}
+
+std::optional<std::uint32_t> rounds::round_reached_by(std::size_t members) const {
+  std::vector<std::uint32_t> reached;
+  for (const auto& [voter, vote] : latest_)
+    if (counts(voter))
+      reached.push_back(vote->round);
+  std::ranges::sort(reached, std::greater{});
+  return reached.size() < members ? std::nullopt : std::optional{reached[members - 1]};
+}
+
+signed_vote_ptr rounds::justification() const {
+  signed_vote_ptr highest;
+  for (const auto& [change, known] : candidates_)
+    if (known.precommit && (!highest || highest->round < known.precommit->round))
+      highest = known.precommit;
+  return highest;
+}
+
+// ---- this node's votes
+
+election::next_vote rounds::propose(signed_vote proposal) {
+  auto& known = candidates_[proposal.change];
+  known.prevote = std::make_shared<const signed_vote>(std::move(proposal));
+  return advance();
+}
+
+election::next_vote rounds::advance() {
+  const auto& members = view_.voters();
+  if (auto decision = sum_up(round_.precommits))
+    return decision;
+  // More than a third includes a correct member, so faulty ones cannot end a round early.
+  if (const auto later = round_reached_by(approvals_needed(members.size())); later > round_.number)
+    return change_round(*later);
+  const bool has_precommitted = round_.precommits.contains(self_);
+  if (auto precommit = has_precommitted ? std::nullopt : sum_up(round_.prevotes))
+    return precommit;
+
+  const auto choice = own_choice();
+  // A member that is ahead may know of a change, and needs the rounds to go on until it leads.
+  if (!choice && round_reached_by(1) <= round_.number)
+    return std::nullopt;
+  // Round 0 has no leader, as the members mostly want the same change.
+  const bool may_prevote = !has_precommitted && !round_.prevotes.contains(self_);
+  if (choice && may_prevote && round_.number == 0)
+    return prevote(*choice);
+  const auto turn = (view_.gen.next().value() + round_.number) % members.size();
+  const auto& leader = *std::next(members.begin(), static_cast<std::ptrdiff_t>(turn));
+  if (may_prevote && round_.prevotes.contains(leader))
+    if (auto same = prevote(round_.prevotes.at(leader)->change))
+      return same;
+
+  // Time only runs with a quorum, or a member that is cut off would get far ahead of the others.
+  if (round_reached_by(brb::quorum(members.size())) < round_.number)
+    return std::nullopt;
+  round_.began = round_.began.value_or(out_.now());
+  // The leader waits half a round for the locks of slower members. They would refuse any other change.
+  const bool leads = choice && may_prevote && leader == self_;
+  const auto due = *round_.began + options_.vote_resend_first * (round_.number + 1) * (leads ? 1 : 2);
+  if (out_.now() >= due)
+    return leads ? prevote(*choice) : change_round(round_.number + 1);
+  timer_.start(due - out_.now());
+  return std::nullopt;
+}
+
+std::optional<reconfig> rounds::own_choice() const {
+  if (const auto highest = justification())
+    return change_of(*highest);
+  for (const auto& [change, known] : candidates_)
+    if (!check_change(change, view_, options_.members_soft_max) && is_approved(*known.prevote, view_))
+      return change;
+  return std::nullopt;
+}
+
+/// Returns nothing if this node is locked on another change.
+election::next_vote rounds::prevote(const reconfig& change) const {
+  const auto& known = candidates_.at(change);
+  const auto& lock = memory_.own_lock;
+  const bool is_locked = lock && lock->gen == view_.gen.next();
+  if (is_locked && !(known.precommit && known.precommit->round >= lock->round))
+    return std::nullopt;
+  return make_proposal(options_.network, *view_.group, view_.gen.next(), self_, change,
+                       known.prevote->consent, sufficient_approvals(known.prevote->approvals, view_),
+                       round_.number);
+}
+
+election::next_vote rounds::change_round(std::uint32_t number) const {
+  out_.log(info, "[MBR] the vote on generation {} goes into round {}", view_.gen.next().value(), number);
+  return *make_ballot(options_.network, *view_.group, view_.gen.next(), self_, ballot_kind::round_change, {},
+                      {}, number);
+}
+
+/// Makes a precommit of a quorum of prevotes, or a decision of a quorum of precommits.
+election::next_vote rounds::sum_up(const votes_by_voter& step) const {
+  const auto quorum = brb::quorum(view_.voters().size());
+  if (step.size() < quorum)
+    return std::nullopt;
+  std::map<reconfig, std::vector<signed_vote_ptr>> by_change;
+  for (const auto& [voter, vote] : step)
+    if (counts(voter) && (!is_binding(*vote) || shows_super_majority(*vote, view_.voters())))
+      by_change[change_of(*vote)].push_back(vote);
+  for (auto& [change, agreeing] : by_change) {
+    if (agreeing.size() < quorum)
+      continue;
+    // Precommits with the fewest prevotes of faulty voters come first. Those voters can give each precommit
+    // other prevotes, and a bundle has no room for all of them.
+    std::ranges::stable_sort(agreeing, {}, [this](const signed_vote_ptr& vote) {
+      return std::ranges::count_if(vote->nested, [this](const auto& below) { return !counts(below->voter); });
+    });
+    agreeing.resize(quorum);
+    if (auto ballot = make_ballot(options_.network, *view_.group, view_.gen.next(), self_,
+                                  ballot_kind::super_majority, agreeing, {}, round_.number))
+      return *std::move(ballot);
+  }
+  return std::nullopt;
+}
+
+} // namespace troupe::membership
