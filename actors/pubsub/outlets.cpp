@@ -74,9 +74,18 @@ bool outlets::take(outlet_opened& up) {
   return true;
 }
 
-void outlets::peer_opened_stream(const peer_id& who) {
-  if (!writers_.insert(who).second)
+bool outlets::peer_opened_stream(const peer_id& who, const peer::stream& on) {
+  const auto [streams, is_first] = writers_.try_emplace(who);
+  streams->second.push_back(on);
+  if (!is_first)
     doubt(who);
+  return !is_first && not_rust_.contains(who);
+}
+
+bool outlets::peer_closed_stream(const peer_id& who, const peer::stream& on) {
+  const auto streams = writers_.find(who);
+  return streams != writers_.end() && std::erase(streams->second, on) > 0 && streams->second.empty() &&
+         not_rust_.contains(who);
 }
 
 void outlets::doubt(const peer_id& who) {

@@ -49,7 +49,9 @@ public:
   bool take(const outlet_closed& down);
   /// The peer has opened a stream. A second one may come from a new connection, while this node still writes
   /// into a dead one. If the outlet's connection then ends, its next outlet sends the messages since again.
-  void peer_opened_stream(const peer_id& who);
+  /// Both functions return whether the peer is going to tell its subscriptions again. rust-libp2p never does.
+  bool peer_opened_stream(const peer_id& who, const peer::stream& on = {});
+  bool peer_closed_stream(const peer_id& who, const peer::stream& on);
   /// Turns off the pauses for this peer if `agent` (from the identify protocol) shows that it is not
   /// rust-libp2p.
   void identified(const peer_id& who, std::string_view agent);
@@ -77,7 +79,8 @@ private:
   std::uint64_t last_attempt_ = 0;
   std::map<peer_id, entry> all_;
   std::set<peer_id> not_rust_; ///< a peer without identify may be rust-libp2p
-  std::set<peer_id> writers_;  ///< the peers that have opened a stream
+  /// The peers that have opened a stream, each with those of its streams that are still open.
+  std::map<peer_id, std::vector<peer::stream>> writers_;
   std::map<peer_id, outlet_ptr> doubted_;
 };
 

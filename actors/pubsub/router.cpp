@@ -12,6 +12,7 @@ namespace {
 constexpr timer_id retry_timer{1};
 constexpr timer_id router_heartbeat_timer{2};
 constexpr timer_id announce_timer{3};
+constexpr duration resubscribe_within = std::chrono::seconds{2};
 constexpr backoff_options retry_wait{.min = std::chrono::seconds{1}, .max = std::chrono::minutes{1}};
 
 } // namespace
@@ -138,6 +139,8 @@ void router::heartbeat(time_point now) {
   suggestions_tried_ = 0;
   for (auto& [peer, one] : peers_) {
     one.used = {};
+    if (now >= one.confirm_by)
+      drop_unconfirmed(one, now);
     one.record->unwanted.shift();
     one.record->ids_requested.store(0, std::memory_order_relaxed);
     one.record->bytes_requested.store(0, std::memory_order_relaxed);
@@ -166,7 +169,19 @@ void router::send_announcements() {
 
 // ---- subscriptions
 
-/// Its subscriptions stay, as rust-libp2p does not repeat them on a second stream.
+/// The subscriptions stay for a moment, or a stream that only moves to another link would lose messages.
+void router::handle(const resubscribing& who, time_point now) {
+  if (const auto known = peers_.find(who.peer); known != peers_.end()) {
+    known->second.unconfirmed = known->second.topics;
+    known->second.confirm_by = now + resubscribe_within;
+  }
+}
+
+void router::drop_unconfirmed(peer_state& who, time_point now) {
+  for (const auto& name : std::exchange(who.unconfirmed, {}))
+    subscribed(who, {false, name}, now);
+}
+
 void router::handle(const peer_opened_stream& by, time_point now) {
   if (const auto known = peers_.find(by.from); known != peers_.end()) {
     known->second.has_opened_stream = true;
@@ -176,6 +191,7 @@ void router::handle(const peer_opened_stream& by, time_point now) {
 
 void router::subscribed(peer_state& who, const subscription_change& told, time_point now) {
   const std::string name{told.topic};
+  who.unconfirmed.erase(name);
   if (!told.on) {
     who.early_grafts.erase(name);
     if (who.topics.erase(name) > 0)
@@ -249,6 +265,8 @@ void router::handle(const received& came, time_point now) {
     return effects_.push(refused{came.from, refused::reason::malformed});
   for (const auto& each : what->subscriptions)
     subscribed(from, each, now);
+  if (!what->subscriptions.empty()) // A new stream begins with all of them.
+    drop_unconfirmed(from, now);
   if (!from.is.direct && from.record->score() < options_.scores.with.graylist_threshold)
     return effects_.push(refused{came.from, refused::reason::graylisted});
   apply_budgets(from, *what);

@@ -54,6 +54,10 @@ public:
   struct peer_opened_stream {
     peer_id from;
   };
+  /// The peer is replacing its stream, perhaps after a restart. Subscriptions that it does not repeat end.
+  struct resubscribing {
+    peer_id peer;
+  };
   struct received {
     peer_id from;
     byte_view rpc; ///< valid during the call
@@ -103,6 +107,7 @@ public:
   void handle(const stream_opened& up, time_point now);
   void handle(const stream_closed& down, time_point now);
   void handle(const peer_opened_stream& by, time_point now);
+  void handle(const resubscribing& who, time_point now);
   void handle(const received& came, time_point now);
   void handle(const topic_restarted& which, time_point now);
   void handle(const use& how, time_point now);
@@ -138,12 +143,15 @@ private:
       std::size_t iwant_ids = 0;
       std::size_t idontwant_ids = 0;
     } used = {}; ///< since the last heartbeat
+    std::set<std::string, std::less<>> unconfirmed = {}; ///< topics that the peer has yet to repeat
+    time_point confirm_by{};
   };
 
   void open(peer_state& to, time_point now);
   void subscribed(peer_state& who, const subscription_change& told, time_point now);
   /// Tells a topic that the peer can be reached, and whether it has subscribed.
   void tell_came(const peer_state& who, const std::string& name);
+  void drop_unconfirmed(peer_state& who, time_point now);
   void tell_went(const peer_state& who);
   void apply_budgets(peer_state& from, rpc& what);
   void split_by_topic(peer_state& from, rpc& what, time_point now);

@@ -73,6 +73,7 @@ struct state {
   void send_parts(self_pointer self, const std::string& topic);
   void take(self_pointer self, const peer::stream_messages& came);
   void take(const peer::stream_opened& up);
+  void take(const peer::stream_closed& gone);
   void take(self_pointer self, const peer::connected& who);
   void hear(const peer::stream& on) {
     if (std::erase(silent, on) > 0)
@@ -247,9 +248,16 @@ void state::take(const peer::stream_opened& up) {
   with->kept->silent = silent.size();
   if (!core->machine().is_connected(up.peer))
     early.emplace(up.peer, peer::stream_messages{up.on, up.peer, {}, nullptr});
-  else
-    out->peer_opened_stream(up.peer);
+  else if (out->peer_opened_stream(up.peer, up.on))
+    core->feed(router::resubscribing{up.peer});
   core->feed(router::peer_opened_stream{up.peer});
+}
+
+void state::take(const peer::stream_closed& gone) {
+  hear(gone.on);
+  std::erase_if(early, [&](const auto& entry) { return entry.second.on == gone.on; });
+  if (out->peer_closed_stream(gone.peer, gone.on))
+    core->feed(router::resubscribing{gone.peer});
 }
 
 void state::take(self_pointer self, const peer::connected& who) {
@@ -260,7 +268,7 @@ void state::take(self_pointer self, const peer::connected& who) {
     if (next->second.run)
       take(self, next->second);
     else
-      out->peer_opened_stream(who.peer);
+      out->peer_opened_stream(who.peer, next->second.on);
   }
 }
 
@@ -398,10 +406,7 @@ inside::behavior_type router_actor(self_pointer self, node_context context, cons
           [&state, self](const peer::stream_messages& came) { state.take(self, came); },
           [](const peer::stream_drained&) {},
           [](const peer::stream_finished& by) { by.on.close(); },
-          [&state](const peer::stream_closed& gone) {
-            state.hear(gone.on);
-            std::erase_if(state.early, [&](const auto& entry) { return entry.second.on == gone.on; });
-          },
+          [&state](const peer::stream_closed& gone) { state.take(gone); },
           [&state, self](const peer::connected& who) { state.take(self, who); },
           [&state, &core](const peer::identified& who) {
             core.feed(identity_of(who));
