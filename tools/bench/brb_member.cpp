@@ -2,7 +2,6 @@
 #include "tools/bench/brb_member.hpp"
 
 #include "actors/agreement/broadcast/batch_pacer.hpp"
-#include "actors/agreement/broadcast/brb_errc.hpp"
 #include "messages/codec/register_codec.hpp"
 
 #include <algorithm>
@@ -76,11 +75,7 @@ void brb_member::ask(std::size_t commands, std::function<void(std::size_t refuse
   group_->execute_all(
     std::vector<command>(commands, one),
     [done = std::move(done)](const std::vector<std::string>& errors) {
-      // A member turns commands away while a slow sync keeps its window full. That lowers the rate, which
-      // only counts deliveries, but it is no failure of the run.
-      const auto is_error = [](const std::string& error) {
-        return !error.empty() && error != name(brb::brb_errc::source_already_has_pending_msg);
-      };
+      const auto is_error = [](const std::string& error) { return !error.empty(); };
       static std::atomic_flag has_complained;
       if (const auto first = std::ranges::find_if(errors, is_error);
           first != errors.end() && !has_complained.test_and_set())
