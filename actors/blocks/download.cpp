@@ -30,6 +30,30 @@ std::vector<std::uint32_t> numbers_in(const auto& requests) {
   return made;
 }
 
+explained why_nothing_comes(const std::optional<pending_parts>& parts, const part_sources& sources,
+                            bool has_stalled) {
+  if (parts)
+    return {
+      fmt::format("no connected peer sends the missing parts ({} of {} are stored): try again later to go on",
+                  parts->stored(), parts->size())};
+  const auto* const why = has_stalled       ? "a connected peer has not told whether it has this file"
+                          : sources.empty() ? "the file is not here, and no peer is connected"
+                                            : "no connected peer has this file";
+  return {fmt::format("{} (start a node that has it, or connect to one, and try again)", why)};
+}
+
+bool may_have_parts(const part_sources& sources) {
+  return std::ranges::any_of(
+    sources, [](const auto& one) { return !one.second.has_answered || !one.second.has.empty(); });
+}
+
+explained why_cut_off(const peer_id& from, const pending_parts& parts) {
+  return {
+    fmt::format("the connection to {} keeps ending before a part of 1 MiB has come ({} of {} are stored): "
+                "if a relay carries it, the node's log names that relay's limit",
+                short_name(from), parts.stored(), parts.size())};
+}
+
 } // namespace
 
 // ---- the file
@@ -79,7 +103,7 @@ void download::handle(const stored& what, time_point now) {
     pending_->set(what.number, state::stored);
     take_back(what.number); // others may have been asked for it, too
     progress_at_ = now;
-    unproven_pieces_ = 0;
+    unproven_pieces_ = cuts_ = 0;
     effects_.push(progress{what.number});
     if (pending_->complete())
       return end({});
@@ -123,7 +147,15 @@ void download::ask(const peer_id& who, source& at, time_point now) {
 }
 
 void download::handle(const peer_went& who, time_point now) {
-  const auto gone = sources_.find(who.peer);
+  const bool was_asked = sources_.contains(who.peer) && !sources_.at(who.peer).waiting.empty();
+  forget(who.peer, now);
+  // This is not reported as a stall, because clients retry those at once.
+  if (was_asked && ++cuts_ >= cuts_max && in_flight_ == 0 && !may_have_parts(sources_))
+    end(unexpected(why_cut_off(who.peer, *pending_)));
+}
+
+void download::forget(const peer_id& who, time_point now) {
+  const auto gone = sources_.find(who);
   if (gone == sources_.end())
     return;
   auto& at = gone->second;
@@ -147,7 +179,7 @@ void download::handle(const peer_busy& who, time_point now) {
 
 void download::ban(const peer_id& who, std::string why, time_point now) {
   effects_.push(punish{who, std::move(why), ban_cost});
-  handle(peer_went{who}, now);
+  forget(who, now);
 }
 
 void download::handle(const from_peer<wire::BlocksHave>& have, time_point now) {
@@ -391,15 +423,7 @@ void download::give_up_waiting() {
     return !at.has_answered || !at.waiting.empty() ||
            (pending_ && !at.has.empty() && pending_->choose(at.has, needed_));
   });
-  const auto* const why = has_stalled        ? "a connected peer has not told whether it has this file"
-                          : sources_.empty() ? "the file is not here, and no peer is connected"
-                                             : "no connected peer has this file";
-  auto text =
-    about_ ? fmt::format(
-               "no connected peer sends the missing parts ({} of {} are stored): try again later to go on",
-               pending_->stored(), pending_->size())
-           : fmt::format("{} (start a node that has it, or connect to one, and try again)", why);
-  end(unexpected(explained{std::move(text)}), {}, has_stalled);
+  end(unexpected(why_nothing_comes(pending_, sources_, has_stalled)), {}, has_stalled);
 }
 
 /// Cheaper peers get some time to turn up, and debts to be settled.

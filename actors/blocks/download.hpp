@@ -30,6 +30,9 @@ public:
   /// Pieces count as progress, as a slow peer needs minutes for a part. But only so many do until the next
   /// part is stored, as nobody knows before whether they are of use.
   static constexpr std::size_t unproven_pieces_max = in_flight_max * (part_size / piece_size + 1);
+  /// A part begins again with each connection. After so many cuts without a new part, the path is taken to be
+  /// unable to carry one.
+  static constexpr std::size_t cuts_max = 6;
   /// Parts that a slow peer may go on with, although others have been asked for them.
   static constexpr std::size_t late_max = 8;
   /// Requests that nobody else can answer are repeated after this time, as they may be lost. On a slow link,
@@ -218,6 +221,7 @@ private:
   }
   void check_silence(const peer_id& who, source& at, time_point now);
   void ban(const peer_id& who, std::string why, time_point now);
+  void forget(const peer_id& who, time_point now);
   void give_up_waiting();
   std::optional<std::string> lack_of_money(time_point now) const;
   void end(expected<void, explained> how, std::optional<blocks_errc> cause = {}, bool has_stalled = false,
@@ -238,6 +242,7 @@ private:
   time_point progress_at_{};
   std::uint64_t pieces_ = 0;
   std::size_t unproven_pieces_ = 0; // since the last part was stored
+  std::size_t cuts_ = 0;            // since the last part was stored
   time_point search_at_{}; // if nothing comes until then
   bool searching_ = false;
   bool has_found_ = false; // other nodes

@@ -62,6 +62,22 @@ void link_set::choose() {
   settled_ = false;
   bound_ = best->link;
   effects_.push(bind{best->link});
+  is_seeking_ = false;
+  if (!best->is_direct)
+    effects_.push(arm{direct_timer, direct_again_after});
+}
+
+void link_set::identified() {
+  if (!is_seeking_)
+    seek_if_relayed();
+}
+
+void link_set::seek_if_relayed() {
+  is_seeking_ = bound_ && !find(*bound_)->is_direct;
+  if (!is_seeking_)
+    return;
+  effects_.push(seek_direct{});
+  effects_.push(arm{direct_timer, direct_again_after});
 }
 
 bool link_set::settled() {
@@ -93,6 +109,8 @@ void link_set::greeted(link_id link, incarnation boot) {
 }
 
 void link_set::expire(timer_id timer, time_point) {
+  if (timer == direct_timer)
+    seek_if_relayed();
   if (timer != surplus_timer)
     return;
   waiting_ = false;
@@ -113,7 +131,7 @@ void link_set::close_all(transport_errc why) {
 
 void link_set::close_one(entry& which, transport_errc why) {
   which.closing = true;
-  effects_.push(close{which.link, why});
+  effects_.push(close{which.link, why, why == transport_errc::superseded && !which.is_direct});
 }
 
 } // namespace troupe::peer

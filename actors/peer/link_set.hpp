@@ -26,6 +26,9 @@ public:
   /// By then, both ends know about all links.
   static constexpr duration surplus_after = std::chrono::seconds{5};
 
+  static constexpr timer_id direct_timer{23};
+  static constexpr duration direct_again_after = std::chrono::minutes{1};
+
   /// The session moves to this link.
   struct bind {
     link_id link;
@@ -39,8 +42,14 @@ public:
   struct close {
     link_id link;
     transport::transport_errc why;
+    /// Streams in the background, which never end by themselves, must not keep this link open. A surplus
+    /// circuit takes a place at its relay.
+    bool is_hurried = false;
   };
-  using effect = std::variant<arm, cancel, bind, unbind, probe, close>;
+  /// Try the peer's own addresses. Both ends do this, so a node behind a router calls back a peer that could
+  /// only reach it through a relay.
+  struct seek_direct {};
+  using effect = std::variant<arm, cancel, bind, unbind, probe, close, seek_direct>;
 
   /// `we_are_smaller`: our peer id is smaller than the remote's.
   explicit link_set(bool we_are_smaller) : we_are_smaller_(we_are_smaller) {}
@@ -57,6 +66,8 @@ public:
   /// A hello has come on a link that does not carry the session. If it shows that the peer has restarted, the
   /// links from before are closed at once, even those that would be preferred.
   void greeted(link_id link, incarnation boot);
+  /// The peer has told its addresses.
+  void identified();
   /// Closes every link.
   void close_all(transport::transport_errc why);
   void expire(timer_id timer, time_point now);
@@ -77,6 +88,7 @@ private:
   };
   std::vector<entry>::iterator find(link_id link);
   void choose();
+  void seek_if_relayed();
   void close_surplus();
   void close_one(entry& which, transport::transport_errc why);
 
@@ -85,6 +97,7 @@ private:
   std::optional<link_id> bound_;
   std::optional<incarnation> remote_boot_;
   bool settled_ = false;
+  bool is_seeking_ = false;
   bool waiting_ = false; // the surplus timer is running
   effect_queue<effect> effects_;
 };

@@ -20,8 +20,6 @@ namespace troupe::peer {
 namespace {
 
 constexpr timer_id linger_timer{21};
-constexpr timer_id direct_timer{23};
-constexpr duration direct_again_after = std::chrono::minutes{1};
 constexpr duration linger = std::chrono::minutes{5};      // keeps the lanes of a peer without a link
 constexpr duration crowded_for = std::chrono::minutes{5}; // no dial to a peer that had no room
 
@@ -75,8 +73,6 @@ public:
         advance_recorder();
         if (*timer == linger_timer && links_.size() == 0)
           tell(idle{});
-        if (*timer == direct_timer)
-          seek_direct_link();
         drain();
       }
       call_me();
@@ -198,18 +194,7 @@ private:
     if (bound(came.on) && std::ranges::count(came.told->protocols, session_protocol) > 0)
       session_.spoken(now());
     tell(std::move(came));
-    if (!is_seeking_direct_)
-      seek_direct_link();
-  }
-
-  /// Both ends do this. So a node behind a router calls back a peer that could only reach it through a relay.
-  void seek_direct_link() {
-    const auto* on = bound_link();
-    is_seeking_direct_ = on && on->link->is_relayed();
-    if (!is_seeking_direct_)
-      return;
-    tell(want_direct{});
-    arm_timer({direct_timer, direct_again_after});
+    links_.identified();
   }
   void take(link_went& went) {
     links_.down(went.which, now());
@@ -348,9 +333,6 @@ private:
     streams_.end();
     session_.link_up(now());
     tell(kept_link{order.link});
-    is_seeking_direct_ = false; // until identify has told the peer's addresses
-    if (open_.at(order.link).link->is_relayed())
-      arm_timer({direct_timer, direct_again_after});
     for (auto& run : std::exchange(open_.at(order.link).early, {}))
       take(run);
   }
@@ -366,8 +348,11 @@ private:
   }
   void serve(const link_set::close& order) {
     if (const auto known = open_.find(order.link); known != open_.end())
-      known->second.link->close(order.why);
+      known->second.link->close(order.is_hurried && known->second.port->use.streams == 0
+                                  ? transport::transport_errc::closed_locally
+                                  : order.why);
   }
+  void serve(const link_set::seek_direct&) { tell(want_direct{}); }
 
   open_link* bound_link() {
     const auto known = links_.bound() ? open_.find(*links_.bound()) : open_.end();
@@ -442,7 +427,6 @@ private:
   std::map<slot, std::weak_ptr<transport::lane>> refused_;  // the last stream with a bad message
   std::map<slot, decltype(send_frames::receipt)> receipts_; // the last one of each unacknowledged lane
   bool draining_ = false;
-  bool is_seeking_direct_ = false;
 };
 
 struct peer_state {

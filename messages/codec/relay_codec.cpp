@@ -72,6 +72,13 @@ std::string_view describe(relay_status status) {
   }
 }
 
+std::string describe_limits(const relay_message& message) {
+  auto text = message.seconds_max == 0 ? "" : std::to_string(message.seconds_max) + " s";
+  if (message.bytes_max != 0)
+    text += (text.empty() ? "" : " or ") + std::to_string(message.bytes_max) + " bytes";
+  return text.empty() ? text : "ends each connection after " + text;
+}
+
 bytes encode_relay_message(relay_protocol on, const relay_message& message) {
   const relay_numbers field{on};
   std::string out;

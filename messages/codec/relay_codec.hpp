@@ -46,6 +46,9 @@ struct relay_message {
   friend bool operator==(const relay_message&, const relay_message&) = default;
 };
 
+/// For example "ends each connection after 120 s". Empty if the message sets no limit.
+std::string describe_limits(const relay_message& message);
+
 bytes encode_relay_message(relay_protocol on, const relay_message& message);
 /// Returns nothing if the bytes are malformed, or if a `connect` names no peer.
 std::optional<relay_message> decode_relay_message(relay_protocol on, byte_view encoded);

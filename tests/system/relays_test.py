@@ -6,6 +6,7 @@ The classes run in network namespaces, and are skipped if those cannot be made."
 import json
 import os
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -140,6 +141,58 @@ class Routers(Homes):
         eventually(lambda: expect((transport_to(server, ann.id), transport_to(ann, server.id)), ("tcp", "tcp")), 30)
 
 
+class Trouble(Homes):
+    def start_relay(self, settings=""):
+        file = self.folder / "relay.toml"
+        file.write_text(settings)
+        return self.start_public("--relay", "--config", file)
+
+    def test_a_second_relay_takes_over_from_a_frozen_one(self):
+        first = self.start_relay()
+        ann, bob = (self.start_on(n, "--peer", first.address) for n in (1, 2))
+        eventually(lambda: expect(transport_to(ann, bob.id), "relay"))
+        second = self.start_on(3, "--relay", "--listen", f"/ip4/{PUBLIC}/tcp/4002", name="second")
+        for node in (ann, bob):
+            node.ask(f"peer {second.address}")
+            node.wait_for_line(f"through the relay .*({second.id})")
+        first.process.send_signal(signal.SIGSTOP)
+        self.at_the_end.callback(first.process.send_signal, signal.SIGCONT)
+        ann.ask(f"send {bob.id} hello")
+        eventually(lambda: self.assertIn(": hello", bob.log.read_text()), 35)
+
+    def test_get_gives_up_if_circuits_are_too_short_for_a_part(self):
+        relay = self.start_relay("relay.circuit_bytes = 300000")
+        ann = self.start_on(1, "--peer", relay.address)
+        bob = self.start_on(2, "--peer", ann.wait_for_line(r"through the relay \S+ at (\S+)"))
+        self.check_file(ann, bob, 10_000)
+        (self.folder / "large").write_bytes(os.urandom(3_000_000))
+        name = command(ann, "put", self.folder / "large").split()[0]
+        with self.assertRaisesRegex(AssertionError, "keeps ending"):
+            command(bob, "get", name, "-o", self.folder / "cut")
+        bob.wait_for_line(r"\] (the relay \S+ ends each connection after 300000 bytes)")
+
+    def test_each_pair_soon_has_one_circuit_after_a_restart(self):
+        relay = self.start_relay()
+        # A node that listens on loopback only would be found by its neighbours on the same machine.
+        quiet = self.folder / "quiet.toml"
+        quiet.write_text('peers.deny_addresses = ["127.0.0.0/8"]')
+        count = 12
+        nodes = [self.start_on(1 + n % 2, "--peer", relay.address, "--config", quiet, name=f"-{n}") for n in range(count)]
+
+        def check_circuits():
+            metrics = run(*relay.inside, "curl", "-s", "--noproxy", "*", f"http://{relay.api}/metrics")
+            expect(re.findall(r"\ntroupe_relay_circuits (\d+)", metrics), [str(count * (count - 1) // 2)])
+
+        for is_restarted in (False, True):
+            if is_restarted:
+                relay.process.kill()
+                relay.process.wait()
+                relay = self.start_relay()
+            for node in nodes:
+                node.wait_until(f"peers {count + 1}")
+            eventually(check_circuits, 25)
+
+
 class Go(Homes):
     def start_go(self, number, role, *words):
         host = PUBLIC if number == 3 else address(number)
@@ -193,7 +246,7 @@ class Paths(Machines):
         nodes = {number: self.start_on(number, "--listen", f"/ip4/{address(number)}{TCP}") for number in (1, 2)}
         # The link that the smaller id has dialled is the preferred one.
         (_, writer), (place, reader) = sorted(nodes.items(), key=lambda each: each[1].id)
-        reader.ask("subscribe t")
+        reader.ask("subscribe old", "subscribe t")
         writer.ask(f"peer {reader.address}")
         writer.wait_until("topic t")
         firewall(*(f"passing ip {end}addr {address(place)} tcp {end}port 4001 drop" for end in "sd"))
@@ -205,6 +258,7 @@ class Paths(Machines):
         sent = [n for n in range(30) if "sent" in writer.ask(f"publish t m{n}").splitlines()]
         self.assertGreater(len(sent), 10)
         eventually(lambda: expect(sorted(map(int, re.findall(r": m(\d+)", reader.log.read_text()))), sent), 15)
+        self.assertIn("nobody else has subscribed", writer.ask("publish old hello"))
 
     def test_denied_addresses_are_neither_dialled_nor_accepted(self):
         settings = self.folder / "deny.toml"

@@ -11,9 +11,9 @@ constexpr std::size_t circuit_backlog_max = 4 * circuit_backlog;
 
 } // namespace
 
-circuit_connection::circuit_connection(const connection_setup& setup, const link_facts& facts,
-                                       std::optional<peer_id> wanted)
-  : upgraded_connection(setup, facts, wanted), wanted_(std::move(wanted)) {}
+circuit_connection::circuit_connection(relay_host& host, const connection_setup& setup,
+                                       const link_facts& facts, std::optional<peer_id> wanted)
+  : upgraded_connection(setup, facts, wanted), host_(host), wanted_(std::move(wanted)) {}
 
 void circuit_connection::attach(relay_stream_ptr stream, transport::link::pin relay) {
   relay_pin_ = std::move(relay);
@@ -42,6 +42,8 @@ void circuit_connection::take_message() {
     return fail(transport_errc::dial_failed, std::string{describe(message->status)});
   if (!wanted_)
     stream_->answer({.status = relay_status::ok});
+  if (const auto limits = describe_limits(*message); !limits.empty())
+    host_.notice("the relay " + short_name(*facts().address.relay()->peer()) + " " + limits);
   is_open_ = true;
   progressed();
   start_upgrade();

@@ -5,6 +5,7 @@
 // turn.
 #pragma once
 
+#include "transport/relay/relay_host.hpp"
 #include "transport/relay/relay_stream.hpp"
 #include "transport/tcp/upgraded_connection.hpp"
 
@@ -13,7 +14,8 @@ namespace troupe::transport {
 class circuit_connection final : public upgraded_connection {
 public:
   /// An outbound connection needs `wanted`.
-  circuit_connection(const connection_setup& setup, const link_facts& facts, std::optional<peer_id> wanted);
+  circuit_connection(relay_host& host, const connection_setup& setup, const link_facts& facts,
+                     std::optional<peer_id> wanted);
 
   /// For an outbound connection: asks the relay for the circuit.
   void connect(transport::link& relay);
@@ -33,6 +35,7 @@ private:
   bool say_goodbye() override;
   void release(transport_errc why) override;
 
+  relay_host& host_;
   std::optional<peer_id> wanted_;
   relay_stream_ptr stream_;
   transport::link::pin relay_pin_;

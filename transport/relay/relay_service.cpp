@@ -31,7 +31,7 @@ lane_handler_ptr relay_service::accept_circuit(const link& relay) {
     if (!id)
       return;
     const auto circuit = std::make_shared<circuit_connection>(
-      setup_, link_facts{*id, {}, from, direction::inbound}, std::nullopt);
+      host_, setup_, link_facts{*id, {}, from, direction::inbound}, std::nullopt);
     circuit->attach(stream, pin);
     setup_.owner->adopt(circuit);
   });
@@ -40,7 +40,7 @@ lane_handler_ptr relay_service::accept_circuit(const link& relay) {
 
 void relay_service::connect(link_id id, const multiaddr& relay, const peer_id& wanted) {
   const auto circuit = std::make_shared<circuit_connection>(
-    setup_, link_facts{id, {}, relay.with_circuit(), direction::outbound}, wanted);
+    host_, setup_, link_facts{id, {}, relay.with_circuit(), direction::outbound}, wanted);
   setup_.owner->adopt(circuit);
   if (const auto on = host_.direct_link_to(*relay.peer()))
     return circuit->connect(*on);

@@ -29,15 +29,6 @@ std::vector<multiaddr> addresses_through(const multiaddr& relay, const std::vect
   return all;
 }
 
-std::string limits_of_relay(const relay_message& answer) {
-  const auto seconds = answer.seconds_max == 0 ? "" : fmt::format("{} s", answer.seconds_max);
-  const auto size = answer.bytes_max == 0 ? "" : fmt::format("{} bytes", answer.bytes_max);
-  if (seconds.empty() && size.empty())
-    return "";
-  return fmt::format(" (it ends each connection after {}{}{})", seconds,
-                     seconds.empty() || size.empty() ? "" : " or ", size);
-}
-
 } // namespace
 
 void reservations::identified(const link_ptr& on, const identity& told) {
@@ -110,9 +101,10 @@ void reservations::take_answer(candidate& relay, time_point now) {
   const auto seconds_left = std::min<std::uint64_t>(answer->expires - host_.unix_seconds(), UINT16_MAX);
   relay.due = now + std::clamp<duration>(std::chrono::seconds{seconds_left / 2}, std::chrono::seconds{1},
                                          reserve_again_max);
-  if (is_new)
+  if (const auto limits = describe_limits(*answer); is_new)
     host_.log(fmt::format("reachable through the relay {} at {}{}", name,
-                          relay.addresses.front().with_peer(host_.self()).text(), limits_of_relay(*answer)));
+                          relay.addresses.front().with_peer(host_.self()).text(),
+                          limits.empty() ? "" : " (it " + limits + ")"));
 }
 
 bool reservations::uses(const peer_id& relay) const {

@@ -109,6 +109,7 @@ bool tcp_connection::receive_once() {
   const auto size = static_cast<std::size_t>(n);
   live_counters::add(setup_.counters->reads);
   live_counters::add(setup_.counters->bytes_received, size);
+  has_received_ = true;
   feed(byte_view{room}.first(size));
   if (size < room.size())
     return false;
@@ -221,7 +222,25 @@ void tcp_connection::watch_peer(time_point now) {
     return fail(transport_errc::keepalive_timeout, "the peer reads nothing");
   if (is_unanswered(now))
     return fail(transport_errc::keepalive_timeout, "the peer's host acknowledges nothing");
+  if (link()->is_pinned())
+    probe_if_silent(now);
   upgraded_connection::watch_peer(now);
+}
+
+// The kernel of a frozen relay still acknowledges data, and all circuits would hang until the muxer's
+// keepalive ends the link. There is no ping while data is on its way, because on a slow link it would arrive
+// too late.
+void tcp_connection::probe_if_silent(time_point now) {
+  const auto limit = setup_.options->unanswered_timeout;
+  if (std::exchange(has_received_, false) || paused_)
+    probe_at_ = now + limit / 2;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (now < probe_at_ || ::getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0 ||
+      info.tcpi_unacked > 0)
+    return;
+  probe_at_ = time_point::max();
+  link()->probe(limit);
 }
 
 // The kernel would keep trying for minutes, with ever longer pauses. A ping of ours could not tell more, as

@@ -36,13 +36,16 @@ private:
   bool send_unsent();
   void arm_write();
   bool is_unanswered(time_point now);
+  void probe_if_silent(time_point now);
 
   tcp::socket socket_;
   tcp::endpoint peer_;
-  bool blocked_ = false;                    ///< waits until the socket accepts data again
-  bool paused_ = false;                     ///< does not read until the muxer takes input again
-  std::uint8_t write_doublings_ = 0;        ///< writes grow while the socket takes them whole
-  time_point moved_;                        ///< when the socket last accepted data
+  bool blocked_ = false;             ///< waits until the socket accepts data again
+  bool paused_ = false;              ///< does not read until the muxer takes input again
+  bool has_received_ = false;        ///< since probe_if_silent() has last looked
+  std::uint8_t write_doublings_ = 0; ///< writes grow while the socket takes them whole
+  time_point moved_;                 ///< when the socket last accepted data
+  time_point probe_at_{};
   std::optional<time_point> sending_since_; ///< since when the kernel may have had unacknowledged data
   bytes unsent_;                            ///< encrypted data that the socket did not accept
   std::size_t unsent_from_ = 0;

@@ -645,4 +645,15 @@ TEST_CASE("a seller does not shorten the wait for a free peer that has sent part
   CHECK(file.reason.find("--max-price 9") != std::string::npos);
 }
 
+TEST_CASE("download: it ends if each connection is cut before a part has come", "[unit][blocks]") {
+  auto file = fetching::started(3, 0);
+  for (std::size_t cuts = 0; cuts < download::cuts_max; ++cuts) {
+    REQUIRE(file.ends == 0);
+    file.give(download::peer_came{peer(0)});
+    file.tell(0, {{0, 3}});
+    file.give(download::peer_went{peer(0)});
+  }
+  CHECK_THAT(file.reason, Catch::Contains("keeps ending"));
+}
+
 } // namespace download_test

@@ -24,6 +24,8 @@ lines drained(link_set& links) {
       all.push_back("probe " + std::to_string(asked->link.value()));
     else if (std::holds_alternative<link_set::unbind>(*effect))
       all.push_back("unbind");
+    else if (std::holds_alternative<link_set::seek_direct>(*effect))
+      all.push_back("seek");
     else if (const auto* close = std::get_if<link_set::close>(&*effect))
       all.push_back("close " + std::to_string(close->link.value()) + " " + std::string{name_of(close->why)});
   }
@@ -294,6 +296,20 @@ TEST_CASE("peer book: an address whose links keep dying goes to the back for a w
       book.link_ended(someone(1), tcp, transport_errc::connection_lost, 9s, {});
   }
   CHECK(std::ranges::count(dial(0s).last_resorts, quic) == 0);
+}
+
+TEST_CASE("link set: a direct link is sought as long as there is only a relayed one", "[unit][peer]") {
+  link_set links{true};
+  links.up(one, by_us, {}, true);
+  links.identified();
+  links.identified();
+  CHECK(drained(links) == lines{"bind 1", "seek"});
+  links.expire(link_set::direct_timer, {});
+  CHECK(drained(links) == lines{"seek"});
+  links.up(two, by_us, {});
+  links.identified();
+  links.expire(link_set::direct_timer, {});
+  CHECK(drained(links) == lines{"probe 1", "bind 2"});
 }
 
 } // namespace link_set_test
