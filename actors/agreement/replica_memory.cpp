@@ -14,6 +14,7 @@ struct recall {
   void operator()(const forced_promise& forced) const { memory.members.force(forced.gen, forced.change); }
   void operator()(const own_vote_promise& own) const {
     memory.members.freeze(own.vote->group);
+    memory.members.voted(own.vote->gen);
     memory.own_vote = own.vote;
     if (own.vote->ballot == membership::ballot_kind::super_majority)
       memory.own_lock = own.vote;

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Safety rules broken on purpose, each in a `troupe` of its own that the laboratory must find out. One object with the
 # wrong source stands in front of the libraries, so that its definitions are the ones that count.
+# A rule that only a crafted order of messages can break names a UNIT_TEST instead of a scenario.
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
 function(troupe_mutation name)
-  cmake_parse_arguments(of "" "SOURCE;FIND;REPLACE;SCENARIO;CHECK;SEEDS" "" ${ARGN})
+  cmake_parse_arguments(of "" "SOURCE;FIND;REPLACE;SCENARIO;CHECK;SEEDS;UNIT_TEST" "" ${ARGN})
   # In a unity build the original would come with its neighbours, and define everything twice.
   set_source_files_properties(${CMAKE_SOURCE_DIR}/${of_SOURCE} DIRECTORY ${CMAKE_SOURCE_DIR}/actors
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -14,11 +15,19 @@ function(troupe_mutation name)
       ${of_FIND} ${of_REPLACE}
     DEPENDS ${CMAKE_SOURCE_DIR}/${of_SOURCE} ${CMAKE_CURRENT_SOURCE_DIR}/mutate.py VERBATIM)
   add_executable(mutant_${name} ${mutated})
-  target_link_libraries(mutant_${name} PRIVATE troupe_main)
   set_target_properties(mutant_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
-  add_test(NAME "mutation: ${name} is caught"
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/caught.py $<TARGET_FILE:mutant_${name}>
-      ${CMAKE_SOURCE_DIR}/tools/lab/scenarios/${of_SCENARIO}.toml ${of_CHECK} ${of_SEEDS})
+  if(of_UNIT_TEST)
+    target_sources(mutant_${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/${of_UNIT_TEST})
+    target_link_libraries(mutant_${name} PRIVATE troupe_test_support Catch2::Catch2WithMain)
+    target_compile_options(mutant_${name} PRIVATE -O0)
+    add_test(NAME "mutation: ${name} is caught" COMMAND mutant_${name} ${of_CHECK})
+    set_tests_properties("mutation: ${name} is caught" PROPERTIES PASS_REGULAR_EXPRESSION "FAILED:\n  CHECK")
+  else()
+    target_link_libraries(mutant_${name} PRIVATE troupe_main)
+    add_test(NAME "mutation: ${name} is caught"
+      COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/caught.py $<TARGET_FILE:mutant_${name}>
+        ${CMAKE_SOURCE_DIR}/tools/lab/scenarios/${of_SCENARIO}.toml ${of_CHECK} ${of_SEEDS})
+  endif()
   set_tests_properties("mutation: ${name} is caught" PROPERTIES LABELS mutation TIMEOUT 240 PROCESSORS ${whole_core})
 endfunction()
 
@@ -44,6 +53,9 @@ troupe_mutation(approvals_not_counted SOURCE actors/agreement/group/approval_rul
 troupe_mutation(approval_used_twice SOURCE actors/agreement/group/approval_rules.cpp
   FIND "now.history.lower_bound(given.first)" REPLACE "now.history.end()"
   SCENARIO takeover CHECK no-takeover SEEDS 50)
+troupe_mutation(precommit_locks_nothing SOURCE actors/agreement/group/rounds.cpp
+  FIND "lock->gen == view_.gen.next()" REPLACE "lock->gen == view_.gen"
+  UNIT_TEST actors/agreement/group/rounds_test.cpp CHECK "rounds: a lock outlives*")
 troupe_mutation(premature_prune SOURCE actors/agreement/checkpoint/checkpoint_records.cpp
   FIND "return !slot || slot->sequence > at(covered, slot->source);"
   REPLACE "return !slot || slot->sequence > at(covered, slot->source) + 4;"

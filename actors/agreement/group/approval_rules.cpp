@@ -38,12 +38,11 @@ std::size_t approvals_missing(const reconfig& change, const view& now) {
 }
 
 bool is_approved(const signed_vote& vote, const view& now) {
-  // `untrust` is the remedy for lost members, so it must not spoil a change that was accepted before.
   const auto is_allowed = [&](const reconfig& change) {
     const auto proves_it = [&](const signed_vote& one) {
       return one.change == change && !sufficient_approvals(one.approvals, now).empty();
     };
-    return now.is_voted_on(change) || proves_it(vote) ||
+    return now.has_accepted(change) || proves_it(vote) ||
            std::ranges::any_of(vote.all_nested, [&](const auto& below) { return proves_it(*below); });
   };
   return !now.needs_approval || std::ranges::all_of(vote.changes, is_allowed);

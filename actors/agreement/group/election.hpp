@@ -10,12 +10,12 @@ namespace troupe::membership {
 
 class election {
 public:
-  /// An unsigned vote. Once it is signed, it comes back through add(), or it is a decision.
+  /// An unsigned vote. The owner signs the vote and passes it to add(), unless the vote is a decision.
   using next_vote = std::optional<signed_vote>;
 
   virtual ~election() = default;
 
-  /// Counts a valid vote and those that it nests. Returns the voters that this has proven faulty.
+  /// Counts a valid vote and its nested votes. Returns the voters that these votes prove faulty.
   virtual std::vector<peer_id> add(const peer_id& from, const signed_vote_ptr& vote) = 0;
   /// Forgets all votes, as their generation is decided.
   virtual void reset() = 0;
@@ -26,12 +26,12 @@ public:
   /// A vote that others need in order to follow this node's vote, or null.
   virtual signed_vote_ptr justification() const { return nullptr; }
 
-  // These are only called while this node may vote, and is not signing.
+  // The following functions are only called while this node may vote, and is not signing.
   virtual bool may_propose(const reconfig&) const { return true; }
   virtual next_vote propose(signed_vote proposal) { return proposal; }
   virtual next_vote respond_to(const signed_vote& latest) = 0;
-  /// This node has sent its vote again, after such a pause.
-  virtual next_vote on_resend(duration) { return std::nullopt; }
+  /// This node has sent its vote again, `pause` after the last time.
+  virtual next_vote on_resend(duration /*pause*/) { return std::nullopt; }
 };
 
 } // namespace troupe::membership

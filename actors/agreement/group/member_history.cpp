@@ -21,11 +21,20 @@ bool member_history::may_force(const reconfig& change) const {
   std::size_t count = 0;
   for (const auto& [gen, changes] : forced_)
     count += changes.size() - (gen == view.gen && changes.contains(change));
-  return count < forced_max;
+  return count < forced_max && (!view.needs_approval || former_voters_.size() < forced_max);
 }
 
 void member_history::force(generation gen, const reconfig& change) {
-  forced_[gen].erase({change.kind == change_kind::join ? change_kind::leave : change_kind::join, change.who});
+  const bool joins = change.kind == change_kind::join;
+  const reconfig opposite{joins ? change_kind::leave : change_kind::join, change.who};
+  if (gen == view.gen) {
+    if (is_voting_)
+      former_voters_.insert(view.voters());
+    view.forced.erase(opposite);
+    if (frozen_ || !joins)
+      view.forced.insert(change);
+  }
+  forced_[gen].erase(opposite);
   forced_[gen].insert(change);
   update_members_from(gen);
   if (const auto& founders = view.members.begin()->second; !frozen_)
@@ -36,6 +45,9 @@ void member_history::decide(const signed_vote_ptr& vote) {
   if (vote->gen <= view.gen)
     return;
   freeze(vote->group);
+  is_voting_ = false;
+  former_voters_.clear();
+  view.forced.clear();
   view.gen = vote->gen;
   view.history[vote->gen] = vote;
   view.members.try_emplace(vote->gen);

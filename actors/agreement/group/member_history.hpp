@@ -17,6 +17,11 @@ public:
   bool may_force(const reconfig& change) const;
   /// Changes a generation without a vote. In generation 0 it also changes the group id, until freeze().
   void force(generation gen, const reconfig& change);
+  /// This node has voted on `gen`.
+  void voted(generation gen) { is_voting_ = is_voting_ || gen == view.gen.next(); }
+  /// The members before each forced change since this node first voted on the next generation. Earlier sets
+  /// are left out, or a lone founder could still pass for a quorum after it had trusted others.
+  const std::set<std::set<peer_id>>& former_voters() const { return former_voters_; }
   /// Begins the generation that this vote has decided. Ignores votes of known generations.
   void decide(const signed_vote_ptr& vote);
   /// Fixes the group id for good, as a vote or an operation has used it. Only the first call counts.
@@ -29,6 +34,8 @@ private:
 
   std::string network_;
   bool frozen_ = false;
+  bool is_voting_ = false;
+  std::set<std::set<peer_id>> former_voters_;
   std::map<generation, std::set<reconfig>> forced_;
 };
 

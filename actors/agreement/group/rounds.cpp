@@ -32,15 +32,17 @@ std::vector<peer_id> rounds::add(const peer_id&, const signed_vote_ptr& vote) {
   for (const auto& bundle : bundles) {
     auto all = bundle->nested;
     all.push_back(bundle);
-    for (const auto& one : all)
-      if (!count_one(one))
+    for (const auto& one : all) {
+      const auto known = faults_.size();
+      count_one(one);
+      if (faults_.size() > known)
         convicted.push_back(one->voter);
+    }
   }
   return convicted;
 }
 
-/// Returns false if this vote proves its voter faulty.
-bool rounds::count_one(const signed_vote_ptr& vote) {
+void rounds::count_one(const signed_vote_ptr& vote) {
   if (!vote->changes.empty()) {
     auto& known = candidates_[change_of(*vote)];
     if (!is_binding(*vote) && (!known.prevote || !sufficient_approvals(vote->approvals, view_).empty()))
@@ -50,7 +52,7 @@ bool rounds::count_one(const signed_vote_ptr& vote) {
   }
   // Own votes always count. A node that trusts itself again could otherwise prevote twice.
   if (faults_.contains(vote->voter) || (vote->voter != self_ && !view_.is_member(vote->voter)))
-    return true;
+    return;
 
   auto& latest = latest_[vote->voter];
   if (!latest || position_of(*latest) < position_of(*vote))
@@ -61,10 +63,9 @@ bool rounds::count_one(const signed_vote_ptr& vote) {
       (is_binding(*vote) ? round_.precommits : round_.prevotes).try_emplace(vote->voter, vote).first->second;
   if (vote->ballot != ballot_kind::propose || position_of(*first) != position_of(*vote) ||
       first->id == vote->id)
-    return true;
+    return;
   faults_[vote->voter] = {first, vote};
   latest_.erase(vote->voter);
-  return false;
 }
 
 void rounds::reset() {
@@ -142,7 +143,8 @@ std::optional<reconfig> rounds::own_choice() const {
   if (const auto highest = justification())
     return change_of(*highest);
   for (const auto& [change, known] : candidates_)
-    if (!check_change(change, view_, options_.members_soft_max) && is_approved(*known.prevote, view_))
+    if (view_.forced.contains(change) ||
+        (!check_change(change, view_, options_.members_soft_max) && is_approved(*known.prevote, view_)))
       return change;
   return std::nullopt;
 }
@@ -183,9 +185,12 @@ election::next_vote rounds::sum_up(const votes_by_voter& step) const {
       return std::ranges::count_if(vote->nested, [this](const auto& below) { return !counts(below->voter); });
     });
     agreeing.resize(quorum);
-    if (auto ballot = make_ballot(options_.network, *view_.group, view_.gen.next(), self_,
-                                  ballot_kind::super_majority, agreeing, {}, round_.number))
+    auto ballot = make_ballot(options_.network, *view_.group, view_.gen.next(), self_,
+                              ballot_kind::super_majority, agreeing, {}, round_.number);
+    if (ballot)
       return *std::move(ballot);
+    out_.log(warn, "[MBR] waiting for other votes, as this quorum fits into no ballot: {}",
+             name(ballot.error()));
   }
   return std::nullopt;
 }

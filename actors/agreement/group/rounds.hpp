@@ -39,7 +39,7 @@ private:
     signed_vote_ptr precommit; ///< the one of the highest round, or null
   };
 
-  bool count_one(const signed_vote_ptr& vote);
+  void count_one(const signed_vote_ptr& vote);
   next_vote advance();
   next_vote sum_up(const votes_by_voter& step) const;
   next_vote prevote(const reconfig& change) const;

@@ -15,12 +15,14 @@ struct view {
   generation gen;                                                         ///< the current one
   std::map<generation, std::set<peer_id>> members = {{generation{}, {}}}; ///< of each generation up to it
   std::map<generation, signed_vote_ptr> history;                          ///< the votes that decided them
-  /// The latest vote of each voter for the next generation, then both votes of each faulty voter.
+  /// The latest vote of each voter for the next generation, the highest precommit if the group votes in
+  /// rounds, and both votes of each faulty voter.
   std::vector<signed_vote_ptr> in_progress;
   std::set<peer_id> faulty; ///< voters that are proven to contradict themselves in that vote
   bool needs_approval = false; ///< the group's rule for changes, see approval_rules.hpp
   /// The changes that members have asked for and that have not happened, each with its verified approvals.
   std::map<reconfig, std::vector<approval>> requests = {};
+  std::set<reconfig> forced = {}; ///< by `trust` and `untrust` in this generation, apart from the founders
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }
@@ -41,6 +43,9 @@ struct view {
   bool is_voted_on(const reconfig& change) const {
     return std::ranges::any_of(in_progress, [&](const auto& vote) { return vote->changes.contains(change); });
   }
+  /// Whether a vote for this change needs no further check. Other members may be locked on the change, so it
+  /// must pass even if `trust` or `untrust` has made it meanwhile, or has removed those who approved it.
+  bool has_accepted(const reconfig& change) const { return is_voted_on(change) || forced.contains(change); }
   /// Whether it may fetch the group's votes and data.
   bool is_invited(const peer_id& who) const {
     return was_member(who) || is_voted_on({change_kind::join, who});

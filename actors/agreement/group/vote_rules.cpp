@@ -30,9 +30,8 @@ bool fits_rule(const signed_vote& vote, const view& now) {
 
 std::optional<membership_errc> check_one(const signed_vote& vote, const view& now, std::size_t members_max) {
   if (vote.ballot == ballot_kind::propose) {
-    // Members may be locked on a change that `trust` or `untrust` has made meanwhile, so it must still pass.
     if (const auto wrong = check_change(vote.change, now, members_max);
-        wrong && !(now.needs_approval && now.is_voted_on(vote.change)))
+        wrong && !(now.needs_approval && now.has_accepted(vote.change)))
       return wrong;
     if (vote.change.kind == change_kind::join && !(vote.consent && is_valid_in(*vote.consent, vote.gen)))
       return membership_errc::join_without_consent;

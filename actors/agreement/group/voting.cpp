@@ -69,8 +69,6 @@ std::optional<membership_errc> voting::force(const reconfig& change) {
     return membership_errc::overloaded;
   out_.log(info, "[BRB] {} is forcing {} to {}", short_name(self_), short_name(change.who),
            change.kind == change_kind::join ? "join" : "leave");
-  if (view_.needs_approval && !view_.in_progress.empty() && former_voters_.size() < forced_max)
-    former_voters_.push_back(view_.voters());
   journal_.write(forced_promise{view_.gen, change});
   out_.push(brb::members_changed{});
   return std::nullopt;
@@ -163,8 +161,8 @@ void voting::process(const received& input) {
 /// A precommit still locks its voter after `trust` or `untrust`. If the others refused it, they would never
 /// learn which change that voter insists on.
 bool voting::was_valid_lock(const signed_vote& vote) const {
-  return is_binding(vote) && view_.is_member(vote.voter) &&
-         std::ranges::any_of(former_voters_, [&](const auto& voters) {
+  return view_.needs_approval && is_binding(vote) && view_.is_member(vote.voter) &&
+         std::ranges::any_of(memory_.members.former_voters(), [&](const auto& voters) {
            auto then = view_;
            then.members[then.gen] = voters;
            return !check_vote(vote, then, options_.members_soft_max);
@@ -269,7 +267,6 @@ void voting::on_own_vote(const signed_vote_ptr& vote) {
 void voting::decide(const signed_vote_ptr& vote) {
   journal_.write(decided_promise{vote});
   election_->reset();
-  former_voters_.clear();
   publish_votes();
   resend_timer_.stop();
   for (const auto& change : vote->changes) {

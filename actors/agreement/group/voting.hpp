@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Changes the members of the group by voting. It verifies the votes for the next generation, and signs,
-// stores and repeats ours. Its `election` counts them and chooses ours. Pure; owned by the replica. The rules
-// are in docs/protocols/membership.md.
+// Changes the members of the group by voting. This class verifies the votes for the next generation, and
+// signs, stores and repeats this node's vote. An `election` counts the votes, and chooses what this node
+// votes for. Pure; owned by the replica. The rules are in docs/protocols/membership.md.
 #pragma once
 
 #include "actors/agreement/group/consents.hpp"
@@ -53,10 +53,8 @@ private:
   signed_vote_ptr vote_of(const peer_id& voter) const;
 
   consents& consents_;
-  std::unique_ptr<election> election_; ///< for the next generation
-  bool signing_ = false; ///< our next vote; others are not counted meanwhile
-  std::deque<std::set<peer_id>>
-    former_voters_; ///< the members before each `trust` or `untrust` during this vote
+  std::unique_ptr<election> election_; ///< counts the votes for the next generation
+  bool signing_ = false;               ///< our next vote; others are not counted meanwhile
   std::size_t verifying_ = 0;
   crypto::seen_cache verified_{verified_cache_max};
   std::deque<received> inbox_;  ///< verified, not counted yet

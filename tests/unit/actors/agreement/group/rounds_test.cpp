@@ -6,6 +6,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <bit>
+
 namespace rounds_test {
 
 using namespace troupe;
@@ -152,6 +154,7 @@ TEST_CASE("rounds: faulty members neither split nor stall a race of changes", "[
     cluster.links.clear();
     for (std::size_t member = 0; member < all.correct; ++member)
       cluster[member].untrust(cluster.size() - 1);
+    cluster.restart(cluster.rng.below(all.correct));
   }
   for (int step = 0; step < 400 && !all.has_decided(); ++step) { // the network is now on time
     if (seed % 2 == 0 && !is_repaired)
@@ -226,21 +229,71 @@ TEST_CASE("rounds: ten of 32 members cannot make the decision too large", "[unit
 
 TEST_CASE_METHOD(group, "rounds: a locked change is decided although untrust has already made it",
                  "[unit][membership]") {
+  cluster[0].execute("add", 1); // fixes the id of the group
+  cluster.run();
   cluster[3].alive = false;
   give({prevote(3, 0, 3)}, 0);
   give({prevote(3, 0, 3)}, 1);
-  cluster[2].leave(2);
+  const bool was_cut_off = GENERATE(false, true);
+  if (!was_cut_off)
+    cluster[2].leave(2);
   give({cluster[1].memory().own_vote});
   REQUIRE(is_binding(own()));
   cluster.links.clear();
-  for (std::size_t member = 0; member < 3; ++member)
+  for (std::size_t member = 0; member < 3; ++member) {
     cluster[member].untrust(3);
+    cluster.restart(member);
+  }
   for (int step = 0; step < 100; ++step) {
     cluster.pass(500ms);
     cluster.run();
   }
   CHECK(cluster[0].view().history.at(generation{1})->changes.begin()->who == actor_number(3));
-  CHECK(cluster[0].members().size() == 2);
+  CHECK(cluster[0].members().size() == (was_cut_off ? 3 : 2));
+}
+
+TEST_CASE_METHOD(group, "rounds: a precommit from before untrust still counts after a restart",
+                 "[unit][membership]") {
+  give({prevote(1, 0, 1)});
+  cluster[0].untrust(3);
+  cluster.restart(0);
+  give({precommit(2, 0, 2)});
+  CHECK(cluster[0].refused().empty());
+  CHECK(cluster[0].view().is_voted_on({change_kind::leave, actor_number(2)}));
+}
+
+TEST_CASE_METHOD(group, "rounds: a member that untrusts itself for a while does not prevote twice",
+                 "[unit][membership]") {
+  give({prevote(1, 0, 1)});
+  const auto first = own().id;
+  cluster[0].untrust(0);
+  cluster.restart(0);
+  cluster[0].trust(0);
+  give({prevote(2, 0, 2), prevote(3, 0, 3)});
+  CHECK(own().id == first);
+}
+
+TEST_CASE_METHOD(group, "rounds: they go on for a member that is ahead", "[unit][membership]") {
+  give({ballot(1, 1), ballot(2, 1)});
+  cluster.pass(60s);
+  CHECK(own().round == 1);
+  give({ballot(1, 2)});
+  cluster.pass(60s);
+  CHECK(own().round == 2);
+}
+
+TEST_CASE("rounds: former voters are only kept during a vote, and up to a limit", "[unit][membership]") {
+  member_history members{"network"};
+  members.view.needs_approval = true;
+  members.force({}, {change_kind::join, actor_number(20)});
+  CHECK(members.former_voters().empty());
+  members.voted(generation{1});
+  for (std::size_t step = 1; step <= forced_max + 1; ++step) { // a Gray code, so each set is new
+    const auto who = actor_number(static_cast<std::size_t>(std::countr_zero(step)));
+    const reconfig change{members.view.is_member(who) ? change_kind::leave : change_kind::join, who};
+    REQUIRE(members.may_force(change) == (step <= forced_max));
+    members.force({}, change);
+  }
 }
 
 } // namespace rounds_test
