@@ -45,6 +45,11 @@ public:
     /// Streams in the background, which never end by themselves, must not keep this link open. A surplus
     /// circuit takes a place at its relay.
     bool is_hurried = false;
+
+    /// The reason to give the link. With `superseded`, a link waits for all its streams to end.
+    transport::transport_errc reason(bool is_used_by_program) const {
+      return is_hurried && !is_used_by_program ? transport::transport_errc::closed_locally : why;
+    }
   };
   /// Try the peer's own addresses. Both ends do this, so a node behind a router calls back a peer that could
   /// only reach it through a relay.

@@ -348,9 +348,7 @@ private:
   }
   void serve(const link_set::close& order) {
     if (const auto known = open_.find(order.link); known != open_.end())
-      known->second.link->close(order.is_hurried && known->second.port->use.streams == 0
-                                  ? transport::transport_errc::closed_locally
-                                  : order.why);
+      known->second.link->close(order.reason(known->second.port->use.streams > 0));
   }
   void serve(const link_set::seek_direct&) { tell(want_direct{}); }
 

@@ -160,6 +160,20 @@ class Trouble(Homes):
         ann.ask(f"send {bob.id} hello")
         eventually(lambda: self.assertIn(": hello", bob.log.read_text()), 35)
 
+    def test_a_slow_link_is_not_taken_for_a_frozen_relay(self):
+        relay = self.start_relay()
+        ann, bob = (self.start_on(n, "--peer", relay.address) for n in (1, 2))
+        eventually(lambda: expect(transport_to(ann, bob.id), "relay"))
+        run("tc", *"qdisc add dev cable2 root tbf rate 64kbit burst 4k latency 2s".split())
+
+        def sockets():
+            return set(re.findall(r"198\.51\S+", run(*relay.inside, "ss", "-Htn", "state", "established")))
+
+        before = sockets()
+        self.assertEqual(len(before), 2)
+        self.check_file(ann, bob, 150_000)
+        self.assertEqual(sockets(), before)
+
     def test_get_gives_up_if_circuits_are_too_short_for_a_part(self):
         relay = self.start_relay("relay.circuit_bytes = 300000")
         ann = self.start_on(1, "--peer", relay.address)
@@ -177,7 +191,8 @@ class Trouble(Homes):
         quiet = self.folder / "quiet.toml"
         quiet.write_text('peers.deny_addresses = ["127.0.0.0/8"]')
         count = 12
-        nodes = [self.start_on(1 + n % 2, "--peer", relay.address, "--config", quiet, name=f"-{n}") for n in range(count)]
+        flags = ("--peer", relay.address, "--config", quiet)
+        nodes = [self.start_on(1 + n % 2, *flags, name=f"-{n}") for n in range(count)]
 
         def check_circuits():
             metrics = run(*relay.inside, "curl", "-s", "--noproxy", "*", f"http://{relay.api}/metrics")

@@ -228,16 +228,14 @@ void tcp_connection::watch_peer(time_point now) {
 }
 
 // The kernel of a frozen relay still acknowledges data, and all circuits would hang until the muxer's
-// keepalive ends the link. There is no ping while data is on its way, because on a slow link it would arrive
-// too late.
+// keepalive ends the link. There is no ping while data waits for a slow link or a busy reader, because the
+// ping would arrive too late.
 void tcp_connection::probe_if_silent(time_point now) {
   const auto limit = setup_.options->unanswered_timeout;
   if (std::exchange(has_received_, false) || paused_)
     probe_at_ = now + limit / 2;
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  if (now < probe_at_ || ::getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0 ||
-      info.tcpi_unacked > 0)
+  int queued = 0;
+  if (now < probe_at_ || blocked_ || ::ioctl(socket_.native_handle(), SIOCOUTQ, &queued) != 0 || queued > 0)
     return;
   probe_at_ = time_point::max();
   link()->probe(limit);
