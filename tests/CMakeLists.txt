@@ -56,7 +56,8 @@ if(TROUPE_TESTS)
       set(cases)
       if(tier STREQUAL "system" AND NOT TROUPE_SANITIZE) # with a sanitizer, they compute more than they wait
         set(places 1)
-      elseif(tier STREQUAL "system") # and a benchmark needs all cores, or nothing is done in the time that it measures
+      endif()
+      if(tier STREQUAL "system") # A benchmark needs all cores, or its commands wait so long that they are refused.
         set(cases TEST_SPEC "~[bench]~[.]")
         catch_discover_tests(system_tests SKIP_IS_FAILURE TEST_SPEC "[bench]~[.]" TEST_PREFIX "system: "
           PROPERTIES LABELS system TIMEOUT ${case_seconds} RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
