@@ -5,7 +5,10 @@ namespace troupe::membership {
 
 bool counts_now(const approval& given, const view& now) {
   const auto next = now.gen.next();
-  if (!now.is_member(given.member) || next < given.first || given.last < next ||
+  // A member's wish to leave outlasts its removal by `untrust`, as others may be locked on that leave.
+  const bool is_granted_wish =
+    given.change == reconfig{change_kind::leave, given.member} && now.forced.contains(given.change);
+  if (!(now.is_member(given.member) || is_granted_wish) || next < given.first || given.last < next ||
       given.last.value() - given.first.value() >= approval_window)
     return false;
   // An approval is used up once the node that it names has joined or left by a vote. Otherwise, anybody who
@@ -38,11 +41,12 @@ std::size_t approvals_missing(const reconfig& change, const view& now) {
 }
 
 bool is_approved(const signed_vote& vote, const view& now) {
+  // `untrust` is the remedy for lost members, so it must not spoil a change that was accepted before.
   const auto is_allowed = [&](const reconfig& change) {
     const auto proves_it = [&](const signed_vote& one) {
       return one.change == change && !sufficient_approvals(one.approvals, now).empty();
     };
-    return now.has_accepted(change) || proves_it(vote) ||
+    return now.is_voted_on(change) || proves_it(vote) ||
            std::ranges::any_of(vote.all_nested, [&](const auto& below) { return proves_it(*below); });
   };
   return !now.needs_approval || std::ranges::all_of(vote.changes, is_allowed);

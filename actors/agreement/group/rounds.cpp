@@ -17,6 +17,26 @@ const reconfig& change_of(const signed_vote& vote) {
   return *vote.changes.begin();
 }
 
+/// Whether each quorum of today's members has a correct member whose prevote is in this precommit. That holds
+/// for any precommit, unless `trust` and `untrust` have changed more than one member since it was made.
+bool meets_each_quorum(const signed_vote& precommit, const view& now) {
+  const auto members = now.voters().size();
+  const auto present =
+    std::ranges::count_if(precommit.nested, [&](const auto& one) { return now.is_member(one->voter); });
+  return static_cast<std::size_t>(present) + brb::quorum(members) >= members + approvals_needed(members);
+}
+
+/// Whether `lock` forbids a prevote for the change that has `precommit` as its highest one. Either may be
+/// null.
+bool is_held_by(const signed_vote_ptr& lock, const signed_vote_ptr& precommit, const view& now) {
+  const bool is_locked = lock && lock->gen == now.gen.next();
+  if (!is_locked || !precommit || precommit->round < lock->round)
+    return is_locked;
+  // A quorum of former members does not rule out that today's members have decided the locked change.
+  return precommit->changes != lock->changes && meets_each_quorum(*lock, now) &&
+         !meets_each_quorum(*precommit, now);
+}
+
 } // namespace
 
 // ---- counting
@@ -141,10 +161,10 @@ election::next_vote rounds::advance() {
 
 std::optional<reconfig> rounds::own_choice() const {
   if (const auto highest = justification())
-    return change_of(*highest);
+    return change_of(is_held_by(memory_.own_lock, highest, view_) ? *memory_.own_lock : *highest);
   for (const auto& [change, known] : candidates_)
-    if (view_.forced.contains(change) ||
-        (!check_change(change, view_, options_.members_soft_max) && is_approved(*known.prevote, view_)))
+    if ((view_.forced.contains(change) || !check_change(change, view_, options_.members_soft_max)) &&
+        is_approved(*known.prevote, view_))
       return change;
   return std::nullopt;
 }
@@ -152,9 +172,7 @@ std::optional<reconfig> rounds::own_choice() const {
 /// Returns nothing if this node is locked on another change.
 election::next_vote rounds::prevote(const reconfig& change) const {
   const auto& known = candidates_.at(change);
-  const auto& lock = memory_.own_lock;
-  const bool is_locked = lock && lock->gen == view_.gen.next();
-  if (is_locked && !(known.precommit && known.precommit->round >= lock->round))
+  if (is_held_by(memory_.own_lock, known.precommit, view_))
     return std::nullopt;
   return make_proposal(options_.network, *view_.group, view_.gen.next(), self_, change,
                        known.prevote->consent, sufficient_approvals(known.prevote->approvals, view_),

@@ -43,8 +43,8 @@ struct view {
   bool is_voted_on(const reconfig& change) const {
     return std::ranges::any_of(in_progress, [&](const auto& vote) { return vote->changes.contains(change); });
   }
-  /// Whether a vote for this change needs no further check. Other members may be locked on the change, so it
-  /// must pass even if `trust` or `untrust` has made it meanwhile, or has removed those who approved it.
+  /// Whether a vote for this change may pass although `trust` or `untrust` has made the change meanwhile.
+  /// Other members may be locked on it, and would then refuse any other change.
   bool has_accepted(const reconfig& change) const { return is_voted_on(change) || forced.contains(change); }
   /// Whether it may fetch the group's votes and data.
   bool is_invited(const peer_id& who) const {

@@ -296,4 +296,27 @@ TEST_CASE("rounds: former voters are only kept during a vote, and up to a limit"
   }
 }
 
+TEST_CASE_METHOD(group, "rounds: a quorum of former members releases no lock of today's members",
+                 "[unit][membership]") {
+  give({prevote(1, 0, 1)});
+  cluster[0].untrust(2);
+  cluster[0].trust(4);
+  give({prevote(4, 0, 1)});
+  REQUIRE(is_binding(own()));
+  give({precommit(3, 1, 3)});
+  REQUIRE(cluster[0].refused().empty());
+  const std::uint32_t round = leader_of(3) == 0 ? 4 : 3;
+  give({ballot(1, round), ballot(3, round), prevote(leader_of(round), round, 3)});
+  CHECK((own().ballot == ballot_kind::round_change && own().round == round));
+}
+
+TEST_CASE_METHOD(group, "rounds: untrust is no approval", "[unit][membership]") {
+  cluster[0].execute("add", 1); // fixes the id of the group
+  cluster.run();
+  cluster[0].untrust(2);
+  give({crafted_votes::sealed(make_proposal(cluster_network, id, generation{1}, actor_number(3),
+                                            {change_kind::leave, actor_number(2)}))});
+  CHECK(cluster[0].refused() == reasons(membership_errc::not_approved));
+}
+
 } // namespace rounds_test
