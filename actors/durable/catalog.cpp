@@ -96,17 +96,33 @@ bool lacks_only_notes(const std::vector<kind>& kinds, actor_store& store) {
   return stored.has_value();
 }
 
-/// Fails if one of the letters under `prefix` has a dropped table. `dropped` is by the names of the kinds.
+constexpr std::size_t letter_page_bytes = 1U << 20U;
+
+/// Returns where the messages are that the actor's send_to_all() has yet to send.
+expected<key_range, catalog_error> fan_outs_of(const actor_name& actor, actor_store& store, shard_id shard) {
+  const auto values = store.load(shard, std::array{actor_key(actor)});
+  if (!values)
+    return catalog_unusable(describe(values.error()));
+  auto record = decode<state_record>(values->front().value_or("")).value_or(state_record{});
+  return entries_of(record.collections[std::string{fan_outs_name}], letter_page_bytes);
+}
+
+/// Fails if one of the letters in `rest` has a dropped table. `dropped` is by the names of the kinds.
 expected<void, catalog_error> check_letters(const std::vector<kind>& kinds,
                                             const std::map<std::string_view, dropped_tables>& dropped,
-                                            actor_store& store, shard_id shard, char prefix) {
-  constexpr std::size_t page_bytes = 1U << 20U;
-  for (auto rest = range_of({prefix}, page_bytes); rest.from != rest.until;) {
+                                            actor_store& store, shard_id shard, key_range rest) {
+  const auto check_range = [&](const key_range& range) {
+    return check_letters(kinds, dropped, store, shard, range);
+  };
+  while (rest.from != rest.until) {
     const auto page = store.scan(shard, rest);
     if (!page)
       return catalog_unusable(describe(page.error()));
     for (const auto& [key, value] : page->records) {
       const auto waiting = decode<letter>(value);
+      if (waiting && waiting->table == next_page_table)
+        if (const auto checked = fan_outs_of(waiting->to, store, shard).and_then(check_range); !checked)
+          return checked;
       for (const auto& each : {waiting, waiting ? coming_answer(kinds, *waiting) : std::nullopt}) {
         const auto tables = each ? dropped.find(each->to.kind) : dropped.end();
         if (const auto why = tables == dropped.end() ? std::nullopt : tables->second.objection_to(*each))
@@ -129,8 +145,26 @@ expected<void, catalog_error> check_waiting_letters(const std::vector<kind>& kin
       dropped.emplace(kinds[i].name, std::move(tables));
   for (shard_id shard = 0; !dropped.empty() && shard < static_cast<shard_id>(shard_count); ++shard)
     for (const char prefix : {outbox_prefix, parked_prefix, agenda_prefix, task_prefix})
-      if (const auto checked = check_letters(kinds, dropped, store, shard, prefix); !checked)
+      if (const auto checked =
+            check_letters(kinds, dropped, store, shard, range_of({prefix}, letter_page_bytes));
+          !checked)
         return checked;
+  return {};
+}
+
+expected<void, explained> check_collections(const kind& of) {
+  if (of.collections.size() > collections_max)
+    return unexpected(explained{fmt::format("the kind {} keeps {} collections, but the limit is {}", of.name,
+                                            of.collections.size(), collections_max)});
+  for (const auto& each : of.collections) {
+    if (!is_kind_name(each.name))
+      return unexpected(explained{fmt::format(
+        "a collection cannot be called '{}' (use up to {} letters, digits, '-' and '_', with a letter first)",
+        printable(each.name), kind_name_max)});
+    if (of.collection_named(each.name) != &each)
+      return unexpected(explained{fmt::format(
+        "the kind {} keeps two collections that are called {} (rename one)", of.name, each.name)});
+  }
   return {};
 }
 
@@ -160,7 +194,7 @@ expected<void, explained> check_kinds(const std::vector<kind>& kinds) {
         return unexpected(
           explained{fmt::format("the kind {} takes two messages that are called {} (rename one)", each.name,
                                 short_name_of(handler.table))});
-    if (const auto checked = check_tables(each); !checked)
+    if (const auto checked = check_collections(each).and_then([&] { return check_tables(each); }); !checked)
       return checked;
   }
   return {};

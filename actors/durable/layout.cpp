@@ -9,6 +9,7 @@
 #include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -18,6 +19,9 @@ namespace {
 /// The paths of a state's fields begin with this root instead of the name of the table. Otherwise renaming
 /// that table would look like a new table, and its fields would escape the comparison.
 constexpr auto state_root = "(state)";
+/// The root of a collection's entries is this text, its name and ")". The `type` of that root describes the
+/// keys.
+constexpr std::string_view entries_root = "(entries ";
 // The note of a root has these words in its `name` if the kind takes the table as a message or as a task.
 constexpr std::string_view message_role = "message ";
 constexpr std::string_view task_role = "task ";
@@ -84,6 +88,18 @@ bool is_required_in(const kind_record& layout, const std::string& path) {
 
 // ---- the layouts of a program
 
+std::string root_of(const kind::collection& kept) {
+  return fmt::format("{}{})", entries_root, kept.name);
+}
+
+std::string type_of(const kind::collection& kept) {
+  return fmt::format("a {}{}{}", kept.key_types.empty() ? "log" : "map with the key ",
+                     fmt::join(kept.key_types, ", "),
+                     kept.table == done_table      ? " without values"
+                     : kept.table == refusal_table ? " of refusals"
+                                                   : "");
+}
+
 expected<void, explained> add_root(const std::string& root, std::string_view table, kind_record& layout) {
   if (table.empty() || table == done_table || table == refusal_table)
     return {};
@@ -118,7 +134,13 @@ expected<kind_record, explained> layout_of(const kind& of) {
       tables.emplace(table, table);
   for (const auto& runner : of.tasks)
     tables.emplace(runner.table, runner.table);
-  return layout_with(of.version, tables);
+  for (const auto& kept : of.collections)
+    tables.emplace(root_of(kept), kept.table);
+  return layout_with(of.version, tables).map([&](kind_record layout) {
+    for (const auto& kept : of.collections)
+      layout.fields[root_of(kept)] = {type_of(kept), std::string{kept.name}};
+    return layout;
+  });
 }
 
 /// Returns the layout of the old tables that the kind's `migrate` functions take, each under the root of the
@@ -129,6 +151,8 @@ expected<kind_record, explained> old_layout_of(const kind& of) {
     tables.emplace(handler.table, handler.old_table);
   for (const auto& runner : of.tasks)
     tables.emplace(runner.table, runner.old_table);
+  for (const auto& kept : of.collections)
+    tables.emplace(root_of(kept), kept.old_table);
   return layout_with(of.version, tables);
 }
 
@@ -195,8 +219,10 @@ public:
     if (before_.version > now_.version)
       return fmt::format("they have version {}, and this program has {} (use the newer program)",
                          before_.version, now_.version);
-    if (before_.fields.contains(state_root) && !of_.is_stored())
+    if (before_.fields.contains(state_root) && !now_.fields.contains(state_root))
       return "they have a state, and the kind has none any more (give the kind another name)";
+    if (auto why = changed_collection(); !why.empty())
+      return why;
     if (const auto why = misread_field(before_, now_); !why.empty())
       return why + " (put it back, and add new ones at the end)";
     if (const auto name = missing_field(before_, now_); !name.empty())
@@ -208,8 +234,7 @@ public:
         return fmt::format("{} is deprecated, and its stored values would be lost (write a `migrate` that "
                            "reads it from a copy of {}, or give the values up: declare `attribute "
                            "\"discard\";`, and mark the field `(deprecated, discard)`)",
-                           field.name,
-                           root_of(path) == state_root ? std::string{of_.state_table} : root_of(path));
+                           field.name, table_at(root_of(path)));
       if (const auto news = news_of(path); !news.empty() && before_.version == now_.version)
         return fmt::format("{} {} (write `static constexpr unsigned version = {};` in the kind, so that "
                            "older programs cannot misread or drop the field)",
@@ -234,6 +259,31 @@ public:
   }
 
 private:
+  objection changed_collection() const {
+    bool had_any = false;
+    for (const auto& [path, stored] : before_.fields) {
+      if (path != root_of(path) || !path.starts_with(entries_root))
+        continue;
+      had_any = true;
+      if (!now_.fields.contains(path) || now_.fields.at(path).type != stored.type)
+        return fmt::format(
+          "they keep {} as {} (put that collection back into `keeps`, and give a new one another name)",
+          stored.name, stored.type);
+    }
+    for (const auto& [path, field] : now_.fields)
+      if (before_.version == now_.version && path == root_of(path) && !before_.fields.contains(path) &&
+          (path.starts_with(entries_root) || (had_any && path == state_root)))
+        return fmt::format("{} is new (write `static constexpr unsigned version = {};` in the kind, so that "
+                           "older programs cannot drop it)",
+                           field.name, now_.version + 1);
+    return {};
+  }
+
+  std::string_view table_at(const std::string& root) const {
+    const std::string_view name = now_.fields.at(root).name;
+    return root.starts_with(entries_root) ? of_.collection_named(name)->table : name;
+  }
+
   /// The release 0.3.0 did not record which fields are deprecated. Its programs must keep running, so if the
   /// version is the same and no `migrate` reads the field, the field counts as deprecated all along.
   bool is_deprecated_since_0_3(const std::string& path) const {
@@ -260,8 +310,8 @@ private:
   /// back.
   bool loses_values(const std::string& path) const {
     const auto root = root_of(path);
-    return (root == state_root || !roles_of(of_, root).empty()) && is_deprecated_in(now_, path) &&
-           !is_given_up(path) && !is_migrated(path);
+    return (root == state_root || root.starts_with(entries_root) || !roles_of(of_, root).empty()) &&
+           is_deprecated_in(now_, path) && !is_given_up(path) && !is_migrated(path);
   }
 
   /// Describes a change after which the previous program would drop the field, or miss it.

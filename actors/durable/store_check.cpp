@@ -53,7 +53,7 @@ public:
            {actor_prefix, outbox_prefix, parked_prefix, agenda_prefix, task_prefix, dead_prefix})
         step = step.and_then([&] {
           return each_record(shard, range_of({prefix}, checked_page_bytes), [&](auto& key, auto& value) {
-            prefix == actor_prefix ? check_state(key, value) : check_letter(shard, prefix, value);
+            prefix == actor_prefix ? check_state(shard, key, value) : check_letter(shard, prefix, value);
           });
         });
     return step.map([&] { return std::move(report_); });
@@ -101,12 +101,15 @@ private:
       report_.refusals.push_back(next.error().text);
   }
 
-  void check_state(const std::string& key, const std::string& value) {
+  void check_state(shard_id shard, const std::string& key, const std::string& value) {
     const auto actor = actor_with(key);
     const auto record = decode<state_record>(value);
     if (!record)
       return add_failure(actor, "damaged states");
-    if (record->state.empty()) // The actor only has timers, which are checked as letters.
+    for (const auto& [name, collection] : record->collections)
+      if (const auto read = check_collection(shard, actor, name, collection); !read)
+        add_failure(actor, "collections that cannot be read", read.error().text);
+    if (record->state.empty()) // Timers are checked as letters.
       return;
     const auto* const of = find_kind(kinds_, actor.kind);
     if (of == nullptr || !of->is_stored())
@@ -126,6 +129,34 @@ private:
     else if ((!is_older || of->old_state_table.empty()) &&
              has_deprecated_value(of->state_table, record->state))
       add_failure(actor, "states that would lose the value of a deprecated field");
+  }
+
+  expected<void, explained> check_collection(shard_id shard, const actor_name& actor, const std::string& name,
+                                             const collection_record& stored) {
+    std::uint64_t count = 0;
+    auto read = each_record(shard, entries_of(stored, checked_page_bytes), [&](auto&, auto& value) {
+      ++count;
+      name == fan_outs_name ? check_letter(shard, outbox_prefix, value) : check_entry(actor, name, value);
+    });
+    if (read && stored.is_log() && count != stored.last + 1 - stored.first)
+      add_failure(actor, "logs that lack entries", printable(name));
+    return read;
+  }
+
+  void check_entry(const actor_name& actor, const std::string& collection, const std::string& value) {
+    const auto subject = "entries of " + printable(collection);
+    const auto* const of = find_kind(kinds_, actor.kind);
+    const auto* const kept = of == nullptr ? nullptr : of->collection_named(collection);
+    if (kept == nullptr)
+      return add_finding(report_.lacking, actor.kind, subject, printable(actor.key));
+    ++counts_of(*of).entries;
+    const auto entry = decode_entry(value);
+    if (!entry)
+      add_failure(actor, "damaged " + subject);
+    else if (entry->version > of->version)
+      add_failure(actor, subject + " with a later version");
+    else if (const auto error = exception_from([&] { kept->migrated(entry->body, entry->version); }))
+      add_failure(actor, subject + " that cannot be read or migrated", *error);
   }
 
   void check_letter(shard_id shard, char prefix, const std::string& value) {

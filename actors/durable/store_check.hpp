@@ -25,6 +25,7 @@ struct store_report {
     std::uint64_t timers = 0;
     std::uint64_t tasks = 0;
     std::uint64_t dead_letters = 0;
+    std::uint64_t entries = 0; ///< Of all maps and logs.
   };
   /// All records of one kind that have the same trouble.
   struct finding {
@@ -40,7 +41,7 @@ struct store_report {
   std::vector<finding> lacking = {};      ///< Records of kinds and messages that the program does not have.
 };
 
-/// Compares the kinds with the catalog, and then reads and migrates each state and each letter as a turn
+/// Compares the kinds with the catalog, and then reads and migrates each state, entry and letter as a turn
 /// would. Fails only if the kinds are invalid, or the store cannot be read. `progress` gets the size of each
 /// record.
 expected<store_report, explained> check_store(const std::vector<kind>& kinds, frozen_store& store,

@@ -11,12 +11,15 @@
 
 namespace troupe {
 
+using durable::collections;
 using durable::done;
 using durable::history;
 using durable::kinds;
 using durable::messages;
 using durable::refusal;
 using durable::refused;
+using durable::stored_log;
+using durable::stored_map;
 using durable::task;
 using durable::task_options;
 using durable::turn;

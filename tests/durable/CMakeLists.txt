@@ -57,6 +57,7 @@ function(durable_test name script)
 endfunction()
 
 durable_test("the examples, over HTTP and from a shell" examples_test.py $<TARGET_FILE_DIR:bank>)
+durable_test("maps and logs in real stores" collections_test.py $<TARGET_FILE_DIR:rooms>)
 durable_test("requests mean what they say" requests_test.py $<TARGET_FILE_DIR:bank>)
 durable_test("actors that crash or block, and calls from C++" trouble_test.py $<TARGET_FILE_DIR:trouble>)
 durable_test("stored work is seen and ended, and the context" operated_test.py $<TARGET_FILE_DIR:operated>)

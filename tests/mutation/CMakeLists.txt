@@ -129,3 +129,9 @@ troupe_mutation(own_loss_unnoticed SOURCE actors/durable/store/bookmarks.cpp
 troupe_mutation(senders_loss_unnoticed SOURCE actors/durable/store/bookmarks.cpp
   FIND "std::max(required_[writer], number)" REPLACE "0 * number"
   SCENARIO durable-rollbacks CHECK exactly-once SEEDS 200)
+troupe_mutation(missed_message_passed SOURCE actors/durable/shard/turn_scheduler.cpp
+  FIND " || std::ranges::any_of(running_, &running_turn::is_unreceived))" REPLACE ")"
+  SCENARIO durable-collections CHECK exactly-once SEEDS 50)
+troupe_mutation(outdated_entry_cached SOURCE actors/durable/collections/stored_entries.cpp
+  FIND "newer.lower_bound(loaded.key)" REPLACE "newer.end()"
+  SCENARIO durable-collections CHECK ledger-entries-right SEEDS 50)

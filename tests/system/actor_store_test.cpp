@@ -220,6 +220,18 @@ TEST_CASE("actor store: pages have the records of one shard and range in order",
   }
   CHECK(found == keys);
   CHECK(pages == 3);
+  CHECK(now.store->scan(1, {"m", "n", SIZE_MAX, 4}).value().records.size() == 4);
+  found.clear();
+  pages = 0;
+  for (key_range rest{"m", "n", SIZE_MAX, 2, true}; rest.from != rest.until; ++pages) {
+    const auto page = now.store->scan(1, rest).value();
+    for (const auto& [key, value] : page.records)
+      found.insert(found.begin(), key);
+    rest.until = page.next;
+  }
+  CHECK(found == keys);
+  CHECK(pages == 3);
+  CHECK(now.store->scan(2, {"a", "z", 1, 1, true}).value().next == "a");
   CHECK(now.store->scan(0, {"a", "z", 1}).value().records.empty());
 }
 

@@ -89,7 +89,8 @@ boost::json::object report_json(const durable::store_report& report) {
       {"messages", counts.messages},
       {"timers", counts.timers},
       {"tasks", counts.tasks},
-      {"dead_letters", counts.dead_letters}});
+      {"dead_letters", counts.dead_letters},
+      {"entries", counts.entries}});
   boost::json::array refusals;
   for (const auto& each : report.refusals)
     refusals.emplace_back(mended_utf8(each));
@@ -108,10 +109,11 @@ void print_findings(const char* title, const store_findings& findings) {
 void print_report(const durable::store_report& report) {
   for (const auto& [name, counts] : report.kinds)
     std::cout << fmt::format(
-      "{}: version {} ({}); states {} (older {}), messages {}, timers {}, tasks {}, dead letters {}\n", name,
-      counts.version,
+      "{}: version {} ({}); states {} (older {}), messages {}, timers {}, tasks {}, dead letters {}{}\n",
+      name, counts.version,
       counts.stored_version == 0 ? "not stored yet" : fmt::format("stored {}", counts.stored_version),
-      counts.states, counts.older_states, counts.messages, counts.timers, counts.tasks, counts.dead_letters);
+      counts.states, counts.older_states, counts.messages, counts.timers, counts.tasks, counts.dead_letters,
+      counts.entries == 0 ? "" : fmt::format(", entries {}", counts.entries));
   for (const auto& each : report.refusals)
     std::cout << "would not start: " << printable(each) << '\n';
   print_findings("would fail", report.failures);

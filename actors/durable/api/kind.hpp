@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <typeinfo>
 #include <vector>
 
 namespace troupe::durable {
@@ -17,6 +18,10 @@ namespace troupe::durable {
 struct context_maker;
 class task;
 class turn;
+
+/// The name and the table of the timer that sends the next page of a turn::send_to_all(). Timers are stored,
+/// so this text must not change.
+constexpr std::string_view next_page_table = "troupe.send_to_all";
 
 struct kind {
   /// One `on` function of the user's struct.
@@ -50,10 +55,23 @@ struct kind {
     std::string_view old_table = {};               ///< Like handler::old_table.
     void (*read)(std::string_view body) = nullptr; ///< Like handler::read.
   };
+  /// One map or log in the user's `keeps`.
+  struct collection {
+    std::string_view name;
+    std::string_view table;
+    /// The types of the parts of a map's key, such as "int64" and "string". Empty for a log.
+    std::vector<std::string> key_types = {};
+    /// Returns an entry that `version` of the kind has stored, as this program reads it. Throws if `body` is
+    /// not a valid `table`, and passes on what the kind's `migrate` throws.
+    std::string (*migrated)(std::string_view body, std::uint32_t version) = nullptr;
+    std::string_view old_table = {};      ///< Like old_state_table.
+    const std::type_info* type = nullptr; ///< That of the stored_map or stored_log.
+  };
 
   std::string_view name;
   std::uint32_t version = 1;
-  std::string_view state_table = {}; ///< Empty if the kind has no state, and so lives only in memory.
+  /// Empty if the kind lives only in memory. It is done_table if the kind stores nothing but collections.
+  std::string_view state_table = {};
   std::vector<handler> handlers = {};
   std::vector<task_runner> tasks = {};
   /// Makes the user's struct from a stored state, or a new actor if `state` is empty. `version` is the
@@ -65,12 +83,24 @@ struct kind {
   std::string_view old_state_table = {};
   /// The same for all kinds of a program. Null if the program has no context.
   std::shared_ptr<const context_maker> context = nullptr;
+  std::vector<collection> collections = {};
+  /// The runtime's own handler for next_page_table. Null if the kind has no collections.
+  const handler* next_page = nullptr;
 
   bool is_stored() const { return !state_table.empty(); }
   /// Returns null if the kind does not take this message.
-  const handler* handler_for(std::string_view table) const { return find(handlers, table); }
+  const handler* handler_for(std::string_view table) const {
+    return table == next_page_table ? next_page : find(handlers, table);
+  }
   /// Returns null if the kind does not have this task.
   const task_runner* runner_for(std::string_view table) const { return find(tasks, table); }
+  /// Returns null if the kind does not keep such a collection.
+  const collection* collection_named(std::string_view wanted) const {
+    for (const auto& each : collections)
+      if (each.name == wanted)
+        return &each;
+    return nullptr;
+  }
 
 private:
   template <class Row>

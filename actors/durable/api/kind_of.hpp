@@ -42,19 +42,26 @@ concept migrates_message = requires {
 template <class Kind, class Message>
 using old_message_codec = codec<decltype(old_message_in<Message>(&Kind::migrate))>;
 
-/// The kind has a `static void migrate(State& state, const Old& old, unsigned from_version)`.
-template <class Kind>
+/// The kind has a `static void migrate(State& state, const Old& old, unsigned from_version)`. Here and below,
+/// `State` may also be the value of an entry.
+template <class Kind, class State = decltype(Kind::state)>
 concept migrates_from_old_state = requires {
-  { old_state_in<decltype(Kind::state)>(&Kind::migrate) } -> from_schema;
+  { old_state_in<State>(&Kind::migrate) } -> from_schema;
 };
-template <class Kind>
-using old_state_codec = codec<decltype(old_state_in<decltype(Kind::state)>(&Kind::migrate))>;
+template <class Kind, class State = decltype(Kind::state)>
+using old_state_codec = codec<decltype(old_state_in<State>(&Kind::migrate))>;
 
 /// The kind has a `static void migrate(State& state, unsigned from_version)`.
-template <class Kind>
-concept migrates_in_place =
-  requires(Kind& actor, std::uint32_t version) { Kind::migrate(actor.state, version); };
+template <class Kind, class State = decltype(Kind::state)>
+concept migrates_in_place = requires(State& state, std::uint32_t version) { Kind::migrate(state, version); };
 
+template <const auto& Collection>
+using value_in = typename std::remove_cvref_t<decltype(Collection)>::value_type;
+
+template <class Kind, const auto&... Kept>
+constexpr bool migrates_any_of(collections<Kept...>) {
+  return ((migrates_in_place<Kind, value_in<Kept>> || migrates_from_old_state<Kind, value_in<Kept>>) || ...);
+}
 template <class Kind, class... Messages>
 constexpr bool migrates_any_of(messages<Messages...>) {
   return (migrates_message<Kind, Messages> || ...);
@@ -179,35 +186,79 @@ constexpr auto tasks_of() {
     return messages<>{};
 }
 
-/// Implements kind::make. A migrated state is not stored here, so `migrate` runs again at each load until a
-/// turn has stored the state.
+/// A member `keeps` that is no list of collections is the user's own affair.
+template <class Kind>
+constexpr auto keeps_of() {
+  if constexpr (requires { Kind::keeps::collection_count; })
+    return typename Kind::keeps{};
+  else
+    return collections<>{};
+}
+
+/// Decodes a state or an entry. The migrated value is not stored here, so `migrate` runs again at each read
+/// until a turn has stored the value.
+template <class Kind, class State>
+State read_state(std::string_view stored, std::uint32_t version) {
+  static_assert(!migrates_in_place<Kind, State> || !migrates_from_old_state<Kind, State>,
+                "troupe: the kind has two functions `migrate` for its state. Move all the work into the one "
+                "that gets the old state");
+  auto state = codec<State>::unpack(stored);
+  if (version >= version_of<Kind>())
+    return state;
+  if constexpr (migrates_from_old_state<Kind, State>)
+    Kind::migrate(state, old_state_codec<Kind, State>::unpack(stored), version);
+  else if constexpr (migrates_in_place<Kind, State>)
+    Kind::migrate(state, version);
+  return state;
+}
+
+/// Stops the compilation if a stored kind has a `migrate` that would never run.
+template <class Kind, class State>
+constexpr void require_usable_migrate() {
+  static_assert(
+    migrates_in_place<Kind, State> || migrates_from_old_state<Kind, State> ||
+      migrates_any_of<Kind>(keeps_of<Kind>()) || migrates_any_of<Kind>(typename Kind::takes{}) ||
+      migrates_any_of<Kind>(internal_of<Kind>{}) || migrates_any_of<Kind>(tasks_of<Kind>()) ||
+      !requires { &Kind::migrate; },
+    "troupe: write `static void migrate(State& state, unsigned from_version)`, or with the old table "
+    "`migrate(State& state, const Old& old, unsigned from_version)` or `migrate(Message& message, const "
+    "Old& old)`");
+}
+
+/// Implements kind::make.
 template <class Kind>
 std::shared_ptr<void> make_actor([[maybe_unused]] std::string_view stored,
                                  [[maybe_unused]] std::uint32_t version) {
   auto actor = std::make_shared<Kind>();
-  if constexpr (has_state<Kind>) {
-    static_assert(
-      migrates_in_place<Kind> || migrates_from_old_state<Kind> ||
-        migrates_any_of<Kind>(typename Kind::takes{}) || migrates_any_of<Kind>(internal_of<Kind>{}) ||
-        migrates_any_of<Kind>(tasks_of<Kind>()) || !requires { &Kind::migrate; },
-      "troupe: write `static void migrate(State& state, unsigned from_version)`, or with the old table "
-      "`migrate(State& state, const Old& old, unsigned from_version)` or `migrate(Message& message, const "
-      "Old& old)`");
-    static_assert(
-      !migrates_in_place<Kind> || !migrates_from_old_state<Kind>,
-      "troupe: the kind has two functions `migrate` for its state. Move all the work into the one "
-      "that gets the old state");
-    if (stored.empty())
-      return actor;
-    actor->state = codec<decltype(Kind::state)>::unpack(stored);
-    if (version >= version_of<Kind>())
-      return actor;
-    if constexpr (migrates_from_old_state<Kind>)
-      Kind::migrate(actor->state, old_state_codec<Kind>::unpack(stored), version);
-    else if constexpr (migrates_in_place<Kind>)
-      Kind::migrate(actor->state, version);
-  }
+  if constexpr (has_state<Kind>)
+    if (!stored.empty())
+      actor->state = read_state<Kind, decltype(Kind::state)>(stored, version);
   return actor;
+}
+
+template <class Kind, class Collection>
+kind::collection collection_of(const Collection& declared) {
+  using value = typename Collection::value_type;
+  kind::collection erased{declared.name, codec<value>::table, Collection::key_types()};
+  erased.type = &typeid(Collection);
+  erased.migrated = [](std::string_view body, std::uint32_t version) {
+    return codec<value>::pack(read_state<Kind, value>(body, version));
+  };
+  if constexpr (migrates_from_old_state<Kind, value>)
+    erased.old_table = old_state_codec<Kind, value>::table;
+  return erased;
+}
+
+inline constexpr kind::handler next_page_handler{.table = next_page_table,
+                                                 .answer_table = done_table,
+                                                 .is_const = true,
+                                                 .run = turn::send_page,
+                                                 .is_internal = true};
+
+template <class Kind, const auto&... Kept>
+void add_collections(kind& to, collections<Kept...>) {
+  to.collections = {collection_of<Kind>(Kept)...};
+  to.next_page = to.collections.empty() ? nullptr : &next_page_handler;
 }
 
 /// Returns the runtime's description of `Kind`. A struct that is no valid kind does not compile. Names and
@@ -228,12 +279,18 @@ kind kind_of() {
     erased.handlers = {handler_of<Kind, Taken>()..., handler_of<Kind, Internal>()...};
     erased.tasks = {runner_of<Kind, Tasks>()...};
   }(typename Kind::takes{}, internal_of<Kind>{}, tasks_of<Kind>());
+  add_collections<Kind>(erased, keeps_of<Kind>());
   if constexpr (has_state<Kind>) {
+    require_usable_migrate<Kind, decltype(Kind::state)>();
     using state_codec = codec<decltype(Kind::state)>;
     erased.state_table = state_codec::table;
     erased.save = [](const void* actor) { return state_codec::pack(static_cast<const Kind*>(actor)->state); };
     if constexpr (migrates_from_old_state<Kind>)
       erased.old_state_table = old_state_codec<Kind>::table;
+  } else if constexpr (decltype(keeps_of<Kind>())::collection_count > 0) {
+    require_usable_migrate<Kind, done>();
+    erased.state_table = done_table;
+    erased.save = [](const void*) { return std::string{}; };
   }
   return erased;
 }

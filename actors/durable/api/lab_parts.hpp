@@ -107,6 +107,16 @@ struct history {
         found.emplace(name.key, codec<decltype(Kind::state)>::unpack(state));
     return found;
   }
+  /// Returns the entries that the actors of a kind have in a stored_map or stored_log, by the actors' keys.
+  template <class Kind, class Collection>
+  std::map<std::string, std::vector<typename Collection::entry>> entries(const Collection& collection) const {
+    std::map<std::string, std::vector<typename Collection::entry>> found;
+    for (const auto& [owner, encoded] : all_entries)
+      if (owner.first.kind == Kind::kind && owner.second == collection.name)
+        found[owner.first.key] =
+          unpack_entries<typename Collection::entry, typename Collection::key_type>(encoded);
+    return found;
+  }
   /// Returns the calls that sent a `Message` to an actor of this kind, in the order in which they began.
   template <class Kind, class Message>
   std::vector<typed_call<Kind, Message>> calls() const {
@@ -123,6 +133,8 @@ struct history {
   std::map<actor_name, std::string> all_states = {};
   std::vector<letter> timers = {}; ///< The timers that are still set.
   std::vector<letter> dead_letters = {};
+  /// By the actor and the name of the collection.
+  std::map<std::pair<actor_name, std::string>, turn_entries::entry_list> all_entries = {};
 };
 
 /// A named pattern of calls. A scenario chooses it with `pattern = "NAME"` in a workload of kind "calls".

@@ -27,6 +27,18 @@ constexpr std::size_t timers_max = 100;
 constexpr std::size_t turn_letters_max = 1'000;
 constexpr std::size_t turn_bytes_max = 4U << 20U;
 
+/// The most maps and logs of one kind. key_max and message_max also limit the keys and values of their
+/// entries.
+constexpr std::size_t collections_max = 16;
+/// The most entries that one turn may write or erase. They may have turn_bytes_max together.
+constexpr std::size_t turn_writes_max = 1'000;
+/// The most reads of collections in one turn. Each read may have to wait for the store.
+constexpr std::size_t turn_reads_max = 64;
+/// The most entries of one read, and the most bytes of all reads of a turn, which stay in memory until it
+/// ends.
+constexpr std::size_t read_entries_max = 1'000;
+constexpr std::size_t turn_read_bytes_max = 16U << 20U;
+
 /// The most lines that one turn may log, and the most bytes of a line. What is beyond that is left out.
 constexpr std::size_t turn_log_lines_max = 100;
 constexpr std::size_t log_line_max = 4'096;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/api/test_bed.hpp"
 
+#include "actors/durable/collections/stored_entries.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 
 #include <algorithm>
@@ -14,7 +15,8 @@ constexpr std::uint64_t test_start_ms = 1'767'225'600'000;
 } // namespace
 
 test_bed::test_bed(kind of, std::string key)
-  : self{std::string{of.name}, std::move(key)}, now_ms(test_start_ms), of_(std::move(of)) {}
+  : self{std::string{of.name}, std::move(key)}, now_ms(test_start_ms), of_(std::move(of)),
+    entries_(std::make_shared<stored_entries>()) {}
 
 void* test_bed::object() {
   if (!object_)
@@ -22,12 +24,37 @@ void* test_bed::object() {
   return object_.get();
 }
 
+turn_entries::entry_list test_bed::entries(std::string_view collection) const {
+  if (of_.collection_named(collection) == nullptr)
+    throw std::logic_error{"the kind keeps no collection " + std::string{collection}};
+  const auto reader = entries_->reader_for(collections_);
+  turn_entries::entry_list all;
+  if (const auto record = reader->record_of(collection); record.space != 0)
+    for (const auto& each : reader->scan(entries_of(record)).entries)
+      all.emplace_back(key_in_space(each.key), decode_entry(*each.value).value().body);
+  return all;
+}
+
+void test_bed::store(const std::string& collection, collection_change change) {
+  store_job unsent;
+  entries_->apply(collections_, collection, std::move(change), [this] { return ++serial_; }, unsent);
+}
+
 std::string test_bed::handle(letter message) {
+  auto answer = run(std::move(message));
+  while (!next_pages_.empty())
+    for (auto& page : std::exchange(next_pages_, {}))
+      run(std::move(page));
+  return answer;
+}
+
+std::string test_bed::run(letter message) {
   message.to = self;
   const auto* const handler = of_.handler_for(message.table);
   turn_job job{std::make_shared<const letter>(std::move(message)), &of_, handler};
   job.version = of_.version;
   job.wall_ms = now_ms;
+  job.entries = entries_->reader_for(collections_);
   job.rng = random_stream{rng_.next()};
   // A stored actor runs on a copy, so that an exception leaves this one as it is.
   if (const auto* const before = object(); of_.is_stored())
@@ -50,6 +77,8 @@ std::string test_bed::handle(letter message) {
   auto& result = *job.result;
   if (result.state)
     object_ = of_.make(*result.state, of_.version);
+  for (auto& [name, change] : result.collections)
+    store(name, std::move(change));
   std::vector<letter> cancelled;
   for (auto& order : result.orders)
     if (order.role == letter_role::cancel_task)
@@ -69,6 +98,9 @@ void test_bed::apply(letter order) {
   if (order.role == letter_role::forget) {
     object_ = nullptr;
     timers.clear();
+    collections_.clear();
+  } else if (order.table == next_page_table) {
+    next_pages_.push_back(std::move(order));
   } else if (order.role == letter_role::cancel_timer) {
     timers.erase(order.tag);
   } else if (order.role == letter_role::timer) {

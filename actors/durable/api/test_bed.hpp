@@ -10,6 +10,8 @@
 
 namespace troupe::durable {
 
+class stored_entries;
+
 /// The part of test::actor that does not depend on the kind. It checks each turn against the same limits as a
 /// node does.
 class test_bed {
@@ -25,6 +27,8 @@ public:
   void run_tasks();
   /// Returns the user's struct. Each turn of a stored actor replaces it, as a node may do at any time.
   void* object();
+  /// Returns all entries of a collection, in the order of their keys.
+  turn_entries::entry_list entries(std::string_view collection) const;
 
   actor_name self;
   surroundings around{.is_simulated = true};
@@ -35,6 +39,8 @@ public:
   std::vector<std::string> log;
 
 private:
+  std::string run(letter message);
+  void store(const std::string& collection, collection_change change);
   void apply(letter order);
   /// Drops a refusal or a `done` that the kind does not take, as a node would not deliver it either.
   void end_task(const letter& work, std::string_view table, std::string body);
@@ -42,6 +48,10 @@ private:
   kind of_;
   std::shared_ptr<void> object_;
   random_stream rng_{1};
+  collection_records collections_;
+  std::shared_ptr<stored_entries> entries_; // Its cache drops nothing, and so stands for the store.
+  std::uint64_t serial_ = 0;
+  std::vector<letter> next_pages_; // Of send_to_all().
 };
 
 } // namespace troupe::durable
@@ -105,6 +115,12 @@ public:
   template <class Task>
   std::vector<order<Task>> tasks() const {
     return decoded<Task>(bed_.tasks);
+  }
+  /// Returns all entries of a stored_map or stored_log, in their order.
+  template <class Collection>
+  auto entries(const Collection& collection) const {
+    return durable::unpack_entries<typename Collection::entry, typename Collection::key_type>(
+      bed_.entries(collection.name));
   }
   bool has_timer(const std::string& name) const { return bed_.timers.contains(name); }
   /// The lines of turn::log() and task::log().

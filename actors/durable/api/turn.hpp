@@ -4,7 +4,7 @@
 // objects and destroys them when the user's function returns, so do not keep a reference to either.
 #pragma once
 
-#include "actors/durable/api/message.hpp"
+#include "actors/durable/api/collections.hpp"
 #include "actors/durable/api/surroundings.hpp"
 #include "actors/durable/store/letter.hpp"
 
@@ -47,8 +47,10 @@ public:
   /// The runtime makes the turn, and afterwards finds the handler's orders in `orders`, and its log in
   /// `lines`.
   turn(const letter& current, std::uint64_t now_ms, random_stream& rng, std::vector<letter>& orders,
-       const surroundings& around = no_surroundings(), std::vector<log_line>* lines = nullptr)
-    : current_(current), now_ms_(now_ms), rng_(rng), orders_(orders), around_(around), lines_(lines) {}
+       const surroundings& around = no_surroundings(), std::vector<log_line>* lines = nullptr,
+       turn_entries* entries = nullptr)
+    : current_(current), now_ms_(now_ms), rng_(rng), orders_(orders), around_(around), lines_(lines),
+      entries_(entries) {}
 
   /// Returns the key of the actor that handles the message.
   const std::string& key() const { return current_.to.key; }
@@ -76,6 +78,13 @@ public:
   /// written when the handler has returned or thrown, and does not wait for the commit.
   void log(std::string_view text, log_level level = log_level::info);
 
+  /// Returns this actor's entries in a stored_map or stored_log of the kind's `keeps`. A read may throw in
+  /// order to run the handler again, so do not read in a destructor or in a `noexcept` function.
+  template <class Collection>
+  typename Collection::view operator[](const Collection& collection) {
+    return {entries_, collection};
+  }
+
   /// Sends a message to the actor of `Kind` with this key. The message arrives exactly once, and after all
   /// earlier messages from this actor to that receiver. The handler's answer is dropped. If the receiver
   /// refuses the message or keeps failing, the message becomes a dead letter.
@@ -83,6 +92,21 @@ public:
   void send(std::string key, const Message& message) {
     require_message<Kind, Message, true>();
     order(letter_role::message, {Kind::kind, std::move(key)}, message, {});
+  }
+  /// Sends the message once to each actor of `Kind` whose key is in the map. That happens in pages after this
+  /// turn, and each page has the keys that are in the map by then. These messages keep their order among each
+  /// other, but a later send() may overtake them.
+  template <class Kind, class Value, class Message>
+  void send_to_all(const stored_map<std::string, Value>& map, const Message& message) {
+    require_message<Kind, Message, true>();
+    const std::string name{turn_entries::find(entries_, map.name, typeid(map)).name};
+    orders_.push_back(entries_->send_to_all({letter_role::message,
+                                             {Kind::kind, {}},
+                                             std::string{codec<Message>::table},
+                                             codec<Message>::pack(message),
+                                             name,
+                                             current_.to,
+                                             now_ms_}));
   }
   /// Sends a message like send(), and has the answer sent back. The answer arrives in a later turn, whose
   /// tag() is `tag`, so this kind must list the answer's type in its `takes`. If the receiver refuses or
@@ -130,9 +154,12 @@ public:
   /// `troupe::refusal`, or in its result if that was faster. After a refusal, the task may have happened.
   void cancel_task(std::string tag) { order(letter_role::cancel_task, current_.to, done{}, std::move(tag)); }
 
-  /// Deletes the actor's state at the end of the turn, and the timers that were set so far. Messages and
-  /// results of tasks that are on their way still arrive, and find a new actor.
+  /// Deletes the actor's state and collections at the end of the turn, and the timers that were set so far.
+  /// Messages and results of tasks that are on their way still arrive, and find a new actor.
   void forget() { order(letter_role::forget, current_.to, done{}, {}); }
+
+  /// Only for the runtime: the function of kind::next_page.
+  static std::string send_page(void* actor, std::string_view body, turn& page);
 
 private:
   static std::uint64_t ms_in(std::chrono::milliseconds span) {
@@ -150,6 +177,7 @@ private:
   std::vector<letter>& orders_;
   const surroundings& around_;
   std::vector<log_line>* lines_;
+  turn_entries* entries_;
 };
 
 /// Connects a running task with the thread pool.

@@ -189,6 +189,13 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
     auto& timers = shown["timers"].emplace_array();
     for (const auto& [name, timer] : record.timers)
       timers.push_back(json::object{{"name", mended_utf8(name)}, {"due_ms", timer.due_ms}});
+    for (const auto& kept : of->collections)
+      if (const auto stored = record.collections.find(kept.name); stored != record.collections.end()) {
+        json::object entry{{"name", kept.name}};
+        if (stored->second.is_log())
+          entry.insert({{"first", stored->second.first}, {"last", stored->second.last}});
+        shown.emplace("collections", json::array{}).first->value().get_array().push_back(std::move(entry));
+      }
     auto response = json_of(shown);
     if (!record.state.empty())
       response.headers.emplace_back("ETag", fmt::format(R"("{}")", state_tag(record.state)));

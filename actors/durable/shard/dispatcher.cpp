@@ -32,7 +32,7 @@ bool holds_condition(shard_data& data, const call_request& request, time_point n
   if (request.if_match.empty())
     return true;
   const auto& actor = data.actor(actor_key(request.message.to), now)->record;
-  if (actor.state.empty())
+  if (actor.state.empty() && actor.collections.empty())
     return false;
   const auto tag = state_tag(actor.state);
   return std::ranges::any_of(request.if_match, [&](const auto& each) { return each == tag || each == "*"; });
@@ -112,6 +112,9 @@ expected<void, call_error> dispatcher::begin_turn(shard_data& data, shared_lette
   job->wall_ms = data.clock().wall_ms();
   job->lead_ms = data.clock().lead_ms();
   job->rng = random_stream{rng_.next()};
+  if (!of.collections.empty())
+    job->entries = data.entries().reader_for(actor.collections);
+  job->has_backlog = data.head()->messages >= backlog_max / 2;
   job->begun = now;
   job->actor_key = std::move(key);
   return {};
@@ -130,6 +133,13 @@ void dispatcher::drop_turn(shard_data& data, const turn_job& ended) {
     data.unpin_actor(ended.actor_key);
   if (!ended.answers_key.empty())
     data.unpin_answers(ended.answers_key);
+}
+
+void dispatcher::undo_run(shard_data& data, turn_job& missed, time_point now) {
+  auto& actor = data.actor(missed.actor_key, now)->record;
+  actor.object = nullptr; // The handler may have changed it before the read.
+  missed.state = actor.state;
+  data.entries().load(missed.entries);
 }
 
 /// The objects of the user are swapped and never dropped here, so that their destructors run where the job
@@ -152,9 +162,9 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
     undo_object(); // Undoes the turn: the next one makes the object from the state.
     return {unexpected(std::move(fits.error()))};
   }
-  if (result.state == actor.state && actor.version == ended.of->version)
+  if (result.state == actor.state && (actor.version == ended.of->version || actor.state.empty()))
     result.state.reset();
-  const bool is_change = result.state || !result.orders.empty();
+  const bool is_change = result.state || !result.orders.empty() || !result.collections.empty();
   if (std::ranges::count(result.orders, letter_role::forget, &letter::role) > 0)
     undo_object();
   // An actor in memory has no record. Deleting it, or cancelling a timer, would mark one as changed.

@@ -62,6 +62,8 @@ public:
   void end_letter(shard_data& data, const std::string& key, turn_job& ended, time_point now);
   /// Ends a turn without any effect, in place of end_call() or end_letter().
   static void drop_turn(shard_data& data, const turn_job& ended);
+  /// Undoes a run that has missed an entry, and has the next job load that entry. The turn stays open.
+  static void undo_run(shard_data& data, turn_job& missed, time_point now);
 
   /// Erases the task. Depending on `result`, it sends the result to the actor, plans another run, or stores a
   /// dead letter.

@@ -34,7 +34,8 @@ constexpr timer_id alarm_timer{1};
 shard::shard(shard_options options, const std::vector<kind>& kinds, wall_clock wall_ms, random_stream rng)
   : options_(options), kinds_(&kinds), wall_ms_(std::move(wall_ms)),
     dispatcher_(kinds, options.keys_kept, rng), data_(new_data({})), suspects_(options.id, options.session),
-    turns_(options.id), tasks_(options.id), shipper_(options.id, options.shards) {}
+    turns_(options.id), tasks_(options.id), shipper_(options.id, options.shards),
+    evictions_(rng.split("evictions")) {}
 
 /// A program that lacks a kind may do so by mistake, so the kind's timers and tasks wait for one that has it.
 shard_data shard::new_data(const shard_clock& clock) const {
@@ -272,9 +273,12 @@ void shard::handle(const job_ended& ended, time_point now) {
   }
   const bool was_damaged = data_.is_head_damaged();
   const bool had_head = data_.head() != nullptr;
+  limit_entries(); // What this job has loaded stays until the next job ends, so that its turns find it.
   for (const auto& key : data_.take_result(ended.result))
-    out_.emit(
-      note{note::level::error, "a stored message, timer or task is damaged: " + to_hex(as_bytes(key))});
+    out_.emit(note{note::level::error,
+                   (key.front() == garbage_prefix ? "removed entries cannot be erased, as they are damaged: "
+                                                  : "a stored message, timer or task is damaged: ") +
+                     to_hex(as_bytes(key))});
   if (!had_head) // The head has brought its own time.
     data_.advance_clock(now, wall_ms_());
   if (data_.is_head_damaged() && !was_damaged)
@@ -285,6 +289,13 @@ void shard::handle(const job_ended& ended, time_point now) {
   if (ended.result.loaded.empty() || !has_work())
     flush(now);
   data_.limit_memory(options_.loaded_max);
+}
+
+void shard::limit_entries() {
+  constexpr std::size_t few_entries_bytes = 2'048;
+  const bool evicts = options_.evicts_at_random && evictions_.below(2) == 0;
+  data_.entries().limit_memory(evicts ? evictions_.below(2) * evictions_.below(few_entries_bytes)
+                                      : options_.entry_bytes_max);
 }
 
 // ---- the next job
@@ -298,6 +309,7 @@ void shard::flush(time_point now) {
   if (is_serving() && now >= full_until_)
     tasks_.start_due(at(now));
   if (is_serving() && may_move_messages(now)) {
+    data_.entries().collect_garbage();
     for (auto& owed : turns_.messages().take_receipts(*data_.head(), options_.id)) {
       owed.generation = generation_of(epoch_);
       out_.hold(owed);

@@ -70,6 +70,7 @@ private:
   void set_alarm(time_point now);
   void look_after_records(time_point now);
   void sweep_if_due();
+  void limit_entries();
   void report_backlog(time_point now);
   void drop_records(bool is_disk_full, bool has_lost_lease);
   shard_data new_data(const shard_clock& clock) const;
@@ -84,6 +85,7 @@ private:
   turn_scheduler turns_;
   task_starter tasks_;
   shipper shipper_;
+  random_stream evictions_;
   std::uint64_t epoch_ = 0;      // 0 while the shard waits for a lease.
   std::uint64_t last_epoch_ = 0; // Unlike epoch_, this stays when the lease is lost.
   time_point lease_until_{};

@@ -49,6 +49,7 @@ public:
     id_ = id;
     auto options = service_->settings.for_shards;
     options.id = id;
+    options.evicts_at_random = static_cast<bool>(service_->settings.simulated);
     const std::scoped_lock lock{loop().guard()};
     shared().has_lease = false;
     run_ = service_->client->calls().begin_run(id);
@@ -134,13 +135,10 @@ public:
   }
 
   void end_turn(turn_job& ended) override {
-    const auto* const error = ended.result ? nullptr : &ended.result.error();
-    if (ended.message->trace.valid())
-      record_turn(ended, error);
-    for (const auto& [level, text] : ended.lines)
-      core_->context().line(level, log_text_of(ended.message->to, ended.message->trace, text));
-    core_->feed(ended);
-    count_turn(ended, error);
+    if (ended.has_missed())
+      core_->feed(ended);
+    else
+      finish_turn(ended);
     // If this turn was slow, the loop has gone on without it, and may have run out of work by now.
     if (service_->handlers)
       loop().wake();
@@ -251,6 +249,16 @@ private:
       shared().has_calls = true;
     core_->feed(std::span{calls_});
     calls_.clear();
+  }
+
+  void finish_turn(turn_job& ended) {
+    const auto* const error = ended.result ? nullptr : &ended.result.error();
+    if (ended.message->trace.valid())
+      record_turn(ended, error);
+    for (const auto& [level, text] : ended.lines)
+      core_->context().line(level, log_text_of(ended.message->to, ended.message->trace, text));
+    core_->feed(ended);
+    count_turn(ended, error);
   }
 
   void count_turn(const turn_job& ended, const call_error* error) const {

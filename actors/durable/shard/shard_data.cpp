@@ -45,7 +45,7 @@ bool shard_data::has_job() const {
     return false;
   return outbox_.wants_refill() || agenda_.wants_refill() || tasks_.has_job() || !next_.loads.empty() ||
          !next_.commit.changes.empty() || is_head_dirty_ || actors_.has_changes() || answers_.has_changes() ||
-         letters_.has_changes() || mailboxes_.has_job() || sweep_;
+         letters_.has_changes() || mailboxes_.has_job() || entries_.has_job() || sweep_;
 }
 
 store_job shard_data::take_job() {
@@ -54,6 +54,7 @@ store_job shard_data::take_job() {
     clock_.save(*head_);
     changes[{head_prefix}] = encode(*head_);
   }
+  entries_.add_reads(next_);
   mailboxes_.write(next_);
   actors_.write(changes);
   answers_.write(changes);
@@ -78,6 +79,8 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
       head_ = value ? decode<head_record>(*value) : head_record{};
       is_head_damaged_ = !head_;
       clock_.resume(head_.value_or(head_record{}));
+    } else if (key.front() == entry_prefix) {
+      continue;
     } else if (key.front() != mailboxes_prefix) {
       letters_.take_loaded(key, value);
     } else if (!mailboxes_.take_list(value)) {
@@ -88,13 +91,14 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
       actors_.cancel_load(key);
     else if (key.front() == answers_prefix)
       answers_.cancel_load(key);
-    else // The head and the list of mailboxes are small, and are loaded first.
+    else if (key.front() !=
+             entry_prefix) // The head and the list of mailboxes are small, and are loaded first.
       letters_.cancel_load(key);
-  std::vector<std::string> damaged;
+  auto damaged = entries_.take_result(result, next_);
   for (const auto& [from, page] : result.pages)
     if (from.front() == answers_prefix)
       take_keys(page);
-    else
+    else if (from.front() != entry_prefix && from.front() != garbage_prefix)
       std::ranges::move(from.front() == outbox_prefix   ? outbox_.take_page(from, page, next_)
                         : from.front() == agenda_prefix ? agenda_.take_page(from, page, next_)
                         : from.front() == parked_prefix ? mailboxes_.take_page(from, page, next_)
@@ -159,6 +163,9 @@ void shard_data::apply(actor_entry& entry, turn_job& ended) {
     actor.version = ended.of->version;
     actors_.mark_changed(key, entry);
   }
+  for (auto& [name, change] : result.collections)
+    if (change_collection(actor, name, std::move(change)))
+      actors_.mark_changed(key, entry);
   for (auto& order : result.orders) {
     order.trace = ended.trace;
     // The turn has counted by the wall clock, but timers and tasks are due by the shard's time.
@@ -177,6 +184,12 @@ void shard_data::apply(actor_entry& entry, turn_job& ended) {
       tasks_.cancel(next_serial(), std::move(order), next_);
     }
   }
+}
+
+bool shard_data::change_collection(loaded_actor& actor, const std::string& name, collection_change change) {
+  for (const auto& [key, value] : change.entries)
+    unwritten_bytes_ += sizeof(record_changes::value_type) + key.size() + (value ? value->size() : 0);
+  return entries_.apply(actor.collections, name, std::move(change), [this] { return next_serial(); }, next_);
 }
 
 void shard_data::send(letter order) {
@@ -223,6 +236,8 @@ void shard_data::forget(const std::string& key, actor_entry& entry) {
   auto& actor = entry.record;
   while (!actor.timers.empty())
     cancel_timer(actor, actor.timers.begin()->first);
+  while (!actor.collections.empty())
+    change_collection(actor, std::string{actor.collections.begin()->first}, {});
   actor.state.clear();
   actor.object = nullptr;
   entry.is_damaged = false;

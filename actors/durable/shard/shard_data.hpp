@@ -4,6 +4,7 @@
 // job fails, the shard throws this object away and loads the records again. Pure.
 #pragma once
 
+#include "actors/durable/collections/stored_entries.hpp"
 #include "actors/durable/shard/key_sweep.hpp"
 #include "actors/durable/shard/mailboxes.hpp"
 #include "actors/durable/shard/stored_tasks.hpp"
@@ -87,6 +88,8 @@ public:
   actor_entry& unpin_actor(const std::string& key) { return actors_.unpin(key); }
   answers_entry& unpin_answers(const std::string& key) { return answers_.unpin(key); }
   const record_cache<loaded_actor>& actors() const { return actors_; }
+  stored_entries& entries() { return entries_; }
+  const stored_entries& entries() const { return entries_; }
   const mailboxes& parked() const { return mailboxes_; }
   const letter_queue& outbox() const { return outbox_; }
   const letter_queue& agenda() const { return agenda_; }
@@ -96,7 +99,7 @@ public:
 
   // ---- changing. The head must be loaded, and so must the records that a method is given.
   head_record& change_head();
-  /// Stores the state and the orders of a turn.
+  /// Stores the state, the entries and the orders of a turn.
   void apply(actor_entry& entry, turn_job& ended);
   /// Stores a message, a question or a task.
   void send(letter order);
@@ -126,6 +129,7 @@ public:
 
 private:
   void take_keys(const record_page& page);
+  bool change_collection(loaded_actor& actor, const std::string& name, collection_change change);
   void set_timer(loaded_actor& actor, letter timer);
   void cancel_timer(loaded_actor& actor, const std::string& name);
   void plan_expiry(const std::string& key, std::uint64_t at_ms);
@@ -144,6 +148,7 @@ private:
   letter_queue outbox_{std::string{outbox_prefix}};
   letter_queue agenda_; ///< Timers, and the expiries of recorded answers.
   stored_tasks tasks_;
+  stored_entries entries_;
   std::optional<key_sweep> sweep_;
   shard_clock clock_;
 };

@@ -4,6 +4,7 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/shard/store_view.hpp"
+#include "messages/types/random_stream.hpp"
 
 namespace troupe::durable {
 
@@ -16,6 +17,9 @@ struct shard_options {
   std::size_t loaded_max = 400;                  ///< How many stored actors the shard keeps in memory.
   duration idle = std::chrono::minutes{5};       ///< An actor that is unused for so long is unloaded.
   std::chrono::seconds keys_kept = answers_kept; ///< How long the answer for an idempotency key is kept.
+  std::size_t entry_bytes_max = 512U << 10U;     ///< The size of the cache for the entries of maps and logs.
+  /// For the laboratory: the cache often shrinks to a few entries, so that reads miss.
+  bool evicts_at_random = false;
 };
 
 struct shard_status {
@@ -46,6 +50,15 @@ struct attempt {
   // These two identify the attempt in open_calls, which ignores a late answer to an earlier try.
   std::uint64_t entry = 0;
   std::uint32_t tries = 0;
+
+  /// What the first run of the handler has got, if that run has missed an entry. Later runs get the same.
+  struct first_run {
+    std::uint64_t wall_ms;
+    std::uint64_t lead_ms;
+    random_stream rng;
+    std::size_t misses;
+  };
+  std::shared_ptr<first_run> missed = nullptr;
 };
 struct attempt_ended {
   std::uint64_t entry;

@@ -28,7 +28,8 @@ struct store_job {
 struct job_result {
   commit_outcome outcome = commit_outcome::unknown; ///< Also `unknown` if a read has failed.
   std::vector<std::pair<std::string, std::optional<std::string>>> loaded = {};
-  /// The results of the scans, each with the key at which it began.
+  /// The results of the scans, each with the key at which its range begins. If a scan of entries has met
+  /// damage, its page has an empty `next`.
   std::vector<std::pair<std::string, record_page>> pages = {};
   std::vector<std::string> left_out = {}; ///< The loads that were beyond job_load_bytes_max.
   bool is_damaged = false; ///< A scan has met damage, so the job has read nothing. Its commit is done.

@@ -7,15 +7,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 namespace troupe::durable {
 namespace {
-
-void require_at_most(std::size_t count, std::size_t limit, std::string_view subject, std::string_view unit) {
-  if (count > limit)
-    throw std::length_error{fmt::format("{} has {} {}, but the limit is {}", subject, count, unit, limit)};
-}
 
 void require_handler(const kind& of, std::string_view table, std::string_view needed_for) {
   if (of.handler_for(table) == nullptr)
@@ -56,6 +52,15 @@ void check_order(const std::vector<kind>& kinds, const turn_job& job, const lett
   }
 }
 
+void check_fan_outs(const std::vector<kind>& kinds, const std::vector<letter>& messages,
+                    const std::vector<letter>& orders) {
+  for (const auto& message : messages)
+    if (const auto handler = find_handler(kinds, message); !handler && !kinds.empty())
+      throw std::invalid_argument{handler.error().text};
+  if (!messages.empty() && std::ranges::count(orders, letter_role::forget, &letter::role) > 0)
+    throw std::logic_error{"the turn calls both send_to_all() and forget(), so nobody would get the message"};
+}
+
 thread_local dropped_objects* delayed_objects = nullptr;
 
 std::shared_ptr<void> make_object(const turn_job& job) {
@@ -71,8 +76,23 @@ turn_result run_handler(const std::vector<kind>& kinds, turn_job& job, const sur
   if (!job.object)
     job.object = make_object(job);
   turn_result result;
-  turn context{*job.message, job.wall_ms, job.rng, result.orders, around, &job.lines};
+  std::optional<turn_entries> entries;
+  turn context{*job.message,
+               job.wall_ms,
+               job.rng,
+               result.orders,
+               around,
+               &job.lines,
+               job.entries ? &entries.emplace(*job.of, *job.entries, job.has_backlog) : nullptr};
   result.answer = job.handler->run(job.object.get(), job.message->body, context);
+  if (entries) {
+    check_fan_outs(kinds, entries->fan_outs(), result.orders);
+    result.collections = entries->take_changes();
+  }
+  // If a later release has dropped the message, the receivers make dead letters of it. A page that failed
+  // would hold up all later ones.
+  if (job.handler == job.of->next_page)
+    return result;
   require_at_most(result.answer.size(), message_max, "the answer", "bytes");
   if (job.of->is_stored() && !job.handler->is_const) {
     result.state = job.of->save(job.object.get());
@@ -89,6 +109,13 @@ turn_result run_handler(const std::vector<kind>& kinds, turn_job& job, const sur
 }
 
 } // namespace
+
+std::string turn::send_page(void*, std::string_view, turn& page) {
+  if (!page.entries_->send_page(page.current_.to, page.now_ms_, page.orders_))
+    page.log("a message of send_to_all() has not reached all keys, as the store is damaged",
+             log_level::error);
+  return {};
+}
 
 destruction_delay::destruction_delay(dropped_objects& to) : outer_(std::exchange(delayed_objects, &to)) {}
 
@@ -129,7 +156,8 @@ std::string log_text_of(const actor_name& actor, const trace_context& trace, std
 
 void run_turn(const std::vector<kind>& kinds, turn_job& job, const surroundings& around) {
   do {
-    ++job.tries;
+    const auto rng = job.rng;
+    const auto lines = job.lines.size();
     try {
       job.result = run_handler(kinds, job, around);
     } catch (...) {
@@ -137,6 +165,14 @@ void run_turn(const std::vector<kind>& kinds, turn_job& job, const surroundings&
       if (job.of->is_stored())
         job.object = nullptr;
     }
+    if (job.has_missed()) {
+      job.result = unexpected(call_error{call_errc::failed, "an entry is not loaded"});
+      job.object = nullptr;
+      job.rng = rng;
+      job.lines.resize(lines);
+      return;
+    }
+    ++job.tries;
   } while (!job.result && job.result.error().code == call_errc::failed && job.tries < job.tries_max);
 }
 

@@ -6,6 +6,8 @@
 
 #include "actors/durable/api/kind.hpp"
 #include "actors/durable/api/surroundings.hpp"
+#include "actors/durable/collections/entry_reader.hpp"
+#include "actors/durable/collections/turn_entries.hpp"
 #include "actors/durable/store/records.hpp"
 
 namespace troupe::durable {
@@ -21,6 +23,7 @@ struct turn_result {
   std::string answer = {};
   std::optional<std::string> state = {}; ///< The encoded state, or nullopt if the handler cannot change it.
   std::vector<letter> orders = {};
+  collection_changes collections = {};
 };
 
 /// One turn on its way from the shard to the thread that runs its handler, and back. It shares nothing with
@@ -38,6 +41,9 @@ struct turn_job {
   random_stream rng{0};
   std::uint32_t tries_max =
     1; ///< How often the handler gets the message, if it throws anything but a refusal.
+  std::shared_ptr<entry_reader> entries = nullptr; ///< Null if the kind has no collections.
+  bool has_backlog =
+    false; ///< So many messages wait that send_to_all() must leave the rest of the room to calls.
 
   // run_turn() sets these three.
   std::uint32_t tries = 0;
@@ -53,6 +59,9 @@ struct turn_job {
   std::string answers_key = {}; ///< The key of the record that gets the answer of a call, if there is one.
   message_hashes fingerprint = {};
   trace_context trace = {}; ///< The trace that the turn's orders and its answer belong to.
+
+  /// Whether the handler has lacked an entry. That run counts for nothing, and the turn has to run again.
+  bool has_missed() const { return entries && entries->missed(); }
 };
 
 /// Runs the code of the user, so it may block, or never return. `kinds` must be those of the job's `of`.

@@ -21,6 +21,10 @@ constexpr std::size_t loaded_ahead_max = 256;
 /// waits for the loads of all shards.
 constexpr std::size_t timers_ahead_max = 16;
 
+/// A call steps aside so often before it holds its actor. Other turns could otherwise change or evict what
+/// the call reads for ever.
+constexpr std::size_t steps_aside_max = 3;
+
 enum turn_origin : std::uint8_t {
   from_aside = waiting_calls::lane_count,
   from_messages,
@@ -64,6 +68,7 @@ void turn_scheduler::add(attempt call, const dispatcher& rules) {
 bool turn_scheduler::has_work(const shard_data& data, const dispatcher& rules) const {
   const auto& agenda = data.agenda().window();
   return !calls_.empty() || !inbound_.queue().empty() ||
+         std::ranges::any_of(running_, &running_turn::may_resume) ||
          (!agenda.empty() && agenda.begin()->second->time_ms <= data.clock().time_ms()) ||
          std::ranges::any_of(data.parked().list().by_owner,
                              [&](const auto& each) { return rules.is_active(data, each.first); });
@@ -87,9 +92,11 @@ bool turn_scheduler::has_room(const shard_moment& at) {
 std::optional<turn_job> turn_scheduler::next_turn(const shard_moment& at) {
   // Until its message is received, a turn that still runs keeps all later messages of its sender waiting.
   for (auto& each : running_)
-    if (!each.call && each.letter.key.empty() && each.counts())
+    if (each.is_unreceived() && !each.suspended)
       park(at, each.letter);
-  std::optional<turn_job> job;
+  auto job = resume(at);
+  if (job)
+    return job;
   for (std::size_t idle = 0; !job && idle < origin_count;)
     idle = try_source(at, job) ? 0 : idle + 1;
   if (job)
@@ -214,6 +221,8 @@ bool turn_scheduler::try_call(const shard_moment& at, attempt& call, std::option
   auto result = is_for_handler ? at.rules.begin_call(at.data, call, !at.is_disk_full, at.now, job)
                                : std::optional{answer_operator(at, *this, call)};
   if (!result) {
+    if (const auto& first = call.missed)
+      std::tie(job->wall_ms, job->lead_ms, job->rng) = std::tie(first->wall_ms, first->lead_ms, first->rng);
     running_.push_back({++turns_, at.now, {{}, job->message}, std::move(call)});
     return true;
   }
@@ -224,7 +233,9 @@ bool turn_scheduler::try_call(const shard_moment& at, attempt& call, std::option
 // ---- stored letters
 
 bool turn_scheduler::try_messages(const shard_moment& at, std::optional<turn_job>& job) {
-  if (inbound_.queue().empty())
+  // The head only has the last serial of each sender, so a crash would lose a suspended message that was
+  // passed.
+  if (inbound_.queue().empty() || std::ranges::any_of(running_, &running_turn::is_unreceived))
     return false;
   stored_letter next{inbound_.queue().front().id, inbound_.queue().front().content};
   const auto& actor = next.content->to;
@@ -318,7 +329,7 @@ void turn_scheduler::letter_handled(const shard_moment& at, const stored_letter&
 void turn_scheduler::end_turn(const shard_moment& at, turn_job& ended) {
   const auto place = std::ranges::find(running_, ended.id, &running_turn::id);
   TROUPE_ASSERT(place != running_.end());
-  const auto turn = std::move(*place);
+  auto turn = std::move(*place);
   running_.erase(place);
   if (turn.is_reported)
     note_blocked(at);
@@ -326,6 +337,8 @@ void turn_scheduler::end_turn(const shard_moment& at, turn_job& ended) {
     dispatcher::drop_turn(at.data, ended);
   if (!turn.counts())
     return;
+  if (ended.has_missed())
+    return suspend(at, std::move(turn), ended);
   const bool is_in_memory = !ended.of->is_stored();
   if (turn.call) {
     let_out(at.out, *turn.call, at.rules.end_call(at.data, *turn.call, ended, at.now), is_in_memory,
@@ -338,8 +351,32 @@ void turn_scheduler::end_turn(const shard_moment& at, turn_job& ended) {
     calls_.set_aside_all(is_in_memory ? waiting_calls::in_memory : waiting_calls::stored, ended.message->to);
 }
 
+void turn_scheduler::suspend(const shard_moment& at, running_turn turn, turn_job& missed) {
+  dispatcher::undo_run(at.data, missed, at.now);
+  if (turn.call) {
+    auto& first = turn.call->missed;
+    first = std::make_shared<attempt::first_run>(
+      attempt::first_run{missed.wall_ms, missed.lead_ms, missed.rng, first ? first->misses + 1 : 1});
+    if (first->misses <= steps_aside_max && calls_.wait_for_entries(*turn.call, missed.entries))
+      return dispatcher::drop_turn(at.data, missed);
+  }
+  turn.is_reported = false;
+  turn.suspended = std::make_shared<turn_job>(std::move(missed));
+  running_.push_back(std::move(turn));
+}
+
+std::optional<turn_job> turn_scheduler::resume(const shard_moment& at) {
+  const auto ready = std::ranges::find_if(running_, &running_turn::may_resume);
+  if (ready == running_.end() || !has_room(at))
+    return std::nullopt;
+  ready->begun = at.now;
+  return std::move(*std::exchange(ready->suspended, nullptr));
+}
+
 void turn_scheduler::watch(const shard_moment& at) {
   for (auto& each : running_) {
+    if (each.suspended)
+      continue;
     const auto& message = *each.letter.content;
     if (at.now - each.begun >= blocked_after && !std::exchange(each.is_reported, true))
       at.out.emit(handler_blocked{fmt::format(
@@ -375,6 +412,8 @@ std::optional<turn_scheduler::turn_in_progress> turn_scheduler::turn_of(const ac
 
 void turn_scheduler::abandon_turn_of(const shard_moment& at, const actor_name& actor, const char* why) {
   for (auto& each : running_) {
+    if (each.letter.content->to == actor && each.is_unreceived())
+      park(at, each.letter);
     if (each.letter.content->to != actor || std::exchange(each.is_abandoned, true))
       continue;
     at.rules.drop_object(at.data, actor, at.now); // The handler goes on changing the old one.
@@ -384,7 +423,10 @@ void turn_scheduler::abandon_turn_of(const shard_moment& at, const actor_name& a
       at.out.emit(failed_attempt(*each.call, call_errc::failed, why));
     else
       at.suspects.ended(at, each.letter.id);
+    if (each.suspended)
+      dispatcher::drop_turn(at.data, *each.suspended);
   }
+  std::erase_if(running_, [](const running_turn& each) { return each.suspended && each.is_abandoned; });
   note_blocked(at);
 }
 
@@ -425,6 +467,8 @@ void turn_scheduler::reset(const dispatcher& rules, output_gate& out, bool has_l
                              rules.is_in_memory(each.letter.content->to)});
     each.is_dropped = true;
   }
+  std::erase_if(running_, [](const running_turn& each) { return each.suspended != nullptr; });
+  calls_.end_loading(true);
   if (has_lost_lease)
     for (const auto& call : calls_.take_all())
       out.emit(attempt_ended{call.entry, call.tries, std::nullopt});

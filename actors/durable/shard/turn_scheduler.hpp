@@ -8,6 +8,9 @@
 // Usually one handler of a shard runs at a time. If the shard is asked for a turn while one still runs, that
 // one is slow or blocked. Its actor then counts as busy: its calls are set aside, its messages are parked,
 // and its timers are passed over, so that the other actors go on.
+//
+// A turn whose handler has missed an entry is suspended until the entry is loaded, and its actor stays busy.
+// A call first tries to step aside instead.
 #pragma once
 
 #include "actors/durable/shard/inbound_messages.hpp"
@@ -47,7 +50,10 @@ public:
   void end_turn(const shard_moment& at, turn_job& ended);
   /// Reports and counts the turns that take too long. Call it about once a second while any turn runs.
   void watch(const shard_moment& at);
-  void committed() { has_asked_ = false; }
+  void committed() {
+    has_asked_ = false;
+    calls_.end_loading(false);
+  }
 
   /// Returns the actors whose handlers have run for blocked_after.
   std::set<actor_name> blocked_actors() const;
@@ -92,7 +98,11 @@ private:
     bool is_dropped = false;
     bool is_reported = false;
     bool is_stuck = false;
+    std::shared_ptr<turn_job> suspended = nullptr; ///< Set while the turn waits for an entry.
 
+    bool may_resume() const { return suspended && !suspended->has_missed(); }
+    /// Whether this is the turn of a message that the head does not count as received yet.
+    bool is_unreceived() const { return !call && letter.key.empty() && counts(); }
     bool counts() const { return !is_abandoned && !is_dropped; }
   };
 
@@ -107,6 +117,8 @@ private:
   bool try_timers(const shard_moment& at, std::optional<turn_job>& job);
   bool try_letter(const shard_moment& at, stored_letter stored, std::optional<turn_job>& job);
 
+  std::optional<turn_job> resume(const shard_moment& at);
+  void suspend(const shard_moment& at, running_turn turn, turn_job& missed);
   void set_aside(const shard_moment& at, attempt call);
   void letter_handled(const shard_moment& at, const stored_letter& stored);
   void park(const shard_moment& at, stored_letter& message);

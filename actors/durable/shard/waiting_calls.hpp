@@ -6,6 +6,7 @@
 // Pure.
 #pragma once
 
+#include "actors/durable/collections/entry_reader.hpp"
 #include "actors/durable/shard/shard_messages.hpp"
 #include "messages/types/fifo.hpp"
 
@@ -72,6 +73,25 @@ public:
   std::size_t aside_calls() const { return aside_calls_; }
   std::size_t aside_bytes() const { return aside_bytes_; }
 
+  /// Lets a call that has missed an entry step aside until `reader` has that entry. Meanwhile the other calls
+  /// of its actor go on, so one job loads the entries of them all. Returns false if too many calls wait like
+  /// that.
+  bool wait_for_entries(const attempt& call, const std::shared_ptr<entry_reader>& reader) {
+    constexpr std::size_t loading_max = 64;
+    if (loading_.size() >= loading_max)
+      return false;
+    loading_.emplace_back(call, reader);
+    return true;
+  }
+  /// Puts the calls whose entries have come back into their lane, or all of them.
+  void end_loading(bool of_all) {
+    for (auto& [call, reader] : std::exchange(loading_, {}))
+      if (of_all || !reader->missed())
+        in(stored).push_back(std::move(call));
+      else
+        loading_.emplace_back(std::move(call), std::move(reader));
+  }
+
   /// Removes the calls that are set aside and whose deadline has passed, and returns them.
   std::vector<attempt> take_late(time_point now) {
     std::vector<attempt> late;
@@ -92,6 +112,7 @@ public:
 private:
   std::array<fifo<attempt>, lane_count> lanes_;
   std::map<actor_name, actor_queue> aside_; // No queue in here is empty.
+  std::vector<std::pair<attempt, std::shared_ptr<entry_reader>>> loading_;
   std::size_t aside_calls_ = 0;
   std::size_t aside_bytes_ = 0;
   actor_name last_served_;

@@ -3,6 +3,7 @@
 // all shards, so each list of the JSON can be written in one go, without being held in memory.
 #include "actors/durable/snapshot/cut_reader.hpp"
 
+#include "actors/durable/api/message.hpp"
 #include "actors/durable/http/json/table_json.hpp"
 #include "messages/codec/percent_encoding.hpp"
 #include "messages/codec/utf8.hpp"
@@ -29,12 +30,13 @@ struct cut_pass {
 };
 /// The heads come first, as the head of a receiver decides whether a message is still in flight. They are
 /// read again at the end, so that cut_check notices a store that has changed during the read.
-constexpr std::array<cut_pass, 7> cut_passes{{{head_prefix, nullptr},
+constexpr std::array<cut_pass, 8> cut_passes{{{head_prefix, nullptr},
                                               {actor_prefix, "actors"},
                                               {outbox_prefix, "messages"},
                                               {agenda_prefix, "timers"},
                                               {task_prefix, "tasks"},
                                               {dead_prefix, "dead_letters"},
+                                              {entry_prefix, "entries"},
                                               {head_prefix, nullptr}}};
 
 std::string path_of_actor(const actor_name& actor) {
@@ -54,6 +56,19 @@ void add_integers(json::object& sums, const json::object& fields) {
                                                : __builtin_add_overflow(*number, value.get_uint64(), number)))
       sum = nullptr;
   }
+}
+
+/// A tuple becomes an array, and the key of an entry in a log is its number.
+json::value entry_key_json(const kind::collection& in, std::string_view key) {
+  json::array parts;
+  for (const auto& type : in.key_types)
+    if (type == "string")
+      parts.emplace_back(mended_utf8(take_key_text(key, &type == &in.key_types.back())));
+    else if (type.starts_with("uint"))
+      parts.emplace_back(take_key_number(key, false));
+    else
+      parts.emplace_back(static_cast<std::int64_t>(take_key_number(key, true)));
+  return parts.empty() ? json::value(number_in(key)) : parts.size() == 1 ? parts.front() : json::value(parts);
 }
 
 } // namespace
@@ -77,7 +92,11 @@ void cut_reader::begin_pass() {
     for (std::size_t shard = 0; shard < options_.shards; ++shard)
       unread_.push_back({static_cast<shard_id>(shard), range_of({prefix}, cut_page_bytes)});
   };
-  read_all(pass.prefix);
+  // Only the record of an actor tells whose entries a space has, and which entries are garbage.
+  if (pass.prefix != entry_prefix)
+    read_all(pass.prefix);
+  else if (has_collections_)
+    read_all(actor_prefix);
   // A parked message has left its sender's outbox, but has not reached its actor either.
   if (pass.prefix == outbox_prefix)
     read_all(parked_prefix);
@@ -102,13 +121,18 @@ bool cut_reader::step() try {
     abort("the store cannot be read: " + pages.error().text);
     return false;
   }
+  const auto known = std::ssize(unread_);
   for (std::size_t i = 0; i < pages->size(); ++i) {
     for (const auto& [key, value] : (*pages)[i].records)
       add_record(unread_[i].shard, key, value);
     unread_[i].keys.from = (*pages)[i].next;
+    if (unread_[i].keys.from == unread_[i].keys.until)
+      owners_.erase({unread_[i].shard, unread_[i].keys.until});
   }
+  // The collections that this step has found come first, or those of all actors would pile up.
+  std::rotate(unread_.begin(), unread_.begin() + known, unread_.end());
   std::erase_if(unread_, [](const shard_range& range) { return range.keys.from == range.keys.until; });
-  if (unread_.empty())
+  while (records_ && unread_.empty())
     end_pass();
   return records_ != nullptr;
 } catch (const std::exception& failure) {
@@ -131,6 +155,10 @@ void cut_reader::add_record(shard_id shard, const std::string& key, const std::s
     check_.add_head(shard, value);
   else if (key.front() == head_prefix)
     check_.add_head_again(shard, value);
+  else if (key.front() == entry_prefix)
+    add_entry(shard, key, value);
+  else if (cut_passes.at(pass_).prefix == entry_prefix)
+    add_collections(shard, key, value);
   else if (key.front() == actor_prefix)
     add_actor(shard, key, value);
   else
@@ -143,6 +171,7 @@ void cut_reader::add_actor(shard_id shard, const std::string& key, const std::st
     ++left_out_["damaged actors"];
     return check_.add_damaged(shard);
   }
+  has_collections_ = has_collections_ || !record->collections.empty();
   const auto name = actor_with(key);
   const auto* const known = find_kind(options_.kinds, name.kind);
   const auto table = known == nullptr ? std::string_view{} : known->state_table;
@@ -151,12 +180,48 @@ void cut_reader::add_actor(shard_id shard, const std::string& key, const std::st
     ++left_out_[fmt::format("states of the kind {}, which this program cannot read", printable(name.kind))];
   else if (known != nullptr && record->version > known->version)
     ++left_out_[fmt::format("the new fields in states of a later version of {}", name.kind)];
-  if (!count(name.kind, table, state))
+  if (!count(name.kind, table == done_table ? "" : table, state))
     return;
   auto entry = actor_json(name);
   entry["version"] = record->state.empty() ? json::value{} : json::value(record->version);
   entry["state"] = std::move(state);
   list(entry);
+}
+
+void cut_reader::add_collections(shard_id shard, const std::string& key, const std::string& value) {
+  const auto record = decode<state_record>(value).value_or(state_record{});
+  for (const auto& [name, collection] : record.collections) {
+    if (collection.is_log() && collection.first > collection.last)
+      continue;
+    unread_.push_back({shard, entries_of(collection, cut_page_bytes)});
+    owners_[{shard, unread_.back().keys.until}] = {actor_with(key), name};
+  }
+}
+
+void cut_reader::add_entry(shard_id shard, const std::string& key, const std::string& value) {
+  const auto& [actor, name] = owners_.upper_bound({shard, key})->second;
+  const auto* const known = find_kind(options_.kinds, actor.kind);
+  const auto* const kept = known == nullptr ? nullptr : known->collection_named(name);
+  const auto stored = decode_entry(value);
+  if (!stored) {
+    ++left_out_["damaged entries"];
+    return check_.add_damaged(shard);
+  }
+  auto content = kept == nullptr ? json::value{} : message_to_json(kept->table, stored->body);
+  if (kept == nullptr || content.is_null()) {
+    ++left_out_[name == fan_outs_name
+                  ? "messages that send_to_all() has not sent to all yet"
+                  : fmt::format("entries of {}, which this program cannot read", printable(name))];
+    return;
+  }
+  if (stored->version > known->version)
+    ++left_out_[fmt::format("the new fields in entries of a later version of {}", actor.kind)];
+  if (count(actor.kind, name, content))
+    list({{"actor", path_of_actor(actor)},
+          {"collection", name},
+          {"key", entry_key_json(*kept, key_in_space(key))},
+          {"version", stored->version},
+          {"value", std::move(content)}});
 }
 
 void cut_reader::add_letter(shard_id shard, const std::string& key, const std::string& value) {

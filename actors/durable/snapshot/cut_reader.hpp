@@ -59,6 +59,8 @@ private:
   void end_pass();
   void add_record(shard_id shard, const std::string& key, const std::string& value);
   void add_actor(shard_id shard, const std::string& key, const std::string& value);
+  void add_collections(shard_id shard, const std::string& key, const std::string& value);
+  void add_entry(shard_id shard, const std::string& key, const std::string& value);
   void add_letter(shard_id shard, const std::string& key, const std::string& value);
   /// Adds an entry to the totals, and returns whether the current list has room to show it.
   bool count(const std::string& kind_name, std::string_view table, const boost::json::value& content);
@@ -70,7 +72,10 @@ private:
   cut_check check_;
   std::size_t pass_ = 0;
   std::vector<shard_range> unread_; // The range of keys that this pass has yet to read in each shard.
-  std::uint64_t entries_ = 0;       // The entries that this pass has counted, whether listed or not.
+  // The actor and the name of each collection that is being read, by its shard and the end of its range.
+  std::map<std::pair<shard_id, std::string>, std::pair<actor_name, std::string>> owners_;
+  bool has_collections_ = false;
+  std::uint64_t entries_ = 0; // The entries that this pass has counted, whether listed or not.
   std::uint64_t in_flight_ = 0;
   bool is_shortened_ = false;
   // The totals by pass, kind and table.

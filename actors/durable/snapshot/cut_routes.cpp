@@ -200,7 +200,7 @@ private:
 
   void keep(kept_cut cut) {
     if (cut.lists.size() > kept_lists_max || cut.summary.at("state") == "aborted") {
-      cut.lists = R"({"actors":[],"messages":[],"timers":[],"tasks":[],"dead_letters":[],)"
+      cut.lists = R"({"actors":[],"messages":[],"timers":[],"tasks":[],"dead_letters":[],"entries":[],)"
                   "\n";
       cut.lists.shrink_to_fit();
       cut.summary["shortened"] = true;

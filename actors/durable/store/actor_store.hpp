@@ -87,12 +87,16 @@ enum class commit_outcome : std::uint8_t {
 
 struct key_range {
   std::string from;
-  std::string until;     ///< The first key behind the range.
-  std::size_t bytes_max; ///< A page ends at the latest with the record that reaches this size.
+  std::string until;                ///< The first key behind the range.
+  std::size_t bytes_max;            ///< A page ends at the latest with the record that reaches this size.
+  std::size_t count_max = SIZE_MAX; ///< The most records of a page. It must not be 0.
+  bool is_backward = false;         ///< The page begins with the last key of the range, and descends.
 };
 struct record_page {
-  std::vector<std::pair<std::string, std::string>> records; ///< Keys and values, ascending by key.
-  std::string next; ///< The `from` of the next page. After the last page, it equals the range's `until`.
+  std::vector<std::pair<std::string, std::string>> records; ///< Keys and values, in the order of the scan.
+  /// The `from` of the next page. After the last page, it equals the range's `until`. In a backward scan,
+  /// `from` and `until` change roles.
+  std::string next;
 };
 
 struct shard_reads {

@@ -141,18 +141,36 @@ int put_all(MDB_txn* transaction, MDB_dbi table, const record_changes& changes) 
   return 0;
 }
 
+/// Like lmdb::walk(), but descends from the last key before `until`.
+int walk_backward(MDB_txn* transaction, MDB_dbi table, byte_view until, const auto& visit) {
+  const auto place = lmdb::open_cursor(transaction, table);
+  if (!place)
+    return place.error();
+  auto key = lmdb::value_of(until);
+  MDB_val value{};
+  int code = ::mdb_cursor_get(place->get(), &key, &value, MDB_SET_RANGE);
+  if (code == 0 || code == MDB_NOTFOUND)
+    code = ::mdb_cursor_get(place->get(), &key, &value, code == 0 ? MDB_PREV : MDB_LAST);
+  while (code == 0 && visit(lmdb::view_of(key), lmdb::view_of(value)))
+    code = ::mdb_cursor_get(place->get(), &key, &value, MDB_PREV);
+  return code == MDB_NOTFOUND ? 0 : code;
+}
+
 int walk_in(MDB_txn* transaction, MDB_dbi table, walked_keys keys, const record_visitor& visit) {
-  if (const int misled = check_search(transaction, table, keys.from))
+  if (const int misled = check_search(transaction, table, keys.is_backward ? keys.until : keys.from))
     return misled;
-  std::string_view last;
+  auto last = keys.is_backward ? keys.until : std::string_view{};
   bool is_damaged = false;
-  const int failed =
-    lmdb::walk(transaction, table, as_bytes(keys.from), [&](byte_view name, byte_view stored) {
-      const auto key = as_text(name);
-      const auto value = key.size() > lmdb_key_max ? "" : without_checksum(key, as_text(stored));
-      is_damaged = key <= std::exchange(last, key) || (value.empty() && has_wrong_key(key, as_text(stored)));
-      return !is_damaged && visit(key, value);
-    });
+  const auto take = [&](byte_view name, byte_view stored) {
+    const auto key = as_text(name);
+    const auto value = key.size() > lmdb_key_max ? "" : without_checksum(key, as_text(stored));
+    is_damaged = (keys.is_backward ? key >= last : key <= last) ||
+                 (value.empty() && has_wrong_key(key, as_text(stored)));
+    last = key;
+    return !is_damaged && visit(key, value);
+  };
+  const int failed = keys.is_backward ? walk_backward(transaction, table, as_bytes(keys.until), take)
+                                      : lmdb::walk(transaction, table, as_bytes(keys.from), take);
   return is_damaged ? MDB_CORRUPTED : failed;
 }
 

@@ -206,23 +206,24 @@ actor_store::result<record_page> local_store::scan(shard_id shard, const key_ran
 
 actor_store::result<record_page> local_store::scan_table(const table_walker& table, shard_id shard,
                                                          const key_range& range) {
+  const auto from = table_key(shard, range.from);
   const auto until = table_key(shard, range.until);
-  record_page page{{}, range.until};
+  record_page page{{}, range.is_backward ? range.from : range.until};
   std::size_t size = 0;
   const auto take = [&](std::string_view key, std::string_view value) {
-    if (key >= until)
+    if (range.is_backward ? key < from : key >= until)
       return false;
     key.remove_prefix(sizeof(shard_id));
     // A page takes at least one record, however large, or the scan would never get past that record.
-    if (size > 0 && size >= range.bytes_max) {
-      page.next = page.records.back().first + '\0';
+    if (size > 0 && (size >= range.bytes_max || page.records.size() >= range.count_max)) {
+      page.next = range.is_backward ? page.records.back().first : page.records.back().first + '\0';
       return false;
     }
     page.records.emplace_back(key, value);
     size += key.size() + value.size();
     return true;
   };
-  return table({table_key(shard, range.from), until}, take).map([&] { return std::move(page); });
+  return table({from, until, range.is_backward}, take).map([&] { return std::move(page); });
 }
 
 std::unique_ptr<frozen_store> local_store::frozen(table_walker table) {

@@ -6,8 +6,14 @@
 namespace troupe::durable {
 
 actor_store::result<> memory_store::walk(walked_keys keys, const record_visitor& visit) {
-  for (auto at = table_.lower_bound(keys.from); at != table_.end() && visit(at->first, at->second);)
-    ++at;
+  const auto visit_all = [&](auto at, auto end) {
+    while (at != end && visit(at->first, at->second))
+      ++at;
+  };
+  if (keys.is_backward)
+    visit_all(std::reverse_iterator{table_.lower_bound(keys.until)}, table_.rend());
+  else
+    visit_all(table_.lower_bound(keys.from), table_.end());
   return {};
 }
 

@@ -131,18 +131,28 @@ constexpr auto load_sql = R"(
     WINDOW earlier AS (PARTITION BY shard ORDER BY place ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)) sized
   ORDER BY place)";
 
-// Returns one page for each range. A page has at most 1,000 records, and ends with the record that reaches
-// bytes_max. The first record is always included, or a scan could never get past a large one. The last column
-// says whether another record follows in the range; the limit is 1,001 so that the last row can tell.
+// Returns one page for each range. A page has at most count_max records, and ends with the record that
+// reaches bytes_max. The first record is always included, or a scan could never get past a large one. The
+// last column says whether another record follows in the range, which takes reading one more. Only the half
+// of the union with the range's direction runs.
+constexpr std::size_t page_records_max = 1'000;
 constexpr auto scan_sql = R"(
   SELECT place, key, value, is_followed::int
-  FROM unnest($1::bigint[], $2::bytea[], $3::bytea[], $4::bigint[]) WITH ORDINALITY wanted(shard, low, high, bytes_max, place),
+  FROM unnest($1::bigint[], $2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[], $6::bigint[])
+       WITH ORDINALITY wanted(shard, low, high, bytes_max, count_max, is_backward, place),
   LATERAL (
     SELECT key, value, sum(size) OVER by_key - size AS before, row_number() OVER by_key AS number,
            lead(key) OVER by_key IS NOT NULL AS is_followed
     FROM (SELECT key, value, octet_length(key) + octet_length(value) AS size FROM troupe_records
-          WHERE shard = wanted.shard::int AND key >= low AND key < high ORDER BY key LIMIT 1001) first
-    WINDOW by_key AS (ORDER BY key ROWS UNBOUNDED PRECEDING)) page
-  WHERE number = 1 OR (before < bytes_max AND number <= 1000) ORDER BY place, key)";
+          WHERE is_backward = 0 AND shard = wanted.shard::int AND key >= low AND key < high
+          ORDER BY key LIMIT count_max + 1) first
+    WINDOW by_key AS (ORDER BY key ROWS UNBOUNDED PRECEDING)
+    UNION ALL
+    SELECT key, value, sum(size) OVER by_key - size, row_number() OVER by_key, lead(key) OVER by_key IS NOT NULL
+    FROM (SELECT key, value, octet_length(key) + octet_length(value) AS size FROM troupe_records
+          WHERE is_backward = 1 AND shard = wanted.shard::int AND key >= low AND key < high
+          ORDER BY key DESC LIMIT count_max + 1) last
+    WINDOW by_key AS (ORDER BY key DESC ROWS UNBOUNDED PRECEDING)) page
+  WHERE number = 1 OR (before < bytes_max AND number <= count_max) ORDER BY place, number)";
 
 } // namespace troupe::durable::postgres_statements

@@ -329,7 +329,8 @@ private:
 
   result<std::vector<record_page>> scan_all(std::span<const shard_reads> reads) {
     using enum sql_array::of;
-    sql_array shards{bigint}, lows{bytea}, highs{bytea}, sizes{bigint};
+    sql_array shards{bigint}, lows{bytea}, highs{bytea}, sizes{bigint}, counts{bigint}, directions{bigint};
+    std::vector<bool> is_backward;
     std::vector<record_page> pages;
     for (const auto& each : reads)
       for (const auto& range : each.scans) {
@@ -337,17 +338,21 @@ private:
         lows.add(range.from);
         highs.add(range.until);
         sizes.add(std::min<std::uint64_t>(range.bytes_max, INT64_MAX));
-        pages.push_back({{}, range.until});
+        counts.add(std::min(range.count_max, page_records_max));
+        directions.add(std::uint64_t{range.is_backward});
+        is_backward.push_back(range.is_backward);
+        pages.push_back({{}, range.is_backward ? range.from : range.until});
       }
     if (pages.empty())
       return pages;
-    return run(scan_sql, std::array{shards.encoded(), lows.encoded(), highs.encoded(), sizes.encoded()})
+    return run(scan_sql, std::array{shards.encoded(), lows.encoded(), highs.encoded(), sizes.encoded(),
+                                    counts.encoded(), directions.encoded()})
       .map([&](sql_rows rows) {
         for (auto row = rows.begin(); row != rows.end(); ++row) {
           auto& page = pages.at(index_in(*row));
           const bool is_last = row + 1 == rows.end() || index_in(row[1]) != index_in(*row);
           if (is_last && sql_number(row->at(3)) != 0)
-            page.next = row->at(1) + '\0';
+            page.next = is_backward[index_in(*row)] ? row->at(1) : row->at(1) + '\0';
           page.records.emplace_back(std::move(row->at(1)), std::move(row->at(2)));
         }
         return std::move(pages);

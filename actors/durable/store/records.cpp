@@ -182,7 +182,13 @@ std::string encode(const state_record& record) {
   for (const auto& [name, timer] : record.timers)
     timers.push_back(wire::CreateDurableTimer(out, out.add(name), timer.due_ms, timer.serial));
   const auto state = out.add(record.state);
-  return out.finish(wire::CreateDurableActor(out, state, record.version, out.add(timers)));
+  const auto listed_timers = out.add(timers);
+  std::vector<flatbuffers::Offset<wire::DurableCollection>> collections;
+  for (const auto& [name, each] : record.collections)
+    collections.push_back(
+      wire::CreateDurableCollection(out, out.add(name), each.space, each.first, each.last));
+  return out.finish(
+    wire::CreateDurableActor(out, state, record.version, listed_timers, out.add(collections)));
 }
 
 template <>
@@ -193,6 +199,9 @@ std::optional<state_record> decode(const std::string& value) {
   state_record record{string_of(root->state()), root->version()};
   each_of(root->timers(), [&](const wire::DurableTimer& timer) {
     record.timers[string_of(timer.name())] = {timer.due(), timer.serial()};
+  });
+  each_of(root->collections(), [&](const wire::DurableCollection& each) {
+    record.collections[string_of(each.name())] = {each.space(), each.first(), each.last()};
   });
   return record;
 }

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/durable/api/call.hpp"
-#include "actors/durable/store/actor_store.hpp"
+#include "actors/durable/store/entries.hpp"
 
 #include <set>
 
@@ -68,8 +68,9 @@ struct state_record {
   std::string state = {};    ///< The encoded state. Empty if the actor has the state of a new one.
   std::uint32_t version = 1; ///< The version of the kind that stored the state.
   std::map<std::string, timer, std::less<>> timers = {};
+  collection_records collections = {};
 
-  bool empty() const { return state.empty() && timers.empty(); }
+  bool empty() const { return state.empty() && timers.empty() && collections.empty(); }
 };
 
 /// Returns a short text that changes whenever the encoded state changes. It is the ETag of HTTP, without the

@@ -66,13 +66,16 @@ table_result<std::uint64_t> check_commits(rocksdb::DB& database, std::uint64_t c
 
 actor_store::result<> walk_database(rocksdb::DB& database, const rocksdb::Snapshot* moment, walked_keys keys,
                                     const record_visitor& visit) {
+  const rocksdb::Slice from{keys.from};
   const rocksdb::Slice until{keys.until};
   rocksdb::ReadOptions options;
   options.snapshot = moment;
+  options.iterate_lower_bound = keys.is_backward ? &from : nullptr;
   options.iterate_upper_bound = &until;
   const std::unique_ptr<rocksdb::Iterator> at{database.NewIterator(options)};
-  for (at->Seek(keys.from); at->Valid() && visit(at->key().ToStringView(), at->value().ToStringView());)
-    at->Next();
+  keys.is_backward ? at->SeekToLast() : at->Seek(from);
+  while (at->Valid() && visit(at->key().ToStringView(), at->value().ToStringView()))
+    keys.is_backward ? at->Prev() : at->Next();
   if (at->status().ok())
     return {};
   return unexpected(at->status().IsCorruption() ? store::store_errc::record_damaged

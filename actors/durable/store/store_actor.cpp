@@ -171,10 +171,37 @@ private:
       loads += job.loads.size() + job.scans.size();
     }
     auto found = service_->store->records->read(reads);
-    for (std::size_t i = 0; i < reads.size(); ++i)
+    for (std::size_t i = 0; i < reads.size(); ++i) {
+      if (!found[i] && found[i].error() == store::store_errc::record_damaged)
+        found[i] = read_around_damage(reads[i]);
       answer<job_result>(orders[i]->done, found[i] ? result_of(orders[i]->job, *std::move(found[i]))
                                                    : unreadable(found[i].error()));
+    }
     return reads.size();
+  }
+
+  /// Makes the reads one by one, so that damage among the entries of one actor does not stop its whole shard.
+  actor_store::result<read_records> read_around_damage(const shard_reads& wanted) const {
+    auto& records = *service_->store->records;
+    const auto stops_shard = [](const auto& read, const std::string& key) {
+      return !read && (read.error() != store::store_errc::record_damaged || key.front() != entry_prefix);
+    };
+    read_records found;
+    std::size_t size = 0;
+    for (auto keys = wanted.loads; !keys.empty() && size < wanted.load_bytes_max; keys = keys.subspan(1)) {
+      auto values = records.load(wanted.shard, keys.first(1));
+      if (stops_shard(values, keys.front()))
+        return unexpected(values.error());
+      const auto& value = found.values.emplace_back(values ? std::move(values->front()) : std::string{});
+      size += value ? value->size() : 0;
+    }
+    for (const auto& range : wanted.scans) {
+      auto page = records.scan(wanted.shard, range);
+      if (stops_shard(page, range.from))
+        return unexpected(page.error());
+      found.pages.push_back(std::move(page).value_or(record_page{}));
+    }
+    return found;
   }
 
   void count_commit(const std::vector<commit_outcome>& outcomes, std::size_t changes, duration taken) {

@@ -7,22 +7,20 @@
 #include <cerrno>
 
 namespace troupe::durable {
+namespace {
 
-std::string table_key(shard_id shard, std::string_view key) {
-  std::string joined{static_cast<char>(shard >> 8U), static_cast<char>(shard & 0xffU)};
-  return joined.append(key);
-}
-
-actor_store::result<> walk_changed(const table_walker& table, const record_changes& changes, walked_keys keys,
-                                   const record_visitor& visit) {
-  auto next = changes.lower_bound(keys.from);
+/// `next` and `end` go through the changes in the direction of the walk.
+actor_store::result<> walk_merged(const table_walker& table, auto next, auto end, walked_keys keys,
+                                  const record_visitor& visit) {
   bool goes_on = true;
   // Both sequences are sorted, so they are merged. This function visits the changes up to and including the
   // key `last`, or all remaining changes for nullopt. It returns whether `last` itself was changed, in which
   // case the table's record is out of date and must be skipped.
   const auto visit_changed = [&](std::optional<std::string_view> last) {
     bool has_last = false;
-    for (; goes_on && next != changes.end() && (!last || next->first <= *last); ++next) {
+    for (; goes_on && next != end &&
+           (!last || (keys.is_backward ? next->first >= *last : next->first <= *last));
+         ++next) {
       goes_on = !next->second || visit(next->first, *next->second);
       has_last = next->first == last;
     }
@@ -35,6 +33,20 @@ actor_store::result<> walk_changed(const table_walker& table, const record_chang
                  return goes_on;
                })
     .map([&] { static_cast<void>(visit_changed(std::nullopt)); });
+}
+
+} // namespace
+
+std::string table_key(shard_id shard, std::string_view key) {
+  std::string joined{static_cast<char>(shard >> 8U), static_cast<char>(shard & 0xffU)};
+  return joined.append(key);
+}
+
+actor_store::result<> walk_changed(const table_walker& table, const record_changes& changes, walked_keys keys,
+                                   const record_visitor& visit) {
+  return keys.is_backward ? walk_merged(table, std::reverse_iterator{changes.lower_bound(keys.until)},
+                                        changes.rend(), keys, visit)
+                          : walk_merged(table, changes.lower_bound(keys.from), changes.end(), keys, visit);
 }
 
 table_result<> each_batch(const table_walker& table,

@@ -19,6 +19,8 @@ struct walked_keys {
   /// The visitor wants no record from this key on, but has to stop by itself. A table may use the key to
   /// avoid reading further, where it could meet damage or many erased records.
   std::string_view until;
+  /// The walk descends from the last key before `until`, and the visitor stops by itself below `from`.
+  bool is_backward = false;
 };
 constexpr walked_keys all_keys{{"\0\0", 2}, "\xff\xff\xff"};
 

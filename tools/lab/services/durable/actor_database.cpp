@@ -206,6 +206,19 @@ std::string actor_database::take_history(std::size_t shards, std::uint64_t due_b
   return {};
 }
 
+namespace {
+
+durable::turn_entries::entry_list take_entries(std::map<std::string, std::string>& from,
+                                               const durable::key_range& range) {
+  durable::turn_entries::entry_list taken;
+  for (auto at = from.lower_bound(range.from); at != from.end() && at->first < range.until;
+       at = from.erase(at))
+    taken.emplace_back(durable::key_in_space(at->first), durable::decode_entry(at->second).value().body);
+  return taken;
+}
+
+} // namespace
+
 expected<durable::history, explained> read_history(durable::actor_store& store, std::size_t shards,
                                                    std::uint64_t due_by_ms) {
   using namespace durable;
@@ -216,6 +229,7 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
     bool has_mailboxes = false;
     std::set<std::string> timers;
     std::set<std::string> named_timers;
+    std::map<std::string, std::string> entries; // Those that no actor has claimed yet.
     decltype(record_page::records) all;
     for (key_range rest{"", "\x7f", SIZE_MAX}; rest.from != rest.until;) {
       auto page = store.scan(shard, rest);
@@ -227,10 +241,17 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
     for (const auto& [key, value] : all) {
       if (key.front() == head_prefix) {
         head = decode<head_record>(value).value();
+      } else if (key.front() == entry_prefix) {
+        entries.emplace(key, value);
+      } else if (key.front() == garbage_prefix) {
+        return unexpected(explained{fmt::format("shard {} has not erased its removed entries", shard)});
       } else if (key.front() == actor_prefix) {
         auto actor = decode<state_record>(value).value();
         for (const auto& [name, timer] : actor.timers)
           named_timers.insert(timed_key(agenda_prefix, timer.due_ms, timer.serial));
+        for (const auto& [name, collection] : actor.collections)
+          if (name != fan_outs_name)
+            found.all_entries[{actor_with(key), name}] = take_entries(entries, entries_of(collection));
         if (!actor.state.empty())
           found.all_states.emplace(actor_with(key), std::move(actor.state));
       } else if (key.front() == mailboxes_prefix) {
@@ -254,7 +275,7 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
       }
     }
     if (head.messages != 0 || head.tasks != 0 || head.dead_letters != dead || has_mailboxes ||
-        timers != named_timers)
+        timers != named_timers || !entries.empty())
       return unexpected(explained{fmt::format("the records of shard {} contradict each other", shard)});
   }
   return found;

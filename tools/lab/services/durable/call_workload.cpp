@@ -196,6 +196,7 @@ void describe_calls(form& on, workload_spec& value, const scenario& in, node_ind
   on.span("timers_within", keys.timers_within, {0s, 24h}, presence::optional);
   on.number("message_bytes", keys.message_bytes, {0, padding_max});
   on.number("state_bytes", keys.state_bytes, {0, padding_max});
+  on.number("map_keys", keys.map_keys, {0, 10'000});
   on.number("shards", keys.shards, {1, durable::shard_count});
   on.fraction("lost_answers", keys.lost_answers);
   on.span("store_delay", keys.store_delay, {0s, 500ms}, presence::optional);
@@ -206,6 +207,8 @@ void describe_calls(form& on, workload_spec& value, const scenario& in, node_ind
   if (const bool blocks = keys.slow_turns > 0s || keys.hanging_tasks > 0s; blocks != (keys.guilty > 0))
     on.complain("guilty", blocks ? "no actor is guilty: say how many are, as in guilty = 2"
                                  : "the guilty actors do nothing wrong: set slow_turns or hanging_tasks");
+  if (keys.pattern != ledger_pattern_name && keys.map_keys > 0)
+    on.complain("pattern", "map_keys needs pattern = \"ledger\"");
   if (keys.pattern != ledger_pattern_name && keys.message_bytes + keys.state_bytes > 0)
     on.complain("pattern", "message_bytes and state_bytes need pattern = \"ledger\"");
   if (in.algorithm != algorithm::troupe)

@@ -95,6 +95,7 @@ const std::vector<history_rule>& history_rules() {
   static const durable::check once{"exactly-once", not_exactly_once};
   static const durable::check ordered{"linearizable", not_linearizable};
   static const durable::check fired{"ledger-timers-fired", stalled_timer};
+  static const durable::check modelled{"ledger-entries-right", wrong_collection};
   static const auto all = [] {
     const auto& own = this_program();
     std::vector<history_rule> rules{
@@ -105,6 +106,8 @@ const std::vector<history_rule>& history_rules() {
       {&ordered, "the answers of the pattern `ledger` fit one order of each actor's turns", false}};
     if (!is_own_check(fired.name))
       rules.push_back({&fired, "no timer of the pattern `ledger` is left at the end", false});
+    if (!is_own_check(modelled.name))
+      rules.push_back({&modelled, "the maps and logs of the pattern `ledger` always equal a model", false});
     for (const auto& rule : own.checks)
       rules.push_back({&rule, "a check of this program", true});
     return rules;

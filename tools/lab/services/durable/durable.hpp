@@ -22,6 +22,7 @@ struct calls_spec {
   duration timers_within = std::chrono::seconds{10}; ///< the end waits for timers that are due so soon
   std::uint32_t message_bytes = 0;                   ///< padding in each message between ledgers
   std::uint32_t state_bytes = 0; ///< padding in the state of each ledger, and so in its answers
+  std::uint32_t map_keys = 0;    ///< the ledgers also use collections, and each map has so many possible keys
   // The first workload of this kind decides these for all.
   std::uint32_t shards = 4;
   std::uint32_t lost_answers = 0; ///< millionths
@@ -70,6 +71,7 @@ durable::kind ledger_kind();
 void call_ledgers(durable::user& user, const calls_spec& spec);
 std::string not_exactly_once(const durable::history& history);
 std::string not_linearizable(const durable::history& history);
+std::string wrong_collection(const durable::history& history);
 std::string stalled_timer(const durable::history& history);
 
 } // namespace troupe::lab

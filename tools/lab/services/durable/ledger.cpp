@@ -4,7 +4,7 @@
 // lists and the answers.
 #include "tools/lab/services/durable/durable.hpp"
 
-#include "ledger_generated.h"
+#include "tools/lab/services/durable/ledger_model.hpp"
 
 #include <fmt/format.h>
 
@@ -17,6 +17,8 @@ using troupe_ledger::Entry;
 using troupe_ledger::LedgerT;
 using troupe_ledger::ReadT;
 using troupe_ledger::WorkT;
+
+constexpr std::uint32_t followers_count = 3;
 
 /// The id of an entry is random, so its digits also decide how the entry's task ends.
 void start_ledger_task(const WorkT& work, durable::turn& turn) {
@@ -35,6 +37,8 @@ struct ledger_actor {
   using takes = durable::messages<AppendT, ReadT, LedgerT>;
   using internal = durable::messages<CancelT, durable::refusal>;
   using tasks = durable::messages<WorkT>;
+  static constexpr durable::stored_map<std::string, durable::done> followers{"followers"};
+  using keeps = durable::collections<ledger_model::map, ledger_model::log, followers>;
   LedgerT state;
 
   LedgerT on(const AppendT& append, durable::turn& turn) {
@@ -44,8 +48,10 @@ struct ledger_actor {
                         : append.stops && id / 2 % 2 == 0 ? by_task
                                                           : static_cast<way>(turn.random() % ways);
     state.padding.resize(append.state_bytes, '.');
+    const bool is_to_all = use_collections(append, turn) && chosen == by_message && id % 4 == 0;
     state.entries.emplace_back(id, append.cause,
-                               chosen == ways          ? 0
+                               is_to_all               ? followers_count
+                               : chosen == ways        ? 0
                                : chosen == by_question ? 2
                                                        : 1,
                                append.place);
@@ -54,7 +60,10 @@ struct ledger_actor {
     AppendT next{
       id, append.steps - 1, place, append.keys, append.stops, append.message_bytes, append.state_bytes};
     next.padding.resize(chosen <= by_question ? append.message_bytes : 0, '.');
-    if (chosen == by_message) {
+    if (is_to_all) {
+      next.steps = next.place = 0; // It has no place, as later messages may overtake it.
+      turn.send_to_all<ledger_actor>(followers, next);
+    } else if (chosen == by_message) {
       turn.send<ledger_actor>(other, next);
     } else if (chosen == by_question) {
       turn.ask<ledger_actor>(other, next, std::to_string(id));
@@ -73,6 +82,18 @@ struct ledger_actor {
   void on(const durable::refusal&, durable::turn& turn) { append_reply(turn); }
   void on(const CancelT&, durable::turn& turn) { turn.cancel_task(turn.tag()); }
   LedgerT on(const ReadT&, durable::turn&) const { return state; }
+
+  /// Returns false if the workload has not asked for collections.
+  bool use_collections(const AppendT& append, durable::turn& turn) {
+    if (state.map.empty() && append.map_keys > 0) {
+      state.map.resize(append.map_keys);
+      for (std::uint32_t number = 1; number <= followers_count; ++number)
+        turn[followers].put(fmt::format("k{}", number), {});
+    }
+    if (!state.map.empty())
+      ledger_model{state}.use(turn);
+    return !state.map.empty();
+  }
 
   void append_reply(durable::turn& turn) {
     state.entries.emplace_back(turn.random(), std::stoull(turn.tag()), 0, 0);
@@ -136,7 +157,8 @@ void call_ledgers(durable::user& user, const calls_spec& spec) {
   const auto cause = static_cast<std::uint64_t>(user.number(1, std::numeric_limits<std::int64_t>::max()));
   const auto steps = static_cast<std::uint32_t>(user.number(0, 3));
   const bool stops = spec.hanging_tasks > duration::zero();
-  const AppendT append{cause, steps, 0, user.keys(), stops, spec.message_bytes, spec.state_bytes};
+  const AppendT append{cause, steps,        0, user.keys(), stops, spec.message_bytes, spec.state_bytes,
+                       {},    spec.map_keys};
   const auto choice = user.number(0, 2);
   if (choice == 0)
     user.call<ledger_actor>(key, ReadT{});
@@ -181,6 +203,21 @@ std::string not_exactly_once(const durable::history& history) {
     }
   }
   return effects.empty() ? "" : "a turn has happened whose cause was never committed";
+}
+
+std::string wrong_collection(const durable::history& history) {
+  auto maps = history.entries<ledger_actor>(ledger_model::map);
+  auto logs = history.entries<ledger_actor>(ledger_model::log);
+  if (history.all_entries.empty() && !were_all_undone(history))
+    return "no collection was changed: this needs the pattern \"ledger\" with map_keys";
+  for (auto& [key, ledger] : history.states<ledger_actor>()) {
+    if (!ledger.wrong_read.empty())
+      return fmt::format("{} has got a wrong result from {}", key, ledger.wrong_read);
+    if (const ledger_model model{ledger}; ledger_model::ids_in(maps[key]) != model.in_map() ||
+                                          ledger_model::ids_in(logs[key]) != model.in_log())
+      return fmt::format("the stored entries of {} are not those that its turns have written", key);
+  }
+  return {};
 }
 
 std::string stalled_timer(const durable::history& history) {

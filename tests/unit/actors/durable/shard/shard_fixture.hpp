@@ -136,7 +136,7 @@ struct stored_shard {
     record_page page{{}, range.until};
     std::size_t size = 0;
     for (auto at = records.lower_bound(range.from); at != records.end() && at->first < range.until; ++at) {
-      if (size >= range.bytes_max) {
+      if (size >= range.bytes_max || page.records.size() == range.count_max) {
         page.next = at->first;
         break;
       }

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// How the maps and logs of actors are stored (docs/protocols/durable.md, "Collections"). Like records.hpp,
+// this is part of the stored format. The functions are pure, so any thread may use them.
+#pragma once
+
+#include "actors/durable/store/actor_store.hpp"
+
+namespace troupe::durable {
+
+constexpr char entry_prefix = 'e';
+/// Such a record names a range of entries that no actor has any more, and that still has to be erased.
+constexpr char garbage_prefix = 'g';
+
+/// What the record of an actor says about one of its collections.
+struct collection_record {
+  /// The keys of the entries begin with this serial, so giving it up removes them all at once. It is 0 until
+  /// the first entry is written.
+  std::uint64_t space = 0;
+  // The numbers of a log's oldest and latest entry. In an empty log, `first` is `last` + 1.
+  std::uint64_t first = 1;
+  std::uint64_t last = 0;
+
+  bool is_log() const { return last > 0; }
+  friend bool operator==(const collection_record&, const collection_record&) = default;
+};
+using collection_records = std::map<std::string, collection_record, std::less<>>;
+/// The runtime's own log in an actor. It has a letter for each send_to_all() that is not finished. The
+/// letter's `tag` names the map, and `to.key` is the last key that has been sent to.
+constexpr std::string_view fan_outs_name = "(fan-outs)";
+
+/// Returns the key of an entry's record. The key of an entry in a log is its big_endian() number.
+std::string entry_key(std::uint64_t space, std::string_view key = {});
+inline std::string_view key_in_space(std::string_view record_key) {
+  return record_key.substr(1 + sizeof(std::uint64_t));
+}
+/// Returns the range of the entries that the collection has now.
+key_range entries_of(const collection_record& collection, std::size_t bytes_max = SIZE_MAX);
+
+struct entry_record {
+  std::uint32_t version; ///< The version of the kind that stored the entry.
+  std::string body;
+};
+std::string encode_entry(std::uint32_t version, std::string_view body);
+/// Returns nullopt if the value is damaged.
+std::optional<entry_record> decode_entry(std::string_view value);
+
+// ---- the keys of maps. The bytes of two keys compare as the keys themselves do.
+
+void append_key_text(std::string& to, std::string_view text, bool is_last);
+void append_key_number(std::string& to, std::uint64_t bits, bool is_signed);
+// These two remove a part from the front of `rest`.
+std::string take_key_text(std::string_view& rest, bool is_last);
+std::uint64_t take_key_number(std::string_view& rest, bool is_signed);
+
+} // namespace troupe::durable
