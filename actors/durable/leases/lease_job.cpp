@@ -40,15 +40,17 @@ job_step with_terms(const std::vector<Lease>& all, const auto& name_of, const le
 }
 
 job_step change_leases(const lease_job& job, actor_store& store, const std::string& owner,
-                       lease_job_result& result) {
+                       lease_job_result& result, const std::function<void()>& after_step) {
   // The renewals come first. If the store has just become slow, each step before them uses up the old term.
   return with_terms(job.renew, &lease::name, job, result.renewed,
                     std::bind_front(&actor_store::renew, &store))
+    .map(after_step)
     .and_then([&] {
       if (job.limits_leases)
         store.limit_leases(lease_term_max, job.term);
       return store.release(owner, job.release);
     })
+    .map(after_step)
     .and_then([&] {
       return with_terms(job.claim, std::identity{}, job, result.claimed,
                         std::bind_front(&actor_store::claim, &store, owner));
@@ -138,18 +140,21 @@ actor_store::result<cluster_plan> read_plan(actor_store& store) {
 }
 
 actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_store& store,
-                                                    const std::string& owner,
-                                                    const std::vector<kind>& kinds) {
+                                                    const std::string& owner, const std::vector<kind>& kinds,
+                                                    const std::function<void()>& after_step) {
   lease_job_result result{.generation = store.history() != nullptr ? store.history()->generation() : 0};
   if (result.generation != job.generation)
     return result;
-  return change_leases(job, store, owner, result)
+  return change_leases(job, store, owner, result, after_step)
+    .map(after_step)
     .and_then([&] {
       check_claimed_shards(job, store, owner, kinds, result);
       return exchange_plans(job, store, result);
     })
+    .map(after_step)
     .and_then(
       [&] { return job.controller_epoch != 0 ? list_members(job, store, result.members) : job_step{}; })
+    .map(after_step)
     .map([&] { return std::move(result); });
 }
 

@@ -6,6 +6,8 @@
 
 #include "actors/durable/leases/plan.hpp"
 
+#include <functional>
+
 namespace troupe::durable {
 
 constexpr duration lease_term = std::chrono::seconds{3};
@@ -26,7 +28,8 @@ std::vector<std::string> lease_names(const std::string& worker, std::size_t shar
 /// Returns the shard that this lease guards, or nullopt for any other lease.
 std::optional<shard_id> shard_with_lease(std::string_view name);
 
-/// run_lease_job() does these steps in the order of the members, and stops at the first error.
+/// run_lease_job() renews first, then does the other steps in the order of the members, and stops at the
+/// first error.
 struct lease_job {
   std::vector<std::string> release = {};
   std::vector<lease> renew = {};
@@ -44,7 +47,7 @@ struct lease_job {
   duration shard_term = lease_term; ///< For the leases of shards, which come last in `renew` and in `claim`.
   /// If the store has another generation (see store/bookmarks.hpp), the round only reports that.
   std::uint64_t generation = 0;
-  bool limits_leases = false; ///< See actor_store::limit_leases(). This step comes first.
+  bool limits_leases = false; ///< See actor_store::limit_leases().
   /// The processes that the plan counts on. Only if one has no running lease are the other notes read.
   std::set<std::uint64_t> planned = {};
 };
@@ -67,8 +70,10 @@ struct lease_job_result {
   std::string store_trouble = {}; ///< The store's actor fills this in. See member::store_trouble.
 };
 
-actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_store& store,
-                                                    const std::string& owner, const std::vector<kind>& kinds);
+/// Calls `after_step` between the steps that follow the renewals.
+actor_store::result<lease_job_result> run_lease_job(
+  const lease_job& job, actor_store& store, const std::string& owner, const std::vector<kind>& kinds,
+  const std::function<void()>& after_step = [] {});
 
 /// Returns an empty plan if there is none, or if it is damaged.
 actor_store::result<cluster_plan> read_plan(actor_store& store);

@@ -5,6 +5,7 @@
 // Calls of the store block, so the actor has a thread of its own, except in a simulation.
 #include "actors/durable/worker_interface.hpp"
 
+#include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/guarded_store.hpp"
 #include "actors/durable/store_identity.hpp"
 #include "actors/durable/threads/handler_pool.hpp"
@@ -97,14 +98,39 @@ private:
 
   actor_store::result<lease_job_result> change_leases(const lease_job& job) {
     const std::scoped_lock lock{service_->store->guard};
-    auto result =
-      run_lease_job(job, *service_->store->records, service_->settings.owner, service_->settings.kinds);
+    const renewal begun{{}, context_->clock->now(), job.term, job.generation};
+    const auto watch = [&](const lease& held) {
+      if (renewed_.leases.empty())
+        renewed_ = begun;
+      renewed_.term = std::max(renewed_.term, job.term); // so that no lease gets shorter
+      if (held.epoch != 0 && (held.name == controller_lease || held.name.starts_with(member_lease_prefix)))
+        renewed_.leases.push_back(held);
+    };
+    if (!job.renew.empty())
+      renewed_.leases.clear();
+    std::ranges::for_each(job.renew, watch);
+    auto result = run_lease_job(job, *service_->store->records, service_->settings.owner,
+                                service_->settings.kinds, [this] { extend_if_late(); });
+    for (std::size_t i = 0; result && i < result->claimed.size(); ++i)
+      watch({job.claim[i], result->claimed[i].epoch});
     if (result && result->generation != job.generation && !is_same_store())
       return unexpected(store::store_errc::io_failed);
     if (result && context_->clock->now() < trouble_until_)
       result->store_trouble = trouble_;
     has_answered_ = has_answered_ || result;
     return result;
+  }
+
+  /// Extends the worker's leases once if their renewal is overdue. The keeper only asks for longer terms
+  /// after a slow round has ended, and the leases could expire before its next round gets here.
+  void extend_if_late() {
+    auto& records = *service_->store->records;
+    if (renewed_.leases.empty() || context_->clock->now() - renewed_.at < renewed_.term * 2 / 5)
+      return;
+    // In a store that has gone back in time, the same epochs may belong to another worker.
+    if (records.history() == nullptr || records.history()->generation() == renewed_.generation)
+      static_cast<void>(records.renew(renewed_.leases, std::min(2 * renewed_.term, lease_term_max)));
+    renewed_.leases.clear();
   }
 
   /// Notes what `cluster status` says about the commits. A failure only counts if the store has answered
@@ -158,7 +184,9 @@ private:
         answer<job_result>(orders[i].done, job_result{outcomes[i]});
       else
         readers.push_back(&orders[i]);
-    for (std::span rest{readers}; !rest.empty();)
+    if (std::ranges::count(outcomes, commit_outcome::done) > 0)
+      extend_if_late();
+    for (std::span rest{readers}; !rest.empty(); extend_if_late())
       rest = rest.subspan(read_part(rest));
   }
 
@@ -258,6 +286,13 @@ private:
   worker_pointer service_;
   std::vector<job_order> waiting_; // A shard has one job at a time, which bounds this queue.
   std::size_t waiting_bytes_ = 0;
+  struct renewal {
+    std::vector<lease> leases; // Without those of the shards, which last as long as the worker's own.
+    time_point at;
+    duration term;
+    std::uint64_t generation;
+  };
+  renewal renewed_{}; // The keeper's last renewal, and its claims since then.
   std::string trouble_;
   time_point trouble_until_{};
   unsigned failures_ = 0;     // How many commits in a row have failed.
