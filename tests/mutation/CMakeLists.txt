@@ -20,6 +20,7 @@ function(troupe_mutation name)
     target_sources(mutant_${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/${of_UNIT_TEST})
     target_link_libraries(mutant_${name} PRIVATE troupe_test_support Catch2::Catch2WithMain)
     target_compile_options(mutant_${name} PRIVATE -O0)
+    set_target_properties(mutant_${name} PROPERTIES UNITY_BUILD OFF) # the check of the syntax generates no mutants
     add_test(NAME "mutation: ${name} is caught" COMMAND mutant_${name} ${of_CHECK})
     set_tests_properties("mutation: ${name} is caught" PROPERTIES PASS_REGULAR_EXPRESSION "FAILED:\n  CHECK")
   else()

@@ -55,6 +55,13 @@ void turn::log(std::string_view text, log_level level) {
                       : log_line{log_level::warn, "the further lines of this turn are left out"});
 }
 
+std::string turn::send_page(void*, std::string_view, turn& page) {
+  if (!page.entries_->send_page(page.current_.to, page.now_ms_, page.orders_))
+    page.log("a message of send_to_all() has not reached all keys, as the store is damaged",
+             log_level::error);
+  return {};
+}
+
 void task::log(std::string_view text, log_level level) const {
   if (control_ != nullptr && control_->log)
     control_->log({level, printable(text, log_line_max)});

@@ -110,13 +110,6 @@ turn_result run_handler(const std::vector<kind>& kinds, turn_job& job, const sur
 
 } // namespace
 
-std::string turn::send_page(void*, std::string_view, turn& page) {
-  if (!page.entries_->send_page(page.current_.to, page.now_ms_, page.orders_))
-    page.log("a message of send_to_all() has not reached all keys, as the store is damaged",
-             log_level::error);
-  return {};
-}
-
 destruction_delay::destruction_delay(dropped_objects& to) : outer_(std::exchange(delayed_objects, &to)) {}
 
 destruction_delay::~destruction_delay() {

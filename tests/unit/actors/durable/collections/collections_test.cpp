@@ -184,8 +184,10 @@ TEST_CASE_METHOD(cold_shard, "collections: absent keys and ranges are cached", "
 TEST_CASE_METHOD(cold_shard, "collections: a turn may read more than the cache holds", "[unit][durable]") {
   for (int i = 0; i < 10; ++i)
     REQUIRE(run(filling(i, i + 1, 1'000'000)));
-  CHECK(run([](turn& current) { current[notes].get_all({"0", "1", "2", "3", "4", "5"}).back().value(); }));
-  CHECK(run([](turn& current) { current[notes].range({}, {}, 100).at(99); }));
+  CHECK(run([](turn& current) {
+    current[diary].append(current[notes].get_all({"0", "1", "2", "3", "4", "5"}).back().value());
+  }));
+  CHECK(run([](turn& current) { current[diary].append(current[notes].range({}, {}, 100).at(99).value); }));
   CHECK(one.machine.data().entries().cached_bytes() <= shard_options{}.entry_bytes_max);
   int runs = 0;
   CHECK_THAT(run([&](turn& current) { current[notes].get("-" + std::to_string(++runs)); }).error().text,
