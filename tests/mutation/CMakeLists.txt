@@ -55,7 +55,7 @@ troupe_mutation(approval_used_twice SOURCE actors/agreement/group/approval_rules
   FIND "now.history.lower_bound(given.first)" REPLACE "now.history.end()"
   SCENARIO takeover CHECK no-takeover SEEDS 50)
 troupe_mutation(precommit_locks_nothing SOURCE actors/agreement/group/rounds.cpp
-  FIND "lock->gen == now.gen.next()" REPLACE "lock->gen == now.gen"
+  FIND "lock->gen == view_.gen.next()" REPLACE "lock->gen == view_.gen"
   UNIT_TEST actors/agreement/group/rounds_test.cpp CHECK "rounds: a lock outlives*")
 troupe_mutation(premature_prune SOURCE actors/agreement/checkpoint/checkpoint_records.cpp
   FIND "return !slot || slot->sequence > at(covered, slot->source);"

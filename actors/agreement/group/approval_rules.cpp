@@ -40,13 +40,26 @@ std::size_t approvals_missing(const reconfig& change, const view& now) {
   return approvals_needed(now.voters().size()) - asked->second.size();
 }
 
+std::optional<reconfig> prevoted_in(const signed_vote& vote, const view& now) {
+  std::map<reconfig, std::set<peer_id>> voters;
+  for (const auto& one : vote.nested) {
+    if (one->ballot != ballot_kind::propose || one->gen != now.gen.next() || one->group != now.group ||
+        !now.is_member(one->voter))
+      continue;
+    voters[one->change].insert(one->voter);
+    if (voters[one->change].size() >= approvals_needed(now.voters().size()))
+      return one->change;
+  }
+  return std::nullopt;
+}
+
 bool is_approved(const signed_vote& vote, const view& now) {
   // `untrust` is the remedy for lost members, so it must not spoil a change that was accepted before.
   const auto is_allowed = [&](const reconfig& change) {
     const auto proves_it = [&](const signed_vote& one) {
       return one.change == change && !sufficient_approvals(one.approvals, now).empty();
     };
-    return now.is_voted_on(change) || proves_it(vote) ||
+    return now.is_voted_on(change) || now.prevoted.contains(change) || proves_it(vote) ||
            std::ranges::any_of(vote.all_nested, [&](const auto& below) { return proves_it(*below); });
   };
   return !now.needs_approval || std::ranges::all_of(vote.changes, is_allowed);

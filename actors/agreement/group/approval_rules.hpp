@@ -27,4 +27,9 @@ std::size_t approvals_missing(const reconfig& change, const view& now);
 /// Whether the vote and all votes that it nests only propose what the group's rule allows.
 bool is_approved(const signed_vote& vote, const view& now);
 
+/// A change for which `vote` nests the prevotes of more than a third of the members. A correct member has
+/// then checked the approvals, which a member that was cut off cannot do after `untrust` has removed an
+/// approver.
+std::optional<reconfig> prevoted_in(const signed_vote& vote, const view& now);
+
 } // namespace troupe::membership

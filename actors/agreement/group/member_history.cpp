@@ -48,6 +48,7 @@ void member_history::decide(const signed_vote_ptr& vote) {
   is_voting_ = false;
   former_voters_.clear();
   view.forced.clear();
+  view.prevoted.clear();
   view.gen = vote->gen;
   view.history[vote->gen] = vote;
   view.members.try_emplace(vote->gen);

@@ -26,15 +26,10 @@ bool meets_each_quorum(const signed_vote& precommit, const view& now) {
   return static_cast<std::size_t>(present) + brb::quorum(members) >= members + approvals_needed(members);
 }
 
-/// Whether `lock` forbids a prevote for the change that has `precommit` as its highest one. Either may be
-/// null.
-bool is_held_by(const signed_vote_ptr& lock, const signed_vote_ptr& precommit, const view& now) {
-  const bool is_locked = lock && lock->gen == now.gen.next();
-  if (!is_locked || !precommit || precommit->round < lock->round)
-    return is_locked;
-  // A quorum of former members does not rule out that today's members have decided the locked change.
-  return precommit->changes != lock->changes && meets_each_quorum(*lock, now) &&
-         !meets_each_quorum(*precommit, now);
+/// Orders precommits. Those of today's members come last, as only they can still be part of a decision.
+auto rank_of(const signed_vote_ptr& precommit, const view& now) {
+  return precommit ? std::optional{std::pair{meets_each_quorum(*precommit, now), precommit->round}}
+                   : std::nullopt;
 }
 
 } // namespace
@@ -67,7 +62,7 @@ void rounds::count_one(const signed_vote_ptr& vote) {
     auto& known = candidates_[change_of(*vote)];
     if (!is_binding(*vote) && (!known.prevote || !sufficient_approvals(vote->approvals, view_).empty()))
       known.prevote = vote;
-    if (is_binding(*vote) && (!known.precommit || known.precommit->round < vote->round))
+    if (is_binding(*vote) && rank_of(known.precommit, view_) < rank_of(vote, view_))
       known.precommit = vote;
   }
   // Own votes always count. A node that trusts itself again could otherwise prevote twice.
@@ -108,7 +103,7 @@ std::optional<std::uint32_t> rounds::round_reached_by(std::size_t members) const
 signed_vote_ptr rounds::justification() const {
   signed_vote_ptr highest;
   for (const auto& [change, known] : candidates_)
-    if (known.precommit && (!highest || highest->round < known.precommit->round))
+    if (rank_of(highest, view_) < rank_of(known.precommit, view_))
       highest = known.precommit;
   return highest;
 }
@@ -159,9 +154,27 @@ election::next_vote rounds::advance() {
   return std::nullopt;
 }
 
+/// Whether this node's lock forbids a prevote for the change that has `precommit`, which may be null, as its
+/// highest one.
+bool rounds::is_locked_against(const signed_vote_ptr& precommit) const {
+  const auto& lock = memory_.own_lock;
+  const bool is_locked = lock && lock->gen == view_.gen.next();
+  if (!is_locked || !precommit)
+    return is_locked;
+  if (precommit->changes == lock->changes)
+    return false;
+  // A quorum of former members does not rule out that today's members have decided the locked change.
+  if (meets_each_quorum(*lock, view_))
+    return rank_of(precommit, view_) < rank_of(lock, view_);
+  // A lock of former members must give way in turn, or both locks would hold for ever. It waits until all
+  // members are in this round, as a missing one may have taken the decision of the former members.
+  return precommit->round < lock->round &&
+         (!meets_each_quorum(*precommit, view_) || round_reached_by(view_.voters().size()) < round_.number);
+}
+
 std::optional<reconfig> rounds::own_choice() const {
   if (const auto highest = justification())
-    return change_of(is_held_by(memory_.own_lock, highest, view_) ? *memory_.own_lock : *highest);
+    return change_of(is_locked_against(highest) ? *memory_.own_lock : *highest);
   for (const auto& [change, known] : candidates_)
     if ((view_.forced.contains(change) || !check_change(change, view_, options_.members_soft_max)) &&
         is_approved(*known.prevote, view_))
@@ -172,7 +185,7 @@ std::optional<reconfig> rounds::own_choice() const {
 /// Returns nothing if this node is locked on another change.
 election::next_vote rounds::prevote(const reconfig& change) const {
   const auto& known = candidates_.at(change);
-  if (is_held_by(memory_.own_lock, known.precommit, view_))
+  if (is_locked_against(known.precommit))
     return std::nullopt;
   return make_proposal(options_.network, *view_.group, view_.gen.next(), self_, change,
                        known.prevote->consent, sufficient_approvals(known.prevote->approvals, view_),

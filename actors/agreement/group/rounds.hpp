@@ -44,6 +44,7 @@ private:
   next_vote sum_up(const votes_by_voter& step) const;
   next_vote prevote(const reconfig& change) const;
   next_vote change_round(std::uint32_t number) const;
+  bool is_locked_against(const signed_vote_ptr& precommit) const;
   std::optional<reconfig> own_choice() const;
   std::optional<std::uint32_t> round_reached_by(std::size_t members) const;
   bool counts(const peer_id& voter) const { return view_.is_member(voter) && !faults_.contains(voter); }

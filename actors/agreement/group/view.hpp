@@ -23,6 +23,7 @@ struct view {
   /// The changes that members have asked for and that have not happened, each with its verified approvals.
   std::map<reconfig, std::vector<approval>> requests = {};
   std::set<reconfig> forced = {}; ///< by `trust` and `untrust` in this generation, apart from the founders
+  std::set<reconfig> prevoted = {}; ///< for the next generation, by more than a third of the members
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }

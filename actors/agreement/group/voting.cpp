@@ -145,6 +145,8 @@ void voting::process(const received& input) {
     out_.log(info, "[MBR] Adding vote to history");
     return decide(decision);
   }
+  if (const auto change = view_.forced.empty() ? std::nullopt : prevoted_in(*vote, view_))
+    memory_.members.view.prevoted.insert(*change);
   if (const auto wrong = check_vote(*vote, view_, options_.members_soft_max); wrong && !was_valid_lock(*vote))
     return out_.refuse(from, *wrong);
   memory_.members.freeze(vote->group);

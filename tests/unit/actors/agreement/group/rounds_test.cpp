@@ -319,4 +319,49 @@ TEST_CASE_METHOD(group, "rounds: untrust is no approval", "[unit][membership]") 
   CHECK(cluster[0].refused() == reasons(membership_errc::not_approved));
 }
 
+TEST_CASE_METHOD(group, "rounds: a lock of former members gives way once no member can have decided",
+                 "[unit][membership]") {
+  give({ballot(2, 1), ballot(3, 1), precommit(2, 1, 3)});
+  REQUIRE(is_binding(own()));
+  cluster[0].untrust(2);
+  cluster[0].untrust(3);
+  cluster[0].trust(4);
+  cluster[0].trust(5);
+  give({ballot(4, 0, {prevote(1, 0, 1), prevote(4, 0, 1), prevote(5, 0, 1)})});
+  std::uint32_t round = 2;
+  while (leader_of(round) != 4)
+    ++round;
+  give({ballot(4, round), ballot(5, round), prevote(4, round, 1)});
+  CHECK(own().ballot == ballot_kind::round_change);
+  give({ballot(1, round)});
+  CHECK(own().change.who == actor_number(1));
+}
+
+TEST_CASE_METHOD(group, "rounds: a member that was cut off accepts a locked change whose approver is gone",
+                 "[unit][membership]") {
+  cluster[0].execute("add", 1); // fixes the id of the group
+  cluster.run();
+  cluster[3].alive = false;
+  const reconfig change{change_kind::leave, actor_number(1)};
+  std::vector<approval> given;
+  for (const auto member : {0U, 3U}) {
+    auto& one = given.emplace_back(approval{change, actor_number(member), generation{1}, generation{1}});
+    one.seal = stub_sign(one.member, approval_digest(cluster_network, id, one));
+  }
+  const auto first = crafted_votes::sealed(
+    make_proposal(cluster_network, id, generation{1}, actor_number(3), change, {}, given));
+  give({first}, 1);
+  give({first, cluster[1].memory().own_vote});
+  REQUIRE(is_binding(own()));
+  cluster.links.clear();
+  for (std::size_t member = 0; member < 3; ++member)
+    cluster[member].untrust(3);
+  CHECK_FALSE(prevoted_in(*ballot(1, 0, {first, prevote(1, 0, 1), prevote(1, 0, 1, 1)}), cluster[2].view()));
+  for (int step = 0; step < 100; ++step) {
+    cluster.pass(500ms);
+    cluster.run();
+  }
+  CHECK(cluster[2].members() == std::set{actor_number(0), actor_number(2)});
+}
+
 } // namespace rounds_test
