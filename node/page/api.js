@@ -38,7 +38,8 @@ export async function request(path, options = {}, send = fetch) {
     let answer;
     try {
       answer = await send(`api/v1/${path}`, {
-        signal: AbortSignal.timeout(patience_ms), ...options, headers: token ? {Authorization: `Bearer ${token}`} : {},
+        signal: AbortSignal.timeout(patience_ms), ...options,
+        headers: {...options.headers, ...token && {Authorization: `Bearer ${token}`}},
       });
     } catch (error) {
       throw options.signal?.aborted ? error : new no_answer("the node does not answer");
@@ -59,19 +60,22 @@ export function answer_from(source) {
   recorded = source;
 }
 
-/** The JSON that the node answers. Throws its error text. `reviver` is that of JSON.parse. */
-export async function load(path, method = "GET", reviver = undefined) {
+/** The JSON that the node answers. Throws its error text. `reviver` is that of JSON.parse, and `options` are those of fetch. */
+export async function load(path, method = "GET", reviver = undefined, options = {}) {
   if (recorded)
     return recorded(path);
-  const answer = await request(path, {method});
+  const answer = await request(path, {method, ...options});
   let content;
   try {
     content = JSON.parse(await answer.text(), reviver);
   } catch {
     content = {error: `the node answered ${answer.status} without JSON`};
+    if (options.body) // the caller could not tell this from the answer to its message
+      throw new no_answer(content.error);
   }
   if (!answer.ok)
-    throw Object.assign(new Error(content.error ?? `the node answered ${answer.status}`), {status: answer.status});
+    throw Object.assign(new Error(content.error ?? `the node answered ${answer.status}`),
+      {status: answer.status, may_have_happened: content.may_have_happened});
   return content;
 }
 

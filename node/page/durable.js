@@ -2,6 +2,7 @@
 // The view of durable actors. It has four parts: the overview (#/durable), a kind with one of its actors
 // (#/durable/KIND/KEY), the dead letters (#/durable/dead-letters), and a snapshot (#/durable/_snapshot).
 import {load_if_there} from "./api.js";
+import * as collections from "./durable_collections.js";
 import * as dead_letters from "./durable_dead_letters.js";
 import {at, release_selection} from "./durable_elements.js";
 import * as kind_part from "./durable_kind.js";
@@ -15,6 +16,7 @@ import {count_text} from "./text.js";
 /** @type {string[]} */
 export const topics = [];
 export const poll_ms = 1000;
+export const leave = collections.close;
 
 const ask_again_ms = 5000;
 const dead_letters_name = "dead-letters";
@@ -22,16 +24,18 @@ const dead_letters_name = "dead-letters";
 const fixed_parts = new Map([[dead_letters_name, {part: "dead", title: "Dead letters"}], ["_snapshot", {part: "cut", title: "Snapshot"}]]);
 
 /** What the address names. The key is percent-encoded. */
-let chosen = {name: "", key: "", after: ""};
+let chosen = {name: "", key: "", query: new URLSearchParams()};
 
-/** Shows the link to this view if the node has durable actors. */
+/** Shows the link to this view if the node has durable actors. Then it returns the address of their first table. */
 export async function offer_tab() {
   try {
-    /** @type {{shards: {worker?: string}[]} | undefined} */
+    /** @type {import("./durable_overview.js").Overview | undefined} */
     const overview = await load_if_there("durable");
     at("tab").hidden = !overview;
     if (overview?.shards.some(each => each.worker)) // the snapshots of a worker are those of its cluster's actors
       document.querySelector("a[data-view=snapshots]").setAttribute("href", "#/durable/_snapshot");
+    const first = overview?.kinds.find(each => each.stored) ?? overview?.kinds[0];
+    return first && `#/durable/${first.name}`;
   } catch {
     setTimeout(offer_tab, ask_again_ms); // the open view tells of the trouble
   }
@@ -51,7 +55,7 @@ function encoded_key() {
  * @param {URLSearchParams} query
  */
 export function show([name = "", key], query) {
-  chosen = {name, key: encoded_key(), after: query.get("after") ?? ""};
+  chosen = {name, key: encoded_key(), query};
   release_selection();
   pauses.forget_outcome();
   work.forget_outcome();
@@ -72,7 +76,7 @@ function draw_links_to_parts({kinds, shards}) {
 export async function refresh() {
   /** @type {import("./durable_overview.js").Overview | undefined} */
   const overview = await load_if_there("durable");
-  const {name, key, after} = chosen;
+  const {name, key, query} = chosen;
   const kind = overview?.kinds.find(each => each.name === name);
   const part = !overview ? "" : !name ? "overview" : kind ? "kind" : fixed_parts.get(name)?.part;
   for (const each of ["overview", "kind", "dead", "cut"])
@@ -80,6 +84,8 @@ export async function refresh() {
   at("tab").hidden = at("parts").hidden = !overview;
   at("absent").hidden = Boolean(part);
   redraw(at("absent"), [Boolean(overview), name], () => overview ? `This program has no kind ${name}.` : "This node runs without durable actors.");
+  if (part !== "kind" || !key)
+    collections.close();
   if (!overview)
     return;
   draw_links_to_parts(overview);
@@ -87,9 +93,9 @@ export async function refresh() {
   if (part === "overview" || part === "kind")
     pauses.refresh(name);
   if (part === "kind") {
-    kind_part.refresh(kind, key, after);
+    kind_part.refresh(kind, key, query);
     work.refresh(key && `${name}/${key}`);
   } else if (part === "dead") {
-    dead_letters.refresh(after);
+    dead_letters.refresh(query.get("after") ?? "");
   }
 }

@@ -7,6 +7,7 @@ import {make, redraw} from "./elements.js";
 /** @typedef {Node | string | false} Child */
 
 const json_text_max = 300;
+export const entry_text_max = 2000;
 
 /** @param {string} name */
 export const at = name => document.getElementById(`durable-${name}`);
@@ -32,11 +33,14 @@ export function keep_digits(_name, value, context) {
  */
 export const ends_with_dots = path => /\/(\.|%2e){1,2}$/i.test(path);
 
-/** @param {string} path */
-async function load_exactly(path) {
+/**
+ * @param {string} path
+ * @param {RequestInit} options
+ */
+export async function load_exactly(path, options = {}) {
   if (ends_with_dots(path))
     throw new Error('A browser cannot ask for the keys "." and "..". Use the command "durable show".');
-  return load(path, "GET", keep_digits);
+  return load(path, "GET", keep_digits, options);
 }
 
 /**
@@ -98,11 +102,14 @@ export function key_element({kind, key, path}) {
 export const link_to_actor = actor =>
   make("a", {href: `#/durable/${actor.path}`}, make("span", {class: "kind"}, `${actor.kind} `), key_element(actor));
 
+/**
+ * @param {string} text
+ * @param {number} length_max
+ */
+export const shortened = (text, length_max) => text.length > length_max ? `${text.slice(0, length_max)}..` : text;
+
 /** @param {unknown} value */
-export function json_element(value) {
-  const text = JSON.stringify(value);
-  return make("code", {}, text.length > json_text_max ? `${text.slice(0, json_text_max)}..` : text);
-}
+export const json_element = (value, length_max = json_text_max) => make("code", {}, shortened(JSON.stringify(value), length_max));
 
 /** @param {string} text */
 export const note = text => make("p", {class: "soft"}, text);
@@ -138,9 +145,10 @@ export function page_query(after, filter = {}) {
  * @param {string} after
  * @param {string | null | undefined} next
  * @param {Record<string, string>} filter
+ * @param {string} cursor_name the parameter of the address that names the page
  */
-export function page_links(path, after, next, filter = {}) {
+export function page_links(path, after, next, filter = {}, cursor_name = "after") {
   return Boolean(after || next) && make("p", {class: "pages"},
     Boolean(after) && make("a", {href: `#/durable/${path}${page_query("", filter)}`}, "First page"),
-    Boolean(next) && make("a", {href: `#/durable/${path}${page_query(next, filter)}`, rel: "next"}, "Next page"));
+    Boolean(next) && make("a", {href: `#/durable/${path}${page_query("", {...filter, [cursor_name]: next})}`, rel: "next"}, "Next page"));
 }

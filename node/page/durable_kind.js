@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// One kind of durable actors: its messages, a page of its keys, and the state and the timers of the actor that the address names.
-import {at, background_loader, error_or_loading, key_element, note, page_links, page_query, redraw_unless_held, table}
-  from "./durable_elements.js";
+// One kind of durable actors: its messages, its table, and the actor that the address names.
+import * as collections from "./durable_collections.js";
+import {at, background_loader, error_or_loading, key_element, note, redraw_unless_held, table} from "./durable_elements.js";
+import * as send from "./durable_send.js";
+import * as actors_table from "./durable_table.js";
 import {make, redraw} from "./elements.js";
 import {clock_text} from "./text.js";
 
 /**
  * @typedef {import("./durable_elements.js").ActorName} ActorName
  * @typedef {{name: string, answer: string | null, changes_state: boolean}} Message
- * @typedef {{name: string, version: number, stored: boolean, messages: Message[]}} Kind
- * @typedef {ActorName & {shard: number, version: number | null, state: object | null, timers: {name: string, due_ms: number}[]}} Actor
+ * @typedef {{name: string, version: number, stored: boolean, messages: Message[], collections?: {name: string, sort: "log" | "map"}[],
+ *   indexes?: {name: string, type: string, values?: string[]}[]}} Kind
+ * @typedef {ActorName & {shard: number, version: number | null, state: object | null, timers: {name: string, due_ms: number}[],
+ *   collections?: {name: string, first?: unknown, last?: unknown}[]}} Actor
  */
 
-const page_size = 25;
-
-/** @type {{kind: Kind, path: string, after: string}} `path` is that of the actor, or else the name of the kind */
+/** @type {{kind: Kind, path: string, query: URLSearchParams}} `path` is that of the actor, or else the name of the kind */
 let chosen;
 
 /** @param {Kind} kind */
@@ -23,18 +25,6 @@ function draw_messages(kind) {
     note(`Version ${kind.version}. ${kind.stored ? "Its actors are stored." : "Its actors live in memory, so there are no keys or states to show."}`),
     make("div", {class: "scroll"}, table(["Message", "Answer", "State"], kind.messages.map(({name, answer, changes_state}) =>
       [name, answer ?? make("span", {class: "soft"}, "none"), changes_state ? "may change" : "only read"])))]);
-}
-
-/** @param {{actors?: ActorName[], next?: string | null, error?: string}} answer */
-function draw_keys({actors, next, error}) {
-  const {kind, path, after} = chosen;
-  /** @param {ActorName} actor */
-  const item = actor => make("li", {},
-    make("a", {href: `#/durable/${actor.path}${page_query(after)}`, "aria-current": actor.path === path && "true"}, key_element(actor)));
-  redraw_unless_held(at("keys"), [actors, next, error, chosen], () => [
-    !actors ? error_or_loading(error) : actors.length ? make("ul", {}, actors.map(item))
-      : note(after ? "No further keys." : `No actor of the kind ${kind.name} is stored yet.`),
-    page_links(path, after, next)]);
 }
 
 /** @param {Actor} actor */
@@ -56,31 +46,28 @@ function draw_actor(actor) {
   redraw_unless_held(at("timers"), [timers, Boolean(state)], () => timers.length
     ? table(["Timer", "Due"], [...timers].sort((a, b) => a.due_ms - b.due_ms).map(each => [each.name, clock_text(each.due_ms)]))
     : Boolean(state) && note("No timers."));
+  if (path)
+    collections.refresh(chosen.kind, actor, chosen.query);
+  else if (!error) // another actor is loading. After an error, the open log goes on by itself
+    collections.close();
 }
 
-const load_keys = background_loader(draw_keys), load_actor = background_loader(draw_actor);
+const load_actor = background_loader(draw_actor);
 
 /**
  * @param {Kind} kind
  * @param {string} key percent-encoded; empty if no actor is chosen
- * @param {string} after
+ * @param {URLSearchParams} query
  */
-export function refresh(kind, key, after) {
+export function refresh(kind, key, query) {
   const path = key ? `${kind.name}/${key}` : kind.name, is_new = path !== chosen?.path;
-  chosen = {kind, path, after};
+  chosen = {kind, path, query};
   draw_messages(kind);
-  at("stored").hidden = !kind.stored;
   at("actor").hidden = !key;
-  if (kind.stored)
-    load_keys(`durable/${kind.name}?${new URLSearchParams({limit: String(page_size), ...after && {after}})}`);
+  actors_table.refresh(kind, path, query);
+  send.refresh(kind, key && path);
   if (key)
     load_actor(`durable/${path}`);
   if (key && is_new)
-    at("actor").scrollIntoView({block: "nearest"}); // in a narrow window, the keys are far below it
+    at("actor").scrollIntoView({block: "nearest"}); // the table may be far below it
 }
-
-at("find").addEventListener("submit", event => {
-  event.preventDefault();
-  const key = at("find").querySelector("input").value; // not trimmed, as spaces may belong to a key
-  location.hash = `#/durable/${chosen.kind.name}/${encodeURIComponent(key)}${page_query(chosen.after)}`;
-});

@@ -24,7 +24,7 @@ export function redraw(place, data, children) {
   const focused = place.contains(document.activeElement) ? document.activeElement.textContent : undefined;
   place.replaceChildren(...[children()].flat().filter(Boolean));
   if (focused !== undefined)
-    [...place.querySelectorAll("a, button")].find(each => each.textContent === focused)?.focus();
+    [...place.querySelectorAll("a, button")].find(each => each.textContent === focused)?.focus({preventScroll: true});
 }
 
 /** A list of names and values; those without a value are left out. */

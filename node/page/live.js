@@ -2,6 +2,7 @@
 // Says when the open view should load again: when the node has something new, but at most once a second, and not while
 // the page is hidden. Without the node's events it asks every few seconds.
 import {is_recorded, no_answer, request} from "./api.js";
+import {read_events} from "./events.js";
 
 const pause_ms = 1000; // between two refreshes
 const pause_factor = 4; // a node that answers slowly is asked less often
@@ -80,22 +81,14 @@ async function listen() {
     const answer = await request("events", {signal: own.signal});
     if (!answer.ok)
       throw new Error(`no events: ${answer.status}`);
-    const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
     own.open = true;
     show_state();
-    let rest = "";
-    for (;;) {
-      const {done, value} = await reader.read();
-      if (done)
-        break;
-      const lines = (rest + value).split(/\r?\n/);
-      rest = lines.pop();
-      for (const line of lines)
-        if (line.startsWith("event:") && view.topics.includes(line.slice(6).trim())) {
-          topics.add(line.slice(6).trim());
-          run_in(0);
-        }
-    }
+    await read_events(answer, ({event}) => {
+      if (view.topics.includes(event)) {
+        topics.add(event);
+        run_in(0);
+      }
+    });
   } catch {
     // The page goes on with polling.
   }
@@ -103,7 +96,17 @@ async function listen() {
   if (own.signal.aborted)
     return;
   run_in(0);
-  setTimeout(() => own === stream && !document.hidden && listen(), listen_again_ms);
+  setTimeout(() => own === stream && listen(), listen_again_ms);
+}
+
+/** All tabs of a browser share six connections to a host, so the page only listens while its view needs the events. */
+function listen_if_needed() {
+  if (document.hidden || !view?.topics.length) {
+    stream?.abort();
+    stream = undefined;
+  } else if (!stream) {
+    listen();
+  }
 }
 
 /** Loads all of the open view now. */
@@ -117,20 +120,13 @@ export function refresh_now() {
 export function keep_fresh(open_view) {
   view = open_view;
   refresh_now();
+  listen_if_needed();
 }
 
 document.addEventListener("visibilitychange", () => {
   clearTimeout(timer);
   timer_due = Infinity;
-  stream?.abort();
-  if (!document.hidden) {
-    refresh_now();
-    listen();
-  }
-});
-
-export function start(open_view) {
-  keep_fresh(open_view);
   if (!document.hidden)
-    listen();
-}
+    refresh_now();
+  listen_if_needed();
+});

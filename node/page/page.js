@@ -6,6 +6,7 @@
 //   show(rest, query) is called when the address has changed, and returns the title
 //   refresh(changed)  loads and draws what belongs to these topics
 //   poll_ms           only if no event tells of its changes: how often it loads
+//   leave()           only if it has something to end: is called when the address names another view
 import * as actors from "./actors.js";
 import {is_recorded, load, load_if_there} from "./api.js";
 import * as chunks from "./chunks.js";
@@ -14,7 +15,7 @@ import * as files from "./files.js";
 import * as group from "./group.js";
 import * as insurance from "./insurance.js";
 import * as lab from "./lab.js";
-import {keep_fresh, start} from "./live.js";
+import {keep_fresh} from "./live.js";
 import * as network from "./network.js";
 import * as overlay from "./overlay.js";
 import * as snapshots from "./snapshots.js";
@@ -24,8 +25,14 @@ import * as traces from "./traces.js";
 
 const views = {network, actors, trace, traces, snapshots, files, overlay, chunks, insurance, group, durable, lab};
 const views_of_peers = ["network", "snapshots", "files", "overlay", "chunks", "insurance", "group"];
-/** False for a program with only durable actors. Its page opens on them, and has none of the views above. */
+/** False for a program with only durable actors. Its page has none of the views above. */
 let has_peers = true;
+/** The tab of a service is only there if the node has one of these routes. */
+const routes_of_tabs = {traces: ["trace"], snapshots: ["snapshot"], files: ["blocks", "chunks"], overlay: ["overlay"], chunks: ["chunks"],
+  insurance: ["insurance"], group: ["agreement"]};
+let routes; // the paths of the node's OpenAPI document, once it has come
+let durable_home; // the address on which the page opens if the program has durable actors
+let open_view;
 
 /** @param {string} name */
 const has_view = name => Object.hasOwn(views, name) && name !== "trace" && lab.has_view(name) &&
@@ -40,12 +47,23 @@ function decoded(part) {
   }
 }
 
+const names_no_view = () => ["", "#/"].includes(location.hash);
+
+function draw_tabs() {
+  for (const link of document.querySelectorAll("nav a")) {
+    const name = link.hash.split("/")[1]; // on a worker, the tab of snapshots leads to the durable actors
+    const lacks_service = routes && !is_recorded() && routes_of_tabs[name]?.every(route => !routes[`/api/v1/${route}`]);
+    link.classList.toggle("absent", !has_view(link.dataset.view) || Boolean(lacks_service));
+  }
+}
+
 function open() {
+  if (names_no_view() && durable_home && !is_recorded())
+    history.replaceState(null, "", durable_home);
   const [path, query] = location.hash.replace(/^#\/?/, "").split("?");
   const [name, ...rest] = path.split("/").map(decoded);
   const section = has_view(name) ? name : has_view("network") ? "network" : "durable";
-  for (const link of document.querySelectorAll("nav a"))
-    link.classList.toggle("absent", !has_view(link.getAttribute("data-view")));
+  draw_tabs();
   const view = section === "traces" && rest[0] ? "trace" : section;
   for (const element of document.querySelectorAll(".view"))
     element.hidden = element.id !== `${view}-view`;
@@ -55,11 +73,20 @@ function open() {
     else
       link.removeAttribute("aria-current");
   document.title = `${views[view].show(rest, new URLSearchParams(query))} - troupe`;
-  return views[view];
+  if (open_view !== views[view])
+    open_view?.leave?.();
+  open_view = views[view];
+  return open_view;
 }
 
-addEventListener("hashchange", () => keep_fresh(open()));
-durable.offer_tab();
+const offered = durable.offer_tab().then(home => {
+  durable_home = home;
+  draw_tabs();
+});
+load("openapi.json").then(({paths}) => {
+  routes = paths;
+  draw_tabs();
+}, () => {}); // all tabs stay, and each view says if its service is missing
 
 // The nodes get their colours in the same order, whichever view comes first.
 const {nodes} = await load("network").catch(async error => {
@@ -72,4 +99,7 @@ for (const {node} of nodes)
 // Only a node without an address can be such a program, so no other node is asked.
 if (nodes.length === 1 && nodes[0].address === "" && !is_recorded())
   has_peers = await load_if_there("snapshot").then(found => found !== undefined, () => true);
-start(open());
+if (names_no_view())
+  await offered;
+addEventListener("hashchange", () => keep_fresh(open()));
+keep_fresh(open());

@@ -7,6 +7,11 @@ add_test(NAME "browser: durable actors" COMMAND ${Python3_EXECUTABLE} -B ${CMAKE
 set_tests_properties("browser: durable actors" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77
   ENVIRONMENT BANK=$<TARGET_FILE:bank>)
 
+add_test(NAME "browser: tables, collections and messages of durable actors"
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/durable_actor_test.py)
+set_tests_properties("browser: tables, collections and messages of durable actors" PROPERTIES LABELS browser TIMEOUT 600
+  SKIP_RETURN_CODE 77 ENVIRONMENT ROOMS=$<TARGET_FILE:rooms>)
+
 add_test(NAME "browser: results of the laboratory"
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lab_test.py $<TARGET_FILE_DIR:planted>)
 set_tests_properties("browser: results of the laboratory" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)

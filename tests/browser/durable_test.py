@@ -34,7 +34,7 @@ def disabled(selector):
     return f"document.querySelector({selector!r}).matches(':disabled')"
 
 
-class DurableView(PageTest):
+class DurableTest(PageTest):
     def setUp(self):
         self.fake = FakeNode()
         self.addCleanup(self.fake.close)
@@ -56,6 +56,8 @@ class DurableView(PageTest):
         answer = f"window.asked = '', window.confirm = text => (window.asked = text, {str(agrees).lower()})"
         return self.browser.run(f"{answer}, {click(selector)}, asked")
 
+
+class DurableView(DurableTest):
     def hold_portions(self):
         self.durable.between_portions.clear()
         self.addCleanup(self.durable.between_portions.set)
@@ -75,9 +77,10 @@ class DurableView(PageTest):
     def test_a_program_without_peers_opens_on_its_actors(self):
         tabs = "[...document.querySelectorAll('nav a')].filter(a => a.checkVisibility()).map(a => a.textContent)"
         with tempfile.TemporaryDirectory() as folder, Node(Path(os.environ["BANK"]), Path(folder) / "data") as bank:
-            for address in ("", "#/snapshots"):
+            for address, part in (("", "#durable-keys"), ("#/snapshots", "#durable-overview")):
                 self.browser.open(f"http://{bank.api}/{address}")
-                self.wait_for_text("#durable-overview", "account")
+                self.wait_for_text(part, "account")
+                self.browser.wait(visible(part))
                 self.browser.wait(visible("#durable-tab"))
                 self.assertEqual(self.browser.run(tabs), ["Actors", "Traces", "Durable actors", "Lab"])
                 self.assertFalse(self.browser.run(visible("#trouble")))
@@ -97,7 +100,7 @@ class DurableView(PageTest):
         )
         self.open("/limiter")
         self.wait_for_text("#durable-messages", "live in memory")
-        self.assertFalse(self.browser.run(visible("#durable-find")))
+        self.assertFalse(self.browser.run(visible("#durable-keys")))
         self.open("/acount")
         self.wait_for_text("#durable-absent", "no kind acount")
 
@@ -118,7 +121,7 @@ class DurableView(PageTest):
 
     def test_view_polls_each_second_and_only_while_it_is_open(self):
         self.open()
-        self.wait_for_text("#connection", "live")
+        self.wait_for_text("#connection", "every 1 s")
         # The delays that the page asks for do not depend on the speed of the machine.
         self.browser.run(
             "window.delays = [], (set => window.setTimeout = (run, ms) => (delays.push(ms), set(run, ms)))(setTimeout)"
@@ -138,10 +141,10 @@ class DurableView(PageTest):
         for first in (0, 25, 50):
             if first:
                 self.browser.run(click("#durable-keys [rel=next]"))
-            self.browser.wait(text("#durable-keys li") + f" === 'user {first}'")
-            self.assertEqual(keys[first : first + 25], self.browser.run(texts("#durable-keys li")))
+            self.browser.wait(text("#durable-keys td a") + f" === 'user {first}'")
+            self.assertEqual(keys[first : first + 25], self.browser.run(texts("#durable-keys td a")))
         self.assertEqual(["First page"], self.browser.run(texts("#durable-keys .pages a")))
-        self.browser.run(click("#durable-keys li a"))
+        self.browser.run(click("#durable-keys td a"))
         self.wait_for_text("#durable-actor h2", "user 50")
         self.wait_for_text("#durable-keys [aria-current]", "user 50")
 
@@ -149,8 +152,8 @@ class DurableView(PageTest):
         keys = [b"a/../b", b"\xff", b"%ff", b"\xfe", b"a?b#c", b"...", b"\0", b" a ", "Zoë".encode()]
         self.durable.states = {key: {"number": number} for number, key in enumerate(keys)}
         self.open("/account")
-        self.browser.wait(count("#durable-keys li") + f" === {len(keys)}")
-        self.assertEqual(len(keys), len(set(self.browser.run(texts("#durable-keys li")))))
+        self.browser.wait(count("#durable-keys td a") + f" === {len(keys)}")
+        self.assertEqual(len(keys), len(set(self.browser.run(texts("#durable-keys td a")))))
         addresses = self.browser.run("[...document.querySelectorAll('#durable-keys a')].map(each => each.href)")
         for number, address in enumerate(addresses):
             self.browser.open(address)
@@ -469,10 +472,14 @@ class DurableView(PageTest):
             self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), 360, rest)
 
 
-if __name__ == "__main__":
+def main():
     if not find_chromium():
         if os.environ.get("CI") == "true":
             sys.exit("failed: no Chromium, and with CI=true this test may not be skipped")
         print("skipped: no Chromium")
         sys.exit(77)
     unittest.main()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Made-up answers of the fake node below /api/v1/durable (docs/reference/http-api.md, "Durable actors")."""
 
+import contextlib
+import copy
+import queue
 import re
 import threading
 import urllib.parse
@@ -78,6 +81,20 @@ def page(field, entries, query):
     return {field: [entries[each] for each in listed], "next": listed[-1] if listed != rest else None}
 
 
+class Stream:
+    """A reader of a log. It gets each text that is put into `pieces`, and None ends it."""
+
+    def __init__(self, target, last_id):
+        self.target, self.last_id = target.removeprefix("/api/v1/durable/"), last_id
+        self.pieces, self.is_open = queue.Queue(), True
+
+    def next_piece(self):
+        try:
+            return self.pieces.get(timeout=0.1)
+        except queue.Empty:
+            return ":\n\n"  # writing it shows whether the reader is still there
+
+
 class FakeDurable:
     """Its fields may be changed while the node runs. Keys are bytes, and those of the kind `account`."""
 
@@ -98,6 +115,21 @@ class FakeDurable:
         self.changes = []  # the method and the path of each request that is not a GET
         self.overviews = 0
         self.contradiction = ""  # of snapshots
+        self.kinds = copy.deepcopy(KINDS)
+        self.maps = {}  # by name: lists of keys and values. All actors have the same
+        self.collections = []  # what each actor says about its collections
+        self.streams = []
+        self.queries = []  # of the lists of actors
+        self.left_out = 0
+        self.calls = []  # the message and the idempotency key of each
+
+    def follow(self, target, last_id, out):
+        stream = Stream(target, last_id)
+        self.streams.append(stream)
+        with contextlib.suppress(ConnectionError):
+            for piece in iter(stream.next_piece, None):
+                out.write(piece.encode())
+        stream.is_open = False
 
     def hold(self, key):
         self.held[key] = threading.Event()
@@ -141,10 +173,22 @@ class FakeDurable:
             case "DELETE", ["account", key]:
                 return self.delete(unquoted(key), query)
             case "GET", ["account"]:
-                return 200, page("actors", {key.hex(): actor_name(key) for key in list(self.states)}, query)
+                return self.actors(query)
+            case "GET", [_, _, "_maps", name]:
+                entries = {str(i): {"key": key, "value": value} for i, (key, value) in enumerate(self.maps[name])}
+                return 200, page("entries", entries, query)
+            case "POST", [_, _, message]:
+                return self.error_or(message, {"total": 2**64 - 1})
             case "GET", [kind, key]:
                 return self.actor(kind, unquoted(key))
         return 404, {"error": "no such route"}
+
+    def actors(self, query):
+        """An index has the name of its field. Of its filters, only `is` has an effect."""
+        self.queries.append(query)
+        keys = [key for key in list(self.states) if "is" not in query or self.states[key][query["by"]] == query["is"]]
+        answer = page("actors", {key.hex(): actor_name(key) for key in keys}, query)
+        return self.error_or(query.get("by"), answer | ({"left_out": self.left_out} if self.left_out else {}))
 
     def error_or(self, name, answer):
         status, text = self.errors.get(name, (200, ""))
@@ -239,13 +283,18 @@ class FakeDurable:
         self.shards[17]["dead_letters"] = len(self.dead_letters)
         for shard, turns in self.turns_per_overview.items():
             self.shards[shard]["turns"] += turns
-        return {"kinds": KINDS, "shards": self.shards, "busiest": self.busiest}
+        return {"kinds": self.kinds, "shards": self.shards, "busiest": self.busiest}
 
     def snapshot(self, limit):
         """The first actor is paying the second one."""
         actors = [actor_name(key) | {"state": state} for key, state in self.states.items()]
         money = sum(state["total"] for state in self.states.values())
         payment = {"from": actors[0]["path"], "to": actors[1]["path"], "type": "Deposit", "body": {"amount": 5}}
+        entries = [
+            {"actor": actors[0]["path"], "collection": name, "key": key, "value": value}
+            for name, pairs in self.maps.items()
+            for key, value in pairs
+        ]
         return {
             "id": "worker-1-00af-1",
             "state": "complete",
@@ -258,9 +307,11 @@ class FakeDurable:
             "left_out": [{"node": "", "why": "the actors of the kind limiter, which live in memory"}],
             "actors": actors[:limit],
             "messages": [payment],
+            "entries": entries[:limit],
             "totals": [
                 {"list": "actors", "kind": "account", "type": "Account", "count": len(actors), "sums": {"sum": money}},
                 {"list": "messages", "kind": "account", "type": "Deposit", "count": 1, "sums": {"amount": 5}},
+                {"list": "entries", "kind": "account", "type": "Card", "count": len(entries), "sums": {}},
             ],
         }
 
@@ -270,4 +321,6 @@ class FakeDurable:
         state = self.states.get(key)
         timers = [{"name": name, "due_ms": DUE_MS} for name in self.timers.get(key, [])]
         record = {"shard": 17, "version": state and 1, "state": state, "timers": timers}
+        if self.collections:
+            record["collections"] = self.collections
         return self.error_or(key, actor_name(key, kind) | record)

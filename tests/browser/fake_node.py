@@ -123,6 +123,7 @@ class FakeNode:
         self.answer_challenge = lambda: (200, [])  # the status, and the pieces of the body
         self.testbed = []  # nodes that the page can stop; none: there is no testbed
         self.durable = None  # a FakeDurable; none: the program has no kinds
+        self.openapi = None  # none: the node does not say which routes it has
         self.token, self.version, self.news = token, 0, threading.Condition()
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), type("Handler", (Handler,), {"fake": self}))
         self.server.daemon_threads = True
@@ -147,6 +148,8 @@ class FakeNode:
     def answer(self, path, query):
         """The JSON for a path below /api/v1/, or nothing."""
         nodes = self.nodes
+        if path == "openapi.json":
+            return self.openapi
         if path == "network":
             return {"nodes": [{"node": node, "peer": "12D3KooW" + 7 * node[2:], "address": f"/ip4/127.0.0.1/tcp/{4001 + i}",
                                "agent": "troupe/0.1.0", "local": True, "connected": True} for i, node in enumerate(nodes)],
@@ -207,6 +210,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
         return self.fake.durable and self.path.startswith("/api/v1/durable")
 
     def durable(self):
+        body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+        if self.refuses_token():
+            return
+        if self.headers["Accept"] == "text/event-stream":
+            self.send_response(200)
+            self.send_header("Content-Type", "text/event-stream")
+            self.end_headers()
+            return self.fake.durable.follow(self.path, self.headers["Last-Event-ID"], self.wfile)
+        if body:
+            self.fake.durable.calls.append((json.loads(body), self.headers["Idempotency-Key"]))
         status, answer = self.fake.durable.answer(self.command, self.path)
         self.reply(status, "application/json", json.dumps(answer).encode())
 
