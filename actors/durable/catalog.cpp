@@ -152,20 +152,25 @@ expected<void, catalog_error> check_waiting_letters(const std::vector<kind>& kin
   return {};
 }
 
-expected<void, explained> check_collections(const kind& of) {
-  if (of.collections.size() > collections_max)
-    return unexpected(explained{fmt::format("the kind {} keeps {} collections, but the limit is {}", of.name,
-                                            of.collections.size(), collections_max)});
-  for (const auto& each : of.collections) {
+expected<void, explained> check_names(const kind& of, const auto& kept) {
+  for (std::set<std::string_view> names; const auto& each : kept) {
     if (!is_kind_name(each.name))
-      return unexpected(explained{fmt::format(
-        "a collection cannot be called '{}' (use up to {} letters, digits, '-' and '_', with a letter first)",
-        printable(each.name), kind_name_max)});
-    if (of.collection_named(each.name) != &each)
-      return unexpected(explained{fmt::format(
-        "the kind {} keeps two collections that are called {} (rename one)", of.name, each.name)});
+      return unexpected(explained{fmt::format("a collection or an index cannot be called '{}' (use up to {} "
+                                              "letters, digits, '-' and '_', with a letter first)",
+                                              printable(each.name), kind_name_max)});
+    if (!names.insert(each.name).second)
+      return unexpected(explained{
+        fmt::format("the kind {} keeps two collections or two indexes that are called {} (rename one)",
+                    of.name, each.name)});
   }
   return {};
+}
+
+expected<void, explained> check_collections(const kind& of) {
+  if (const auto count = of.collections.size() + of.indexes.size(); count > collections_max)
+    return unexpected(explained{fmt::format(
+      "the kind {} keeps {} collections and indexes, but the limit is {}", of.name, count, collections_max)});
+  return check_names(of, of.collections).and_then([&] { return check_names(of, of.indexes); });
 }
 
 } // namespace
@@ -245,7 +250,13 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
                                           const std::string& owner) {
   // Usually the catalog has these kinds already. The process then starts without taking the catalog's lease,
   // for which it might have to wait.
-  if (const auto changes = catalog_changes(kinds, store); !changes || changes->empty())
+  const auto changes = catalog_changes(kinds, store);
+  if (changes && std::ranges::any_of(kinds, [](const kind& each) {
+        return !each.collections.empty() || !each.indexes.empty();
+      }))
+    if (const auto raised = store.raise_format(); !raised)
+      return catalog_unusable(describe(raised.error()));
+  if (!changes || changes->empty())
     return changes.map([](const auto&) {});
   // Compare again under the lease. Another process may have changed the catalog since the first look, and
   // this commit would otherwise overwrite its later version.

@@ -98,6 +98,8 @@ service_parts parts_of(const worker_pointer& service) {
     make_child({"router"}, service->addresses.router, [service](auto& system, const auto& context) {
       return spawn_router(system, context, service);
     })};
+  if (service->addresses.queries) // New shards take back the queries that this actor has lost.
+    parts.children.insert(parts.children.begin() + 1, make_queries(service));
   parts.save = save_json([] { return "{}"; }); // Untrusted peers get an empty snapshot.
   parts.save_for_observers = save_gauges([service] { return metrics_of(*service); });
   parts.metrics = [service] { return metrics_of(*service); };
@@ -175,6 +177,8 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
     of = spawn_proxy<Handle>(*links.system, links.context.named("durable-" + name + "-address"));
   };
   address(service->addresses.store, "store");
+  if (std::ranges::any_of(kinds, [](const kind& each) { return !each.indexes.empty(); }))
+    address(service->addresses.queries, "queries");
   address(service->addresses.keeper, "leases");
   address(service->addresses.router, "router");
   for (std::size_t id = 0; id < shards; ++id)

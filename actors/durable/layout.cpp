@@ -22,6 +22,8 @@ constexpr auto state_root = "(state)";
 /// The root of a collection's entries is this text, its name and ")". The `type` of that root describes the
 /// keys.
 constexpr std::string_view entries_root = "(entries ";
+/// The `type` of this root lists the indexes. A kind without any lacks the root.
+constexpr auto indexes_root = "(indexes)";
 // The note of a root has these words in its `name` if the kind takes the table as a message or as a task.
 constexpr std::string_view message_role = "message ";
 constexpr std::string_view task_role = "task ";
@@ -92,9 +94,12 @@ std::string root_of(const kind::collection& kept) {
   return fmt::format("{}{})", entries_root, kept.name);
 }
 
+std::string indexes_in(const kind_record& layout) {
+  return layout.fields.contains(indexes_root) ? layout.fields.at(indexes_root).type : "";
+}
+
 std::string type_of(const kind::collection& kept) {
-  return fmt::format("a {}{}{}", kept.key_types.empty() ? "log" : "map with the key ",
-                     fmt::join(kept.key_types, ", "),
+  return fmt::format("a {}{}{}", kept.is_log() ? "log" : "map with the key ", fmt::join(kept.key_types, ", "),
                      kept.table == done_table      ? " without values"
                      : kept.table == refusal_table ? " of refusals"
                                                    : "");
@@ -139,6 +144,11 @@ expected<kind_record, explained> layout_of(const kind& of) {
   return layout_with(of.version, tables).map([&](kind_record layout) {
     for (const auto& kept : of.collections)
       layout.fields[root_of(kept)] = {type_of(kept), std::string{kept.name}};
+    std::set<std::string> indexes;
+    for (const auto& each : of.indexes)
+      indexes.insert(fmt::format("{} {}", each.name, each.type));
+    if (!indexes.empty())
+      layout.fields[indexes_root].type = fmt::to_string(fmt::join(indexes, ", "));
     return layout;
   });
 }
@@ -223,6 +233,10 @@ public:
       return "they have a state, and the kind has none any more (give the kind another name)";
     if (auto why = changed_collection(); !why.empty())
       return why;
+    if (before_.version == now_.version && indexes_in(before_) != indexes_in(now_))
+      return fmt::format("its indexes have changed (write `static constexpr unsigned version = {};` in the "
+                         "kind, so that they are filled again)",
+                         now_.version + 1);
     if (const auto why = misread_field(before_, now_); !why.empty())
       return why + " (put it back, and add new ones at the end)";
     if (const auto name = missing_field(before_, now_); !name.empty())
@@ -248,6 +262,8 @@ public:
   kind_record merged() const {
     auto all = now_;
     all.fields.insert(before_.fields.begin(), before_.fields.end());
+    if (of_.indexes.empty())
+      all.fields.erase(indexes_root);
     for (const auto& [path, field] : now_.fields)
       if (is_field_path(path) && is_deprecated_in(now_, path) && is_given_up(path))
         all.fields.at(note_path(path)).name = discarded_mark;

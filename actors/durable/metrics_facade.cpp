@@ -93,6 +93,8 @@ std::vector<metric> metrics_of(worker_state& service) {
     gauge("waiting_tasks", "tasks that run or wait", sum.tasks),
     gauge("dead_letters", "dead letters in the store", sum.dead_letters),
     gauge("idempotency_keys", "idempotency keys in the store, except those of the release 0.3.0", sum.keys),
+    gauge("log_watches", "places in logs at which readers of this process wait",
+          service.client->feeds().watches()),
     gauge("waiting_call_bytes", "memory of the calls that have no answer yet",
           service.client->calls().waiting_bytes()),
     counter("turns_total", "messages that handlers were given", turns),

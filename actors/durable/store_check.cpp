@@ -6,6 +6,7 @@
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
 #include "actors/durable/catalog.hpp"
+#include "actors/durable/indexes/index_records.hpp"
 #include "actors/durable/layout.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 #include "actors/durable/store/store_copy.hpp"
@@ -48,7 +49,7 @@ public:
 
   expected<store_report, explained> run() {
     auto step = check_catalog();
-    for (shard_id shard = 0; step && shard < static_cast<shard_id>(shard_count); ++shard)
+    for (shard_id shard = 0; step && shard < static_cast<shard_id>(shard_count); ++shard) {
       for (const char prefix :
            {actor_prefix, outbox_prefix, parked_prefix, agenda_prefix, task_prefix, dead_prefix})
         step = step.and_then([&] {
@@ -56,6 +57,8 @@ public:
             prefix == actor_prefix ? check_state(shard, key, value) : check_letter(shard, prefix, value);
           });
         });
+      step = step.and_then([&] { return check_index_entries(shard); });
+    }
     return step.map([&] { return std::move(report_); });
   }
 
@@ -106,6 +109,8 @@ private:
     const auto record = decode<state_record>(value);
     if (!record)
       return add_failure(actor, "damaged states");
+    for (const auto& entry : record->indexed)
+      index_sum_ += std::hash<std::string>{}(entry + actor.key);
     for (const auto& [name, collection] : record->collections)
       if (const auto read = check_collection(shard, actor, name, collection); !read)
         add_failure(actor, "collections that cannot be read", read.error().text);
@@ -120,8 +125,11 @@ private:
     if (record->version > of->version)
       return add_failure(actor, "states of a later version");
     std::size_t size = 0;
-    if (const auto error =
-          exception_from([&] { size = of->save(of->make(record->state, record->version).get()).size(); }))
+    std::shared_ptr<void> object;
+    if (const auto error = exception_from([&] {
+          object = of->make(record->state, record->version);
+          size = of->save(object.get()).size();
+        }))
       add_failure(actor, "states that cannot be read or migrated", *error);
     else if (size > state_max)
       add_failure(actor, "states that the migration makes too large", fmt::format("{} bytes", size));
@@ -129,6 +137,26 @@ private:
     else if ((!is_older || of->old_state_table.empty()) &&
              has_deprecated_value(of->state_table, record->state))
       add_failure(actor, "states that would lose the value of a deprecated field");
+    else if (const auto why = exception_from([&] { check_indexed(*of, actor, *record, object.get()); }))
+      add_failure(actor, "states that cannot be indexed", *why);
+  }
+
+  /// The catalog cannot see that the code of an index has changed.
+  void check_indexed(const kind& of, const actor_name& actor, const state_record& record,
+                     const void* object) {
+    if (!std::ranges::is_permutation(of.indexed(object), record.indexed) && record.version == of.version)
+      add_failure(actor, "states that this program would index differently (raise the version of the kind)");
+  }
+
+  /// The entries of a shard and the lists in its actors must be the same, so their hashes cancel out.
+  expected<void, explained> check_index_entries(shard_id shard) {
+    auto read = each_record(shard, range_of({index_prefix}, checked_page_bytes), [&](auto& key, auto& value) {
+      index_sum_ -= indexed_actor(key, value) ? std::hash<std::string>{}(key) : 1;
+    });
+    if (std::exchange(index_sum_, 0) != 0)
+      add_finding(report_.failures, "", "shards whose index entries do not fit their actors",
+                  fmt::format("shard {}", shard));
+    return read;
   }
 
   expected<void, explained> check_collection(shard_id shard, const actor_name& actor, const std::string& name,
@@ -218,6 +246,7 @@ private:
   frozen_store& store_;
   const std::function<void(std::size_t)>& progress_;
   std::map<std::string_view, dropped_tables> dropped_; // Only for the kinds that are not refused yet.
+  std::size_t index_sum_ = 0;
   store_report report_;
 };
 

@@ -41,6 +41,13 @@ struct listing_order {
 };
 using store_handle = handle<takes<job_order>, takes<lease_order>, takes<listing_order>>;
 
+/// A call with the action `find`, which its shard passes on.
+struct query_order {
+  shard_id shard;
+  attempt call;
+};
+using queries_handle = handle<takes<query_order>>;
+
 /// In a simulation, wakes a shard to fetch its calls from open_calls. Otherwise its turn_loop is woken.
 struct calls_waiting {};
 using shard_handle =
@@ -60,7 +67,10 @@ struct mail_waiting {};
 struct plan_changed {
   std::shared_ptr<const cluster_plan> plan;
 };
-using router_handle = handle<takes<deadline_added>, takes<mail_waiting>, takes<plan_changed>>;
+/// Asks the router to call log_feeds::retry() after a pause.
+struct watches_paused {};
+using router_handle =
+  handle<takes<deadline_added>, takes<watches_paused>, takes<mail_waiting>, takes<plan_changed>>;
 
 /// What is fixed when the service is made.
 struct worker_settings {
@@ -93,6 +103,7 @@ struct worker_settings {
 /// without a lock afterwards.
 struct worker_addresses {
   store_handle store = {};
+  queries_handle queries = {}; ///< Null if no kind has an index.
   std::vector<shard_handle> shards = {};
   keeper_handle keeper = {};
   router_handle router = {};
@@ -100,7 +111,7 @@ struct worker_addresses {
 
 /// Owns the parts that the service's actors and their callers share, so that these parts survive restarts of
 /// the actors. Any thread may use them: each part that changes has its own lock.
-struct worker_state {
+struct worker_state : std::enable_shared_from_this<worker_state> {
   /// `records` is null for a client.
   worker_state(worker_settings fixed, std::shared_ptr<actor_store> records);
   ~worker_state();
@@ -124,6 +135,7 @@ constexpr std::chrono::milliseconds stop_patience{400};
 using worker_pointer = std::shared_ptr<worker_state>;
 
 child make_store(const worker_pointer& service);
+child make_queries(const worker_pointer& service);
 child make_shards(const worker_pointer& service);
 child make_keeper(const worker_pointer& service);
 router_handle spawn_router(caf::actor_system& system, const node_context& context,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Chat rooms. A state is written whole and has at most 1 MiB, so a room keeps its members in a map and its
 // lines in a log. A turn then only reads and writes the entries that it needs (docs/guides/collections.md).
+// Clients follow that log (docs/guides/events.md), and find the largest rooms by an index
+// (docs/guides/indexes.md).
 #include "rooms_generated.h"
 #include <troupe/actor.hpp>
 
@@ -12,10 +14,15 @@ struct room {
 
   static constexpr troupe::stored_map<std::string, rooms::MemberT> members{"members"};
   static constexpr troupe::stored_log<rooms::LineT> lines{"lines", {.keep = 100'000}};
-  using keeps = troupe::collections<members, lines>;
+  static constexpr troupe::index by_members{"members", &rooms::RoomT::members};
+  using keeps = troupe::collections<members, lines, by_members>;
+  rooms::RoomT state;
 
   void on(const rooms::JoinT& join, troupe::turn& turn) {
     check_name(join.name);
+    if (turn[members].get(join.name))
+      return;
+    ++state.members;
     turn[members].put(join.name, {.joined_ms = turn.now().time_since_epoch().count()});
   }
 

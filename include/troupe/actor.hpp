@@ -14,6 +14,7 @@ namespace troupe {
 using durable::collections;
 using durable::done;
 using durable::history;
+using durable::index;
 using durable::kinds;
 using durable::messages;
 using durable::refusal;

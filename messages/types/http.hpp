@@ -81,6 +81,9 @@ struct http_response {
     std::uint64_t first = 0;
   };
   std::optional<content> file = {};
+  /// For server-sent events: each piece leaves at once, and the connection counts for
+  /// http_limits::live_streams.
+  bool is_live = false;
 };
 
 /// Must be called at most once, on any thread and at any time.

@@ -11,6 +11,7 @@
 #include "node/catalog.hpp"
 #include "node/repl/actor_names.hpp"
 #include "node/version.hpp"
+#include "transport/address/interfaces.hpp"
 #include "transport/http/http_client.hpp"
 #include "transport/http/http_server.hpp"
 
@@ -221,6 +222,17 @@ void serve_cuts_as_snapshots(std::vector<guarded_route>& routes) {
         usual.route.serve = cut.route.serve;
 }
 
+/// The readers of logs must leave descriptors for the store, the peers and other connections.
+transport::http_limits limits_for(const node& host) {
+  constexpr std::size_t descriptors_wanted = 65'536;
+  constexpr std::size_t descriptors_spared = 8'192;
+  if (std::ranges::all_of(durable::kinds_running_on(host),
+                          [](const auto& each) { return each.collections.empty(); }))
+    return {};
+  const auto allowed = std::min(transport::raise_descriptor_limit(descriptors_wanted), descriptors_wanted);
+  return {.live_streams = allowed - std::min(descriptors_spared, allowed / 4 * 3)};
+}
+
 } // namespace
 
 struct api_server::impl {
@@ -282,10 +294,10 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
                          is_frequent ? std::make_shared<trace_budget>() : nullptr);
   }
   const auto handler = api_handler(std::move(routes), {at->host, with.token});
-
-  auto server = http_server::listen(at->host, at->port, handler, {}, counted);
+  const auto limits = limits_for(*nodes.front());
+  auto server = http_server::listen(at->host, at->port, handler, limits, counted);
   if (!server && any)
-    server = http_server::listen(at->host, 0, handler, {}, counted);
+    server = http_server::listen(at->host, 0, handler, limits, counted);
   if (!server)
     return unexpected(server.error());
   at->port = (*server)->port();

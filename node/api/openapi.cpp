@@ -84,6 +84,25 @@ public:
     }
   }
 
+  /// Each log and map gets a copy of its route, with the schema of its entries.
+  void add(const durable::kind& kind, const durable::kind::collection& kept) {
+    const auto* const sort = kept.is_log() ? "_logs" : "_maps";
+    auto read =
+      described_.at(fmt::format("/api/v1/durable/{{kind}}/{{key}}/{}/{{name}}", sort)).at("get").as_object();
+    read["operationId"] = fmt::format("{}.{}.{}", kind.name, sort, kept.name);
+    read.at("tags").as_array().front() = std::string{kind.name};
+    auto& parameters = read.at("parameters").as_array();
+    parameters.erase(parameters.begin(), parameters.begin() + 2); // These are the kind and the name.
+    const auto entry = json_schema_of(kept.table, durable::json_direction::out,
+                                      document_.at("components").at("schemas").as_object());
+    auto& answer = read.at("responses").at("200");
+    json_body(answer).at_pointer("/properties/entries/items/properties/value") = entry;
+    if (kept.is_log())
+      answer.at("content").at("text/event-stream").at("x-event-data") = entry;
+    add_operation(fmt::format("/api/v1/durable/{}/{{key}}/{}/{}", kind.name, sort, kept.name), "get",
+                  std::move(read));
+  }
+
   std::string text() {
     document_["paths"] = paths_;
     return boost::json::serialize(document_);
@@ -185,8 +204,11 @@ std::string openapi_document(const std::vector<guarded_route>& routes,
   openapi_writer writer{needs_token};
   for (const auto& route : routes)
     writer.add(route);
-  for (const auto& kind : kinds)
+  for (const auto& kind : kinds) {
     writer.add(kind);
+    for (const auto& kept : kind.collections)
+      writer.add(kind, kept);
+  }
   return writer.text();
 }
 

@@ -58,6 +58,7 @@ endfunction()
 
 durable_test("the examples, over HTTP and from a shell" examples_test.py $<TARGET_FILE_DIR:bank>)
 durable_test("maps and logs in real stores" collections_test.py $<TARGET_FILE_DIR:rooms>)
+durable_test("events and queries over HTTP" events_test.py $<TARGET_FILE_DIR:rooms>)
 durable_test("requests mean what they say" requests_test.py $<TARGET_FILE_DIR:bank>)
 durable_test("actors that crash or block, and calls from C++" trouble_test.py $<TARGET_FILE_DIR:trouble>)
 durable_test("stored work is seen and ended, and the context" operated_test.py $<TARGET_FILE_DIR:operated>)
@@ -98,7 +99,10 @@ add_test(NAME "durable: the demo of the bank" COMMAND ${PROJECT_SOURCE_DIR}/exam
 add_test(NAME "durable: the demo" COMMAND troupe demo)
 add_test(NAME "durable: the benchmark verifies its sums" COMMAND troupe bench durable --seconds 0.1 --keys 100)
 add_test(NAME "durable: the benchmark of trouble ends" COMMAND troupe bench durable --only trouble --seconds 0.1 --keys 10)
-set_tests_properties("durable: the benchmark of trouble ends" "durable: the demo of the bank" "durable: the demo" "durable: the benchmark verifies its sums"
+add_test(NAME "durable: the benchmark of collections ends"
+  COMMAND troupe bench durable --only collections --seconds 0.1 --keys 30)
+set_tests_properties("durable: the benchmark of collections ends"
+  "durable: the benchmark of trouble ends" "durable: the demo of the bank" "durable: the demo" "durable: the benchmark verifies its sums"
   PROPERTIES LABELS system TIMEOUT 240)
 
 include(changes.cmake)

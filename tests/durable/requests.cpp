@@ -10,6 +10,13 @@ struct shelf {
   static constexpr auto kind = "shelf";
   using takes = troupe::messages<requests::ValuesT, requests::ReadT, requests::RemindT, requests::RefuseT>;
   using internal = troupe::messages<requests::RingT>;
+  static constexpr troupe::index by_speed{"speed", &requests::ValuesT::speed};
+  static constexpr troupe::index by_single{"single", &requests::ValuesT::single};
+  static constexpr troupe::index by_id{"id", &requests::ValuesT::id};
+  static constexpr troupe::index by_text{
+    "text", [](const requests::ValuesT& of) { return std::string(of.data.begin(), of.data.end()); }};
+  static constexpr troupe::index by_empty{"empty", [](const auto& of) { return of.data.empty(); }};
+  using keeps = troupe::collections<by_speed, by_single, by_id, by_text, by_empty>;
   requests::ValuesT state;
 
   void on(const requests::ValuesT& values, troupe::turn&) { state = values; }

@@ -133,6 +133,19 @@ troupe_mutation(senders_loss_unnoticed SOURCE actors/durable/store/bookmarks.cpp
 troupe_mutation(missed_message_passed SOURCE actors/durable/shard/turn_scheduler.cpp
   FIND " || std::ranges::any_of(running_, &running_turn::is_unreceived))" REPLACE ")"
   SCENARIO durable-collections CHECK exactly-once SEEDS 50)
+troupe_mutation(event_before_commit SOURCE actors/durable/events/log_watches.cpp
+  FIND "at.out.hold(" REPLACE "at.out.emit("
+  SCENARIO durable-collections CHECK ledger-entries-right SEEDS 50)
+troupe_mutation(rollback_hidden_from_readers SOURCE actors/durable/store/entries.cpp
+  FIND "from.number <= own[1].number" REPLACE "true"
+  SCENARIO durable-rollbacks CHECK ledger-entries-right SEEDS 50)
+troupe_mutation(index_entry_in_later_commit SOURCE actors/durable/shard/shard_data.cpp
+  FIND "return std::exchange(next_, {})"
+  REPLACE "auto job = std::exchange(next_, {}); auto& now = job.commit.changes;
+    if (const auto entry = now.lower_bound(\"i\"); now.size() > 1 && entry != now.lower_bound(\"j\"))
+      changes.insert(now.extract(entry));
+    return job"
+  SCENARIO durable-collections CHECK shards-consistent SEEDS 50)
 troupe_mutation(outdated_entry_cached SOURCE actors/durable/collections/stored_entries.cpp
   FIND "newer.lower_bound(loaded.key)" REPLACE "newer.end()"
   SCENARIO durable-collections CHECK ledger-entries-right SEEDS 50)

@@ -370,7 +370,7 @@ TEST_CASE("postgres store: a table that has grown is not read as a whole", "[sys
 
 TEST_CASE("postgres store: tables of a later release are refused", "[system][durable]") {
   const store_scene now{"postgres"};
-  REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 3"));
+  REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 4"));
   CHECK_THAT(open_postgres_store(now.server->url, now.clock, nullptr).error().text,
              Catch::Contains("use the newer one"));
 }

@@ -30,12 +30,21 @@ struct unknown_adder : adder {
   static constexpr auto kind = "unknown";
 };
 
+struct logging_adder : adder {
+  static constexpr auto kind = "logging";
+  static constexpr durable::stored_log<NoteT> notes{"notes"};
+  static constexpr durable::index by_sum{"sum", &NoteT::number};
+  using keeps = durable::collections<notes, by_sum>;
+
+  void on(const NoteT& note, durable::turn& current) { current[notes].append(adder::on(note, current)); }
+};
+
 struct one_worker {
   one_worker() {
     REQUIRE(cluster::make_cluster(folder.path(), 0, 1));
     cluster::worker::options options{folder.path(), "worker-1", {}, {}, nullptr, [](const std::string&) {}};
     options.store = cluster::embedded_store;
-    options.kinds = durable::kinds<adder>;
+    options.kinds = durable::kinds<adder, logging_adder>;
     worker = cluster::worker::start(there, options).value();
     client = cluster::client::connect(here, folder.path() + "/certificates",
                                       "127.0.0.1:1," + worker->addresses().front())
@@ -134,6 +143,40 @@ TEST_CASE("cluster: a client sends no new field to a worker of 0.3.0", "[system]
   CHECK_THAT(error_for({"new", 1}), Catch::Contains("lacks a field"));
   CHECK(error_for({"", 1}) == "arrived");
   client.stop_client();
+}
+
+TEST_CASE("cluster: a client follows logs and finds actors", "[system][cluster][durable]") {
+  const one_worker now;
+  const auto all = GENERATE(false, true) ? now.client->actors() : durable::actors{*now.worker->own_node()};
+  const auto one = all.at<logging_adder>("a");
+  std::vector<std::int64_t> sums;
+  std::promise<std::string> ended;
+  auto last_words = ended.get_future();
+  const auto kept = one.follow(logging_adder::notes, {}, [&](const auto& page) {
+    if (!page)
+      return ended.set_value(page.error().text);
+    for (const auto& [number, note] : page->entries)
+      sums.push_back(note.number);
+    if (page->end.number == 3)
+      throw std::runtime_error{"enough"};
+  });
+  std::atomic<int> late_pages{0};
+  one.follow(logging_adder::notes, {}, [&](const auto&) { ++late_pages; }).reset();
+  for (int i = 0; i < 3; ++i)
+    REQUIRE(one.ask(NoteT{"", -2}, 60s, use_future).get());
+  CHECK(last_words.get() == "enough");
+  CHECK(sums == std::vector<std::int64_t>{-2, -4, -6});
+  CHECK(late_pages == 0);
+
+  const auto find = [&] {
+    return all.find<logging_adder>(logging_adder::by_sum, {.until = -5}, 60s, use_future).get();
+  };
+  for (int tries = 0; tries < 100 && !find();
+       ++tries) // Each try waits a moment for shards that are starting.
+    continue;
+  CHECK(find().value().keys == std::vector<std::string>{"a"});
+  CHECK(all.find<adder>(logging_adder::by_sum, {}, 60s, use_future).get().error().code ==
+        durable::call_errc::not_found);
 }
 
 } // namespace cluster_actors_test

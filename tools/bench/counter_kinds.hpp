@@ -60,6 +60,53 @@ struct troublemaker {
   static void run(const BlockT&, durable::task&) { block(); }
 };
 
+/// Each Add moves the actor in both indexes.
+struct indexed_counter : stored_counter {
+  static constexpr auto kind = "indexed";
+  static constexpr durable::index by_value{"value", &CountT::value};
+  static constexpr durable::index by_digit{"digit", [](const CountT& count) { return count.value % 10; }};
+  using keeps = durable::collections<by_value, by_digit>;
+};
+
+struct follower {
+  static constexpr auto kind = "follower";
+  using takes = durable::messages<AddT>;
+  CountT state;
+  static inline std::atomic<std::size_t> deliveries{0};
+
+  void on(const AddT&, durable::turn&) {
+    ++state.value;
+    ++deliveries;
+  }
+};
+
+/// A Count adds so many entries to both collections. Add appends one, Get reads one, and Start sends to all.
+struct collector {
+  static constexpr auto kind = "collector";
+  using takes = durable::messages<CountT, AddT, GetT, StartT>;
+  static constexpr durable::stored_log<CountT> log{"log"};
+  static constexpr durable::stored_map<std::string, CountT> map{"map"};
+  using keeps = durable::collections<log, map>;
+  CountT state; ///< The size of the map.
+
+  CountT on(const CountT& more, durable::turn& current) {
+    for (const auto until = state.value + more.value; state.value < until; ++state.value) {
+      current[log].append(state);
+      current[map].put(std::to_string(state.value), state);
+    }
+    return state;
+  }
+  CountT on(const AddT&, durable::turn& current) {
+    return {static_cast<std::int64_t>(current[log].append(state))};
+  }
+  CountT on(const GetT&, durable::turn& current) const {
+    return current[map]
+      .get(std::to_string(current.random() % static_cast<std::uint64_t>(state.value)))
+      .value();
+  }
+  void on(const StartT&, durable::turn& current) { current.send_to_all<follower>(map, AddT{}); }
+};
+
 inline std::vector<durable::kind> counter_kinds() {
   return durable::kinds<stored_counter, memory_counter>;
 }

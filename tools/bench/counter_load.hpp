@@ -18,7 +18,9 @@ constexpr std::size_t hanging_tasks = 1'000;
 
 inline std::unique_ptr<node> start_counters(runtime& shared, const std::string& folder,
                                             const std::string& store = {}) {
-  node::options options{.kinds = durable::kinds<stored_counter, memory_counter, troublemaker>};
+  node::options options{
+    .kinds =
+      durable::kinds<stored_counter, memory_counter, troublemaker, indexed_counter, follower, collector>};
   options.config.services["durable.task_threads"] = std::uint64_t{hanging_tasks};
   options.config.data = folder + "/troupe";
   options.config.services["durable.store"] = store;

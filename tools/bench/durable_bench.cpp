@@ -5,6 +5,7 @@
 #include "node/api/api_server.hpp"
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/worker.hpp"
+#include "tools/bench/collections_bench.hpp"
 #include "tools/bench/counter_load.hpp"
 #include "tools/bench/counter_servers.hpp"
 #include "tools/bench/http_load.hpp"
@@ -257,12 +258,21 @@ int run_bench_durable(const durable_bench_options& options) {
   const auto trouble = !options.only.empty() && has_part("trouble")
                          ? bench::measure_trouble(options.keys, all.lasts())
                          : boost::json::object{};
+  const auto collections = !options.only.empty() && has_part("collections")
+                             ? bench::measure_collections(options.keys, all.lasts())
+                             : boost::json::object{};
   if (options.json) {
-    std::cout << boost::json::object{{"runs", all.runs}, {"sync_ms", sync}, {"trouble", trouble}} << '\n';
+    std::cout << boost::json::object{{"runs", all.runs},
+                                     {"sync_ms", sync},
+                                     {"trouble", trouble},
+                                     {"collections", collections}}
+              << '\n';
   } else {
     bench::print_durable_runs(all.runs, sync);
     for (const auto& each : trouble)
       std::cout << fmt::format("{:<17}{:>10.1f}\n", each.key_c_str(), each.value().to_number<double>());
+    for (const auto& each : collections)
+      std::cout << fmt::format("{:<19}{:>11.2f}\n", each.key_c_str(), each.value().to_number<double>());
   }
   for (const auto& line : left_out)
     complain("bench durable: " + line);

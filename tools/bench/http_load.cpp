@@ -45,6 +45,15 @@ void send_request(const http_caller& caller) {
   require_success(store::write_all(caller.socket.get(), as_bytes(caller.request)) == 0, "send");
 }
 
+void receive_until(const store::unique_fd& socket, std::string_view text) {
+  std::array<char, 512> piece{};
+  for (std::string received; received.find(text) == std::string::npos;) {
+    const auto size = ::recv(socket.get(), piece.data(), piece.size(), 0);
+    if (size <= 0 || received.append(piece.data(), static_cast<std::size_t>(size)).starts_with("HTTP/1.1 5"))
+      throw std::runtime_error{"a reader gets no events: " + received};
+  }
+}
+
 /// Nothing until all of it is there.
 std::optional<std::string_view> body_of(std::string_view answer) {
   constexpr std::string_view field = "\r\ncontent-length:";
@@ -123,6 +132,21 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
       }
     }
   }
+}
+
+void event_readers::add(std::uint16_t loopback_port, const std::string& path) {
+  http_caller reader{.socket = connect_to_loopback(loopback_port),
+                     .request =
+                       "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n"};
+  const timeval silence{silence_max_ms / 1'000, 0};
+  ::setsockopt(reader.socket.get(), SOL_SOCKET, SO_RCVTIMEO, &silence, sizeof silence);
+  send_request(reader);
+  receive_until(sockets_.emplace_back(std::move(reader.socket)), "\r\n\r\n");
+}
+
+void event_readers::wait_for(std::string_view text) const {
+  for (const auto& socket : sockets_)
+    receive_until(socket, text);
 }
 
 } // namespace troupe::bench

@@ -3,6 +3,8 @@
 // One thread serves all of them, so that they take little time from the server.
 #pragma once
 
+#include "actors/store/posix_file.hpp"
+
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -20,5 +22,18 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
               const std::function<std::string()>& next_path,
               const std::function<void(std::string_view body, std::chrono::nanoseconds taken)>& answered,
               bool reconnects = false, bool is_idempotent = false);
+
+/// Connections that read server-sent events. The functions throw std::runtime_error if one ends or stays
+/// silent.
+class event_readers {
+public:
+  /// Returns once the stream has begun.
+  void add(std::uint16_t loopback_port, const std::string& path);
+  /// Returns once each reader has got this text.
+  void wait_for(std::string_view text) const;
+
+private:
+  std::vector<store::unique_fd> sockets_;
+};
 
 } // namespace troupe::bench

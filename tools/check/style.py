@@ -68,7 +68,7 @@ def banned_call(sources):
         yield from report(source, RANDOM, "draw from random_stream")
         yield from report(source, PRINT, "throws when nothing can be written: print to std::cout or std::cerr")
         yield from report(source, DISTRIBUTION, "differs between libraries: draw from random_stream")
-        if not source.path.endswith(("store_actor.cpp", "orders_interface.hpp", "reader_interface.hpp", "trace_actor.cpp", "tls_middleman.cpp")):
+        if not source.path.endswith(("store_actor.cpp", "indexes/query_actor.cpp", "orders_interface.hpp", "reader_interface.hpp", "trace_actor.cpp", "tls_middleman.cpp")):
             yield from report(source, DETACHED, "only the stores, the exports of traces and the middleman have threads of their own")
         if not source.under("tests/"):
             yield from report(source, ENDLESS, "every request has a finite timeout")

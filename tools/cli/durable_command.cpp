@@ -114,7 +114,14 @@ int run_durable_status(const durable_options& options) {
 }
 
 int run_durable_keys(const durable_options& options) {
-  return print_pages("durable keys", options, options.kind, {}, "actors",
+  auto query = options.query;
+  if (options.is_backward)
+    query.emplace_back("backward", "true");
+  // The release 0.3.0 would ignore the query, and list all keys.
+  if (const auto kinds = query.empty() ? unexpected(explained{}) : ask_durable(options, {"GET", ""}, {});
+      kinds && kinds->find(R"("indexes":[)") == std::string::npos)
+    return fail("durable keys", "the program of that node keeps no index");
+  return print_pages("durable keys", options, options.kind, query, "actors",
                      [](const json_object& actor) { std::cout << text_in(actor, "key") << '\n'; });
 }
 

@@ -44,6 +44,15 @@ public:
     command_->add_flag(name, (*options_).*value, help);
     return *this;
   }
+  durable_command& with_parameter(const std::string& name, const char* type, const char* help) {
+    command_
+      ->add_option_function<std::string>(
+        "--" + name,
+        [options = options_, name](const std::string& value) { options->query.emplace_back(name, value); },
+        help)
+      ->type_name(type);
+    return *this;
+  }
   durable_command& with_actor_or_kind() {
     return with_kind()
       .with("key", &durable_options::key, "KEY", "its key; without one: all actors of the kind", false)
@@ -67,6 +76,22 @@ private:
   CLI::App* command_;
   std::shared_ptr<durable_options> options_ = std::make_shared<durable_options>();
 };
+
+void add_reading_commands(CLI::App& durable, std::function<int()>& chosen) {
+  durable_command{durable, "keys", "list the keys of a kind's stored actors", run_durable_keys, chosen}
+    .with_kind()
+    .with_parameter("by", "INDEX", "sort them by the values of this index")
+    .with_parameter("is", "VALUE", "only those with this value")
+    .with_parameter("from", "VALUE", "only those with at least this value")
+    .with_parameter("until", "VALUE", "only those with a smaller value")
+    .with_flag("--backward", &durable_options::is_backward, "begin with the largest value");
+  durable_command{durable, "follow", "print the entries of an actor's log, and then each new one",
+                  run_durable_follow, chosen}
+    .with_actor()
+    .with("log", &durable_options::log, "LOG", "the name of the log")
+    .with("--after", &durable_options::id, "N", "begin behind the entry with this number or id", false)
+    .with_flag("--no-wait", &durable_options::stops_at_end, "end with the latest entry");
+}
 
 void add_work_commands(CLI::App& durable, std::function<int()>& chosen) {
   auto& work = *durable.add_subcommand("work", "the timers, tasks and waiting messages of an actor")
@@ -107,8 +132,7 @@ void add_durable(CLI::App& app, std::function<int()>& chosen) {
   durable_command{durable, "status", "list the kinds, what waits, and the busiest actors", run_durable_status,
                   chosen}
     .with_api();
-  durable_command{durable, "keys", "list the keys of a kind's stored actors", run_durable_keys, chosen}
-    .with_kind();
+  add_reading_commands(durable, chosen);
   durable_command{durable, "show", "print the state and the timers of an actor", run_durable_show, chosen}
     .with_actor();
   durable_command{durable, "delete", "delete the state and the timers of an actor", run_durable_delete,

@@ -17,6 +17,10 @@ struct durable_options : api_options {
   std::string body = "{}"; ///< JSON; "-" reads standard input
   std::string idempotency_key;
   std::string id; ///< names a dead letter, or a piece of an actor's work
+  std::string log;
+  http_fields query; ///< The flags that go to the node as they are.
+  bool is_backward = false;
+  bool stops_at_end = false;
   bool takes_all = false;
   bool is_forced = false;
   bool with_work = false;
@@ -27,6 +31,7 @@ struct durable_options : api_options {
 int run_call(const durable_options& options);
 int run_durable_status(const durable_options& options);
 int run_durable_keys(const durable_options& options);
+int run_durable_follow(const durable_options& options);
 int run_durable_show(const durable_options& options);
 int run_durable_delete(const durable_options& options);
 int run_durable_pause(const durable_options& options);

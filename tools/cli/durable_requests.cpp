@@ -42,6 +42,7 @@ int print_pages(const std::string& command, const durable_options& options, cons
                 const http_fields& query, const std::string& field,
                 const std::function<void(const boost::json::object&)>& print) {
   bool is_first = true;
+  std::uint64_t left_out = 0;
   for (std::optional<std::string> after = ""; after;) {
     http_request request{"GET", "", query};
     request.query.insert(request.query.end(), {{"limit", "1000"}, {"after", *after}});
@@ -52,6 +53,7 @@ int print_pages(const std::string& command, const durable_options& options, cons
           std::cout << (std::exchange(is_first, false) ? "{\"" + field + "\":[" : ",") << entry;
         else
           print(entry.as_object());
+      left_out = number_in(answer, "left_out").value_or(0);
       after = answer.at("next").is_null() ? std::nullopt : std::optional{text_in(answer, "next")};
     });
     if (code != exit_ok)
@@ -59,7 +61,9 @@ int print_pages(const std::string& command, const durable_options& options, cons
   }
   if (options.json)
     std::cout << (is_first ? "{\"" + field + "\":[" : "") << "]}\n";
-  return exit_ok;
+  if (left_out > 0)
+    complain(fmt::format("{}: {} actors could not be indexed (`durable check` says why)", command, left_out));
+  return left_out > 0 ? exit_partial : exit_ok;
 }
 
 int print_done(const std::string& command, const durable_options& options, const http_request& request,

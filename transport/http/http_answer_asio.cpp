@@ -47,6 +47,7 @@ void http_answer::start(http_response what, options how, std::function<void(afte
   const bool sized = what.file && !empty;
   const bool streamed = what.stream && !empty;
   events_ = streamed && what.content_type.starts_with("text/event-stream");
+  is_live_ = what.is_live;
   chunked_ = streamed && how.chunks;
   after_ = how.keep && !events_ && (chunked_ || !streamed) ? after::keep : after::close;
   auto head = first_lines(what.status, after_ == after::keep);
@@ -192,7 +193,7 @@ void http_answer::take(expected<std::string, explained> piece) {
     return write_piece(std::move(*piece), *left_ > 0 ? &http_answer::ask : &http_answer::finish);
   }
   if (!piece->empty())
-    return write_piece(std::move(*piece), events_ ? &http_answer::pause : &http_answer::ask);
+    return write_piece(std::move(*piece), events_ && !is_live_ ? &http_answer::pause : &http_answer::ask);
   chunked_ ? write("0\r\n\r\n", {}, {}, &http_answer::finish) : finish();
 }
 

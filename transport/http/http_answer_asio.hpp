@@ -76,6 +76,7 @@ private:
   std::shared_ptr<http_body> stream_;
   std::optional<std::uint64_t> left_; ///< bytes of the stream, if its size is known
   bool chunked_ = false;
+  bool is_live_ = false;
   bool events_ = false;                                  ///< the stream is of server-sent events
   std::optional<expected<std::string, explained>> next_; ///< came while a comment was being sent
 };

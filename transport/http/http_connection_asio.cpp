@@ -99,6 +99,7 @@ void http_connection::close() {
     return;
   const auto self = shared_from_this(); // `open` may have the last reference
   core_->open.erase(step_);
+  core_->live_streams -= is_live_ ? 1U : 0U;
   --core_->counters->connections_open;
   error_code ignored;
   socket_.close(ignored);
@@ -371,6 +372,13 @@ void http_connection::respond(http_response response, bool keep) {
   ++number_;
   step(phase::sending, any_time); // the answer has time limits of its own
   give_piece(unexpected(explained{"the request has been answered already"}));
+  if (response.is_live && core_->live_streams >= core_->limits.live_streams) {
+    response = http_error(503, "this node has its limit of " + std::to_string(core_->limits.live_streams) +
+                                 " open streams: try again later");
+    response.headers.emplace_back("Retry-After", "1");
+  }
+  if (response.is_live && !std::exchange(is_live_, true))
+    ++core_->live_streams;
   if (keep)
     response = requested_part(asked_, std::move(response), !head_);
   ++core_->counters->answers[std::min<std::size_t>(response.status, core_->counters->answers.size() - 1)];

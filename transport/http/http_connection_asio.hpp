@@ -33,6 +33,7 @@ public:
   /// Closes because the server ends. A client whose request may have had an effect is told so first.
   void stop();
   phase doing() const { return phase_; }
+  bool is_live() const { return is_live_; }
   /// The client has stopped sending the body of its request.
   bool is_stalled() const {
     return take_ && std::chrono::steady_clock::now() - asked_at_ >= core_->limits.stalled_time;
@@ -86,6 +87,7 @@ private:
   std::uint64_t step_ = 0;
   std::chrono::steady_clock::time_point deadline_; ///< of the step
   bool is_timer_set_ = false;
+  bool is_live_ = false;
 
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<placed_body>> parser_;

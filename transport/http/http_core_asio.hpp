@@ -40,6 +40,7 @@ struct http_core {
   const std::shared_ptr<http_counters> counters;
   /// Open connections by their last step, the one without a step for longest first.
   std::map<std::uint64_t, std::shared_ptr<http_connection>> open;
+  std::size_t live_streams = 0; ///< So many of those connections have had a live stream as their answer.
   std::uint64_t steps = 0;
   bool is_finishing = false; ///< no connection is kept after its answer
 

@@ -32,12 +32,14 @@ struct http_server::impl {
 
 void http_server::impl::accepted(tcp::socket socket) const {
   ++core->counters->connections;
-  if (core->open.size() >= core->limits.connections) {
+  if (core->open.size() - core->live_streams >= core->limits.connections) {
     ++core->counters->displaced;
     // Idle ones go first. One whose request is being worked on stays, unless its client is silent.
     using phase = http_connection::phase;
     const auto cost = [](const auto& one) {
       const auto doing = one.second->doing();
+      if (one.second->is_live())
+        return 2;
       return doing <= phase::lingering ? 0 : doing < phase::answering || one.second->is_stalled() ? 1 : 2;
     };
     const auto cheapest = std::ranges::min_element(core->open, {}, cost);

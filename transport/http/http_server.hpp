@@ -36,6 +36,9 @@ struct http_limits {
   std::chrono::milliseconds comment_time{15'000};
   /// The shortest time between two pieces of server-sent events.
   std::chrono::milliseconds event_pause{250};
+  /// So many live streams may be open besides `connections`, so that readers and callers never displace each
+  /// other. A further stream gets 503.
+  std::size_t live_streams = 256;
 };
 
 /// Written by the server's thread, read by any.

@@ -22,6 +22,10 @@ class call_client;
 template <class Kind>
 class actor_ref;
 
+/// Keeps actor_ref::follow() going until its last copy is destroyed or reset. That waits for a callback which
+/// runs on another thread, and none runs afterwards.
+using subscription = std::shared_ptr<void>;
+
 /// A handle to all durable actors of a node, or of the cluster to which the node belongs.
 class actors {
 public:
@@ -42,6 +46,29 @@ public:
   /// runs before this function returns.
   void call(call_request&& request, std::chrono::nanoseconds timeout,
             std::function<void(call_outcome)> done) const;
+
+  /// Completes `token` with an `expected<found_keys, call_error>`: one page of the actors whose value in the
+  /// index fits. The page has the effects of all calls that were answered before. `timeout` and `token` are
+  /// as for actor_ref::ask(). While the index is being filled, the query fails with `unavailable`.
+  template <class Kind, class Getter, class Token>
+  auto find(const index<Getter>& by, const query<typename index_codec_of<Kind, Getter>::value_type>& wanted,
+            std::chrono::nanoseconds timeout, Token&& token) const {
+    using values = index_codec_of<Kind, Getter>;
+    index_query encoded{values::pack(wanted.from), values::pack(wanted.until), wanted.after, wanted.limit,
+                        wanted.backward};
+    if (wanted.is)
+      encoded.only(values::pack(wanted.is));
+    return complete_with<expected<found_keys, call_error>>(
+      std::forward<Token>(token), [all = *this, request = encoded.request(Kind::kind, by.name, values::type),
+                                   timeout](auto done) mutable {
+        all.call(std::move(request), timeout,
+                 [done = std::move(done)](const call_outcome& outcome) mutable { done(keys_in(outcome)); });
+      });
+  }
+
+  /// The untyped form of actor_ref::follow(). If `take` throws, it gets that exception as its last error.
+  [[nodiscard]] subscription follow(actor_name actor, std::string log, log_position after,
+                                    std::function<void(const expected<log_page, call_error>&)> take) const;
 
 private:
   std::shared_ptr<call_client> service_; // null if the node has no kinds
@@ -94,6 +121,20 @@ public:
         all.call(std::move(request), timeout,
                  [done = std::move(done)](call_outcome outcome) mutable { done(decoded<Message>(outcome)); });
       });
+  }
+
+  /// Passes the committed entries behind `after` to `take`, page by page, and then each new one. `take` gets
+  /// an `expected<stored_log<Value>::page, call_error>`, on one of the threads for handlers. It may block:
+  /// the next page is only fetched when it has returned.
+  ///
+  /// The subscription outlasts crashes and moves of the actor. An error is one that would not pass, such as a
+  /// damaged entry or an exception of `take`, and no page follows it.
+  template <class Value, class Callback>
+  [[nodiscard]] subscription follow(const stored_log<Value>& log, log_position after, Callback take) const {
+    return all_.follow({Kind::kind, key_}, std::string{log.name}, after,
+                       [take = std::move(take)](const expected<log_page, call_error>& page) mutable {
+                         take(page.map(typed_page<Kind, Value>));
+                       });
   }
 
 private:

@@ -4,8 +4,61 @@
 #include "actors/durable/api/actors.hpp"
 
 #include "actors/durable/calls/client_interface.hpp"
+#include "actors/durable/shard/turn_runner.hpp"
 
 namespace troupe::durable {
+namespace {
+
+using page_taker = std::function<void(const expected<log_page, call_error>&)>;
+
+call_error no_kinds_error() {
+  return {call_errc::not_found, "this node has no kinds: pass them to node::start"};
+}
+
+class log_follower final : public log_reader, public std::enable_shared_from_this<log_follower> {
+public:
+  log_follower(const std::shared_ptr<call_client>& client, log_place from, page_taker take)
+    : client_(client), place_(std::move(from)), take_(std::move(take)) {}
+
+  void ask() {
+    if (const auto client = client_.lock())
+      client->feeds().wait(log_place{place_}, weak_from_this());
+  }
+  void take(const std::shared_ptr<log_news>& news) override {
+    if (const auto client = client_.lock())
+      client->call_back([self = shared_from_this(), news](const call_outcome&) { self->pass_on(news->page); },
+                        {});
+  }
+  void stop() {
+    const std::scoped_lock lock{guard_};
+    is_stopped_ = true;
+  }
+
+private:
+  void pass_on(const expected<log_page, call_error>& page) {
+    const std::scoped_lock lock{guard_};
+    if (is_stopped_)
+      return;
+    if (!page)
+      return take_(page);
+    try {
+      take_(page);
+    } catch (...) {
+      return pass_on(unexpected(error_of_exception()));
+    }
+    place_.after = page->end;
+    if (!is_stopped_)
+      ask();
+  }
+
+  std::weak_ptr<call_client> client_;
+  std::recursive_mutex guard_; // A callback may end its own subscription.
+  log_place place_;
+  page_taker take_;
+  bool is_stopped_ = false;
+};
+
+} // namespace
 
 actors::actors(const service_host& node) {
   if (const auto* handles = node.handles_of(service_name))
@@ -14,9 +67,21 @@ actors::actors(const service_host& node) {
 }
 
 void actors::call(call_request&& request, duration timeout, std::function<void(call_outcome)> done) const {
-  if (service_)
-    return service_->call(std::move(request), timeout, std::move(done));
-  done(unexpected(call_error{call_errc::not_found, "this node has no kinds: pass them to node::start"}));
+  if (!service_)
+    done(unexpected(no_kinds_error()));
+  else if (request.asks == call_request::action::find)
+    service_->find(std::move(request), timeout, std::move(done));
+  else
+    service_->call(std::move(request), timeout, std::move(done));
+}
+
+subscription actors::follow(actor_name actor, std::string log, log_position after, page_taker take) const {
+  if (!service_)
+    take(unexpected(no_kinds_error()));
+  const auto follower = std::make_shared<log_follower>(
+    service_, log_place{std::move(actor), std::move(log), after}, std::move(take));
+  follower->ask();
+  return {follower.get(), [follower](void*) { follower->stop(); }};
 }
 
 } // namespace troupe::durable

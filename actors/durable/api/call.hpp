@@ -62,6 +62,10 @@ struct call_request {
     interrupt,     ///< Undoes the turn whose handler is running, and lets the actor go on without it.
     remove_timer,  ///< `message.tag` is the name of the timer.
     remove_letter, ///< `message.tag` is the key of the record of a task or a parked message.
+    // In these three, `message.tag` names a log or an index.
+    read_log, ///< Answers a log_read with a log_page.
+    watch,    ///< Like `read_log`, but waits for some seconds if there is nothing new.
+    find,     ///< Answers an index_query with found_keys. Any shard will do.
   };
   letter message;
   std::string idempotency_key = {}; ///< Empty if the call has no idempotency key.
@@ -72,6 +76,9 @@ struct call_request {
   /// Lets `resend` send a question or a task whose actor has already got a refusal. With `remove_letter`,
   /// the actor itself gets no refusal, which would bring it back after its deletion.
   bool is_forced = false;
+
+  /// Whether no shard ever keeps an answer for this call, so that the call may wait without holding any.
+  bool is_unnumbered() const { return asks >= action::read_log && asks <= action::find; }
 };
 
 } // namespace troupe::durable

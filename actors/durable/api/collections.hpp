@@ -150,6 +150,14 @@ struct stored_log {
     Value value;
   };
 
+  /// What actor_ref::follow() passes on.
+  struct page {
+    std::vector<entry> entries;
+    /// These entries do not go on from the last page, but from the oldest entry that the log has now.
+    bool is_reset;
+    log_position end; ///< Keep this position in order to go on from here later.
+  };
+
   /// The log of one actor during one turn.
   class view {
   public:
@@ -190,7 +198,7 @@ struct stored_log {
   log_options options = {};
 };
 
-/// Lists the collections of a kind: `using keeps = troupe::collections<members, lines>;`
+/// Lists the collections and indexes of a kind: `using keeps = troupe::collections<members, lines>;`
 template <const auto&... Collections>
 struct collections {
   static constexpr std::size_t collection_count = sizeof...(Collections);

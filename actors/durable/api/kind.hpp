@@ -66,6 +66,18 @@ struct kind {
     std::string (*migrated)(std::string_view body, std::uint32_t version) = nullptr;
     std::string_view old_table = {};      ///< Like old_state_table.
     const std::type_info* type = nullptr; ///< That of the stored_map or stored_log.
+
+    bool is_log() const { return key_types.empty(); }
+  };
+  /// One index in the user's `keeps`.
+  struct index {
+    std::string_view name;
+    std::string_view
+      type; ///< "string", "int", "uint", "float" or "bool". An enum has the type of its numbers.
+    const std::type_info* value_type;
+    std::string prefix; ///< How the keys of the entries begin.
+    /// Returns the encoded value of an object from make(), or an empty text. This is code of the user.
+    std::string (*value_of)(const void* actor);
   };
 
   std::string_view name;
@@ -86,6 +98,7 @@ struct kind {
   std::vector<collection> collections = {};
   /// The runtime's own handler for next_page_table. Null if the kind has no collections.
   const handler* next_page = nullptr;
+  std::vector<index> indexes = {};
 
   bool is_stored() const { return !state_table.empty(); }
   /// Returns null if the kind does not take this message.
@@ -96,17 +109,25 @@ struct kind {
   const task_runner* runner_for(std::string_view table) const { return find(tasks, table); }
   /// Returns null if the kind does not keep such a collection.
   const collection* collection_named(std::string_view wanted) const {
-    for (const auto& each : collections)
-      if (each.name == wanted)
-        return &each;
-    return nullptr;
+    return find(collections, wanted, &collection::name);
+  }
+  const index* index_named(std::string_view wanted) const { return find(indexes, wanted, &index::name); }
+  /// Returns state_record::indexed for an object from make(). Passes on what the code of the user throws.
+  std::vector<std::string> indexed(const void* actor) const {
+    std::vector<std::string> all;
+    all.reserve(indexes.size());
+    for (const auto& each : indexes)
+      if (const auto value = each.value_of(actor); !value.empty())
+        all.push_back(each.prefix + value);
+    return all;
   }
 
 private:
   template <class Row>
-  static const Row* find(const std::vector<Row>& rows, std::string_view table) {
+  static const Row* find(const std::vector<Row>& rows, std::string_view wanted,
+                         std::string_view Row::* by = &Row::table) {
     for (const auto& row : rows)
-      if (row.table == table)
+      if (row.*by == wanted)
         return &row;
     return nullptr;
   }

@@ -8,8 +8,10 @@
 // errors.
 #pragma once
 
+#include "actors/durable/api/index.hpp"
 #include "actors/durable/api/kind.hpp"
 #include "actors/durable/api/turn.hpp"
+#include "actors/durable/events/log_page.hpp"
 
 namespace troupe::durable {
 
@@ -55,12 +57,13 @@ using old_state_codec = codec<decltype(old_state_in<State>(&Kind::migrate))>;
 template <class Kind, class State = decltype(Kind::state)>
 concept migrates_in_place = requires(State& state, std::uint32_t version) { Kind::migrate(state, version); };
 
-template <const auto& Collection>
-using value_in = typename std::remove_cvref_t<decltype(Collection)>::value_type;
+template <class Kind, class Collection>
+concept migrates_entries = migrates_in_place<Kind, typename Collection::value_type> ||
+                           migrates_from_old_state<Kind, typename Collection::value_type>;
 
 template <class Kind, const auto&... Kept>
 constexpr bool migrates_any_of(collections<Kept...>) {
-  return ((migrates_in_place<Kind, value_in<Kept>> || migrates_from_old_state<Kind, value_in<Kept>>) || ...);
+  return (migrates_entries<Kind, std::remove_cvref_t<decltype(Kept)>> || ...);
 }
 template <class Kind, class... Messages>
 constexpr bool migrates_any_of(messages<Messages...>) {
@@ -212,6 +215,16 @@ State read_state(std::string_view stored, std::uint32_t version) {
   return state;
 }
 
+template <class Kind, class Value>
+typename stored_log<Value>::page typed_page(const log_page& encoded) {
+  typename stored_log<Value>::page page{{}, encoded.is_reset, encoded.end};
+  for (auto number = encoded.start().number; const auto& value : encoded.entries) {
+    const auto entry = decode_entry(value).value();
+    page.entries.push_back({++number, read_state<Kind, Value>(entry.body, entry.version)});
+  }
+  return page;
+}
+
 /// Stops the compilation if a stored kind has a `migrate` that would never run.
 template <class Kind, class State>
 constexpr void require_usable_migrate() {
@@ -255,9 +268,28 @@ inline constexpr kind::handler next_page_handler{.table = next_page_table,
                                                  .run = turn::send_page,
                                                  .is_internal = true};
 
+template <class Kind, const auto& Kept>
+void add_kept(kind& to) {
+  if constexpr (!requires { Kept.value_of; }) {
+    to.collections.push_back(collection_of<Kind>(Kept));
+  } else {
+    constexpr bool fits = requires(const Kind& actor) { std::invoke(Kept.value_of, actor.state); };
+    static_assert(fits, "troupe: an index needs a member of the kind's `state`, or a lambda that takes that "
+                        "state as a const reference");
+    if constexpr (fits) {
+      using values = index_codec_of<Kind, decltype(Kept.value_of)>;
+      to.indexes.push_back({Kept.name, values::type, &typeid(typename values::value_type),
+                            index_prefix_of(to.name, Kept.name), [](const void* actor) {
+                              return values::pack(
+                                std::invoke(Kept.value_of, static_cast<const Kind*>(actor)->state));
+                            }});
+    }
+  }
+}
+
 template <class Kind, const auto&... Kept>
 void add_collections(kind& to, collections<Kept...>) {
-  to.collections = {collection_of<Kind>(Kept)...};
+  (add_kept<Kind, Kept>(to), ...);
   to.next_page = to.collections.empty() ? nullptr : &next_page_handler;
 }
 

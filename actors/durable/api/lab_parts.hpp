@@ -24,6 +24,16 @@ struct call_record {
   std::chrono::nanoseconds ended = std::chrono::nanoseconds::max();
   /// The continuation, which gets the outcome once the call has ended. May be null.
   std::function<void(user&, const call_outcome&)> then = nullptr;
+  bool follows = false; ///< This is no call, but begins a reader of the log that `message.tag` names.
+};
+
+/// What one reader of a workload has got.
+struct reader_record {
+  actor_name actor;
+  std::string log;
+  std::vector<log_page> pages = {};
+
+  log_position position() const { return pages.empty() ? log_position{} : pages.back().end; }
 };
 
 /// The caller in one step of a workload. Its functions only note the calls: the laboratory makes them after
@@ -76,6 +86,12 @@ public:
     call<Kind>(std::move(key), message, std::move(then));
     calls_.back().is_repeated = false;
   }
+  /// Follows a log from its start until the run ends, as a client that keeps moving to other nodes would.
+  template <class Kind, class Value>
+  void follow(std::string key, const stored_log<Value>& log) {
+    calls_.push_back(
+      {.message = {.to = {Kind::kind, std::move(key)}, .tag = std::string{log.name}}, .follows = true});
+  }
   /// The untyped form of call(). `body` is an encoded `table`.
   void call_with_bytes(actor_name to, std::string_view table, std::string body) {
     calls_.push_back({{letter_role::message, std::move(to), std::string{table}, std::move(body)}});
@@ -117,6 +133,19 @@ struct history {
           unpack_entries<typename Collection::entry, typename Collection::key_type>(encoded);
     return found;
   }
+  /// Returns the pages that each reader from user::follow() has got, with the key of its actor. All readers
+  /// have reached the end of their logs.
+  template <class Kind, class Value>
+  auto followed(const stored_log<Value>& log) const {
+    std::vector<std::pair<std::string, std::vector<typename stored_log<Value>::page>>> found;
+    for (const auto& reader : all_readers)
+      if (reader.actor.kind == Kind::kind && reader.log == log.name) {
+        found.emplace_back().first = reader.actor.key;
+        for (const auto& page : reader.pages)
+          found.back().second.push_back(typed_page<Kind, Value>(page));
+      }
+    return found;
+  }
   /// Returns the calls that sent a `Message` to an actor of this kind, in the order in which they began.
   template <class Kind, class Message>
   std::vector<typed_call<Kind, Message>> calls() const {
@@ -135,6 +164,9 @@ struct history {
   std::vector<letter> dead_letters = {};
   /// By the actor and the name of the collection.
   std::map<std::pair<actor_name, std::string>, turn_entries::entry_list> all_entries = {};
+  std::map<std::pair<actor_name, std::string>, collection_record> all_collections = {};
+  std::vector<reader_record> all_readers = {};
+  bool has_gone_back = false; ///< The fault store-rollback has undone commits.
 };
 
 /// A named pattern of calls. A scenario chooses it with `pattern = "NAME"` in a workload of kind "calls".

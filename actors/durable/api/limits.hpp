@@ -27,8 +27,8 @@ constexpr std::size_t timers_max = 100;
 constexpr std::size_t turn_letters_max = 1'000;
 constexpr std::size_t turn_bytes_max = 4U << 20U;
 
-/// The most maps and logs of one kind. key_max and message_max also limit the keys and values of their
-/// entries.
+/// The most maps, logs and indexes of one kind. key_max and message_max also limit the keys and values of
+/// their entries.
 constexpr std::size_t collections_max = 16;
 /// The most entries that one turn may write or erase. They may have turn_bytes_max together.
 constexpr std::size_t turn_writes_max = 1'000;
@@ -46,7 +46,8 @@ constexpr std::size_t log_line_max = 4'096;
 /// While a shard has this many unconfirmed messages, or this many tasks, it refuses calls that would add
 /// more. Otherwise callers could fill the store faster than the actors work the backlog off.
 constexpr std::size_t backlog_max = 10'000;
-/// The most calls that may wait for one shard. Further calls fail with `overloaded`.
+/// The most calls that may wait for one shard. Further calls fail with `overloaded`. As many watches and
+/// queries may wait besides.
 constexpr std::size_t shard_calls_max = 4'096;
 /// The most memory that the waiting calls of a process may take. Further calls fail with `overloaded`.
 constexpr std::size_t waiting_bytes_max = 256U << 20U;

@@ -11,6 +11,8 @@
 
 namespace troupe::durable {
 
+constexpr auto wrong_timeout_text = "the timeout must be more than 0, and at most an hour";
+
 call_client::call_client(worker_state& service)
   : service_(service), settings_(service.settings), addresses_(service.addresses),
     calls_(settings_.for_shards.shards, settings_.for_shards.session, make_hooks()) {}
@@ -53,12 +55,36 @@ open_calls::hooks call_client::make_hooks() {
             const trace_scope none{{}};
             post(addresses_.router, deadline_added{at});
           },
-          [this](open_calls::callback done, call_outcome outcome, time_point begun) {
-            ++counters_.endings.local().at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
-            counters_.seconds.add(in_seconds(settings_.links.context.clock->now() - begun));
+          [this](open_calls::callback done, call_outcome outcome, std::optional<time_point> begun) {
+            if (begun) {
+              ++counters_.endings.local().at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
+              counters_.seconds.add(in_seconds(settings_.links.context.clock->now() - *begun));
+            }
             call_back(std::move(done), std::move(outcome));
           },
           [this](remote_answer answer) { mail(&router_outbox::mail::answers, std::move(answer)); }};
+}
+
+log_feeds::hooks call_client::make_feed_hooks() {
+  return {[this](const log_place& place, call_request watch) {
+            const trace_scope none{{}};
+            call(std::move(watch), watch_timeout,
+                 [weak = service_.weak_from_this(), place](const call_outcome& outcome) {
+                   if (const auto service = weak.lock())
+                     service->client->feeds().end(place, outcome);
+                 });
+          },
+          [this] { post(addresses_.router, watches_paused{}); }};
+}
+
+void call_client::find(call_request&& query, duration timeout, open_calls::callback&& done) {
+  if (timeout <= duration::zero() || timeout > call_timeout_max)
+    return refuse({call_errc::invalid, wrong_timeout_text}, std::move(done));
+  const auto shards = service_.statuses.size();
+  auto shard = calls_.session() % shards;
+  for (auto left = shards; left > 0 && !service_.statuses[shard].has_lease; --left)
+    shard = (shard + 1) % shards;
+  call(static_cast<shard_id>(shard), std::move(query), timeout, std::move(done));
 }
 
 void call_client::route(shard_id with_calls) {
@@ -111,7 +137,7 @@ void call_client::call(call_request&& request, duration timeout, open_calls::cal
   if (request.idempotency_key.size() > tag_max)
     return invalid(call_errc::invalid, fmt::format("an idempotency key has at most {} bytes", tag_max));
   if (timeout <= duration::zero() || timeout > call_timeout_max)
-    return invalid(call_errc::invalid, "the timeout must be more than 0, and at most an hour");
+    return invalid(call_errc::invalid, wrong_timeout_text);
   if (message.body.size() > message_max)
     return invalid(call_errc::too_large, fmt::format("the message has {} bytes, but the limit is {}",
                                                      message.body.size(), message_max));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/durable/calls/open_calls.hpp"
+#include "actors/durable/events/log_feeds.hpp"
 #include "actors/durable/worker_interface.hpp"
 #include "actors/runtime/histogram.hpp"
 
@@ -78,6 +79,12 @@ public:
   /// about whole kinds need this, as they name no actor.
   void call(shard_id shard, call_request&& request, duration timeout, open_calls::callback&& done);
 
+  /// Sends a query to a shard of this process if there is one, as any worker can answer it.
+  void find(call_request&& query, duration timeout, open_calls::callback&& done);
+  log_feeds& feeds() { return feeds_; }
+  /// Runs the code of a user where it may block.
+  void call_back(open_calls::callback done, call_outcome outcome) const;
+
   // These give the router something for a shard whose lease this process does not hold. A node that runs
   // alone has nowhere to send it: its calls wait for the lease, and transfers are repeated by their shard.
   void route(shard_id with_calls);
@@ -94,17 +101,18 @@ public:
 
 private:
   open_calls::hooks make_hooks();
+  log_feeds::hooks make_feed_hooks();
   void refuse(call_error error, open_calls::callback done);
   template <class Item>
   void mail(std::vector<Item> router_outbox::mail::* list, Item item);
   void wake(shard_id shard);
-  void call_back(open_calls::callback done, call_outcome outcome) const;
 
   worker_state& service_;
   const worker_settings& settings_;
   const worker_addresses& addresses_;
   call_counters counters_;
   open_calls calls_;
+  log_feeds feeds_{make_feed_hooks()};
   router_outbox outbox_;
   std::atomic<std::uint64_t> router_runs_{0};
 };

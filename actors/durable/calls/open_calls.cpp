@@ -8,7 +8,7 @@ namespace {
 
 std::size_t memory_of(const call_request& request) {
   constexpr std::size_t overhead = 1024; // An estimate for the keys, the callback and the entry.
-  return overhead + request.message.body.size();
+  return request.is_unnumbered() ? 0 : overhead + request.message.body.size();
 }
 
 /// Each queue has this share of waiting_bytes_max to itself. So most calls touch no counter that all threads
@@ -50,8 +50,9 @@ std::size_t open_calls::waiting_bytes() const {
 
 expected<void, call_error> open_calls::start(shard_id shard, call_request&& request, time_point now,
                                              duration timeout, callback& done) {
+  const auto begun = request.is_unnumbered() ? std::nullopt : std::optional{now};
   open_call call{{std::make_shared<const call_request>(std::move(request)), session_, 0, 0, now + timeout},
-                 now,
+                 begun,
                  std::move(done)};
   auto added = add(shard, call);
   if (!added)
@@ -76,8 +77,11 @@ expected<void, call_error> open_calls::add(shard_id shard, open_call& call) {
   // Checked under the lock. Otherwise a call could slip in behind the sweep of set_closed(), and never end.
   if (is_closed_)
     return unexpected(closed_error());
-  if (to.calls.size() >= shard_calls_max || !reserve(to, memory_of(*call.latest.request)))
+  const bool is_unnumbered = call.latest.request->is_unnumbered();
+  if ((is_unnumbered ? to.unnumbered : to.calls.size() - to.unnumbered) >= shard_calls_max ||
+      !reserve(to, memory_of(*call.latest.request)))
     return unexpected(call_error{call_errc::overloaded, "too many calls wait: try again later"});
+  to.unnumbered += is_unnumbered ? 1U : 0U;
   call.latest.entry = ++to.last_entry;
   if (call.caller == nobody)
     call.latest.number = to.last_entry;
@@ -107,16 +111,19 @@ void open_calls::hand_over(shard_id shard, channel_id to, std::vector<attempt>& 
 bool open_calls::collect(call_queue& from, channel_id holder, std::size_t count,
                          std::vector<attempt>& calls) const {
   // A call that has timed out in a blocked handler keeps its entry, but is never repeated. If it counted as
-  // open, the shard would have to keep the answers of all later calls.
+  // open, the shard would have to keep the answers of all later calls. The same holds for a watch.
   const auto lowest =
-    std::ranges::find(from.calls, false, [](const auto& each) { return each.second.is_completed; });
+    std::find_if(from.calls.lower_bound(from.lowest_open), from.calls.end(), [](const auto& each) {
+      return !each.second.is_completed && !each.second.latest.request->is_unnumbered();
+    });
+  from.lowest_open = lowest == from.calls.end() ? from.last_entry : lowest->first;
   const auto add_attempt = [&](open_call& call) {
     // The router returns the calls of other processes before it forwards any.
     TROUPE_ASSERT(call.caller == nobody || holder == own_shard);
     call.holder = holder;
     ++call.latest.tries;
     if (call.caller == nobody)
-      call.latest.lowest_open = lowest->first;
+      call.latest.lowest_open = from.lowest_open;
     calls.push_back(call.latest);
   };
   for (; count > 0 && !from.to_repeat.empty(); --count)
@@ -151,6 +158,7 @@ open_calls::open_call open_calls::remove(call_queue& from, call_iterator call) {
   if (const auto freed = beyond_own_share(from.bytes) - beyond_own_share(from.bytes - size); freed > 0)
     shared_bytes_ -= freed;
   from.bytes -= size;
+  from.unnumbered -= call->second.latest.request->is_unnumbered() ? 1U : 0U;
   from.to_repeat.erase(call->first);
   return std::move(from.calls.extract(call).mapped());
 }

@@ -37,8 +37,8 @@ public:
     /// Somebody must call expire() at this time, or calls would outlive their deadlines.
     std::function<void(time_point)> wake_at;
     /// Must pass the outcome to the callback, and catch its exceptions. Otherwise the other calls that end at
-    /// the same time would never be answered.
-    std::function<void(callback, call_outcome, time_point begun)> complete;
+    /// the same time would never be answered. An unnumbered call has no `begun`.
+    std::function<void(callback, call_outcome, std::optional<time_point> begun)> complete;
     /// Must send the answer to the process that has made the call.
     std::function<void(remote_answer)> answer;
   };
@@ -77,6 +77,7 @@ public:
   /// Closing ends all open calls, and new ones fail at once until it is opened again.
   void set_closed(bool is_closed);
 
+  bool is_closed() const { return is_closed_; }
   std::uint64_t session() const { return session_; }
   std::size_t waiting_bytes() const;
 
@@ -89,7 +90,7 @@ private:
   /// limit.
   struct open_call {
     attempt latest;
-    time_point begun = {};
+    std::optional<time_point> begun = {};
     callback done = nullptr;
     /// The channel that the call came on. `nobody` stands for this process.
     channel_id caller = nobody;
@@ -106,6 +107,8 @@ private:
     bool is_woken = false; ///< A wake-up is on its way, so further calls need none.
     std::size_t bytes = 0; ///< The memory of the calls.
     std::uint64_t last_entry = 0;
+    std::uint64_t lowest_open = 0;
+    std::size_t unnumbered = 0; ///< These calls have a limit of their own, or readers could lock writers out.
     std::uint64_t run = 0;
   };
   struct ended_call {

@@ -24,6 +24,7 @@ constexpr duration deadline_precision = std::chrono::milliseconds{10};
 constexpr duration returned_pause = std::chrono::milliseconds{20};
 /// Longer than a new worker needs to connect. Otherwise each worker that joins would count as cut off.
 constexpr duration unreachable_after = std::chrono::seconds{2};
+constexpr duration watch_pause = std::chrono::milliseconds{200};
 constexpr duration links_checked_every = std::chrono::milliseconds{500};
 
 using router_inside =
@@ -49,6 +50,7 @@ public:
     awaits_new_fields_ = service_->settings.is_client;
     calls().set_closed(false);
     end_late_calls();
+    service_->client->feeds().retry(); // The last run may have ended during the pause.
     if (!service_->settings.link)
       return;
     service_->settings.link->watch(link_watcher{self});
@@ -67,6 +69,10 @@ public:
       if (next_look_ == at)
         end_late_calls();
     });
+  }
+
+  void retry_watches() {
+    after(watch_pause, [this] { service_->client->feeds().retry(); });
   }
 
   // ---- the plan and the channels
@@ -430,6 +436,7 @@ router_inside::behavior_type durable_router_actor(self_ptr<router_inside, call_r
   auto& state = self->state;
   state.start(self, context, service);
   return {[&state](deadline_added deadline) { state.look_at_deadlines(deadline.at); },
+          [&state](watches_paused) { state.retry_watches(); },
           [&state](mail_waiting) { state.flush(); },
           [&state](plan_changed& changed) { state.adopt(std::move(changed.plan)); },
           [&state](const channel_opened& opened) { state.take(opened); },

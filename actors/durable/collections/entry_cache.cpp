@@ -7,7 +7,7 @@
 namespace troupe::durable {
 
 std::size_t entry_cache::size_of(const node_map::value_type& each) {
-  constexpr std::size_t overhead = 224; // of the node and its allocations
+  constexpr std::size_t overhead = 224; // The map's node and its allocations take about so much.
   return overhead + 2 * each.first.size() + (each.second.value ? each.second.value->size() : 0);
 }
 

@@ -15,6 +15,16 @@ entry_cache::interval interval_at(const std::string& key, const std::optional<st
   return {key, key + '\0', value ? std::make_shared<const std::string>(*value) : nullptr};
 }
 
+/// Begins a term unless the log is in it already, and forgets the terms in which no reader can go on.
+void enter_term(collection_record& log, std::uint64_t last_before, std::uint64_t seed) {
+  constexpr std::uint64_t term_max = 999'999'999'999; // Terms are in each event, so they are kept short.
+  // The space tells apart the logs of an actor that was deleted and has come back under the same lease.
+  if (const auto term = 1 + (seed + log.space) % term_max; log.term() != term)
+    log.terms.push_back({last_before, term});
+  while (log.terms.size() > log_terms_max || (log.terms.size() > 1 && log.terms[1].number < log.first - 1))
+    log.terms.erase(log.terms.begin());
+}
+
 } // namespace
 
 // ---- writing
@@ -34,10 +44,12 @@ bool stored_entries::apply(collection_records& of_actor, const std::string& name
     for (auto number = before.first; number < trimmed_until; ++number)
       change.entries[big_endian(number)] = std::nullopt;
 
-  if (after.space == 0 && !change.entries.empty()) {
+  if (after.space == 0 && (after.is_log() || !change.entries.empty())) {
     after.space = next_serial();
     cache_->insert({entry_key(after.space), entry_key(after.space + 1)});
   }
+  if (after.last > before.last)
+    enter_term(after, before.last, term_seed_);
   for (auto& [key, value] : change.entries) {
     auto written = interval_at(entry_key(after.space, key), value);
     if (after.is_log()) // No key lies between two numbers, so the latest entries can be read without a scan.

@@ -16,6 +16,9 @@ class stored_entries {
 public:
   using serials = std::function<std::uint64_t()>;
 
+  /// The logs that grow make their term of `term_seed`, which must be random for each lease.
+  explicit stored_entries(std::uint64_t term_seed = 0) : term_seed_(term_seed) {}
+
   std::shared_ptr<entry_reader> reader_for(const collection_records& of_actor) const {
     return std::make_shared<entry_reader>(of_actor, cache_);
   }
@@ -41,8 +44,9 @@ private:
   bool take_page(entry_reader& reader, const record_page& page, const store_job& next);
   void erase_garbage(const std::string& range_key, letter rest, const record_page& page, store_job& next);
 
+  std::uint64_t term_seed_;
   std::shared_ptr<entry_cache> cache_ = std::make_shared<entry_cache>();
-  // The turn_scheduler limits the number of these readers.
+  // The turn_scheduler and the log_watches limit the number of these readers.
   std::vector<std::shared_ptr<entry_reader>> wanted_;  // They wait for the next job.
   std::vector<std::shared_ptr<entry_reader>> loading_; // They wait for the job at the store.
   letter_queue garbage_{std::string{garbage_prefix}};  // Each range goes from a letter's tag to its body.

@@ -107,6 +107,10 @@ void serve_call(const worker_pointer& service, const http_request& request, cons
 
 // ---- looking at actors
 
+void add_to_list(json::object& in, const char* name, json::object entry) {
+  in.emplace(name, json::array{}).first->value().get_array().push_back(std::move(entry));
+}
+
 json::object kind_json(const kind& of) {
   json::array messages;
   for (const auto* handler : callable_handlers(of))
@@ -115,10 +119,15 @@ json::object kind_json(const kind& of) {
                                                  ? json::value{}
                                                  : json::value(short_name_of(handler->answer_table))},
                                     {"changes_state", !handler->is_const}});
-  return {{"name", of.name},
-          {"version", of.version},
-          {"stored", of.is_stored()},
-          {"messages", std::move(messages)}};
+  json::object shown{{"name", of.name},
+                     {"version", of.version},
+                     {"stored", of.is_stored()},
+                     {"messages", std::move(messages)}};
+  for (const auto& kept : of.collections)
+    add_to_list(shown, "collections", {{"name", kept.name}, {"sort", kept.is_log() ? "log" : "map"}});
+  for (const auto& by : of.indexes)
+    add_to_list(shown, "indexes", index_json(of, by));
+  return shown;
 }
 
 json::object overview_of(worker_state& service) {
@@ -194,7 +203,7 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
         json::object entry{{"name", kept.name}};
         if (stored->second.is_log())
           entry.insert({{"first", stored->second.first}, {"last", stored->second.last}});
-        shown.emplace("collections", json::array{}).first->value().get_array().push_back(std::move(entry));
+        add_to_list(shown, "collections", std::move(entry));
       }
     auto response = json_of(shown);
     if (!record.state.empty())
@@ -208,8 +217,12 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
 
 void serve_keys(const worker_pointer& service, const http_request& request, const http_reply& reply) {
   const auto name = segments_of(request).at(0);
-  if (kind_for(*service, name, reply) == nullptr)
+  const auto* const of = kind_for(*service, name, reply);
+  if (of == nullptr)
     return;
+  for (const auto* parameter : {"by", "is", "from", "until", "backward"})
+    if (request.has_parameter(parameter))
+      return serve_query(*service, *of, request, reply);
   const auto shards = service->addresses.shards.size();
   std::optional<listed_record> last_listed;
   if (const auto after = request.parameter("after"); !after.empty()) {
@@ -231,12 +244,13 @@ std::vector<api_route> durable_routes(const worker_pointer& service) {
   const auto overview = [service](const http_request&, const http_reply& reply) {
     reply(json_of(overview_of(*service)));
   };
-  std::vector<api_route> routes{{"", overview},
-                                route_of(service, "GET", "/*", serve_keys, {"after", "limit"}),
-                                route_of(service, "GET", "/*/*", serve_actor),
-                                route_of(service, "DELETE", "/*/*", serve_actor, {"work", "after"}),
-                                route_of(service, "POST", "/*/*/*", serve_call)};
-  for (auto* const further : {work_routes, pause_routes, dead_letter_routes, cut_routes})
+  std::vector<api_route> routes{
+    {"", overview},
+    route_of(service, "GET", "/*", serve_keys, {"after", "limit", "by", "is", "from", "until", "backward"}),
+    route_of(service, "GET", "/*/*", serve_actor),
+    route_of(service, "DELETE", "/*/*", serve_actor, {"work", "after"}),
+    route_of(service, "POST", "/*/*/*", serve_call)};
+  for (auto* const further : {work_routes, collection_routes, pause_routes, dead_letter_routes, cut_routes})
     std::ranges::move(further(service), std::back_inserter(routes));
   return routes;
 }

@@ -20,6 +20,11 @@ api_route route_of(const worker_pointer& service, const char* method, std::strin
 std::vector<api_route> work_routes(const worker_pointer& service);
 std::vector<api_route> pause_routes(const worker_pointer& service);
 std::vector<api_route> dead_letter_routes(const worker_pointer& service);
+std::vector<api_route> collection_routes(const worker_pointer& service);
+/// Serves `GET KIND?by=INDEX`.
+void serve_query(worker_state& service, const kind& of, const http_request& request, const http_reply& reply);
+/// Describes an index for the list of kinds.
+boost::json::object index_json(const kind& of, const kind::index& by);
 /// Serves `DELETE KIND/KEY?work=true`.
 void delete_with_work(const worker_pointer& service, const http_request& request, const http_reply& reply);
 

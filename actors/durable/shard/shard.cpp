@@ -32,7 +32,7 @@ constexpr timer_id alarm_timer{1};
 } // namespace
 
 shard::shard(shard_options options, const std::vector<kind>& kinds, wall_clock wall_ms, random_stream rng)
-  : options_(options), kinds_(&kinds), wall_ms_(std::move(wall_ms)),
+  : options_(options), kinds_(&kinds), wall_ms_(std::move(wall_ms)), terms_(rng.split("terms")),
     dispatcher_(kinds, options.keys_kept, rng), data_(new_data({})), suspects_(options.id, options.session),
     turns_(options.id), tasks_(options.id), shipper_(options.id, options.shards),
     evictions_(rng.split("evictions")) {}
@@ -42,7 +42,7 @@ shard_data shard::new_data(const shard_clock& clock) const {
   const auto lacks_kind = [kinds = kinds_](const letter& stored) {
     return stored.role != letter_role::expiry && find_kind(*kinds, stored.to.kind) == nullptr;
   };
-  return shard_data{lacks_kind, clock};
+  return shard_data{lacks_kind, clock, *kinds_, term_seed_};
 }
 
 shard_moment shard::at(time_point now) {
@@ -61,6 +61,7 @@ void shard::handle(const lease_granted& granted, time_point now) {
   // A gap in the epochs means that another worker may have had the shard. Actors without a stored state would
   // then come back with an outdated memory.
   const bool has_moved = granted.epoch != last_epoch_ + 1;
+  term_seed_ = terms_.next();
   drop_records(false, false);
   if (has_moved) {
     dispatcher_.drop_memory_actors(time_point::max());
@@ -83,6 +84,7 @@ void shard::handle(const lease_renewed& renewed, time_point now) {
   turns_.watch(at(now));
   suspects_.watch(at(now));
   tasks_.watch(at(now));
+  watches_.end_old(at(now));
   look_after_records(now);
   report_backlog(now);
   flush(now);
@@ -149,6 +151,7 @@ void shard::drop_records(bool is_disk_full, bool has_lost_lease) {
   suspects_.return_permit(out_);
   dispatcher_.take_notes();
   shipper_.reset();
+  watches_.reset(out_);
   data_ = new_data(data_.clock());
   epoch_ = has_lost_lease ? 0 : epoch_;
 }
@@ -157,12 +160,15 @@ void shard::drop_records(bool is_disk_full, bool has_lost_lease) {
 
 void shard::handle(std::span<attempt> calls, time_point) {
   for (auto& call : calls)
-    turns_.add(std::move(call), dispatcher_);
+    if (call.request->is_unnumbered())
+      watches_.add(std::move(call), *kinds_, out_);
+    else
+      turns_.add(std::move(call), dispatcher_);
 }
 
 std::optional<turn_job> shard::handle(turn_wanted, time_point now) {
   const auto moment = at(now);
-  auto job = turns_.next_turn(moment);
+  auto job = data_.filler().has_work() ? data_.filler().begin_evaluation() : turns_.next_turn(moment);
   if (!job && suspects_.waits_for_letter() && moment.is_serving && !moment.is_disk_full)
     tasks_.start_due(moment);
   if (!job && suspects_.waits_for_letter())
@@ -178,7 +184,7 @@ std::optional<turn_job> shard::handle(turn_wanted, time_point now) {
 
 void shard::handle(turn_job& ended, time_point now) {
   ended.taken = now - ended.begun;
-  turns_.end_turn(at(now), ended);
+  ended.chore ? data_.filler().end_evaluation(ended) : turns_.end_turn(at(now), ended);
   flush_if_batch_is_full(now);
 }
 
@@ -288,6 +294,8 @@ void shard::handle(const job_ended& ended, time_point now) {
   // If the job has loaded records, their turns come first, so that they share the next job.
   if (ended.result.loaded.empty() || !has_work())
     flush(now);
+  else
+    serve_logs_and_indexes(now);
   data_.limit_memory(options_.loaded_max);
 }
 
@@ -300,12 +308,21 @@ void shard::limit_entries() {
 
 // ---- the next job
 
+void shard::serve_logs_and_indexes(time_point now) {
+  watches_.serve(at(now));
+  if (is_serving() && now >= full_until_)
+    data_.fill_indexes(now);
+  for (auto& line : data_.filler().take_notes())
+    out_.emit(std::move(line));
+}
+
 /// Sends the next job, with all that waits for it, unless a job is at the store already.
 void shard::flush(time_point now) {
   batch_turns_ = 0;
   batch_begun_ = now;
   if (epoch_ == 0 || out_.has_job())
     return set_alarm(now);
+  serve_logs_and_indexes(now);
   if (is_serving() && now >= full_until_)
     tasks_.start_due(at(now));
   if (is_serving() && may_move_messages(now)) {

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The machine of one shard (docs/protocols/durable.md). It keeps the shard's lease and its one job at the
-// store, and connects the parts that own the rest: turn_scheduler, task_starter, shipper, quarantine and
-// output_gate. Pure: it hands each turn out as a turn_job, and gets it back when the handler has run.
+// store, and connects the parts that own the rest: turn_scheduler, task_starter, shipper, log_watches,
+// quarantine and output_gate. Pure: it hands each turn out as a turn_job, and gets it back when the handler
+// has run.
 //
 // Turns do not wait for commits. They go on in memory, and their changes go into the next job. So when a
 // commit fails, everything in memory may rest on changes that were never stored, and the shard drops it all.
 #pragma once
 
+#include "actors/durable/events/log_watches.hpp"
 #include "actors/durable/shard/quarantine.hpp"
 #include "actors/durable/shard/shipper.hpp"
 #include "actors/durable/shard/task_starter.hpp"
@@ -26,7 +28,9 @@ public:
   void start(time_point) {}
   bool has_lease() const { return epoch_ != 0; }
   /// Whether the shard should be asked for a turn. Any input can make this true.
-  bool has_work() const { return turns_.has_work(data_, dispatcher_) || suspects_.waits_for_letter(); }
+  bool has_work() const {
+    return turns_.has_work(data_, dispatcher_) || suspects_.waits_for_letter() || data_.filler().has_work();
+  }
 
   /// The calls of stored actors that the shard has taken, and that have neither begun nor been set aside.
   std::size_t stored_calls() const { return turns_.stored_calls(); }
@@ -66,6 +70,7 @@ private:
   /// Sets the clock, and returns what the parts need to know.
   shard_moment at(time_point now);
   void flush(time_point now);
+  void serve_logs_and_indexes(time_point now);
   void flush_if_batch_is_full(time_point now);
   void set_alarm(time_point now);
   void look_after_records(time_point now);
@@ -78,6 +83,8 @@ private:
   shard_options options_;
   const std::vector<kind>* kinds_;
   wall_clock wall_ms_;
+  random_stream terms_;
+  std::uint64_t term_seed_ = 0; // See log_position::term.
   dispatcher dispatcher_;
   shard_data data_;
   output_gate out_;
@@ -85,6 +92,7 @@ private:
   turn_scheduler turns_;
   task_starter tasks_;
   shipper shipper_;
+  log_watches watches_;
   random_stream evictions_;
   std::uint64_t epoch_ = 0;      // 0 while the shard waits for a lease.
   std::uint64_t last_epoch_ = 0; // Unlike epoch_, this stays when the lease is lost.

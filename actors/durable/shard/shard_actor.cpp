@@ -135,7 +135,7 @@ public:
   }
 
   void end_turn(turn_job& ended) override {
-    if (ended.has_missed())
+    if (ended.has_missed() || ended.chore)
       core_->feed(ended);
     else
       finish_turn(ended);
@@ -247,8 +247,20 @@ private:
       return service_->client->route(id_);
     if (service_->client->calls().take(id_, run_, taken_calls_max, calls_))
       shared().has_calls = true;
+    std::erase_if(calls_, [this](const attempt& call) { return passes_query_on(call); });
     core_->feed(std::span{calls_});
     calls_.clear();
+  }
+
+  bool passes_query_on(const attempt& call) const {
+    if (call.request->asks != call_request::action::find)
+      return false;
+    if (service_->addresses.queries)
+      send_untraced(service_->addresses.queries, query_order{id_, call});
+    else
+      (*this)(attempt_ended{call.entry, call.tries,
+                            call_failed(call_errc::not_found, "this program keeps no index")});
+    return true;
   }
 
   void finish_turn(turn_job& ended) {
@@ -301,7 +313,8 @@ private:
         const crash_scope blame{*job->message, nullptr};
         run_turn(service_->code->kinds, *job, service_->code->around);
       }
-      auto delay = observer ? observer->time_of_turn(core_->machine(), *job) : duration::zero();
+      auto delay =
+        observer && !job->chore ? observer->time_of_turn(core_->machine(), *job) : duration::zero();
       if (delay_max != 0 && delays_.below(simulated_slow_turn_odds) == 0) {
         delay += duration{delays_.below(delay_max)};
       } else if (delay == duration::zero()) {

@@ -32,11 +32,12 @@ bool lists_timer(const state_record& actor, const std::string& key, const letter
   return known != actor.timers.end() && known->second.serial == serial_in(key);
 }
 
-shard_data::shard_data(const letter_queue::filter& is_left_alone, const shard_clock& clock)
-  : agenda_(std::string{agenda_prefix}, or_blocked(or_paused(is_left_alone, mailboxes_), mailboxes_)),
-    tasks_(or_paused(is_left_alone, mailboxes_), is_left_alone), clock_(clock) {
-  next_.loads = {std::string{head_prefix}, std::string{mailboxes_prefix}};
-}
+shard_data::shard_data(const letter_queue::filter& is_left_alone, const shard_clock& clock,
+                       std::span<const kind> kinds, std::uint64_t term_seed)
+  : next_{.loads = {std::string{head_prefix}, std::string{mailboxes_prefix}}},
+    agenda_(std::string{agenda_prefix}, or_blocked(or_paused(is_left_alone, mailboxes_), mailboxes_)),
+    tasks_(or_paused(is_left_alone, mailboxes_), is_left_alone), entries_(term_seed), filler_(kinds, next_),
+    clock_(clock) {}
 
 // ---- the store
 
@@ -45,7 +46,7 @@ bool shard_data::has_job() const {
     return false;
   return outbox_.wants_refill() || agenda_.wants_refill() || tasks_.has_job() || !next_.loads.empty() ||
          !next_.commit.changes.empty() || is_head_dirty_ || actors_.has_changes() || answers_.has_changes() ||
-         letters_.has_changes() || mailboxes_.has_job() || entries_.has_job() || sweep_;
+         letters_.has_changes() || mailboxes_.has_job() || entries_.has_job() || filler_.has_job() || sweep_;
 }
 
 store_job shard_data::take_job() {
@@ -62,6 +63,7 @@ store_job shard_data::take_job() {
   outbox_.refill(next_);
   agenda_.refill(next_);
   tasks_.refill(next_);
+  filler_.add_reads(next_);
   if (sweep_)
     next_.scans.push_back(sweep_->next_page());
   unwritten_bytes_ = 0;
@@ -81,6 +83,8 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
       clock_.resume(head_.value_or(head_record{}));
     } else if (key.front() == entry_prefix) {
       continue;
+    } else if (key.front() == fill_prefix) {
+      filler_.take_loaded(key, value);
     } else if (key.front() != mailboxes_prefix) {
       letters_.take_loaded(key, value);
     } else if (!mailboxes_.take_list(value)) {
@@ -98,6 +102,8 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
   for (const auto& [from, page] : result.pages)
     if (from.front() == answers_prefix)
       take_keys(page);
+    else if (from.front() == actor_prefix || from.front() == index_prefix)
+      filler_.take_page(page);
     else if (from.front() != entry_prefix && from.front() != garbage_prefix)
       std::ranges::move(from.front() == outbox_prefix   ? outbox_.take_page(from, page, next_)
                         : from.front() == agenda_prefix ? agenda_.take_page(from, page, next_)
@@ -161,11 +167,11 @@ void shard_data::apply(actor_entry& entry, turn_job& ended) {
     unwritten_bytes_ += entry.is_dirty ? 0 : result.state->size();
     actor.state = *std::move(result.state);
     actor.version = ended.of->version;
+    set_indexed(actor, key, std::move(result.indexed), next_.commit.changes);
     actors_.mark_changed(key, entry);
   }
   for (auto& [name, change] : result.collections)
-    if (change_collection(actor, name, std::move(change)))
-      actors_.mark_changed(key, entry);
+    change_collection(key, entry, name, std::move(change));
   for (auto& order : result.orders) {
     order.trace = ended.trace;
     // The turn has counted by the wall clock, but timers and tasks are due by the shard's time.
@@ -186,10 +192,16 @@ void shard_data::apply(actor_entry& entry, turn_job& ended) {
   }
 }
 
-bool shard_data::change_collection(loaded_actor& actor, const std::string& name, collection_change change) {
-  for (const auto& [key, value] : change.entries)
-    unwritten_bytes_ += sizeof(record_changes::value_type) + key.size() + (value ? value->size() : 0);
-  return entries_.apply(actor.collections, name, std::move(change), [this] { return next_serial(); }, next_);
+void shard_data::change_collection(const std::string& key, actor_entry& entry, const std::string& name,
+                                   collection_change change) {
+  for (const auto& [written, value] : change.entries)
+    unwritten_bytes_ += sizeof(record_changes::value_type) + written.size() + (value ? value->size() : 0);
+  if (!entries_.apply(
+        entry.record.collections, name, std::move(change), [this] { return next_serial(); }, next_))
+    return;
+  actors_.mark_changed(key, entry);
+  if (changed_logs_.empty() || changed_logs_.back() != key)
+    changed_logs_.push_back(key);
 }
 
 void shard_data::send(letter order) {
@@ -237,7 +249,10 @@ void shard_data::forget(const std::string& key, actor_entry& entry) {
   while (!actor.timers.empty())
     cancel_timer(actor, actor.timers.begin()->first);
   while (!actor.collections.empty())
-    change_collection(actor, std::string{actor.collections.begin()->first}, {});
+    change_collection(key, entry, std::string{actor.collections.begin()->first}, {});
+  set_indexed(actor, key, {}, next_.commit.changes);
+  if (entry.is_damaged)
+    filler_.purge(actor_with(key).kind, next_);
   actor.state.clear();
   actor.object = nullptr;
   entry.is_damaged = false;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/durable/collections/stored_entries.hpp"
+#include "actors/durable/indexes/index_filler.hpp"
 #include "actors/durable/shard/key_sweep.hpp"
 #include "actors/durable/shard/mailboxes.hpp"
 #include "actors/durable/shard/stored_tasks.hpp"
@@ -26,8 +27,9 @@ public:
 
   /// The first job loads the head and the first letters. The timers and tasks for which `is_left_alone` is
   /// true stay in the store as they are, and so do those of paused actors. `clock` is that of the records
-  /// which these replace.
-  explicit shard_data(const letter_queue::filter& is_left_alone = nullptr, const shard_clock& clock = {});
+  /// which these replace. The last two are for the index_filler and for stored_entries.
+  explicit shard_data(const letter_queue::filter& is_left_alone = nullptr, const shard_clock& clock = {},
+                      std::span<const kind> kinds = {}, std::uint64_t term_seed = 0);
 
   /// Sets the time for all that follows. Does nothing until the head is loaded.
   void advance_clock(time_point now, std::uint64_t wall_ms) {
@@ -69,6 +71,14 @@ public:
   void set_blocked(std::set<actor_name> names);
   void begin_sweep(std::chrono::milliseconds pause) { sweep_.emplace(pause); }
   bool is_sweeping() const { return sweep_.has_value(); }
+  void fill_indexes(time_point now) {
+    if (filler_.advance(actors_, mailboxes_.list().paused, next_, now))
+      forbid_reserve();
+  }
+  index_filler& filler() { return filler_; }
+  const index_filler& filler() const { return filler_; }
+  /// Returns the keys of the actors whose logs may have changed since the last call.
+  std::vector<std::string> take_changed_logs() { return std::exchange(changed_logs_, {}); }
   // See stored_tasks.
   void reload_tasks() { tasks_.reload(); }
   void reload_tasks(letter_queue::filter is_left_out) { tasks_.reload(std::move(is_left_out)); }
@@ -129,7 +139,8 @@ public:
 
 private:
   void take_keys(const record_page& page);
-  bool change_collection(loaded_actor& actor, const std::string& name, collection_change change);
+  void change_collection(const std::string& key, actor_entry& entry, const std::string& name,
+                         collection_change change);
   void set_timer(loaded_actor& actor, letter timer);
   void cancel_timer(loaded_actor& actor, const std::string& name);
   void plan_expiry(const std::string& key, std::uint64_t at_ms);
@@ -149,6 +160,8 @@ private:
   letter_queue agenda_; ///< Timers, and the expiries of recorded answers.
   stored_tasks tasks_;
   stored_entries entries_;
+  index_filler filler_;
+  std::vector<std::string> changed_logs_;
   std::optional<key_sweep> sweep_;
   shard_clock clock_;
 };

@@ -97,6 +97,7 @@ turn_result run_handler(const std::vector<kind>& kinds, turn_job& job, const sur
   if (job.of->is_stored() && !job.handler->is_const) {
     result.state = job.of->save(job.object.get());
     require_at_most(result.state->size(), state_max, "the state", "bytes");
+    result.indexed = job.of->indexed(job.object.get());
   }
   require_at_most(result.orders.size(), turn_letters_max, "the turn", "messages, timers and tasks");
   std::size_t size = 0;
@@ -148,6 +149,8 @@ std::string log_text_of(const actor_name& actor, const trace_context& trace, std
 }
 
 void run_turn(const std::vector<kind>& kinds, turn_job& job, const surroundings& around) {
+  if (job.chore)
+    return job.chore();
   do {
     const auto rng = job.rng;
     const auto lines = job.lines.size();

@@ -24,6 +24,7 @@ struct turn_result {
   std::optional<std::string> state = {}; ///< The encoded state, or nullopt if the handler cannot change it.
   std::vector<letter> orders = {};
   collection_changes collections = {};
+  std::vector<std::string> indexed = {}; ///< Belongs to `state`.
 };
 
 /// One turn on its way from the shard to the thread that runs its handler, and back. It shares nothing with
@@ -44,6 +45,8 @@ struct turn_job {
   std::shared_ptr<entry_reader> entries = nullptr; ///< Null if the kind has no collections.
   bool has_backlog =
     false; ///< So many messages wait that send_to_all() must leave the rest of the room to calls.
+  /// If this is set, the job is no turn, but other work with the code of the user. It must not throw.
+  std::function<void()> chore = nullptr;
 
   // run_turn() sets these three.
   std::uint32_t tries = 0;

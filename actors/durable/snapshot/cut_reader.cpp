@@ -58,7 +58,8 @@ void add_integers(json::object& sums, const json::object& fields) {
   }
 }
 
-/// A tuple becomes an array, and the key of an entry in a log is its number.
+} // namespace
+
 json::value entry_key_json(const kind::collection& in, std::string_view key) {
   json::array parts;
   for (const auto& type : in.key_types)
@@ -70,8 +71,6 @@ json::value entry_key_json(const kind::collection& in, std::string_view key) {
       parts.emplace_back(static_cast<std::int64_t>(take_key_number(key, true)));
   return parts.empty() ? json::value(number_in(key)) : parts.size() == 1 ? parts.front() : json::value(parts);
 }
-
-} // namespace
 
 json::object actor_json(const actor_name& actor) {
   return {{"kind", actor.kind}, {"key", mended_utf8(actor.key)}, {"path", path_of_actor(actor)}};

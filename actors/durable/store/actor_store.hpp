@@ -128,6 +128,8 @@ public:
   /// Returns one page for each range. Do not call it again after an error: the view may have lost its moment,
   /// and would then return later records.
   virtual expected<std::vector<record_page>, explained> scan(std::span<const shard_range> ranges) = 0;
+  /// Whether a reader from actor_store::open_reader() has to be replaced.
+  virtual bool has_failed() const { return false; }
 };
 
 class bookmarks;
@@ -180,6 +182,13 @@ public:
   /// Returns a view for a snapshot. The previous view must have been destroyed. The default implementation
   /// returns an error, so a store that cannot keep a moment offers no snapshots.
   virtual expected<std::unique_ptr<frozen_store>, explained> freeze();
+  /// Returns a view for queries. Another thread may use it, too, but it keeps no moment: each scan sees all
+  /// commits that have ended. The previous reader may fail from now on. With null, queries take turns with
+  /// the commits.
+  virtual std::unique_ptr<frozen_store> open_reader() { return nullptr; }
+
+  /// Locks out the release 0.3.0, which would drop the collections and indexes of each actor that it writes.
+  virtual result<> raise_format() { return {}; }
 
   /// Returns null if the store cannot go back in time while this process has it open. Any thread may call
   /// this function.

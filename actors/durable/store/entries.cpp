@@ -3,6 +3,8 @@
 
 #include "actors/durable/store/records.hpp"
 
+#include <algorithm>
+
 namespace troupe::durable {
 namespace {
 
@@ -11,6 +13,13 @@ constexpr std::size_t entry_version_size = sizeof(std::uint32_t);
 constexpr std::uint64_t key_sign_bit = std::uint64_t{1} << 63U;
 
 } // namespace
+
+bool collection_record::continues(log_position from) const {
+  if (from.number < first - 1 || from.number > last)
+    return false;
+  const auto own = std::ranges::find(terms, from.term, &log_position::term);
+  return own == terms.end() ? from.term == 0 : own + 1 == terms.end() || from.number <= own[1].number;
+}
 
 std::string entry_key(std::uint64_t space, std::string_view key) {
   return serial_key(entry_prefix, space) += key;

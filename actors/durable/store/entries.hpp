@@ -11,6 +11,18 @@ constexpr char entry_prefix = 'e';
 /// Such a record names a range of entries that no actor has any more, and that still has to be erased.
 constexpr char garbage_prefix = 'g';
 
+/// The place behind an entry of a log.
+struct log_position {
+  std::uint64_t number = 0; ///< 0 is the place before the first entry.
+  /// A number alone may mean another entry once the actor was deleted, or the store has gone back in time. So
+  /// a log draws a new term whenever it grows under a new lease. With 0, the term is not checked.
+  std::uint64_t term = 0;
+
+  friend auto operator<=>(const log_position&, const log_position&) = default;
+};
+/// A log remembers so many terms. A reader whose position has an older one is reset.
+constexpr std::size_t log_terms_max = 64;
+
 /// What the record of an actor says about one of its collections.
 struct collection_record {
   /// The keys of the entries begin with this serial, so giving it up removes them all at once. It is 0 until
@@ -19,7 +31,11 @@ struct collection_record {
   // The numbers of a log's oldest and latest entry. In an empty log, `first` is `last` + 1.
   std::uint64_t first = 1;
   std::uint64_t last = 0;
+  std::vector<log_position> terms = {}; ///< Where each term of a log begins, in their order.
 
+  std::uint64_t term() const { return terms.empty() ? 0 : terms.back().term; }
+  /// Whether the log goes on behind this position without a gap.
+  bool continues(log_position from) const;
   bool is_log() const { return last > 0; }
   friend bool operator==(const collection_record&, const collection_record&) = default;
 };

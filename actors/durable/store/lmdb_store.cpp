@@ -21,9 +21,9 @@ namespace {
 class lmdb_store final : public local_store {
 public:
   lmdb_store(lmdb_table table, record_changes unwritten, store::unique_fd lock,
-             std::shared_ptr<const node_clock> clock)
+             std::shared_ptr<const node_clock> clock, std::function<table_result<>()> raise)
     : local_store(std::move(clock), static_cast<bool>(lock)), table_(std::move(table)),
-      unwritten_(std::move(unwritten)), lock_(std::move(lock)) {}
+      unwritten_(std::move(unwritten)), lock_(std::move(lock)), raise_format_(std::move(raise)) {}
 
   result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
                                           duration term) override {
@@ -60,6 +60,10 @@ public:
     return table_.freeze().map(
       [this](const table_walker& table) { return frozen(std::bind_front(walk_changed, table, unwritten_)); });
   }
+  result<> raise_format() override {
+    const auto lock = take_turn();
+    return raise_format_().map_error([](const table_error& why) { return why.code; });
+  }
 
 private:
   /// Locks out the other processes, and drops the cached leases, which those processes may have changed.
@@ -82,6 +86,7 @@ private:
   lmdb_table table_;
   record_changes unwritten_; // The changes of the old journal, as long as the disk has no room for them.
   store::unique_fd lock_;
+  std::function<table_result<>()> raise_format_;
 };
 
 /// LMDB would take a missing or empty data file for a new database, so all actors would silently be gone.
@@ -107,7 +112,8 @@ folder_lock::~folder_lock() {
 
 table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem::path& folder,
                                                            store::unique_fd shared_lock,
-                                                           std::shared_ptr<const node_clock> clock) {
+                                                           std::shared_ptr<const node_clock> clock,
+                                                           std::function<table_result<>()> raise_format) {
   std::optional<folder_lock> lock{std::in_place, shared_lock};
   auto table = require_data_file(folder).and_then([&] { return lmdb_table::open(folder); });
   if (!table)
@@ -126,7 +132,7 @@ table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem
   lock.reset();
   return table->check().map([&]() -> std::shared_ptr<actor_store> {
     return std::make_shared<lmdb_store>(*std::move(table), *std::move(recent), std::move(shared_lock),
-                                        std::move(clock));
+                                        std::move(clock), std::move(raise_format));
   });
 }
 

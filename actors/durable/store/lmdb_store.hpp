@@ -28,7 +28,8 @@ private:
 /// `shared_lock` is the folder that all processes lock to use the store, or closed for a single process.
 table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem::path& folder,
                                                            store::unique_fd shared_lock,
-                                                           std::shared_ptr<const node_clock> clock);
+                                                           std::shared_ptr<const node_clock> clock,
+                                                           std::function<table_result<>()> raise_format);
 /// Returns the records as they were after some commit. Another process may be using the store, but this
 /// process must not have it open: LMDB's locks break if one process opens the same files twice.
 table_result<table_walker> view_lmdb_store(const std::filesystem::path& folder);

@@ -234,6 +234,7 @@ std::unique_ptr<frozen_store> local_store::frozen(table_walker table) {
       std::vector<record_page> pages;
       for (const auto& [shard, keys] : ranges) {
         auto page = scan_table(records, shard, keys);
+        is_spoiled = !page;
         if (!page)
           return unexpected(explained{page.error() == store::store_errc::restarted
                                         ? "the store has grown too much meanwhile, or a commit has failed"
@@ -243,7 +244,10 @@ std::unique_ptr<frozen_store> local_store::frozen(table_walker table) {
       return pages;
     }
 
+    bool has_failed() const override { return is_spoiled; }
+
     table_walker records;
+    bool is_spoiled = false;
   };
   return std::make_unique<frozen_table>(std::move(table));
 }

@@ -164,9 +164,19 @@ public:
   }
 
   expected<std::unique_ptr<frozen_store>, explained> freeze() override;
+  std::unique_ptr<frozen_store> open_reader() override;
+  result<> raise_format() override {
+    return judge(raise_postgres_format(connection_)).map([](const sql_rows&) {});
+  }
   bookmarks* history() override { return &marks_.history(); }
 
 private:
+  /// After a failover, the other connections may still lead to the former primary.
+  void drop_other_connections() {
+    second_.reset();
+    *is_reader_lost_ = true;
+  }
+
   /// Runs a statement from postgres_bookmarks::marking().
   result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters) {
     const auto sent = marks_.mark(std::move(parameters), 0, connection_.now());
@@ -179,7 +189,7 @@ private:
       marks_.confirm(sent);
     if (rows || !postgres_bookmarks::means_loss(rows.error()))
       return judge(std::move(rows));
-    second_.reset();
+    drop_other_connections();
     const auto time = marks_.begin_generation(sent, connection_);
     warn_(fmt::format("PostgreSQL at {} has gone back in time, as after a failover or a restore: the commits "
                       "{} may be lost, and this process loads its actors again",
@@ -217,7 +227,7 @@ private:
       return *std::move(rows);
     }
     // Whatever has broken one connection may have broken the second, too, which would fail a later commit.
-    second_.reset();
+    drop_other_connections();
     const auto& state = rows.error().state;
     const auto text =
       state == no_such_table ? "its tables are gone, so this process waits for a restore" : rows.error().text;
@@ -361,6 +371,7 @@ private:
 
   postgres_connection connection_;
   std::optional<postgres_connection> second_;
+  std::shared_ptr<std::atomic<bool>> is_reader_lost_ = std::make_shared<std::atomic<bool>>();
   std::size_t groups_without_second_ = 0;
   std::function<void(const std::string&)> warn_;
   bool has_failed_ = false; // Whether the last statement has failed.
@@ -372,11 +383,19 @@ private:
 /// connection of its own and locks no row, so commits go on. The transaction ends when the connection closes.
 class frozen_postgres final : public frozen_store {
 public:
-  explicit frozen_postgres(postgres_connection connection) : unopened_(std::move(connection)) {}
+  /// With `is_lost`, this is a reader for queries, which has no transaction.
+  explicit frozen_postgres(postgres_connection connection,
+                           std::shared_ptr<std::atomic<bool>> is_lost = nullptr)
+    : unopened_(std::move(connection)), is_lost_(std::move(is_lost)) {}
+
+  bool has_failed() const override { return is_lost_ && *is_lost_; }
 
   expected<std::vector<record_page>, explained> scan(std::span<const shard_range> ranges) override {
     if (!records_) {
-      if (const auto begun = unopened_.run_script("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"); !begun)
+      if (const auto begun = is_lost_
+                               ? unopened_.connect()
+                               : unopened_.run_script("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
+          !begun)
         return unexpected(
           explained{fmt::format("PostgreSQL at {}: {}", unopened_.name(), begun.error().text)});
       records_.emplace(std::move(unopened_), [this](const std::string& line) { trouble_ = line; });
@@ -397,9 +416,15 @@ private:
   // The connection stays unopened until the first scan. freeze() runs while the store is locked, so
   // connecting there would hold up the commits.
   postgres_connection unopened_;
+  std::shared_ptr<std::atomic<bool>> is_lost_;
   std::optional<postgres_store> records_;
   std::string trouble_;
 };
+
+std::unique_ptr<frozen_store> postgres_store::open_reader() {
+  *is_reader_lost_ = false;
+  return std::make_unique<frozen_postgres>(connection_.twin(), is_reader_lost_);
+}
 
 expected<std::unique_ptr<frozen_store>, explained> postgres_store::freeze() {
   return std::make_unique<frozen_postgres>(connection_.twin());

@@ -4,7 +4,8 @@
 namespace troupe::durable {
 namespace {
 
-constexpr std::int64_t postgres_format = 2;
+/// The format 3 has the tables of the format 2. It says that the records may have collections or indexes.
+constexpr std::int64_t postgres_format = 3;
 constexpr auto unknown_format_text =
   "its tables have a format that this program does not know (use the newer one)";
 
@@ -69,7 +70,7 @@ expected<sql_rows, sql_error> prepare_database(postgres_connection& connection, 
   if (format && sql_number(format->at(0).at(0)) == 1)
     format =
       connection.run_script(migrate_to_2_sql).and_then([&] { return connection.run(read_format_sql); });
-  if (format && sql_number(format->at(0).at(0)) != postgres_format)
+  if (format && sql_number(format->at(0).at(0)) != 2 && sql_number(format->at(0).at(0)) != postgres_format)
     return unexpected(sql_error{unknown_format_text});
   return format ? connection.run(risky_settings_sql) : format;
 }
@@ -82,6 +83,17 @@ expected<void, sql_error> require_records(postgres_connection& connection) {
   if (format && sql_number(format->at(0).at(0)) > postgres_format)
     return unexpected(sql_error{unknown_format_text});
   return format.map([](const sql_rows&) {});
+}
+
+expected<sql_rows, sql_error> raise_postgres_format(postgres_connection& connection) {
+  auto format = connection.run(read_format_sql);
+  if (!format || sql_number(format->at(0).at(0)) != 2)
+    return format;
+  constexpr auto raise_sql = "UPDATE troupe_format SET version = 3 WHERE version = 2";
+  if (auto raised = connection.run(raise_sql); raised || raised.error().state != "55000")
+    return raised;
+  // The release 0.3.0 has made the table without the replica identity, which a publication needs.
+  return connection.run_script(migrate_to_2_sql).and_then([&] { return connection.run(raise_sql); });
 }
 
 } // namespace troupe::durable

@@ -13,4 +13,7 @@ expected<sql_rows, sql_error> prepare_database(postgres_connection& connection, 
 /// Fails unless the database has records that this program can scan. They are the same in both formats.
 expected<void, sql_error> require_records(postgres_connection& connection);
 
+/// Implements actor_store::raise_format().
+expected<sql_rows, sql_error> raise_postgres_format(postgres_connection& connection);
+
 } // namespace troupe::durable

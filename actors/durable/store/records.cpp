@@ -3,56 +3,15 @@
 // thread may call them.
 #include "actors/durable/store/records.hpp"
 
+#include "actors/durable/store/record_builder.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/coding/crc32c.hpp"
 #include "messages/crypto/sha256.hpp"
-#include "messages/types/bytes.hpp"
-#include "wire/durable_generated.h"
 
 #include <array>
 
 namespace troupe::durable {
 namespace {
-
-using byte_vector = flatbuffers::Vector<std::uint8_t>;
-
-/// A builder that leaves empty strings and vectors out, to keep records small. Readers must therefore treat a
-/// missing field as empty.
-class record_builder : public flatbuffers::FlatBufferBuilder {
-public:
-  record_builder() : flatbuffers::FlatBufferBuilder(512) {}
-
-  flatbuffers::Offset<byte_vector> add(std::string_view data) {
-    return data.empty() ? flatbuffers::Offset<byte_vector>{}
-                        : CreateVector(as_bytes(data).data(), data.size());
-  }
-  template <class Table>
-  auto add(const std::vector<flatbuffers::Offset<Table>>& tables) {
-    return tables.empty() ? decltype(CreateVector(tables)){} : CreateVector(tables);
-  }
-  template <class Table>
-  std::string finish(flatbuffers::Offset<Table> root) {
-    Finish(root);
-    return std::string{as_text({GetBufferPointer(), GetSize()})};
-  }
-};
-
-std::string string_of(const byte_vector* data) {
-  return data == nullptr ? std::string{} : std::string{as_text({data->data(), data->size()})};
-}
-
-template <class Table>
-const Table* verified_root(const std::string& value) {
-  flatbuffers::Verifier verifier{as_bytes(value).data(), value.size()};
-  return verifier.VerifyBuffer<Table>(nullptr) ? flatbuffers::GetRoot<Table>(value.data()) : nullptr;
-}
-
-template <class Vector>
-void each_of(const Vector* entries, const auto& visit) {
-  if (entries != nullptr)
-    for (const auto* entry : *entries)
-      visit(*entry);
-}
 
 // A store has far more idempotency keys than other records, and a table of FlatBuffers would be several times
 // as large as its content. So the record of a key is this mark, the error, two times, two hashes and the
@@ -184,11 +143,17 @@ std::string encode(const state_record& record) {
   const auto state = out.add(record.state);
   const auto listed_timers = out.add(timers);
   std::vector<flatbuffers::Offset<wire::DurableCollection>> collections;
-  for (const auto& [name, each] : record.collections)
+  for (const auto& [name, each] : record.collections) {
+    std::vector<wire::DurableLogPosition> terms;
+    for (const auto& start : each.terms)
+      terms.emplace_back(start.number, start.term);
+    const auto listed_terms = terms.empty() ? 0 : out.CreateVectorOfStructs(terms);
     collections.push_back(
-      wire::CreateDurableCollection(out, out.add(name), each.space, each.first, each.last));
+      wire::CreateDurableCollection(out, out.add(name), each.space, each.first, each.last, listed_terms));
+  }
+  const auto indexed = out.add(record.indexed);
   return out.finish(
-    wire::CreateDurableActor(out, state, record.version, listed_timers, out.add(collections)));
+    wire::CreateDurableActor(out, state, record.version, listed_timers, out.add(collections), indexed));
 }
 
 template <>
@@ -201,8 +166,10 @@ std::optional<state_record> decode(const std::string& value) {
     record.timers[string_of(timer.name())] = {timer.due(), timer.serial()};
   });
   each_of(root->collections(), [&](const wire::DurableCollection& each) {
-    record.collections[string_of(each.name())] = {each.space(), each.first(), each.last()};
+    auto& kept = record.collections[string_of(each.name())] = {each.space(), each.first(), each.last()};
+    each_of(each.terms(), [&](const auto& start) { kept.terms.push_back({start.number(), start.term()}); });
   });
+  record.indexed = strings_of(root->indexed());
   return record;
 }
 
@@ -324,9 +291,8 @@ std::optional<activity_record> decode(const std::string& value) {
                          .turn_key = string_of(root->turn_key()),
                          .turn_age_ms = root->turn_age(),
                          .mailbox = string_of(root->mailbox())};
-  each_of(root->timers(), [&](const flatbuffers::String& key) { record.timers.push_back(key.str()); });
-  each_of(root->started_tasks(),
-          [&](const flatbuffers::String& key) { record.started_tasks.push_back(key.str()); });
+  record.timers = strings_of(root->timers());
+  record.started_tasks = strings_of(root->started_tasks());
   return record;
 }
 

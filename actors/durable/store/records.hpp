@@ -69,6 +69,9 @@ struct state_record {
   std::uint32_t version = 1; ///< The version of the kind that stored the state.
   std::map<std::string, timer, std::less<>> timers = {};
   collection_records collections = {};
+  /// The keys of the actor's index entries, each without the actor's own key. A program whose code has
+  /// changed could not work them out in order to erase them.
+  std::vector<std::string> indexed = {};
 
   bool empty() const { return state.empty() && timers.empty() && collections.empty(); }
 };

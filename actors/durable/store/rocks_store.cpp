@@ -120,6 +120,12 @@ public:
       return unexpected(explained{describe(store_errc::io_failed)});
     return frozen(table_->freeze());
   }
+  std::unique_ptr<frozen_store> open_reader() override {
+    return frozen(
+      [table = table_ ? table_->open_reader() : nullptr](walked_keys keys, const record_visitor& visit) {
+        return table && !is_process_exiting ? table(keys, visit) : unexpected(store_errc::io_failed);
+      });
+  }
 
 private:
   using store_errc = store::store_errc;

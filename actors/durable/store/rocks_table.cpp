@@ -115,13 +115,13 @@ private:
 /// a walk on another thread.
 struct rocks_moment {
   std::mutex guard;
-  rocksdb::DB* database = nullptr; // Null once the moment has ended.
-  const rocksdb::Snapshot* snapshot = nullptr;
+  rocksdb::DB* database = nullptr;             // Null once the moment has ended.
+  const rocksdb::Snapshot* snapshot = nullptr; // Null for the latest records.
 
   void end() {
     const std::scoped_lock lock{guard};
-    if (database != nullptr)
-      std::exchange(database, nullptr)->ReleaseSnapshot(snapshot);
+    if (auto* const ended = std::exchange(database, nullptr); ended != nullptr && snapshot != nullptr)
+      ended->ReleaseSnapshot(snapshot);
   }
 };
 
@@ -140,6 +140,7 @@ public:
   open_table& operator=(const open_table&) = delete;
   ~open_table() override {
     moment_->end();
+    reader_->end();
     if (compaction_.valid()) {
       own_.database->DisableManualCompaction();
       compaction_.wait();
@@ -208,13 +209,16 @@ public:
     return rocks_result(status).map([this] { own_.mark->set(++own_.last_commit); });
   }
 
-  table_walker freeze() override {
-    moment_->end();
-    moment_ = std::make_shared<rocks_moment>();
-    moment_->database = own_.database.get();
-    moment_->snapshot = own_.database->GetSnapshot();
-    // The moment ends with the last copy of the walker, although moment_ still points to it.
-    const std::shared_ptr<rocks_moment> lent{moment_.get(), [kept = moment_](rocks_moment*) { kept->end(); }};
+  table_walker freeze() override { return lend(moment_, own_.database->GetSnapshot()); }
+  table_walker open_reader() override { return lend(reader_, nullptr); }
+
+  table_walker lend(std::shared_ptr<rocks_moment>& moment, const rocksdb::Snapshot* snapshot) const {
+    moment->end();
+    moment = std::make_shared<rocks_moment>();
+    moment->database = own_.database.get();
+    moment->snapshot = snapshot;
+    // The moment ends with the last copy of the walker, although the table still points to it.
+    const std::shared_ptr<rocks_moment> lent{moment.get(), [kept = moment](rocks_moment*) { kept->end(); }};
     return [lent](walked_keys keys, const record_visitor& visit) -> actor_store::result<> {
       const std::scoped_lock lock{lent->guard};
       if (lent->database == nullptr)
@@ -245,6 +249,7 @@ public:
 private:
   parts own_;
   std::shared_ptr<rocks_moment> moment_ = std::make_shared<rocks_moment>();
+  std::shared_ptr<rocks_moment> reader_ = std::make_shared<rocks_moment>();
   std::atomic<std::uint64_t> wanted_compactions_{0};
   std::future<void> compaction_;
   mutable std::uint64_t backlog_version_ = UINT64_MAX;

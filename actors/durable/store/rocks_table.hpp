@@ -57,6 +57,8 @@ public:
   /// Takes a snapshot, which later commits do not change. Any thread may read the snapshot through the
   /// walker. Reading fails with `restarted` after the next freeze(), and once the table is closed.
   virtual table_walker freeze() = 0;
+  /// The same for the latest records, until the next open_reader().
+  virtual table_walker open_reader() = 0;
 
   /// Moves all records from the log to table files, whose damage cannot pass for a crash.
   virtual table_result<> flush() = 0;

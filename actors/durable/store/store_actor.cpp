@@ -5,6 +5,7 @@
 // Calls of the store block, so the actor has a thread of its own, except in a simulation.
 #include "actors/durable/worker_interface.hpp"
 
+#include "actors/durable/indexes/index_records.hpp"
 #include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/guarded_store.hpp"
 #include "actors/durable/store_identity.hpp"
@@ -102,7 +103,7 @@ private:
     const auto watch = [&](const lease& held) {
       if (renewed_.leases.empty())
         renewed_ = begun;
-      renewed_.term = std::max(renewed_.term, job.term); // so that no lease gets shorter
+      renewed_.term = std::max(renewed_.term, job.term); // An extension must shorten no lease.
       if (held.epoch != 0 && (held.name == controller_lease || held.name.starts_with(member_lease_prefix)))
         renewed_.leases.push_back(held);
     };
@@ -208,11 +209,14 @@ private:
     return reads.size();
   }
 
-  /// Makes the reads one by one, so that damage among the entries of one actor does not stop its whole shard.
+  /// Makes the reads one by one, so that damage among actors, entries or indexes does not stop the whole
+  /// shard.
   actor_store::result<read_records> read_around_damage(const shard_reads& wanted) const {
     auto& records = *service_->store->records;
     const auto stops_shard = [](const auto& read, const std::string& key) {
-      return !read && (read.error() != store::store_errc::record_damaged || key.front() != entry_prefix);
+      return !read &&
+             (read.error() != store::store_errc::record_damaged ||
+              (key.front() != entry_prefix && key.front() != actor_prefix && key.front() != index_prefix));
     };
     read_records found;
     std::size_t size = 0;

@@ -4,8 +4,8 @@
 // until the last commit.
 #include "actors/durable/store/store_copy.hpp"
 
+#include "actors/durable/indexes/index_records.hpp"
 #include "actors/durable/store/claimed_store.hpp"
-#include "actors/durable/store/records.hpp"
 
 namespace troupe::durable {
 namespace {
@@ -67,17 +67,22 @@ expected<std::uint64_t, explained> copy_store(actor_store& source, actor_store& 
                 .and_then([&] { return require_kinds(from); })
                 .and_then([&] { return clear_target(to); });
   std::uint64_t actors = 0;
+  bool has_collections = false;
   const auto renew_both = [&] { return from.renew().and_then([&] { return to.renew(); }); };
   for (const auto shard : all_stored_shards())
     step = step.and_then([&] {
       return from.each_page(shard, [&](record_changes records) {
         for (const auto& [key, value] : records) {
           actors += shard < shard_count && key.front() == actor_prefix ? 1U : 0U;
+          has_collections |=
+            shard < shard_count && (key.front() == entry_prefix || key.front() == fill_prefix);
           progress(key.size() + value->size());
         }
         return to.commit(shard, std::move(records)).and_then(renew_both);
       });
     });
+  if (const auto raised = step && has_collections ? target.raise_format() : actor_store::result<>{}; !raised)
+    return to.failure(describe(raised.error()));
   // The marker goes last, and only after a renewal has shown that no other process has had either store.
   return step.and_then(renew_both)
     .and_then([&] { return to.commit(catalog_shard, {{unfinished_copy_key, std::nullopt}}); })

@@ -100,6 +100,11 @@ private:
 
   void begin_calls(user& who, std::vector<durable::call_record> calls) {
     for (auto& call : calls) {
+      if (call.follows) {
+        readers_.connect(readers_.add(call.message), client_->actors(),
+                         [to = inbox_](auto work) { to->put(std::move(work)); });
+        continue;
+      }
       call.begun = now();
       record_.operations.push_back(operation_of(call));
       calls_.push_back(std::move(call));
@@ -132,7 +137,8 @@ private:
     const auto due_by =
       std::chrono::system_clock::now().time_since_epoch() + users_.front().spec->timers_within;
     const auto read = [&] {
-      return read_history(**store, durable::shard_count, static_cast<std::uint64_t>(due_by / 1ms));
+      return read_history(**store, durable::shard_count, static_cast<std::uint64_t>(due_by / 1ms))
+        .and_then([this](durable::history stored) { return readers_.added_to(std::move(stored)); });
     };
     for (;; pass_until("quiet", now() + 200ms, [] { return false; })) {
       const auto first = read();
@@ -171,6 +177,7 @@ private:
   std::shared_ptr<inbox> inbox_ = std::make_shared<inbox>();
   runtime runtime_{2, troupe::cluster::configure};
   std::unique_ptr<troupe::cluster::client> client_;
+  log_readers readers_;
   std::deque<user> users_;
   std::size_t steps_left_ = 0;
   std::vector<durable::call_record> calls_;

@@ -4,6 +4,7 @@
 #include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/records.hpp"
 #include "tools/lab/services/durable/actor_watch.hpp"
+#include "tools/lab/services/durable/shard_invariants.hpp"
 
 #include <fmt/format.h>
 
@@ -191,9 +192,12 @@ std::function<void(duration)> actor_database::begin_lag(duration now) {
 
 std::string actor_database::take_history(std::size_t shards, std::uint64_t due_by_ms) {
   const std::scoped_lock lock{guard_};
-  auto found = read_history(records_, shards, due_by_ms);
+  auto found = read_history(records_, shards, due_by_ms).and_then([this](durable::history stored) {
+    return readers.added_to(std::move(stored));
+  });
   if (!found)
     return found.error().text;
+  found->has_gone_back = !lost_times_.empty();
   found->all_calls = {calls.begin(), calls.end()};
   for (auto& call : found->all_calls)
     if (std::ranges::any_of(lost_times_, [&](const auto& lost) {
@@ -251,12 +255,13 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
           named_timers.insert(timed_key(agenda_prefix, timer.due_ms, timer.serial));
         for (const auto& [name, collection] : actor.collections)
           if (name != fan_outs_name)
-            found.all_entries[{actor_with(key), name}] = take_entries(entries, entries_of(collection));
+            found.all_entries[{actor_with(key), name}] =
+              take_entries(entries, entries_of(found.all_collections[{actor_with(key), name}] = collection));
         if (!actor.state.empty())
           found.all_states.emplace(actor_with(key), std::move(actor.state));
       } else if (key.front() == mailboxes_prefix) {
         has_mailboxes = !decode<mailboxes_record>(value).value().by_owner.empty();
-      } else if (key.front() != answers_prefix) {
+      } else if (key.front() != answers_prefix && key.front() != index_prefix && key.front() != fill_prefix) {
         auto stored = decode<letter>(value).value();
         const bool is_due =
           stored.role == letter_role::timer && stored.period_ms == 0 && stored.time_ms <= due_by_ms;
@@ -274,6 +279,8 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
         }
       }
     }
+    if (auto wrong = contradiction_in_indexes(all); !wrong.empty())
+      return unexpected(explained{std::move(wrong)});
     if (head.messages != 0 || head.tasks != 0 || head.dead_letters != dead || has_mailboxes ||
         timers != named_timers || !entries.empty())
       return unexpected(explained{fmt::format("the records of shard {} contradict each other", shard)});

@@ -7,6 +7,7 @@
 #include "actors/durable/store/memory_store.hpp"
 #include "tools/lab/disk/disk.hpp"
 #include "tools/lab/run/run_record.hpp"
+#include "tools/lab/services/durable/log_readers.hpp"
 
 #include <atomic>
 #include <deque>
@@ -51,6 +52,7 @@ public:
   const std::optional<durable::history>& history() const { return history_; }
 
   std::deque<durable::call_record> calls;
+  log_readers readers;
   std::map<node_index, std::uint32_t> upgrades; ///< how much higher the versions of a node's kinds are
   std::shared_ptr<switchboard> links;           ///< between the nodes; null until one needs it
 

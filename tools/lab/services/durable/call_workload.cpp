@@ -30,6 +30,7 @@ using namespace std::chrono_literals;
 
 constexpr duration call_timeout = 1s;
 constexpr duration next_try_after = 300ms; // so that tries overlap
+constexpr duration reader_stays_max = 3s;
 constexpr duration calls_pursued_every = 50ms;
 constexpr std::size_t shown_max = 120;         // bytes of a message or an answer in the report
 constexpr std::uint64_t padding_max = 900'000; // leaves a ledger room for its entries
@@ -102,6 +103,10 @@ private:
 
   void begin_calls(std::vector<durable::call_record> calls) {
     for (auto& call : calls) {
+      if (call.follows) {
+        readers_[database_->readers.add(call.message)] = now();
+        continue;
+      }
       call.begun = now();
       const auto index = database_->calls.size();
       operations_[index] = operation_of(call);
@@ -142,8 +147,20 @@ private:
       if (due <= now())
         database_->calls[index].is_repeated ? try_call(index) : close_call(index);
     follow_up();
+    move_readers();
     if (thrown_)
       std::rethrow_exception(thrown_);
+  }
+
+  void move_readers() {
+    for (auto& [number, due] : readers_) {
+      const auto node = due <= now() ? somebody({}) : std::nullopt;
+      if (auto* const tree = node ? options_.nodes->life(*node)->tree() : nullptr) {
+        due = now() + duration{options_.rng.below(reader_stays_max.count())};
+        database_->readers.connect(number, durable::actors{tree_host{*tree}},
+                                   handed_over([](const auto& work) { work(); }));
+      }
+    }
   }
 
   void try_call(std::size_t index) {
@@ -181,6 +198,7 @@ private:
   std::uint32_t steps_ = 0;
   std::map<std::size_t, operation_record> operations_; // by the index of the call
   std::map<std::size_t, duration> open_;               // when a call is repeated or given up
+  std::map<std::size_t, duration> readers_;            // when each reader moves to another node
   std::vector<std::size_t> to_follow_;                 // calls that have ended, and have a continuation
   std::exception_ptr thrown_;                          // by a continuation
   std::optional<std::uint64_t> timers_due_by_ms_;

@@ -107,7 +107,10 @@ const std::vector<history_rule>& history_rules() {
     if (!is_own_check(fired.name))
       rules.push_back({&fired, "no timer of the pattern `ledger` is left at the end", false});
     if (!is_own_check(modelled.name))
-      rules.push_back({&modelled, "the maps and logs of the pattern `ledger` always equal a model", false});
+      rules.push_back(
+        {&modelled,
+         "the maps and logs of the pattern `ledger`, and what their readers get, always equal a model",
+         false});
     for (const auto& rule : own.checks)
       rules.push_back({&rule, "a check of this program", true});
     return rules;

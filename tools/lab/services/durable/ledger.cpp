@@ -19,6 +19,7 @@ using troupe_ledger::ReadT;
 using troupe_ledger::WorkT;
 
 constexpr std::uint32_t followers_count = 3;
+constexpr std::int64_t readers_on_average = 12;
 
 /// The id of an entry is random, so its digits also decide how the entry's task ends.
 void start_ledger_task(const WorkT& work, durable::turn& turn) {
@@ -38,7 +39,12 @@ struct ledger_actor {
   using internal = durable::messages<CancelT, durable::refusal>;
   using tasks = durable::messages<WorkT>;
   static constexpr durable::stored_map<std::string, durable::done> followers{"followers"};
-  using keeps = durable::collections<ledger_model::map, ledger_model::log, followers>;
+  /// Most turns leave this value as it is, and some take the ledger out of the index.
+  static constexpr durable::index by_size{"size", [](const LedgerT& of) {
+                                            return of.log.size() % 8 == 0 ? std::nullopt
+                                                                          : std::optional{of.log.size() / 4};
+                                          }};
+  using keeps = durable::collections<ledger_model::map, ledger_model::log, followers, by_size>;
   LedgerT state;
 
   LedgerT on(const AppendT& append, durable::turn& turn) {
@@ -146,6 +152,28 @@ bool were_all_undone(const durable::history& history) {
   });
 }
 
+std::string wrong_reader(const durable::history& history) {
+  auto ledgers = history.states<ledger_actor>();
+  for (const auto& [key, pages] : history.followed<ledger_actor>(ledger_model::log)) {
+    const auto& ledger = ledgers[key];
+    std::uint64_t last = 0;
+    bool has_false_entry = false;
+    for (const auto& page : pages) {
+      const auto start = page.end.number - page.entries.size();
+      if (page.is_reset && history.has_gone_back)
+        has_false_entry = false;
+      else if (page.is_reset ? start <= last || start > ledger.trimmed : start != last)
+        return fmt::format("a reader of {} has gone from entry {} to entry {}", key, last, start + 1);
+      for (const auto& [number, item] : page.entries)
+        has_false_entry = has_false_entry || number > ledger.log.size() || ledger.log[number - 1] != item.id;
+      last = page.end.number;
+    }
+    if (has_false_entry)
+      return fmt::format("a reader of {} has got an entry that was never committed", key);
+  }
+  return {};
+}
+
 } // namespace
 
 durable::kind ledger_kind() {
@@ -159,6 +187,8 @@ void call_ledgers(durable::user& user, const calls_spec& spec) {
   const bool stops = spec.hanging_tasks > duration::zero();
   const AppendT append{cause, steps,        0, user.keys(), stops, spec.message_bytes, spec.state_bytes,
                        {},    spec.map_keys};
+  if (spec.map_keys > 0 && user.number(1, spec.count) <= readers_on_average)
+    user.follow<ledger_actor>(key, ledger_model::log);
   const auto choice = user.number(0, 2);
   if (choice == 0)
     user.call<ledger_actor>(key, ReadT{});
@@ -217,7 +247,7 @@ std::string wrong_collection(const durable::history& history) {
                                           ledger_model::ids_in(logs[key]) != model.in_log())
       return fmt::format("the stored entries of {} are not those that its turns have written", key);
   }
-  return {};
+  return wrong_reader(history);
 }
 
 std::string stalled_timer(const durable::history& history) {

@@ -2,6 +2,7 @@
 #include "tools/lab/services/durable/shard_invariants.hpp"
 
 #include "actors/durable/shard/shard_data.hpp"
+#include "tools/lab/services/durable/durable.hpp"
 
 #include <fmt/format.h>
 
@@ -109,7 +110,32 @@ std::string contradiction_in(durable::actor_store& store, durable::shard_id shar
     return "its list of mailboxes does not count the messages that are in them";
   if (found.wanted_limits != found.stored_limits)
     return "its stored time limits are not those of its tasks";
-  return {};
+  // The laboratory's store has no limit on a page. The states are only read in a shard that has index
+  // entries.
+  auto indexed = store.scan(shard, range_of({index_prefix}, SIZE_MAX)).value().records;
+  if (!indexed.empty())
+    std::ranges::move(store.scan(shard, range_of({actor_prefix}, SIZE_MAX)).value().records,
+                      std::back_inserter(indexed));
+  return contradiction_in_indexes(indexed);
+}
+
+std::string contradiction_in_indexes(const decltype(durable::record_page::records)& records) {
+  using namespace durable;
+  static const auto all_kinds = lab_kinds(0);
+  record_changes stored;
+  record_changes wanted;
+  for (const auto& [key, value] : records) {
+    if (key.front() == index_prefix)
+      stored[key] = value;
+    const auto* const of = key.front() == actor_prefix ? find_kind(all_kinds, actor_with(key).kind) : nullptr;
+    auto actor = of != nullptr && !of->indexes.empty() ? decode<state_record>(value).value() : state_record{};
+    actor.indexed.clear();
+    if (!actor.state.empty())
+      set_indexed(actor, key, of->indexed(of->make(actor.state, actor.version).get()), wanted);
+  }
+  return stored == wanted
+           ? ""
+           : "an index differs from a scan of the states (does its lambda use more than the state?)";
 }
 
 } // namespace troupe::lab

@@ -18,4 +18,7 @@ std::string contradiction_in(const durable::shard_data& data);
 /// commit may happen during this call.
 std::string contradiction_in(durable::actor_store& store, durable::shard_id shard);
 
+/// Compares the index entries among these records of a shard with those that its states should have.
+std::string contradiction_in_indexes(const decltype(durable::record_page::records)& records);
+
 } // namespace troupe::lab

@@ -65,7 +65,7 @@ struct calling {
     2,
     7,
     {[this](shard_id shard) { wakes.push_back(shard); }, [this](time_point at) { alarms.push_back(at); },
-     [](const open_calls::callback& done, call_outcome outcome, time_point) { done(std::move(outcome)); },
+     [](const open_calls::callback& done, call_outcome outcome, auto) { done(std::move(outcome)); },
      [this](remote_answer answer) { answers.push_back(std::move(answer)); }}};
   std::uint64_t run = 0;
 };
@@ -227,6 +227,20 @@ TEST_CASE("open_calls: closing ends all calls, and refuses new ones until it ope
   CHECK_FALSE(on.call());
   on.calls.set_closed(false);
   CHECK(on.call());
+}
+
+TEST_CASE("open_calls: watches have their own limit, and keep no answer of a call", "[unit][durable]") {
+  calling on;
+  for (std::size_t count = 0; count <= shard_calls_max; ++count) {
+    open_calls::callback done = [](const call_outcome&) {};
+    REQUIRE(
+      on.calls.start(0, {.message = {}, .asks = call_request::action::watch}, start, 5s, done).has_value() ==
+      (count < shard_calls_max));
+  }
+  on.take();
+  REQUIRE(on.call());
+  const auto call = on.take().at(0);
+  CHECK(call.lowest_open == call.number);
 }
 
 } // namespace open_calls_test

@@ -3,75 +3,14 @@
 #include "actors/durable/api/test_bed.hpp"
 #include "actors/durable/catalog.hpp"
 #include "actors/durable/layout.hpp"
-#include "tests/unit/actors/durable/shard/running_shard.hpp"
+#include "actors/durable/store/memory_store.hpp"
+#include "tests/unit/actors/durable/collections/cold_shard.hpp"
+#include "tools/process/machine_clock.hpp"
 
 namespace collections_test {
 
-using namespace shard_fixture;
+using namespace collections_fixture;
 using Catch::Contains;
-
-constexpr stored_map<std::string, NoteT> notes{"notes"};
-constexpr stored_log<NoteT> diary{"diary", {.keep = 100}};
-using script = std::function<void(turn&)>;
-std::vector<script> scripts;
-
-/// Counts its turns, and runs the script with the note's number.
-struct keeper {
-  static constexpr auto kind = "adder";
-  using takes = messages<NoteT>;
-  using keeps = collections<notes, diary>;
-  NoteT state;
-
-  NoteT on(const NoteT& note, turn& current) {
-    ++state.number;
-    scripts.at(static_cast<std::size_t>(note.number))(current);
-    return state;
-  }
-};
-
-NoteT doing(script work) {
-  scripts.push_back(std::move(work));
-  return {"", std::ssize(scripts) - 1};
-}
-
-script filling(int from, int until, std::size_t size = 0) {
-  return [=](turn& current) {
-    for (int i = from; i < until; ++i)
-      current[notes].put(std::to_string(i), {std::string(size, 'x'), i});
-  };
-}
-
-script reading(int key) {
-  return [key](turn& current) {
-    if (current[notes].get(std::to_string(key)).value().number != key)
-      throw refused{"wrong entry"};
-  };
-}
-
-/// The actor "a" is loaded, and has had two turns. Its entries "0" to "99" are only in the store.
-struct cold_shard {
-  cold_shard() {
-    REQUIRE(run(filling(0, 100)));
-    one.grant();
-    REQUIRE(run([](turn&) {}));
-    one.turns = 0;
-  }
-  void begin(script work) { one.call(attempt_of(++calls, letter_with(doing(std::move(work))))); }
-  call_outcome run(script work) {
-    begin(std::move(work));
-    one.settle();
-    return one.answer();
-  }
-  void deliver(std::uint64_t serial, const std::string& key, script work) {
-    one.feed(transfer{
-      1, 0, {{serial, std::make_shared<const letter>(letter_with(doing(std::move(work)), {"adder", key}))}}});
-  }
-  std::size_t stored() const { return disk.scan({"e", "h", SIZE_MAX}).records.size(); }
-
-  stored_shard disk;
-  running_shard one{disk, 1, 0s, kinds<keeper>};
-  std::uint64_t calls = 0;
-};
 
 TEST_CASE("collections: stored keys sort like the keys", "[unit][durable]") {
   using key = std::tuple<std::string, int, std::string>;
@@ -327,6 +266,25 @@ TEST_CASE_METHOD(cold_shard, "collections: garbage is erased as fast as turns ma
     one.end_job();
   }
   CHECK(stored() < 4'000);
+}
+
+TEST_CASE_METHOD(cold_shard,
+                 "collections: a program that drops the message of an unfinished send_to_all is refused",
+                 "[unit][durable]") {
+  one.blocking = {"a"};
+  begin([](turn& current) { current.send_to_all<keeper>(notes, NoteT{}); });
+  one.finish();
+  one.pass(1ms);
+  one.settle();
+  REQUIRE(disk.letters(outbox_prefix).empty());
+  memory_store store{std::make_shared<machine_clock>()};
+  REQUIRE(enter_kinds(kinds<keeper>, store, "test"));
+  auto later = kind_of<keeper>();
+  later.handlers.clear();
+  CHECK(fit_kinds({later}, store));
+  const auto epoch = store.claim("test", std::array{lease_of(0)}, 1h)->front().epoch;
+  store.commit(std::array{shard_commit{0, epoch, {disk.records.begin(), disk.records.end()}}});
+  CHECK_FALSE(fit_kinds({later}, store));
 }
 
 } // namespace collections_test

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/indexes/index_filler.hpp"
+
+#include "messages/codec/utf8.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+
+namespace {
+
+// Pages are small, as all shards fill at the same time, and calls wait for the jobs of them all.
+constexpr std::size_t filled_page_bytes = 32U << 10U;
+constexpr std::size_t filled_page_actors = 16;
+
+std::string fill_key(const kind& of) {
+  return fill_prefix + std::string{of.name};
+}
+
+std::string actors_prefix(const kind& of) {
+  return actor_key({std::string{of.name}, {}});
+}
+
+} // namespace
+
+key_range index_filler::pass::rest() const {
+  const auto prefix = stored.cursor.front() == index_prefix ? index_prefix_of(of->name) : actors_prefix(*of);
+  return {stored.cursor, range_of(prefix, 0).until, filled_page_bytes, filled_page_actors};
+}
+
+void index_filler::pass::save(store_job& next) const {
+  next.commit.changes[fill_key(*of)] = encode(stored);
+}
+
+index_filler::index_filler(std::span<const kind> kinds, store_job& first) {
+  for (const auto& each : kinds)
+    if (!each.indexes.empty())
+      first.loads.push_back(fill_key(*passes_.emplace_back(pass{&each}).of));
+}
+
+void index_filler::take_loaded(const std::string& key, const std::optional<std::string>& value) {
+  auto& [of, stored, left_out] =
+    *std::ranges::find(passes_, key, [](const pass& each) { return fill_key(*each.of); });
+  stored = decode<fill_record>(value.value_or("")).value_or(fill_record{});
+  const auto start = stored.cursor.starts_with(index_prefix) ? stored.cursor : actors_prefix(*of);
+  if (stored.version > of->version)
+    stored.cursor.clear();
+  else if (stored.version < of->version)
+    stored = {.version = of->version, .cursor = start};
+  else if (stored.left_out > 0) // This program may have the fix for those actors.
+    stored.cursor = start;
+}
+
+void index_filler::purge(std::string_view kind_name, store_job& next) {
+  for (auto& each : passes_)
+    if (each.of->name == kind_name) {
+      each.stored.cursor = index_prefix_of(kind_name);
+      each.stored.is_ready = false;
+      each.left_out = 0;
+      each.save(next);
+      is_restarted_ = is_restarted_ || (stage_ > stage::to_scan && &each == &passes_[current_]);
+    }
+}
+
+// ---- one page
+
+void index_filler::add_reads(store_job& next) {
+  if (stage_ != stage::to_scan)
+    return;
+  next.scans.push_back(passes_[current_].rest());
+  stage_ = stage::scanning;
+}
+
+void index_filler::take_page(const record_page& page) {
+  batch_ = std::make_shared<batch>(batch{page});
+  stage_ = page.records.empty() ? stage::correcting : stage::to_evaluate;
+}
+
+turn_job index_filler::begin_evaluation() {
+  stage_ = stage::evaluating;
+  const auto* const of = passes_[current_].of;
+  evaluated_ =
+    std::make_shared<const letter>(letter{.to = {std::string{of->name}, {}}, .table = "(indexes)"});
+  turn_job job{evaluated_, of, nullptr};
+  job.chore = [of, work = batch_] { work->evaluate(*of); };
+  return job;
+}
+
+void index_filler::batch::evaluate(const kind& of) {
+  for (const auto& [key, value] : page.records) {
+    if (key.front() == index_prefix) {
+      if (const auto actor = indexed_actor(key, value))
+        suspects.push_back({actors_prefix(of) + *actor, key});
+      continue;
+    }
+    auto record = decode<state_record>(value);
+    std::vector<std::string> wanted;
+    try {
+      if (!record)
+        throw std::runtime_error{"its stored state is damaged"};
+      if (!record->state.empty())
+        wanted = of.indexed(of.make(record->state, record->version).get());
+    } catch (...) {
+      failures.push_back(fmt::format("{} {} is left out of its indexes: {}", of.name,
+                                     printable(actor_with(key).key), error_of_exception().text));
+    }
+    if (record && std::exchange(record->indexed, wanted) != wanted)
+      suspects.push_back({key, {}, *std::move(record)});
+  }
+}
+
+void index_filler::end_evaluation(const turn_job& ended) {
+  if (ended.message == evaluated_)
+    stage_ = stage::correcting;
+}
+
+bool index_filler::advance(record_cache<loaded_actor>& actors, const std::set<actor_name>& paused,
+                           store_job& next, time_point now) {
+  const auto correct = [&](const suspect& one) {
+    auto* const found = actors.find(one.key, next, now);
+    if (found == nullptr || found->is_damaged)
+      return found != nullptr;
+    auto& actor = found->record;
+    if (!one.entry.empty()) {
+      if (std::ranges::none_of(actor.indexed,
+                               [&](const auto& own) { return own + actor_with(one.key).key == one.entry; }))
+        next.commit.changes[one.entry] = std::nullopt;
+    } else if (actor.state == one.wanted.state && actor.version == one.wanted.version) {
+      set_indexed(actor, one.key, one.wanted.indexed, next.commit.changes);
+      actors.mark_changed(one.key, *found);
+    }
+    return true;
+  };
+  const bool writes = stage_ == stage::correcting;
+  if (writes)
+    std::erase_if(batch_->suspects, correct);
+  if (writes && batch_->suspects.empty())
+    end_page(next);
+  for (std::size_t i = 0; stage_ == stage::idle && i < passes_.size(); ++i)
+    if (!passes_[i].stored.cursor.empty() && !paused.contains({std::string{passes_[i].of->name}, {}})) {
+      current_ = i;
+      stage_ = stage::to_scan;
+    }
+  return writes;
+}
+
+void index_filler::end_page(store_job& next) {
+  stage_ = stage::idle;
+  const auto ended = std::exchange(batch_, nullptr);
+  if (std::exchange(is_restarted_, false))
+    return;
+  auto& [of, stored, left_out] = passes_[current_];
+  if (ended->page.next.empty()) { // The scan has met damage. The stored cursor stays for the next lease.
+    notes_.push_back(
+      {note::level::error,
+       fmt::format("the indexes of {} cannot be filled, as the store is damaged: restore a backup",
+                   of->name)});
+    return stored.cursor.clear();
+  }
+  if (left_out == 0 && !ended->failures.empty())
+    notes_.push_back({note::level::error, ended->failures.front()});
+  left_out += ended->failures.size();
+  stored.left_out = std::max(stored.left_out, left_out);
+  if (ended->page.next != passes_[current_].rest().until)
+    stored.cursor = ended->page.next;
+  else if (stored.cursor.front() == index_prefix)
+    stored.cursor = actors_prefix(*of);
+  else
+    stored = {of->version, true, left_out};
+  passes_[current_].save(next);
+}
+
+} // namespace troupe::durable
