@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <ctime>
 #include <future>
 
 namespace troupe::bench {
@@ -42,9 +43,15 @@ struct bench_host {
     return wait_for<durable::answer_of<collector, Message>>(
       [&](auto done) { actors.at<collector>("k0").ask(message, collections_patience, done); });
   }
-  void fill_to(std::size_t entries) const {
-    for (std::int64_t size = ask(CountT{}).value; std::cmp_less(size, entries);)
+  /// Returns the time of the slowest call.
+  double fill_to(std::size_t entries) const {
+    call_tally calls;
+    for (std::int64_t size = ask(CountT{}).value; std::cmp_less(size, entries);) {
+      const auto begun = bench_clock::now();
       size = ask(CountT{std::min<std::int64_t>(500, static_cast<std::int64_t>(entries) - size)}).value;
+      calls.add(0, bench_clock::now() - begun);
+    }
+    return calls.quantile_ms(1);
   }
   template <class Kind>
   double rate(const call_load& load) const {
@@ -54,11 +61,22 @@ struct bench_host {
   }
 };
 
+/// A bulk load leaves the store with compactions to do, which would slow down whatever is measured next.
+void wait_until_quiet() {
+  for (const auto until = bench_clock::now() + 10 * collections_patience; bench_clock::now() < until;) {
+    const auto before = std::clock();
+    pause(std::chrono::milliseconds{500});
+    if (std::clock() - before < CLOCKS_PER_SEC / 8)
+      return;
+  }
+}
+
 void measure_entries(std::size_t keys, duration lasts, boost::json::object& figures) {
   const bench_host one;
   one.fill_to(keys);
   figures["small_map_reads_s"] = one.rate<collector>({64, 1, lasts, false});
-  one.fill_to(100 * keys);
+  figures["slowest_fill_ms"] = one.fill_to(100 * keys);
+  wait_until_quiet();
   figures["large_map_reads_s"] = one.rate<collector>({64, 1, lasts, false});
   figures["one_counter_s"] = one.rate<stored_counter>({64, 1, lasts});
   figures["appends_s"] = one.rate<collector>({64, 1, lasts});

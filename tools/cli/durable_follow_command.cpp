@@ -50,7 +50,6 @@ public:
 
 private:
   expected<void, explained> take(std::string_view piece) {
-    failures_ = 0;
     unread_ += piece;
     std::size_t begin = 0;
     for (std::size_t end = 0; !exit_code_ && (end = unread_.find("\n\n", begin)) != std::string::npos;
@@ -68,6 +67,10 @@ private:
       const auto value = line + name.size() + 3;
       return line == std::string::npos ? "" : event.substr(value, event.find('\n', value) - value);
     };
+    if (const auto comment = field(""); comment.empty())
+      failures_ = 0;
+    else if (failures_ == 0)
+      complain(fmt::format("{}: {}", follow_command, refusal({.status = 503, .body = comment})));
     if (field("event") == "failed")
       exit_code_ = fail(follow_command, refusal({.status = 500, .body = field("data")}));
     if (field("id").empty())

@@ -18,7 +18,7 @@ call_error no_kinds_error() {
 class log_follower final : public log_reader, public std::enable_shared_from_this<log_follower> {
 public:
   log_follower(const std::shared_ptr<call_client>& client, log_place from, page_taker take)
-    : client_(client), place_(std::move(from)), take_(std::move(take)) {}
+    : client_(client), place_(std::move(from)), take_(std::make_shared<page_taker>(std::move(take))) {}
 
   void ask() {
     if (const auto client = client_.lock())
@@ -31,31 +31,31 @@ public:
   }
   void stop() {
     const std::scoped_lock lock{guard_};
-    is_stopped_ = true;
+    take_ = nullptr;
   }
 
 private:
   void pass_on(const expected<log_page, call_error>& page) {
     const std::scoped_lock lock{guard_};
-    if (is_stopped_)
+    const auto callback = take_;
+    if (!callback)
       return;
     if (!page)
-      return take_(page);
+      return may_pass(page.error()) ? ask() : (*callback)(page);
     try {
-      take_(page);
+      (*callback)(page);
     } catch (...) {
       return pass_on(unexpected(error_of_exception()));
     }
     place_.after = page->end;
-    if (!is_stopped_)
+    if (take_)
       ask();
   }
 
   std::weak_ptr<call_client> client_;
   std::recursive_mutex guard_; // A callback may end its own subscription.
   log_place place_;
-  page_taker take_;
-  bool is_stopped_ = false;
+  std::shared_ptr<page_taker> take_; // Null once the subscription has ended.
 };
 
 } // namespace

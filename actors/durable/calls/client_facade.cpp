@@ -10,8 +10,18 @@
 #include <fmt/format.h>
 
 namespace troupe::durable {
+namespace {
 
 constexpr auto wrong_timeout_text = "the timeout must be more than 0, and at most an hour";
+
+bool keeps_subject(const std::vector<kind>& kinds, const call_request& request) {
+  const auto* const of = find_kind(kinds, request.message.to.kind);
+  return of != nullptr &&
+         (request.asks == call_request::action::find ? of->index_named(request.message.tag) != nullptr
+                                                     : of->collection_named(request.message.tag) != nullptr);
+}
+
+} // namespace
 
 call_client::call_client(worker_state& service)
   : service_(service), settings_(service.settings), addresses_(service.addresses),
@@ -115,6 +125,14 @@ void call_client::refuse(call_error error, open_calls::callback done) {
 
 void call_client::call(shard_id shard, call_request&& request, duration timeout,
                        open_calls::callback&& done) {
+  // During an upgrade, the shard's owner may not know a log or an index yet.
+  if (request.is_unnumbered() && keeps_subject(settings_.kinds, request))
+    done = [inner = std::move(done)](call_outcome outcome) {
+      if (!outcome && outcome.error().code == call_errc::not_found)
+        outcome.error() = {call_errc::unavailable,
+                           "on the worker that has the shard, " + outcome.error().text, true};
+      inner(std::move(outcome));
+    };
   request.message.trace = current_trace().context;
   if (auto started =
         calls_.start(shard, std::move(request), settings_.links.context.clock->now(), timeout, done);

@@ -64,9 +64,13 @@ void open_calls::admit(shard_id shard, channel_id from, attempt call) {
   const auto tries = call.tries;
   open_call admitted{.latest = std::move(call), .caller = from, .callers_tries = tries};
   // The call goes back without an outcome. The error `overloaded` would claim that it has had no effect, but
-  // an earlier attempt may have had one.
-  if (!add(shard, admitted))
-    complete({shard, std::move(admitted), std::nullopt});
+  // an earlier attempt may have had one. A watch gets the error, as a returned one would pause its sender's
+  // calls.
+  const bool is_unnumbered = admitted.latest.request->is_unnumbered();
+  if (const auto added = add(shard, admitted); !added)
+    complete(
+      {shard, std::move(admitted),
+       is_unnumbered && !is_closed_ ? std::optional<call_outcome>{unexpected(added.error())} : std::nullopt});
 }
 
 /// Moves the call into its queue. After an error, the call is unchanged.

@@ -24,7 +24,6 @@ constexpr duration deadline_precision = std::chrono::milliseconds{10};
 constexpr duration returned_pause = std::chrono::milliseconds{20};
 /// Longer than a new worker needs to connect. Otherwise each worker that joins would count as cut off.
 constexpr duration unreachable_after = std::chrono::seconds{2};
-constexpr duration watch_pause = std::chrono::milliseconds{200};
 constexpr duration links_checked_every = std::chrono::milliseconds{500};
 
 using router_inside =
@@ -72,7 +71,7 @@ public:
   }
 
   void retry_watches() {
-    after(watch_pause, [this] { service_->client->feeds().retry(); });
+    after(log_feeds::pause, [this] { service_->client->feeds().retry(); });
   }
 
   // ---- the plan and the channels

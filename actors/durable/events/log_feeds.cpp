@@ -23,8 +23,8 @@ void log_feeds::send(const log_place& place) const {
 
 void log_feeds::wait(const log_place& place, std::weak_ptr<log_reader> reader) {
   std::unique_lock lock{guard_};
-  const auto [found, is_new] = readers_.try_emplace(place);
-  found->second.push_back(std::move(reader));
+  const auto [found, is_new] = feeds_.try_emplace(place);
+  found->second.readers.push_back(std::move(reader));
   lock.unlock();
   if (is_new)
     send(place);
@@ -34,12 +34,16 @@ void log_feeds::end(const log_place& place, const call_outcome& outcome) {
   const auto news = std::make_shared<log_news>();
   const auto& page = news->page = page_in(outcome);
   std::unique_lock lock{guard_};
-  const auto found = readers_.find(place);
-  std::erase_if(found->second, [](const auto& reader) { return reader.expired(); });
-  if (found->second.empty() || (page ? page->has_news() : page.error().code < call_errc::overloaded)) {
-    const auto ended = readers_.extract(found);
+  const auto found = feeds_.find(place);
+  auto& [readers, failures] = found->second;
+  std::erase_if(readers, [](const auto& reader) { return reader.expired(); });
+  failures = page ? 0 : failures + 1;
+  const bool gives_up = !page && (!may_pass(page.error()) || page.error().code == call_errc::timed_out ||
+                                  failures >= watch_timeout / pause);
+  if (readers.empty() || gives_up || (page && page->has_news())) {
+    const auto ended = feeds_.extract(found);
     lock.unlock();
-    for (const auto& each : ended.mapped())
+    for (const auto& each : ended.mapped().readers)
       if (const auto reader = each.lock())
         reader->take(news);
   } else if (page) {
@@ -61,7 +65,7 @@ void log_feeds::retry() {
 
 std::size_t log_feeds::watches() const {
   const std::scoped_lock lock{guard_};
-  return readers_.size();
+  return feeds_.size();
 }
 
 } // namespace troupe::durable

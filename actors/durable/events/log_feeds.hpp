@@ -22,7 +22,14 @@ struct log_place {
   friend auto operator<=>(const log_place&, const log_place&) = default;
 };
 
-/// How a watch has ended: with a page that has news, or with an error that a repeat would meet again.
+/// Whether a later watch, or one through another worker, may succeed.
+inline bool may_pass(const call_error& error) {
+  return error.code == call_errc::overloaded || error.code == call_errc::timed_out ||
+         error.code == call_errc::unavailable;
+}
+
+/// How a watch has ended: with a page that has news, or with an error. An error that may pass only comes
+/// after about watch_timeout, so that a client can try another worker.
 struct log_news {
   expected<log_page, call_error> page;
   /// The page as server-sent events. The readers take it one after the other, and the first one that needs
@@ -39,10 +46,12 @@ public:
 
 class log_feeds {
 public:
+  static constexpr std::chrono::milliseconds pause{200};
+
   struct hooks {
     /// Must make the call, and later pass its outcome to end().
     std::function<void(const log_place&, call_request)> watch;
-    /// Somebody must call retry() after a pause.
+    /// Somebody must call retry() after the pause.
     std::function<void()> pause;
   };
   explicit log_feeds(hooks outside) : hooks_(std::move(outside)) {}
@@ -55,12 +64,17 @@ public:
   std::size_t watches() const;
 
 private:
+  struct feed {
+    std::vector<std::weak_ptr<log_reader>> readers;
+    int failures = 0; // So many watches in a row have failed.
+  };
+
   void send(const log_place& place) const;
 
   const hooks hooks_;
   mutable std::mutex guard_;
   // Invariant: each place has either one open watch, or one entry in paused_.
-  std::map<log_place, std::vector<std::weak_ptr<log_reader>>> readers_;
+  std::map<log_place, feed> feeds_;
   std::vector<log_place> paused_;
 };
 

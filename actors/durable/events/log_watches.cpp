@@ -30,31 +30,41 @@ void log_watches::add(attempt call, const std::vector<kind>& kinds, output_gate&
     return out.emit(watch_ended(
       call, call_failed(call_errc::not_found, fmt::format("{} has no log {}", printable(message.to.kind),
                                                           printable(message.tag)))));
-  due_.push_back({std::move(call), *wanted});
+  due_.push_back({actor_key(message.to), std::move(call), *wanted});
 }
 
 void log_watches::serve(const shard_moment& at) {
   for (const auto& key : at.data.take_changed_logs())
     while (auto woken = waiting_.extract(key))
       due_.push_back(std::move(woken.mapped()));
+  if (at.data.is_head_damaged())
+    for (const auto& one : std::exchange(due_, {}))
+      at.out.emit(
+        watch_ended(one.call, call_failed(call_errc::failed, "the store is damaged: restore a backup")));
   if (!at.is_serving)
     return;
+  // A reader that keeps up needs no load, so it passes those that wait for one.
   const auto bytes_max = at.out.held_bytes() + held_pages_bytes_max;
   std::size_t loading_logs = 0;
   std::size_t loading_actors = 0;
   for (auto& one : std::exchange(due_, {})) {
-    if (at.out.held_bytes() < bytes_max && loading_logs < loading_logs_max &&
-        loading_actors < loading_actors_max && try_answer(at, one))
+    const auto may_try = [&] {
+      const auto* const actor = at.data.actors().entries().find(one.key);
+      return (!one.is_cold || one.reader || loading_logs < loading_logs_max) &&
+             (one.reader || at.out.held_bytes() < bytes_max) &&
+             ((actor != nullptr && actor->is_loaded) || ++loading_actors <= loading_actors_max);
+    };
+    if (may_try() && try_answer(at, one, loading_logs < loading_logs_max))
       continue;
-    ++(one.reader ? loading_logs : loading_actors);
+    loading_logs += one.reader ? 1U : 0U;
     due_.push_back(std::move(one));
   }
 }
 
 /// Returns false if the watch has to wait for the store.
-bool log_watches::try_answer(const shard_moment& at, watch& one) {
+bool log_watches::try_answer(const shard_moment& at, watch& one, bool may_load) {
   const auto& request = *one.call.request;
-  auto key = actor_key(request.message.to);
+  auto key = one.key;
   const auto* const actor = at.data.actor(key, at.now);
   if (actor == nullptr || (one.reader && one.reader->missed()))
     return false;
@@ -66,18 +76,22 @@ bool log_watches::try_answer(const shard_moment& at, watch& one) {
   if (!actor->is_damaged && !is_reset && page.end.number == log.last &&
       request.asks == call_request::action::watch) {
     one.reader = nullptr;
+    one.is_cold = false;
     waiting_.emplace(std::move(key), std::move(one));
     return true;
   }
   auto outcome =
     actor->is_damaged ? call_failed(call_errc::failed, damaged_state_text) : read(at.data, one, log, page);
-  if (!outcome)
+  if (!outcome) {
+    one.is_cold = true;
+    may_load ? at.data.entries().load(one.reader) : one.reader.reset();
     return false;
+  }
   at.out.hold(watch_ended(one.call, std::move(outcome)));
   return true;
 }
 
-/// Adds the entries to a page that has none yet. Returns nullopt if the next job has to load them.
+/// Adds the entries to a page that has none yet. Returns nullopt if they have to be loaded.
 std::optional<call_outcome> log_watches::read(shard_data& data, watch& one, const collection_record& log,
                                               log_page page) {
   if (!one.reader || one.log.space != log.space) {
@@ -98,7 +112,6 @@ std::optional<call_outcome> log_watches::read(shard_data& data, watch& one, cons
       ++page.end.number;
     }
   } catch (const entry_missed&) {
-    data.entries().load(one.reader);
     return std::nullopt;
   } catch (const std::runtime_error& damage) {
     return call_failed(call_errc::failed, damage.what());

@@ -24,14 +24,16 @@ public:
 
 private:
   struct watch {
+    std::string key; // That of the actor's record.
     attempt call;
     log_read wanted;
+    bool is_cold = false; // Its entries were not in memory.
     // These two are set while entries are loaded. The reader knows nothing of what was appended since `log`.
     std::shared_ptr<entry_reader> reader = nullptr;
     collection_record log = {};
   };
 
-  bool try_answer(const shard_moment& at, watch& one);
+  bool try_answer(const shard_moment& at, watch& one, bool may_load);
   static std::optional<call_outcome> read(shard_data& data, watch& one, const collection_record& log,
                                           log_page page);
 

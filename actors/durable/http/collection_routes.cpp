@@ -124,9 +124,10 @@ public:
 private:
   /// JSON has no line breaks, so no entry can pass for a further field or event.
   void write_events(log_news& news) const {
+    // After a mere comment, the client connects again.
     const auto fail = [&](const call_error& why) {
-      news.events +=
-        fmt::format("event: failed\ndata: {}\n\n", json::serialize(json::object{{"error", why.text}}));
+      news.events += (may_pass(why) ? ": " : "event: failed\ndata: ") +
+                     json::serialize(json::object{{"error", why.text}}) + "\n\n";
     };
     if (!news.page)
       return fail(news.page.error());

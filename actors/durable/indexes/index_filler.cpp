@@ -13,6 +13,8 @@ namespace {
 constexpr std::size_t filled_page_bytes = 32U << 10U;
 constexpr std::size_t filled_page_actors = 16;
 
+constexpr auto filling_table = "(indexes)";
+
 std::string fill_key(const kind& of) {
   return fill_prefix + std::string{of.name};
 }
@@ -24,7 +26,7 @@ std::string actors_prefix(const kind& of) {
 } // namespace
 
 key_range index_filler::pass::rest() const {
-  const auto prefix = stored.cursor.front() == index_prefix ? index_prefix_of(of->name) : actors_prefix(*of);
+  const auto prefix = stored.is_purging() ? index_prefix_of(of->name) : actors_prefix(*of);
   return {stored.cursor, range_of(prefix, 0).until, filled_page_bytes, filled_page_actors};
 }
 
@@ -42,20 +44,40 @@ void index_filler::take_loaded(const std::string& key, const std::optional<std::
   auto& [of, stored, left_out] =
     *std::ranges::find(passes_, key, [](const pass& each) { return fill_key(*each.of); });
   stored = decode<fill_record>(value.value_or("")).value_or(fill_record{});
-  const auto start = stored.cursor.starts_with(index_prefix) ? stored.cursor : actors_prefix(*of);
+  // A version in between may have had no index, and so no pass that could have purged.
+  const bool purges = stored.is_purging() || (value && stored.version + 1 < of->version);
+  const auto start = purges ? index_prefix_of(of->name) : actors_prefix(*of);
   if (stored.version > of->version)
     stored.cursor.clear();
   else if (stored.version < of->version)
     stored = {.version = of->version, .cursor = start};
-  else if (stored.left_out > 0) // This program may have the fix for those actors.
+  else if (stored.is_ready && stored.left_out > 0) // This program may have the fix for those actors.
     stored.cursor = start;
+  else if (!purges)
+    left_out = stored.left_out;
+}
+
+bool index_filler::stop_after_crash(const letter& culprit, store_job& next) {
+  for (auto& each : passes_)
+    if (culprit.table == filling_table && each.of->name == culprit.to.kind && !each.stored.cursor.empty()) {
+      each.stored.trouble = fmt::format("the state of {} has crashed the process", printable(culprit.to.key));
+      each.save(next);
+      return true;
+    }
+  return false;
+}
+
+void index_filler::resume(std::string_view kind_name, store_job& next) {
+  for (auto& each : passes_)
+    if (each.of->name == kind_name && !std::exchange(each.stored.trouble, {}).empty())
+      each.save(next);
 }
 
 void index_filler::purge(std::string_view kind_name, store_job& next) {
   for (auto& each : passes_)
     if (each.of->name == kind_name) {
       each.stored.cursor = index_prefix_of(kind_name);
-      each.stored.is_ready = false;
+      each.stored.trouble.clear();
       each.left_out = 0;
       each.save(next);
       is_restarted_ = is_restarted_ || (stage_ > stage::to_scan && &each == &passes_[current_]);
@@ -79,20 +101,20 @@ void index_filler::take_page(const record_page& page) {
 turn_job index_filler::begin_evaluation() {
   stage_ = stage::evaluating;
   const auto* const of = passes_[current_].of;
-  evaluated_ =
-    std::make_shared<const letter>(letter{.to = {std::string{of->name}, {}}, .table = "(indexes)"});
+  evaluated_ = std::make_shared<letter>(letter{.to = {std::string{of->name}, {}}, .table = filling_table});
   turn_job job{evaluated_, of, nullptr};
-  job.chore = [of, work = batch_] { work->evaluate(*of); };
+  job.chore = [of, work = batch_, blamed = evaluated_] { work->evaluate(*of, blamed->to); };
   return job;
 }
 
-void index_filler::batch::evaluate(const kind& of) {
+void index_filler::batch::evaluate(const kind& of, actor_name& blamed) {
   for (const auto& [key, value] : page.records) {
     if (key.front() == index_prefix) {
       if (const auto actor = indexed_actor(key, value))
         suspects.push_back({actors_prefix(of) + *actor, key});
       continue;
     }
+    blamed = actor_with(key);
     auto record = decode<state_record>(value);
     std::vector<std::string> wanted;
     try {
@@ -101,8 +123,8 @@ void index_filler::batch::evaluate(const kind& of) {
       if (!record->state.empty())
         wanted = of.indexed(of.make(record->state, record->version).get());
     } catch (...) {
-      failures.push_back(fmt::format("{} {} is left out of its indexes: {}", of.name,
-                                     printable(actor_with(key).key), error_of_exception().text));
+      failures.push_back(fmt::format("{} {} is left out of its indexes: {}", of.name, printable(blamed.key),
+                                     error_of_exception().text));
     }
     if (record && std::exchange(record->indexed, wanted) != wanted)
       suspects.push_back({key, {}, *std::move(record)});
@@ -137,7 +159,8 @@ bool index_filler::advance(record_cache<loaded_actor>& actors, const std::set<ac
   if (writes && batch_->suspects.empty())
     end_page(next);
   for (std::size_t i = 0; stage_ == stage::idle && i < passes_.size(); ++i)
-    if (!passes_[i].stored.cursor.empty() && !paused.contains({std::string{passes_[i].of->name}, {}})) {
+    if (!passes_[i].stored.cursor.empty() && passes_[i].stored.trouble.empty() &&
+        !paused.contains({std::string{passes_[i].of->name}, {}})) {
       current_ = i;
       stage_ = stage::to_scan;
     }
@@ -150,12 +173,13 @@ void index_filler::end_page(store_job& next) {
   if (std::exchange(is_restarted_, false))
     return;
   auto& [of, stored, left_out] = passes_[current_];
-  if (ended->page.next.empty()) { // The scan has met damage. The stored cursor stays for the next lease.
+  if (ended->page.next.empty()) { // The scan has met damage, so nobody knows which actors it has missed.
     notes_.push_back(
       {note::level::error,
        fmt::format("the indexes of {} cannot be filled, as the store is damaged: restore a backup",
                    of->name)});
-    return stored.cursor.clear();
+    stored.trouble = "the store is damaged";
+    return passes_[current_].save(next);
   }
   if (left_out == 0 && !ended->failures.empty())
     notes_.push_back({note::level::error, ended->failures.front()});
@@ -163,7 +187,7 @@ void index_filler::end_page(store_job& next) {
   stored.left_out = std::max(stored.left_out, left_out);
   if (ended->page.next != passes_[current_].rest().until)
     stored.cursor = ended->page.next;
-  else if (stored.cursor.front() == index_prefix)
+  else if (stored.is_purging())
     stored.cursor = actors_prefix(*of);
   else
     stored = {of->version, true, left_out};

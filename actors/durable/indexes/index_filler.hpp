@@ -36,6 +36,11 @@ public:
   /// A damaged actor of this kind is deleted. Its entries are unknown, so a pass over all entries must find
   /// them.
   void purge(std::string_view kind_name, store_job& next);
+  /// Stops the pass of a kind if any shard has crashed the process in such a pass, and returns whether it
+  /// did. Skipping one actor would not do, as many states may have the same flaw.
+  bool stop_after_crash(const letter& culprit, store_job& next);
+  /// Lets a pass go on that a crash or damage has stopped.
+  void resume(std::string_view kind_name, store_job& next);
   /// The lines for the log, about actors that are left out.
   std::vector<note> take_notes() { return std::exchange(notes_, {}); }
 
@@ -59,7 +64,7 @@ private:
     std::vector<suspect> suspects = {};
     std::vector<std::string> failures = {};
 
-    void evaluate(const kind& of);
+    void evaluate(const kind& of, actor_name& blamed);
   };
 
   void end_page(store_job& next);
@@ -69,7 +74,7 @@ private:
   stage stage_ = stage::idle;
   bool is_restarted_ = false; // purge() has moved the cursor of the current pass, so its page must not.
   std::shared_ptr<batch> batch_;
-  std::shared_ptr<const letter> evaluated_; // Tells this filler's job from one of records that were dropped.
+  std::shared_ptr<letter> evaluated_; // Tells this filler's job from one of records that were dropped.
   std::vector<note> notes_;
 };
 

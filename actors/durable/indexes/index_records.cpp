@@ -83,6 +83,10 @@ void index_query::only(const std::string& value) {
   until = until.empty() ? behind : std::min(until, behind);
 }
 
+bool index_query::is_exact() const {
+  return until.size() > key_max; // No encoded value is that long.
+}
+
 call_request index_query::request(std::string_view kind_name, std::string_view index_name,
                                   std::string_view type) const {
   record_builder out;
@@ -119,8 +123,9 @@ expected<found_keys, call_error> keys_in(const call_outcome& outcome) {
 
 std::string encode(const fill_record& record) {
   record_builder out;
-  return out.finish(
-    wire::CreateDurableFill(out, record.version, record.is_ready, record.left_out, out.add(record.cursor)));
+  const auto cursor = out.add(record.cursor);
+  return out.finish(wire::CreateDurableFill(out, record.version, record.is_ready, record.left_out, cursor,
+                                            out.add(record.trouble)));
 }
 
 template <>
@@ -128,7 +133,8 @@ std::optional<fill_record> decode(const std::string& value) {
   const auto* root = verified_root<wire::DurableFill>(value);
   if (root == nullptr)
     return std::nullopt;
-  return fill_record{root->version(), root->is_ready(), root->left_out(), string_of(root->cursor())};
+  return fill_record{root->version(), root->is_ready(), root->left_out(), string_of(root->cursor()),
+                     string_of(root->trouble())};
 }
 
 } // namespace troupe::durable

@@ -36,6 +36,10 @@ struct fill_record {
   bool is_ready = false;      ///< A pass of this version has gone through all actors.
   std::uint64_t left_out = 0; ///< The actors whose values could not be worked out.
   std::string cursor = {};    ///< The key at which an unfinished pass goes on.
+  std::string trouble = {};   ///< Why that pass has stopped. Empty while it may go on.
+
+  /// Whether the pass is still looking for entries that belong to no actor.
+  bool is_purging() const { return cursor.starts_with(index_prefix); }
 };
 
 struct index_query {
@@ -47,6 +51,8 @@ struct index_query {
 
   /// Narrows the range to one value.
   void only(const std::string& value);
+  /// Whether only() has set the end of the range.
+  bool is_exact() const;
   /// `type` is that of kind::index. The worker checks it, as a client may have other code.
   call_request request(std::string_view kind_name, std::string_view index_name, std::string_view type) const;
 };

@@ -30,6 +30,23 @@ std::vector<shard_range> in_each_shard(std::size_t shards, const key_range& keys
   return ranges;
 }
 
+unexpected<call_error> newer_index() {
+  return query_failed(call_errc::unavailable,
+                      "a newer program has taken over the index: ask one of its workers");
+}
+
+/// A newer program enters the catalog before its turns change or erase any entry.
+expected<void, call_error> require_latest(const kind& of, frozen_store& store) {
+  const std::string key{of.name};
+  const auto pages = store.scan(std::array{shard_range{catalog_shard, {key, key + '\0', SIZE_MAX, 1}}});
+  if (!pages)
+    return index_unreadable(pages.error());
+  for (const auto& [name, value] : pages->front().records)
+    if (decode<kind_record>(value).value_or(kind_record{}).version > of.version)
+      return newer_index();
+  return {};
+}
+
 /// Returns how many actors the shards have left out.
 expected<std::uint64_t, call_error> require_filled(const kind& of, std::size_t shards, frozen_store& store) {
   const auto key = fill_prefix + std::string{of.name};
@@ -41,10 +58,16 @@ expected<std::uint64_t, call_error> require_filled(const kind& of, std::size_t s
   for (const auto& page : *pages)
     if (const auto fill =
           page.records.empty() ? std::nullopt : decode<fill_record>(page.records.front().second)) {
+      const bool is_ready = fill->is_ready && !fill->is_purging();
       if (fill->version > of.version)
-        return query_failed(call_errc::unavailable,
-                            "a newer program has filled the index: ask one of its workers");
-      ready += fill->version == of.version && fill->is_ready ? 1U : 0U;
+        return newer_index();
+      if (fill->version == of.version && !is_ready && !fill->trouble.empty())
+        return query_failed(
+          call_errc::paused,
+          fmt::format(
+            "the indexes of {0} cannot be filled, as {1} (fix that, and then type `durable resume {0}`)",
+            of.name, fill->trouble));
+      ready += fill->version == of.version && is_ready ? 1U : 0U;
       left_out += fill->left_out;
     }
   if (ready < shards)
@@ -74,7 +97,10 @@ expected<index_entries, explained> merge_shards(std::size_t shards, key_range ke
     best.resize(std::min(best.size(), count));
     for (std::size_t i = 0; i < open.size(); ++i) {
       auto& rest = open[i].keys;
-      (keys.is_backward ? rest.until : rest.from) = pages->at(i).next;
+      const auto& [records, next] = pages->at(i);
+      if (keys.is_backward && next > (records.empty() ? rest.from : records.back().first))
+        return unexpected(explained{"this store cannot scan backward"});
+      (keys.is_backward ? rest.until : rest.from) = next;
       if (best.size() == count)
         (keys.is_backward ? rest.from : rest.until) = best.back().first;
       rest.count_max = std::min(4 * rest.count_max, count);
@@ -89,7 +115,7 @@ expected<key_range, call_error> range_for(const kind::index& by, const index_que
     return query_failed(call_errc::invalid, fmt::format("limit is a number from 1 to {}", read_entries_max));
   // The bound of a long text ends in a hash, so it would cut the range at a random place.
   const auto is_cut = [](const std::string& bound) { return bound.size() > indexed_text_max + 2; };
-  if ((is_cut(query.from) || is_cut(query.until)) && query.until.size() <= key_max)
+  if ((is_cut(query.from) || is_cut(query.until)) && !query.is_exact())
     return query_failed(call_errc::invalid,
                         fmt::format("from and until have at most {} bytes", indexed_text_max));
   key_range keys{by.prefix + query.from,
@@ -124,6 +150,8 @@ expected<found_keys, call_error> search_index(const std::vector<kind>& kinds, st
   auto entries = merge_shards(shards, *keys, query->limit + 1, store);
   if (!entries)
     return index_unreadable(entries.error());
+  if (const auto latest = require_latest(*of, store); !latest)
+    return unexpected(latest.error());
   found_keys found{.left_out = *left_out};
   if (entries->size() > query->limit) {
     entries->pop_back();

@@ -110,6 +110,8 @@ void delete_actor(const shard_moment& at, turn_scheduler& turns, const actor_nam
 
 call_outcome set_pause(const shard_moment& at, const actor_name& name, bool is_paused) {
   const auto& paused = at.data.parked().list().paused;
+  if (!is_paused && name.key.empty())
+    at.data.resume_fill(name.kind);
   if (paused.contains(name) == is_paused)
     return {};
   // A whole kind can always be paused, as that is the way out when this limit is reached.

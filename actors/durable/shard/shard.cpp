@@ -231,7 +231,8 @@ void shard::handle(process_crashed crash, time_point now) {
   auto culprit = turns_.id_of(*crash.culprit);
   culprit = culprit ? culprit : tasks_.id_of(*crash.culprit);
   const bool was_call = turns_.fail_crashed_call(at(now), *crash.culprit);
-  if (!culprit && !was_call && data_.head()->suspects.empty() && tasks_.started().empty())
+  const bool was_fill = data_.stop_fill(*crash.culprit);
+  if (!culprit && !was_call && !was_fill && data_.head()->suspects.empty() && tasks_.started().empty())
     return;
   suspects_.forgive_tries(data_);
   if (culprit)

@@ -12,6 +12,9 @@ constexpr std::size_t cached_bytes_max = 2U << 20U;
 /// Enough for one record for each calling process. Idempotency keys rarely come again, so more would be
 /// wasted.
 constexpr std::size_t cached_answers_max = 32;
+/// A large send_to_all() reaches all shards. With the usual window of the outbox, each of their commits would
+/// only have one or two of its messages.
+constexpr std::size_t fan_out_window_factor = 8;
 
 letter_queue::filter or_paused(const letter_queue::filter& is_left_alone, const mailboxes& of) {
   return [is_left_alone, list = of.shared_list()](const letter& stored) {
@@ -172,6 +175,8 @@ void shard_data::apply(actor_entry& entry, turn_job& ended) {
   }
   for (auto& [name, change] : result.collections)
     change_collection(key, entry, name, std::move(change));
+  if (ended.handler == ended.of->next_page && result.orders.size() >= turn_letters_max)
+    outbox_.scale_window(fan_out_window_factor);
   for (auto& order : result.orders) {
     order.trace = ended.trace;
     // The turn has counted by the wall clock, but timers and tasks are due by the shard's time.
@@ -349,7 +354,8 @@ void shard_data::erase_dead(const std::string& key, letter_entry& entry) {
 
 void shard_data::message_received(const std::string& key) {
   outbox_.erase(key, next_);
-  --change_head().messages;
+  if (--change_head().messages == 0)
+    outbox_.scale_window(1);
 }
 
 void shard_data::task_ended(const std::string& key, const letter& work) {

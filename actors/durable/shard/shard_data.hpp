@@ -75,6 +75,8 @@ public:
     if (filler_.advance(actors_, mailboxes_.list().paused, next_, now))
       forbid_reserve();
   }
+  bool stop_fill(const letter& culprit) { return filler_.stop_after_crash(culprit, next_); }
+  void resume_fill(std::string_view kind_name) { filler_.resume(kind_name, next_); }
   index_filler& filler() { return filler_; }
   const index_filler& filler() const { return filler_; }
   /// Returns the keys of the actors whose logs may have changed since the last call.

@@ -71,7 +71,7 @@ void letter_queue::skip(const std::string& key) {
 /// Moves the last letters out of a window that is too large. It leaves the window full, because refill()
 /// would otherwise load the same large letter again and again.
 void letter_queue::trim() {
-  while (!window_.empty() && bytes_ - memory_of(*window_.rbegin()->second) >= window_bytes) {
+  while (!window_.empty() && bytes_ - memory_of(*window_.rbegin()->second) >= bytes_max_) {
     rest_.from = window_.rbegin()->first;
     skip(rest_.from);
   }

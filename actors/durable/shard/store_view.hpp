@@ -191,7 +191,12 @@ public:
 
   bool is_all_loaded() const { return rest_.from >= rest_.until; }
 
-  bool wants_refill() const { return !is_all_loaded() && bytes_ < window_bytes / 2; }
+  bool wants_refill() const { return !is_all_loaded() && bytes_ < bytes_max_ / 2; }
+  /// Makes the window so many times as large as usual. A smaller limit takes effect with the next letter.
+  void scale_window(std::size_t factor) {
+    bytes_max_ = factor * window_bytes;
+    rest_.bytes_max = bytes_max_ / 4;
+  }
   /// Adds a scan to the job if the window has room.
   void refill(store_job& next) const;
   /// Adds the page of a scan to the window, together with the changes in `next` that the scan could not see.
@@ -204,6 +209,7 @@ private:
 
   std::map<std::string, shared_letter, std::less<>> window_;
   std::size_t bytes_ = 0;
+  std::size_t bytes_max_ = window_bytes;
   std::string prefix_;
   key_range rest_; // The keys behind the window, which are only in the store.
   filter is_left_out_;

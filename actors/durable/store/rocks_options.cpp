@@ -128,8 +128,8 @@ rocksdb::Options rocks_options(const std::filesystem::path& folder) {
   options.level_compaction_dynamic_level_bytes = true;
   options.max_bytes_for_level_base = compacted_files_max / 4 * file_size;
   options.max_compaction_bytes = compacted_files_max / 2 * file_size;
-  options.level0_slowdown_writes_trigger = compacted_files_max / 2;
-  options.level0_stop_writes_trigger = compacted_files_max * 3 / 4;
+  // The table slows its writes down by itself, before there are so many files.
+  options.level0_slowdown_writes_trigger = options.level0_stop_writes_trigger = compacted_files_max * 3 / 4;
   return options;
 }
 

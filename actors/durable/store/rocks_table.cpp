@@ -168,6 +168,7 @@ public:
       rocksdb::ColumnFamilyMetaData files;
       own_.database->GetIntProperty(rocksdb::DB::Properties::kBaseLevel, &below);
       own_.database->GetColumnFamilyMetaData(&files);
+      is_lagging_ = files.levels.front().files.size() >= compacted_files_max / 2;
       backlog_ = files.levels.front().size + (below < files.levels.size() ? files.levels[below].size : 0);
     }
     return backlog_;
@@ -196,6 +197,7 @@ public:
     batch.Merge(commit_count::key, commit_count{1, own_.last_commit + 1}.encoded());
     rocksdb::WriteOptions options;
     options.sync = true;
+    slow_down(batch.GetDataSize());
     // When compactions lag behind, RocksDB makes a write wait. If a compaction then fails on a full disk,
     // that write would never return. So the write fails instead of waiting, and the loop repeats it.
     options.no_slowdown = true;
@@ -247,6 +249,17 @@ public:
   bool is_compacting() const override { return wanted_compactions_ != 0; }
 
 private:
+  /// Holds writes to about 2 MB a second while compactions lag. RocksDB's own slowdown would refuse each
+  /// write that must not wait, and so would stop the store for the seconds that a compaction takes.
+  void slow_down(std::size_t written) {
+    constexpr std::size_t bytes_per_wait = 4U << 10U;
+    constexpr std::size_t waits_max = 100;
+    for (unpaid_bytes_ = std::min(unpaid_bytes_ + written, waits_max * bytes_per_wait);
+         unpaid_bytes_ >= bytes_per_wait; unpaid_bytes_ -= bytes_per_wait)
+      if (is_lagging_ && compaction_backlog() > 0) // That call also looks whether they still lag.
+        own_.errors->wait_for_change();
+  }
+
   parts own_;
   std::shared_ptr<rocks_moment> moment_ = std::make_shared<rocks_moment>();
   std::shared_ptr<rocks_moment> reader_ = std::make_shared<rocks_moment>();
@@ -254,6 +267,9 @@ private:
   std::future<void> compaction_;
   mutable std::uint64_t backlog_version_ = UINT64_MAX;
   mutable std::uint64_t backlog_ = 0;
+  mutable bool is_lagging_ =
+    false; // As of the last compaction_backlog(), which the store asks for as it grows.
+  std::size_t unpaid_bytes_ = 0;
 };
 
 table_result<open_table::parts> open_for_reading(const std::filesystem::path& folder) {

@@ -159,6 +159,27 @@ TEST_CASE("events: readers share a watch, which is repeated while any of them is
   feeds.wait({}, std::exchange(reader, nullptr));
   feeds.end({}, encode(log_page{}));
   CHECK((sent == 4 && feeds.watches() == 0));
+
+  feeds.wait({}, reader = std::make_shared<counting_reader>());
+  for (int failures = 0; failures < 100; ++failures, feeds.retry()) {
+    REQUIRE(reader->pages == 0);
+    feeds.end({}, call_failed(call_errc::unavailable, ""));
+  }
+  CHECK(reader->pages == 1);
+}
+
+TEST_CASE_METHOD(watched_shard, "events: a reader that keeps up passes those that wait for the store",
+                 "[unit][durable]") {
+  for (int turns = 0; turns < 2; ++turns)
+    REQUIRE(run(appending(40, 100'000)));
+  for (std::uint64_t number = 0; number <= 80; number += 2)
+    watch({number});
+  const auto live = calls;
+  begin(appending(1));
+  one.end_job();
+  one.end_job();
+  const auto ended = one.take<attempt_ended>();
+  CHECK((std::ranges::count(ended, live, &attempt_ended::entry) == 1 && ended.size() < 20));
 }
 
 } // namespace events_test

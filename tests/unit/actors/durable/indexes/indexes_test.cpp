@@ -88,7 +88,7 @@ TEST_CASE("indexes: encoded values sort like the values, and none begins with an
 
 TEST_CASE_METHOD(upgraded_shard, "indexes: a fill outlasts a restart, and leaves changed actors alone",
                  "[unit][durable]") {
-  start<2>({""});
+  start<2>({"22"}); // This is the last key of the first page.
   CHECK_THAT(find(1).error().text, Contains("0 of 1 shards"));
   add_to(1, 1'000);
   add_to(11, 9'000);
@@ -184,6 +184,20 @@ TEST_CASE("indexes: a change needs a higher version", "[unit][durable]") {
   CHECK_FALSE(next_layout(later, indexed));
   ++later.version;
   CHECK(next_layout(later, next_layout(later, indexed).value()));
+}
+
+TEST_CASE_METHOD(upgraded_shard, "indexes: a crash stops the fill until an operator resumes it",
+                 "[unit][durable]") {
+  start<2>({"22"});
+  one->feed(process_crashed{one->blocked.at(0).message.get(), nullptr});
+  one->settle();
+  start<2>();
+  CHECK(one->turns == 0);
+  CHECK_THAT(find(1).error().text, Contains("the state of 22 has crashed"));
+  order(call_request::action::resume, "");
+  CHECK(first(1'000).size() == 100);
+  disk.records["adder"] = encode(kind_record{3});
+  CHECK_THAT(find(1).error().text, Contains("newer program"));
 }
 
 } // namespace indexes_test
