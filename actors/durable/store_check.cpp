@@ -10,6 +10,7 @@
 #include "actors/durable/layout.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 #include "actors/durable/store/store_copy.hpp"
+#include "actors/durable/threads/crash_watch.hpp"
 #include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>
@@ -126,6 +127,8 @@ private:
       return add_failure(actor, "states of a later version");
     std::size_t size = 0;
     std::shared_ptr<void> object;
+    const letter checked{.to = actor};
+    const crash_scope blame{checked, nullptr};
     if (const auto error = exception_from([&] {
           object = of->make(record->state, record->version);
           size = of->save(object.get()).size();
@@ -254,6 +257,7 @@ private:
 
 expected<store_report, explained> check_store(const std::vector<kind>& kinds, frozen_store& store,
                                               const std::function<void(std::size_t)>& progress) {
+  watch_for_crashes();
   return check_kinds(kinds).and_then([&] { return store_checker{kinds, store, progress}.run(); });
 }
 

@@ -71,7 +71,7 @@ async function load_state(path, row) {
   const {state, error} = await load_exactly(`durable/${path}`, {signal}).catch(failure => ({error: failure.message}));
   loading--;
   row.error = error && signal.aborted ? "no answer in time" : error;
-  row.fields = state && Object.entries(state).map(([name, value]) =>
+  row.fields = error ? undefined : Object.entries(state ?? {}).map(([name, value]) =>
     [name, shortened(typeof value === "string" ? value : JSON.stringify(value), cell_text_max)]);
   row.next_ms = performance.now() + rest_ms + rest_factor * (performance.now() - begun_ms);
   draw();

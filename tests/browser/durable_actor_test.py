@@ -90,6 +90,8 @@ class ActorView(DurableTest):
         self.wait_for_texts("#durable-keys th", ["Key", "total", "note", "list"])
         self.durable.errors.clear()
         self.wait_for_texts("#durable-keys td", [*ada, "bob", 2, "", ""])
+        self.durable.states[b"bob"] = None
+        self.wait_for_texts("#durable-keys td", [*ada, "bob", "", "", ""])
 
     def test_chosen_actor_stays_in_sight_while_the_table_changes(self):
         self.durable.states = {b"k%d" % number: {"total": 1} for number in range(25)}

@@ -70,6 +70,11 @@ class Rooms(Case):
         table.write_bytes(table.read_bytes().replace(text, text.upper()))
         node = self.start()
         self.assert_error(node.post("room/big/Recent", {"count": 255}), 500, "restore a backup")
+        after = 0
+        while (page := node.request("GET", f"room/big/_logs/lines?after={after}"))[0] == 200:
+            after = page[1]["entries"][-1]["number"]
+        self.assert_error(page, 500, f"the entry {after + 1} of the log is damaged")
+        self.assertGreater(after, LINES - 105)
         expect(node.call("room/big/Recent")["lines"], self.lines[-20:])
         expect(node.call("room/big/Say", {"name": "ada"}), {"number": LINES + 1})
 

@@ -126,7 +126,8 @@ class Events(Rooms):
         self.say("1", "2\x1b")
         words = ["durable", "follow", "room", "r", "lines"]
         expect(self.node.command(*words, "--no-wait", "--after", "1"), '2 {"name":"ada","text":"2\\u001b"}\n')
-        expect(self.node.command(*words, "--no-wait", "--after", "2"), "")
+        expect(self.node.command(*words, "--no-wait", "--after", self.node.get(LOG)["next"]), "")
+        self.assertIn("map members\nlog lines has 2 entries", self.node.command("durable", "show", "room", "r"))
         self.assertIn("but lines", self.node.failing_command(*words[:-1], "line"))
 
         api = f"127.0.0.1:{free_port()}"
@@ -166,6 +167,7 @@ class Queries(Rooms):
         expect(self.node.command("durable", "keys", "room", "--by", "members", "--from", "2", "--backward"), "a\nd\nb\n")
         for wrong in ("by=member", "is=1", "by=members&is=", "by=members&is=-1", "by=members&after=00", "by=members&limit=1001"):
             self.assert_error(self.node.request("GET", f"room?{wrong}"), 400)
+        self.assert_error(self.node.request("GET", "room/a/_maps/members?backward=true"), 400)
         pages = self.node.pages("room/a/_maps/members", "entries", 4)
         expect([each["key"] for page in pages for each in page], sorted(map(str, range(1, 12))))
         expect(self.node.get("room/c/_maps/members"), {"entries": [], "next": None})

@@ -130,6 +130,15 @@ int run_durable_show(const durable_options& options) {
   return print_answer("durable show", answer, options.json, [](const json_object& actor) {
     const auto& state = actor.at("state");
     std::cout << (state.is_null() ? "no stored state" : printable(boost::json::serialize(state))) << '\n';
+    if (const auto* const kept = actor.if_contains("collections"))
+      for (const auto& each : kept->as_array()) {
+        if (const auto& one = each.as_object(); one.contains("last"))
+          std::cout << fmt::format("log {} has {} entries, up to number {}\n", text_in(one, "name"),
+                                   number_in(one, "last").value() + 1 - number_in(one, "first").value(),
+                                   number_in(one, "last").value());
+        else
+          std::cout << "map " << text_in(one, "name") << '\n';
+      }
     const auto now_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds{1};
     for (const auto& timer : actor.at("timers").as_array())
       std::cout << fmt::format("timer {} is due in {:.1f} s\n", text_in(timer.as_object(), "name"),

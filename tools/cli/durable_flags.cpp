@@ -89,7 +89,7 @@ void add_reading_commands(CLI::App& durable, std::function<int()>& chosen) {
                   run_durable_follow, chosen}
     .with_actor()
     .with("log", &durable_options::log, "LOG", "the name of the log")
-    .with("--after", &durable_options::id, "N", "begin behind the entry with this number or id", false)
+    .with("--after", &durable_options::id, "ID", "begin behind the entry with this number or id", false)
     .with_flag("--no-wait", &durable_options::stops_at_end, "end with the latest entry");
 }
 

@@ -84,7 +84,8 @@ private:
                       : fmt::format(R"({{"id":"{}","number":{},"value":{}}})", id_, number, field("data")))
                 << '\n';
     else if (is_reset)
-      complain(fmt::format("{}: the log was trimmed, deleted or restored, and goes on with entry {}",
+      complain(fmt::format("{}: the log does not go on from there (was it trimmed, deleted or restored?), so "
+                           "entry {} comes next",
                            follow_command, number + 1));
     else
       std::cout << number << ' ' << printable(field("data")) << '\n';

@@ -20,9 +20,14 @@ expected<std::string, explained> ask_durable(const durable_options& options, htt
   request.raw_path = "/api/v1/durable";
   for (const auto& segment : segments)
     request.raw_path += "/" + percent_encoded(segment);
+  constexpr int silent_tries = 3;
+  int tries = 0;
   const auto answer = repeat_while_busy(options, [&] {
     request.body = body.empty() ? nullptr : whole_body(body);
-    return transfer(options, request, answer_limit);
+    auto got = transfer(options, request, answer_limit);
+    if (got && retry_after(*got) && ++tries == silent_tries)
+      complain("still trying: " + refusal(*got));
+    return got;
   });
   if (!answer) {
     auto text = answer.error().text;

@@ -9,7 +9,9 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include <linux/sockios.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <ctime>
@@ -36,6 +38,11 @@ std::string first_lines(unsigned status, bool keep) {
   return fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nConnection: {}\r\n", status,
                      std::string_view{reason.data(), reason.size()}, current_date(),
                      keep ? "keep-alive" : "close"); // HTTP/1.0 clients expect "keep-alive"
+}
+
+int unacknowledged_in(boost::asio::ip::tcp::socket& socket) {
+  int size = 0;
+  return ::ioctl(socket.native_handle(), SIOCOUTQ, &size) == 0 ? size : 0;
 }
 
 } // namespace
@@ -121,6 +128,7 @@ void http_answer::write(std::string head, std::string body, std::string_view tai
 void http_answer::write_rest() {
   // The limit is for each part that the client takes, so a slow network can get a large answer.
   const auto& limits = core_->limits;
+  unacknowledged_ = is_live_ ? unacknowledged_in(*socket_) : 0;
   wait(events_ ? limits.event_reader_time
        : left_ ? limits.file_time
                : limits.request_time,
@@ -140,6 +148,9 @@ void http_answer::write_rest() {
 }
 
 void http_answer::too_slow() {
+  // On a slow link, the socket can take longer than the limit to become writable, although the client reads.
+  if (const auto left = unacknowledged_in(*socket_); left < std::exchange(unacknowledged_, left))
+    return wait(core_->limits.event_reader_time, &http_answer::too_slow);
   ++core_->counters->slow_readers;
   abort();
 }

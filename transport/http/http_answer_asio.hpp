@@ -71,6 +71,7 @@ private:
   boost::beast::buffers_suffix<std::array<boost::asio::const_buffer, 3>> rest_; ///< not sent yet
   step written_ = nullptr;
   bool writing_ = false;
+  int unacknowledged_ = 0; ///< The bytes in the socket's buffer when the wait for the client began.
 
   std::string head_; ///< of a file, until its first piece is there
   std::shared_ptr<http_body> stream_;

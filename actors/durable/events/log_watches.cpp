@@ -113,8 +113,12 @@ std::optional<call_outcome> log_watches::read(shard_data& data, watch& one, cons
     }
   } catch (const entry_missed&) {
     return std::nullopt;
-  } catch (const std::runtime_error& damage) {
-    return call_failed(call_errc::failed, damage.what());
+  } catch (const std::runtime_error&) {
+    if (one.wanted.count > 1) { // The entries before the damage can still be read.
+      one.wanted.count = (until - page.end.number + 1) / 2;
+      one.reader = nullptr;
+      return read(data, one, log, std::move(page));
+    }
   }
   if (page.entries.empty() && page.end.number < until)
     return call_failed(call_errc::failed, fmt::format("the entry {} of the log is damaged: restore a backup",

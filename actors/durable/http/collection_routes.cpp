@@ -52,6 +52,12 @@ std::optional<shown_collection> collection_for(const worker_pointer& service, bo
   const auto* const of = kind_for(*service, segments.at(0), reply);
   if (of == nullptr)
     return std::nullopt;
+  for (const auto* of_queries : {"is", "from", "until", "backward"})
+    if (request.has_parameter(of_queries)) {
+      reply(
+        rejection(400, fmt::format("this route has no parameter {}: it takes after and limit", of_queries)));
+      return std::nullopt;
+    }
   if (segments.at(1).size() > key_max) {
     reply(rejection(400, fmt::format("a key has 1 to {} bytes, not {}", key_max, segments[1].size())));
     return std::nullopt;

@@ -73,9 +73,9 @@ const kind::index* index_for(const kind& of, const http_request& request, const 
   std::vector<std::string_view> names;
   for (const auto& each : of.indexes)
     names.push_back(each.name);
-  reply(rejection(
-    400, names.empty() ? fmt::format("{} keeps no index", of.name)
-                       : fmt::format("`by` must name an index of {}: {}", of.name, fmt::join(names, ", "))));
+  reply(rejection(400, names.empty() ? fmt::format("{} keeps no index", of.name)
+                                     : fmt::format("a query needs `by` with an index of {}: {}", of.name,
+                                                   fmt::join(names, ", "))));
   return nullptr;
 }
 

@@ -13,8 +13,6 @@ namespace {
 constexpr std::size_t filled_page_bytes = 32U << 10U;
 constexpr std::size_t filled_page_actors = 16;
 
-constexpr auto filling_table = "(indexes)";
-
 std::string fill_key(const kind& of) {
   return fill_prefix + std::string{of.name};
 }
@@ -59,7 +57,7 @@ void index_filler::take_loaded(const std::string& key, const std::optional<std::
 
 bool index_filler::stop_after_crash(const letter& culprit, store_job& next) {
   for (auto& each : passes_)
-    if (culprit.table == filling_table && each.of->name == culprit.to.kind && !each.stored.cursor.empty()) {
+    if (culprit.table.empty() && each.of->name == culprit.to.kind && !each.stored.cursor.empty()) {
       each.stored.trouble = fmt::format("the state of {} has crashed the process", printable(culprit.to.key));
       each.save(next);
       return true;
@@ -101,7 +99,7 @@ void index_filler::take_page(const record_page& page) {
 turn_job index_filler::begin_evaluation() {
   stage_ = stage::evaluating;
   const auto* const of = passes_[current_].of;
-  evaluated_ = std::make_shared<letter>(letter{.to = {std::string{of->name}, {}}, .table = filling_table});
+  evaluated_ = std::make_shared<letter>(letter{.to = {std::string{of->name}, {}}});
   turn_job job{evaluated_, of, nullptr};
   job.chore = [of, work = batch_, blamed = evaluated_] { work->evaluate(*of, blamed->to); };
   return job;

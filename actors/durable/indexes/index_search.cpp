@@ -91,8 +91,8 @@ expected<index_entries, explained> merge_shards(std::size_t shards, key_range ke
     auto pages = store.scan(open);
     if (!pages)
       return unexpected(pages.error());
-    for (auto& page : *pages)
-      std::ranges::move(page.records, std::back_inserter(best));
+    for (const auto& page : *pages)
+      std::ranges::copy(page.records, std::back_inserter(best));
     std::ranges::sort(best, comes_before, &index_entries::value_type::first);
     best.resize(std::min(best.size(), count));
     for (std::size_t i = 0; i < open.size(); ++i) {

@@ -58,6 +58,8 @@ void log_crash(const letter& work) {
   crash_line line;
   if (work.role == letter_role::task)
     line << "the task " << short_name_of(work.table) << " of " << work.to.kind << " " << work.to.key;
+  else if (work.table.empty())
+    line << "migrating or indexing the state of " << work.to.kind << " " << work.to.key;
   else
     line << "the handler of " << work.to.kind << " " << work.to.key << " for " << short_name_of(work.table);
   (line << " has crashed the process").write();
