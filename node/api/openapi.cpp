@@ -92,7 +92,9 @@ public:
     read["operationId"] = fmt::format("{}.{}.{}", kind.name, sort, kept.name);
     read.at("tags").as_array().front() = std::string{kind.name};
     auto& parameters = read.at("parameters").as_array();
-    parameters.erase(parameters.begin(), parameters.begin() + 2); // These are the kind and the name.
+    // The first three are the kind, the key and the name, of which only the key is left to choose.
+    parameters.erase(parameters.begin() + 2);
+    parameters.erase(parameters.begin());
     const auto entry = json_schema_of(kept.table, durable::json_direction::out,
                                       document_.at("components").at("schemas").as_object());
     auto& answer = read.at("responses").at("200");

@@ -141,10 +141,10 @@ troupe_mutation(rollback_hidden_from_readers SOURCE actors/durable/store/entries
   SCENARIO durable-rollbacks CHECK ledger-entries-right SEEDS 50)
 troupe_mutation(index_entry_in_later_commit SOURCE actors/durable/shard/shard_data.cpp
   FIND "return std::exchange(next_, {})"
-  REPLACE "auto job = std::exchange(next_, {}); auto& now = job.commit.changes;
-    if (const auto entry = now.lower_bound(\"i\"); now.size() > 1 && entry != now.lower_bound(\"j\"))
-      changes.insert(now.extract(entry));
-    return job"
+  REPLACE "store_job later$<SEMICOLON> const auto entry = changes.lower_bound(std::string{index_prefix})$<SEMICOLON> \
+    if (changes.size() > 1 && entry != changes.end() && entry->first.front() == index_prefix) \
+      { later.commit.changes.insert(changes.extract(entry))$<SEMICOLON> } \
+    return std::exchange(next_, later)"
   SCENARIO durable-collections CHECK shards-consistent SEEDS 50)
 troupe_mutation(outdated_entry_cached SOURCE actors/durable/collections/stored_entries.cpp
   FIND "newer.lower_bound(loaded.key)" REPLACE "newer.end()"

@@ -57,6 +57,7 @@ constexpr command_example command_examples[] = {
   {"durable", "troupe durable status"},
   {"durable status", "troupe durable status"},
   {"durable keys", "troupe durable keys {kind}"},
+  {"durable follow", "troupe durable follow {kind} ada lines --after 100"},
   {"durable show", "troupe durable show {kind} ada"},
   {"durable delete", "troupe durable delete {kind} ada"},
   {"durable pause", "troupe durable pause {kind} ada"},
