@@ -23,7 +23,11 @@ class Stream:
     def __init__(self, node, path=LOG, last_id=""):
         connection = node.connect()
         connection.sock.settimeout(PATIENCE_S)
-        connection.request("GET", f"/api/v1/durable/{path}", headers={"Accept": "text/event-stream", "Last-Event-ID": last_id, "Connection": "close"})
+        connection.request(
+            "GET",
+            f"/api/v1/durable/{path}",
+            headers={"Accept": "text/event-stream", "Last-Event-ID": last_id, "Connection": "close"},
+        )
         self.response = connection.getresponse()
         self.close = self.response.close
 
@@ -65,8 +69,13 @@ class Events(Rooms):
         expect(self.follow(LOG + "?after=2").texts(1), texts[2:])
         pages = [self.node.get(LOG + "?limit=2")]
         pages.append(self.node.get(f"{LOG}?after={pages[0]['next']}"))
-        expect([(each["number"], each["value"]["text"]) for page in pages for each in page["entries"]], list(enumerate(texts, 1)))
-        expect(self.node.get(LOG + "?after=3"), {"entries": [], "first": 1, "last": 3, "reset": False, "next": early.id})
+        expect(
+            [(each["number"], each["value"]["text"]) for page in pages for each in page["entries"]],
+            list(enumerate(texts, 1)),
+        )
+        expect(
+            self.node.get(LOG + "?after=3"), {"entries": [], "first": 1, "last": 3, "reset": False, "next": early.id}
+        )
         for wrong in ("-1", "x", "1-2-3", "1" * 30):
             self.assert_error(self.node.request("GET", f"{LOG}?after={wrong}"), 400, "number of an entry")
         self.assert_error(self.node.request("GET", "room/r/_logs/members"), 404, "but lines")
@@ -134,7 +143,9 @@ class Events(Rooms):
         self.node = Worker(make_folder(self.program, self.folder / "all"), 1, "embedded", *LOOPBACK[:2], "--api", api)
         self.addCleanup(self.node.kill)
         self.node.start(self.program).wait_until_ready()
-        with subprocess.Popen([self.program, *words, "--json", "--api", api, "--token", TOKEN], stdout=subprocess.PIPE) as shell:
+        with subprocess.Popen(
+            [self.program, *words, "--json", "--api", api, "--token", TOKEN], stdout=subprocess.PIPE
+        ) as shell:
             try:
                 self.say("before")
                 expect(json.loads(shell.stdout.readline())["value"]["text"], "before")
@@ -164,8 +175,17 @@ class Queries(Rooms):
         after = self.node.get("room?by=members&backward=true&limit=3")["next"]
         expect(keys(self.node, f"backward=true&after={after}"), ["b"])
         self.node.command("durable", "delete", "room", "c")
-        expect(self.node.command("durable", "keys", "room", "--by", "members", "--from", "2", "--backward"), "a\nd\nb\n")
-        for wrong in ("by=member", "is=1", "by=members&is=", "by=members&is=-1", "by=members&after=00", "by=members&limit=1001"):
+        expect(
+            self.node.command("durable", "keys", "room", "--by", "members", "--from", "2", "--backward"), "a\nd\nb\n"
+        )
+        for wrong in (
+            "by=member",
+            "is=1",
+            "by=members&is=",
+            "by=members&is=-1",
+            "by=members&after=00",
+            "by=members&limit=1001",
+        ):
             self.assert_error(self.node.request("GET", f"room?{wrong}"), 400)
         self.assert_error(self.node.request("GET", "room/a/_maps/members?backward=true"), 400)
         pages = self.node.pages("room/a/_maps/members", "entries", 4)
@@ -179,10 +199,19 @@ class Values(Case):
 
     def test_each_type_is_asked_for_as_json_shows_it(self):
         key, text = "k" * 256, "x" * 500
-        self.node.call(f"shelf/{key}/Values", {"speed": "Express", "single": 0.1, "id": 2**64 - 1, "data": [*text.encode()]})
+        self.node.call(
+            f"shelf/{key}/Values", {"speed": "Express", "single": 0.1, "id": 2**64 - 1, "data": [*text.encode()]}
+        )
         self.node.call("shelf/plain/Values", {})
         for wanted, queries in {
-            key: ("speed&is=Express", "speed&from=1", "single&is=0.1", f"id&is={2**64 - 1}", f"text&is={text}", "text&from=x"),
+            key: (
+                "speed&is=Express",
+                "speed&from=1",
+                "single&is=0.1",
+                f"id&is={2**64 - 1}",
+                f"text&is={text}",
+                "text&from=x",
+            ),
             "plain": ("speed&is=Normal", "single&is=-0", "text&is=", "empty&is=true", f"text&until={text[:100]}"),
         }.items():
             for query in queries:
@@ -216,16 +245,23 @@ class Cluster(Rooms):
             events = []
 
             def go_on(worker):
-                with closing(Stream(worker, f"room/{reader % 10}/_logs/lines", events[-1]["id"] if events else "")) as stream:
+                with closing(
+                    Stream(worker, f"room/{reader % 10}/_logs/lines", events[-1]["id"] if events else "")
+                ) as stream:
                     while not events or '"end"' not in events[-1]["data"]:
                         events.append(stream.next())
                 return True
 
             on_any_worker(reader, go_on)
-            return [(each.get("event"), int(each["id"].split("-")[1]), json.loads(each["data"]).get("text")) for each in events]
+            return [
+                (each.get("event"), int(each["id"].split("-")[1]), json.loads(each["data"]).get("text"))
+                for each in events
+            ]
 
         def say(room, text):
-            on_any_worker(room, lambda worker: worker.post(f"room/{room}/Say", {"name": "ada", "text": text}, text)[0] == 200)
+            on_any_worker(
+                room, lambda worker: worker.post(f"room/{room}/Say", {"name": "ada", "text": text}, text)[0] == 200
+            )
 
         def kill_in_turn():
             for worker in workers:

@@ -88,7 +88,7 @@ TEST_CASE("indexes: encoded values sort like the values, and none begins with an
 
 TEST_CASE_METHOD(upgraded_shard, "indexes: a fill outlasts a restart, and leaves changed actors alone",
                  "[unit][durable]") {
-  start<2>({"22"}); // This is the last key of the first page.
+  start<2>({"22", "37"}); // These keys end the first two pages.
   CHECK_THAT(find(1).error().text, Contains("0 of 1 shards"));
   add_to(1, 1'000);
   add_to(11, 9'000);
