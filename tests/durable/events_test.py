@@ -115,7 +115,7 @@ class Events(Rooms):
         for text in texts:
             self.say(text)
             expect(awake.texts(1), [text])
-        if "san.so" not in Path(f"/proc/{self.node.process.pid}/maps").read_text():  # Sanitizers keep freed memory.
+        if not re.search(b"__[at]san_init", self.program.read_bytes()):  # Sanitizers keep freed memory.
             self.assertLess(anonymous_kib() - before, 50_000)
         expect(stuck[0].texts(len(texts)), texts)
 
