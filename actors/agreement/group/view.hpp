@@ -23,7 +23,8 @@ struct view {
   /// The changes that members have asked for and that have not happened, each with its verified approvals.
   std::map<reconfig, std::vector<approval>> requests = {};
   std::set<reconfig> forced = {}; ///< by `trust` and `untrust` in this generation, apart from the founders
-  std::set<reconfig> prevoted = {}; ///< for the next generation, by more than a third of the members
+  /// The changes that more than a third of the members have prevoted for the next generation.
+  std::set<reconfig> prevoted = {};
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }

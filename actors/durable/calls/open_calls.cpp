@@ -64,8 +64,8 @@ void open_calls::admit(shard_id shard, channel_id from, attempt call) {
   const auto tries = call.tries;
   open_call admitted{.latest = std::move(call), .caller = from, .callers_tries = tries};
   // The call goes back without an outcome. The error `overloaded` would claim that it has had no effect, but
-  // an earlier attempt may have had one. A watch gets the error, as a returned one would pause its sender's
-  // calls.
+  // an earlier attempt may have had one. A watch has no effect, so it does get that error. If a watch went
+  // back without an outcome, its sender would pause all calls to this shard.
   const bool is_unnumbered = admitted.latest.request->is_unnumbered();
   if (const auto added = add(shard, admitted); !added)
     complete(

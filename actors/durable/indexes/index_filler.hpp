@@ -39,7 +39,7 @@ public:
   /// Stops the pass of a kind if any shard has crashed the process in such a pass, and returns whether it
   /// did. Skipping one actor would not do, as many states may have the same flaw.
   bool stop_after_crash(const letter& culprit, store_job& next);
-  /// Lets a pass go on that a crash or damage has stopped.
+  /// Continues to fill the kind's indexes, if a crash or damage has stopped that work.
   void resume(std::string_view kind_name, store_job& next);
   /// The lines for the log, about actors that are left out.
   std::vector<note> take_notes() { return std::exchange(notes_, {}); }

@@ -23,7 +23,7 @@ namespace troupe::durable {
 /// Describes an actor as {kind, key, path}. A key may have any bytes, but JSON only holds UTF-8, so `key` may
 /// be altered. `path` has the exact key, percent-encoded as in a URL.
 boost::json::object actor_json(const actor_name& actor);
-/// A tuple becomes an array, and the key of an entry in a log is its number.
+/// Returns the key of an entry as JSON: an array for a tuple, and the entry's number for a log.
 boost::json::value entry_key_json(const kind::collection& in, std::string_view key);
 
 class cut_reader {

@@ -182,9 +182,9 @@ public:
   /// Returns a view for a snapshot. The previous view must have been destroyed. The default implementation
   /// returns an error, so a store that cannot keep a moment offers no snapshots.
   virtual expected<std::unique_ptr<frozen_store>, explained> freeze();
-  /// Returns a view for queries. Another thread may use it, too, but it keeps no moment: each scan sees all
-  /// commits that have ended. The previous reader may fail from now on. With null, queries take turns with
-  /// the commits.
+  /// Returns a reader that queries use on their own thread while the store commits. Unlike a frozen view,
+  /// each scan sees the latest commits. The previous reader may fail from now on. If a store returns null,
+  /// its queries take turns with its commits.
   virtual std::unique_ptr<frozen_store> open_reader() { return nullptr; }
 
   /// Locks out the release 0.3.0, which would drop the collections and indexes of each actor that it writes.
