@@ -101,10 +101,11 @@ void lay_out(signed_vote& vote, std::string_view network) {
   const auto group = to_wire(vote.group);
   const auto voter = key_of(vote.voter);
   const auto subject = proposes ? key_of(vote.change.who) : wire::Key32{};
+  const auto voters = to_wire(vote.voters.value_or(digest{}));
   builder.Finish(wire::CreateVoteBody(
     builder, &group, vote.gen.value(), &voter, static_cast<std::uint8_t>(vote.ballot),
     proposes ? static_cast<std::uint8_t>(vote.change.kind) : std::uint8_t{0}, proposes ? &subject : nullptr,
-    nested_at, consent_at, faults_at, approvals_at, vote.round));
+    nested_at, consent_at, faults_at, approvals_at, vote.round, vote.voters ? &voters : nullptr));
   vote.body.assign(builder.GetBufferPointer(), builder.GetBufferPointer() + builder.GetSize());
   vote.id = signing_digest(vote_purpose, network, vote.body);
 }
@@ -187,6 +188,8 @@ expected<signed_vote_ptr, agreement_codec_errc> read_vote(const wire::SignedVote
   vote->voter = actor_of(*body.voter());
   vote->ballot = static_cast<ballot_kind>(body.ballot());
   vote->round = body.round();
+  if (body.voters() != nullptr)
+    vote->voters = from_wire(*body.voters());
   vote->seal = from_wire(*from.signature());
   vote->id = signing_digest(vote_purpose, network, vote->body);
   const auto read =
@@ -238,11 +241,10 @@ signed_vote make_proposal(std::string_view network, const group_id& group, gener
   return vote;
 }
 
-expected<signed_vote, agreement_codec_errc> make_ballot(std::string_view network, const group_id& group,
-                                                        generation gen, const peer_id& voter,
-                                                        ballot_kind ballot,
-                                                        std::vector<signed_vote_ptr> nested,
-                                                        std::vector<fault> faults, std::uint32_t round) {
+expected<signed_vote, agreement_codec_errc>
+make_ballot(std::string_view network, const group_id& group, generation gen, const peer_id& voter,
+            ballot_kind ballot, std::vector<signed_vote_ptr> nested, std::vector<fault> faults,
+            std::uint32_t round, const std::optional<digest>& voters) {
   signed_vote vote;
   vote.group = group;
   vote.gen = gen;
@@ -250,6 +252,7 @@ expected<signed_vote, agreement_codec_errc> make_ballot(std::string_view network
   vote.ballot = ballot;
   vote.nested = std::move(nested);
   vote.faults = std::move(faults);
+  vote.voters = voters;
   vote.round = round;
   const auto by_id = [](const signed_vote_ptr& a, const signed_vote_ptr& b) { return a->id < b->id; };
   std::sort(vote.nested.begin(), vote.nested.end(), by_id);

@@ -86,6 +86,8 @@ struct signed_vote {
   std::set<std::pair<peer_id, reconfig>> proposals; ///< the proposals at the leaves, with their proposers
   std::set<reconfig> changes;                       ///< the same changes without the proposers
   std::uint32_t round = 0; ///< only a group whose changes need approval votes in rounds
+  /// A round change names the members that its voter counts, as make_group_id() does for founders.
+  std::optional<digest> voters;
 };
 
 /// Makes an unsigned vote with its body encoded. The caller signs `id` and sets `seal`.
@@ -97,7 +99,7 @@ signed_vote make_proposal(std::string_view network, const group_id& group, gener
 expected<signed_vote, agreement_codec_errc>
 make_ballot(std::string_view network, const group_id& group, generation gen, const peer_id& voter,
             ballot_kind ballot, std::vector<signed_vote_ptr> nested, std::vector<fault> faults = {},
-            std::uint32_t round = 0);
+            std::uint32_t round = 0, const std::optional<digest>& voters = std::nullopt);
 
 /// The bundle for `vote`: the votes nested in it, then the vote itself.
 flat<wire::MembershipVote> encode(const signed_vote& vote);

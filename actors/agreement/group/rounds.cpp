@@ -69,6 +69,9 @@ void rounds::count_one(const signed_vote_ptr& vote) {
   if (faults_.contains(vote->voter) || (vote->voter != self_ && !view_.is_member(vote->voter)))
     return;
 
+  if (vote->ballot == ballot_kind::round_change)
+    if (auto& known = round_changes_[vote->voter]; !known || known->round < vote->round)
+      known = vote;
   auto& latest = latest_[vote->voter];
   if (!latest || position_of(*latest) < position_of(*vote))
     latest = vote;
@@ -86,6 +89,7 @@ void rounds::count_one(const signed_vote_ptr& vote) {
 void rounds::reset() {
   round_ = {};
   latest_.clear();
+  round_changes_.clear();
   faults_.clear();
   candidates_.clear();
   timer_.stop();
@@ -166,10 +170,20 @@ bool rounds::is_locked_against(const signed_vote_ptr& precommit) const {
   // A quorum of former members does not rule out that today's members have decided the locked change.
   if (meets_each_quorum(*lock, view_))
     return rank_of(precommit, view_) < rank_of(lock, view_);
-  // A lock of former members must give way in turn, or both locks would hold for ever. It waits until all
-  // members are in this round, as a missing one may have taken the decision of the former members.
+  // A lock of former members must give way in turn, or both locks would hold for ever.
   return precommit->round < lock->round &&
-         (!meets_each_quorum(*precommit, view_) || round_reached_by(view_.voters().size()) < round_.number);
+         (!meets_each_quorum(*precommit, view_) || !have_all_same_members());
+}
+
+/// Whether each member has entered this round with today's members. A member that is missing may have taken
+/// the decision of the former members, and one that lacks a `trust` or `untrust` may still do so.
+bool rounds::have_all_same_members() const {
+  const auto today = make_group_id(options_.network, view_.voters());
+  return std::ranges::all_of(view_.voters(), [&](const peer_id& member) {
+    const auto found = round_changes_.find(member);
+    return found != round_changes_.end() && found->second->round >= round_.number &&
+           found->second->voters == today;
+  });
 }
 
 std::optional<reconfig> rounds::own_choice() const {
@@ -195,7 +209,7 @@ election::next_vote rounds::prevote(const reconfig& change) const {
 election::next_vote rounds::change_round(std::uint32_t number) const {
   out_.log(info, "[MBR] the vote on generation {} goes into round {}", view_.gen.next().value(), number);
   return *make_ballot(options_.network, *view_.group, view_.gen.next(), self_, ballot_kind::round_change, {},
-                      {}, number);
+                      {}, number, make_group_id(options_.network, view_.voters()));
 }
 
 /// Makes a precommit of a quorum of prevotes, or a decision of a quorum of precommits.

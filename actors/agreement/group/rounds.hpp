@@ -45,12 +45,14 @@ private:
   next_vote prevote(const reconfig& change) const;
   next_vote change_round(std::uint32_t number) const;
   bool is_locked_against(const signed_vote_ptr& precommit) const;
+  bool have_all_same_members() const;
   std::optional<reconfig> own_choice() const;
   std::optional<std::uint32_t> round_reached_by(std::size_t members) const;
   bool counts(const peer_id& voter) const { return view_.is_member(voter) && !faults_.contains(voter); }
 
   round_state round_; ///< the round of this node's latest vote
   votes_by_voter latest_;
+  votes_by_voter round_changes_; ///< the latest one of each voter
   std::map<peer_id, fault> faults_;
   std::map<reconfig, candidate> candidates_;
   brb::timer timer_;

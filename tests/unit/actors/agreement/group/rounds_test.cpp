@@ -54,7 +54,8 @@ struct group {
   signed_vote_ptr ballot(std::size_t voter, std::uint32_t round, const votes& nested = {}) {
     const auto kind = nested.empty() ? ballot_kind::round_change : ballot_kind::super_majority;
     return note(crafted_votes::sealed(
-      make_ballot(cluster_network, id, generation{1}, actor_number(voter), kind, nested, {}, round).value()));
+      make_ballot(cluster_network, id, generation{1}, actor_number(voter), kind, nested, {}, round, voters)
+        .value()));
   }
   signed_vote_ptr precommit(std::size_t voter, std::uint32_t round, std::size_t leaver) {
     return ballot(voter, round,
@@ -75,6 +76,7 @@ struct group {
 
   agreement_cluster cluster;
   group_id id = *cluster[0].view().group;
+  digest voters = id; ///< What the ballots of the test say about their members.
   std::map<std::tuple<std::uint32_t, std::size_t, peer_id>, votes_by_voter>
     seen; ///< by round, depth and leaver
 };
@@ -331,10 +333,13 @@ TEST_CASE_METHOD(group, "rounds: a lock of former members gives way once no memb
   std::uint32_t round = 2;
   while (leader_of(round) != 4)
     ++round;
+  voters = make_group_id(cluster_network, cluster[0].members());
   give({ballot(4, round), ballot(5, round), prevote(4, round, 1)});
   CHECK(own().ballot == ballot_kind::round_change);
+  const bool has_commands = GENERATE(false, true);
+  voters = has_commands ? voters : id;
   give({ballot(1, round)});
-  CHECK(own().change.who == actor_number(1));
+  CHECK((own().change.who == actor_number(1)) == has_commands);
 }
 
 TEST_CASE_METHOD(group, "rounds: a member that was cut off accepts a locked change whose approver is gone",
