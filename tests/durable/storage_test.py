@@ -14,8 +14,10 @@ import threading
 import time
 import unittest
 
+from cluster_test import LOOPBACK
 from durable_node import PATIENCE_S, REPOSITORY, Case, DurableNode, eventually, expect, run
 from programs import Node
+from workers import TOKEN, Worker, make_folder, wait_until_even
 
 OWN_MOUNTS = "OWN_MOUNTS" in os.environ
 RELEASE = REPOSITORY / "tests/compat/releases/a6ae209"
@@ -81,6 +83,29 @@ class FullDisk(Storage):
         node = OnFaultyDisk(self.program, self.link_to("disk/data"), f"COMPACTION_PACE={self.folder}/pace")
         self.addCleanup(node.__exit__)
         return node, pace
+
+    def test_a_worker_starts_on_a_shared_store_that_is_full(self):
+        disk = self.small_disk(16)
+        worker = Worker(make_folder(self.program, disk / "all"), 1, "embedded", *LOOPBACK)
+        worker.log = self.folder / "worker.log"
+        self.addCleanup(worker.kill)
+        count = self.fill(worker.start(self.program).wait_until_ready())
+        for end in (worker.kill, worker.stop):
+            end()
+            fill_up(disk)
+            wait_until_even([worker.start(self.program).wait_until_ready()])
+            self.assertIsNotNone(worker.get("counter/k0")["state"])
+        for number in range(count):
+            worker.command("durable", "delete", "counter", f"k{number}", "--token", TOKEN)
+        eventually(lambda: worker.call("counter/new/Fill", {"bytes": 100_000}))
+
+    def test_calls_go_on_while_compactions_lag(self):
+        disk = self.small_disk(64)
+        node, pace = self.start_with_paced_compactions()
+        self.addCleanup(os.close, pace)
+        numbers = itertools.count()
+        while len(list(disk.glob("data/durable/*.sst"))) < 20:  # From 16 files on, the store slows its writes down.
+            node.call(f"counter/k{next(numbers)}/Fill", {"bytes": 100_000})
 
     def test_deleting_makes_room(self):
         self.small_disk(40)

@@ -14,6 +14,16 @@
 namespace troupe::durable {
 namespace {
 
+/// Returns the room that a commit of handlers needs in a shared store. That includes a reserve: on a full
+/// disk, a worker could otherwise store no leases, and so would not even answer reads.
+std::size_t room_for(const record_changes& changes) {
+  constexpr std::size_t copied_for_each_record = 8U << 10U;
+  std::size_t size = 2U << 20U;
+  for (const auto& [key, value] : changes)
+    size += copied_for_each_record + (value ? value->size() : 0);
+  return size;
+}
+
 /// Each group of commits is a transaction of LMDB.
 ///
 /// A commit first checks its epoch and then writes. The lock covers both steps, or another process could
@@ -80,6 +90,8 @@ private:
     for (const auto* each : commits)
       for (const auto& [key, value] : each->changes)
         changes.insert_or_assign(table_key(each->shard, key), value);
+    if (lock_ && !table_.reserve(room_for(changes)) && !may_use_reserve(commits))
+      return unexpected(store::store_errc::no_space);
     return table_.write(changes).map([this] { unwritten_.clear(); });
   }
 

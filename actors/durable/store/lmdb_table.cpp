@@ -386,6 +386,21 @@ actor_store::result<> lmdb_table::write(const record_changes& changes) {
   return unexpected(is_full && is_unchanged ? store_errc::no_space : store_errc::io_failed);
 }
 
+bool lmdb_table::reserve(std::size_t size) {
+  int file = -1;
+  if (!last_transaction() || ::mdb_env_get_fd(environment_.get(), &file) != 0)
+    return true; // The write reports why the table cannot be opened.
+  const auto used = lmdb::extent_of(environment_.get());
+  const auto end = used ? used->pages * used->page_size : 0;
+  if (!used || end + size <= allocated_)
+    return true;
+  if (::fallocate(file, FALLOC_FL_KEEP_SIZE, static_cast<off_t>(end), static_cast<off_t>(size)) != 0 &&
+      lmdb::is_disk_full(errno))
+    return free_pages_from(environment_.get(), 0) * used->page_size + std::max(allocated_, end) >= end + size;
+  allocated_ = end + size;
+  return true;
+}
+
 /// Adds the free pages that LMDB has left out at the end of the file. view() would take their lack for
 /// damage. No other process may write meanwhile.
 void lmdb_table::extend_file() const {

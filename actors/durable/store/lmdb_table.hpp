@@ -33,6 +33,9 @@ public:
   /// Applies the changes in one transaction, and syncs it. The error no_space means that nothing was written.
   /// After any other error, the whole transaction may have been committed.
   actor_store::result<> write(const record_changes& changes);
+  /// Returns whether the table can take so many more bytes, in its free pages or behind the end of its file.
+  /// The room behind the end is allocated, so that no other program can take it.
+  bool reserve(std::size_t size);
   /// Begins a long read: returns a walker over the table as it is now, which any thread may call. While that
   /// walker exists, LMDB uses no freed page again, so the file grows. The walker fails with `restarted` after
   /// the map had to grow, after a failed write(), and after the next freeze().
@@ -56,6 +59,7 @@ private:
   std::filesystem::path folder_;
   environment environment_; ///< An error closes the environment, and the next transaction opens it again.
   std::shared_ptr<long_read> long_read_;
+  std::size_t allocated_ = 0; ///< The offset up to which reserve() has allocated the file.
 };
 
 } // namespace troupe::durable
