@@ -222,6 +222,17 @@ class Values(Case):
 
 
 class Cluster(Rooms):
+    def test_a_log_that_the_owner_does_not_know_yet_is_no_final_error(self):
+        server = Server(self.folder / "server")
+        self.addCleanup(server.kill)
+        original = make_folder(self.program, self.folder / "all")
+        for number, program in enumerate((Case.programs / "bank", self.program), 1):
+            worker = Worker(original, number, server.url, *LOOPBACK).start(program)
+            self.addCleanup(worker.kill)
+            worker.wait_until_ready()
+        for path in (LOG, "room?by=members"):
+            self.assert_error(worker.request("GET", path), 503, "on the worker that has the shard")
+
     def test_100_readers_miss_nothing_while_the_workers_are_killed_in_turn(self):
         server = Server(self.folder / "server")
         self.addCleanup(server.kill)

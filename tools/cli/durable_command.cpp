@@ -62,6 +62,9 @@ void print_durable_status(const json_object& answer) {
   if (const auto* const blocked = answer.if_contains("blocked"))
     for (bool is_first = true; const auto& actor : blocked->as_array())
       std::cout << (std::exchange(is_first, false) ? "\n" : "") << "blocked: " << actor_in(actor) << '\n';
+  for (const auto& kind : answer.at("kinds").as_array())
+    if (kind.as_object().contains("trouble"))
+      std::cout << '\n' << text_in(kind.as_object(), "trouble") << '\n';
 }
 
 void print_paused(const json_object& answer) {

@@ -127,8 +127,8 @@ public:
   /// an `expected<stored_log<Value>::page, call_error>`, on one of the threads for handlers. It may block:
   /// the next page is only fetched when it has returned.
   ///
-  /// The subscription outlasts crashes and moves of the actor. An error is one that would not pass, such as a
-  /// damaged entry or an exception of `take`, and no page follows it.
+  /// The subscription outlasts crashes and moves of the actor. So `take` only gets an error that is
+  /// permanent, such as a damaged entry or its own exception, and no page follows that error.
   template <class Value, class Callback>
   [[nodiscard]] subscription follow(const stored_log<Value>& log, log_position after, Callback take) const {
     return all_.follow({Kind::kind, key_}, std::string{log.name}, after,

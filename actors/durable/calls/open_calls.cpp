@@ -115,7 +115,8 @@ void open_calls::hand_over(shard_id shard, channel_id to, std::vector<attempt>& 
 bool open_calls::collect(call_queue& from, channel_id holder, std::size_t count,
                          std::vector<attempt>& calls) const {
   // A call that has timed out in a blocked handler keeps its entry, but is never repeated. If it counted as
-  // open, the shard would have to keep the answers of all later calls. The same holds for a watch.
+  // open, the shard would have to keep the answers of all later calls. A watch does not count as open either,
+  // as it can wait for seconds.
   const auto lowest =
     std::find_if(from.calls.lower_bound(from.lowest_open), from.calls.end(), [](const auto& each) {
       return !each.second.is_completed && !each.second.latest.request->is_unnumbered();

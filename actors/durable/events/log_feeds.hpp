@@ -28,8 +28,8 @@ inline bool may_pass(const call_error& error) {
          error.code == call_errc::unavailable;
 }
 
-/// How a watch has ended: with a page that has news, or with an error. An error that may pass only comes
-/// after about watch_timeout, so that a client can try another worker.
+/// The result of a watch, which all its readers share. A temporary error is only reported after the watch has
+/// failed for about watch_timeout. The client can then try another worker.
 struct log_news {
   expected<log_page, call_error> page;
   /// The page as server-sent events. The readers take it one after the other, and the first one that needs

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The routes that show the logs and maps of an actor (docs/reference/http-api.md, "Durable actors"). Entries
-// become JSON on a thread for handlers, as an older entry needs the `migrate` of the user.
+// The routes that show the logs and maps of an actor (docs/reference/http-api.md, "Durable actors").
+// Converting an older entry to JSON runs the user's `migrate`, which may block, so that work is done on a
+// thread for handlers.
 #include "actors/durable/http/routes_interface.hpp"
 
 #include "actors/durable/calls/client_interface.hpp"

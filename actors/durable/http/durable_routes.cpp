@@ -156,6 +156,10 @@ json::object overview_of(worker_state& service) {
     busy.insert(busy.end(), shared.busiest.begin(), shared.busiest.end());
     for (const auto& each : shared.blocked)
       blocked.push_back(actor_json(each));
+    for (auto& each : kinds)
+      if (const auto why = shared.stopped_fills.find(each.at("name").as_string().c_str());
+          why != shared.stopped_fills.end())
+        each.as_object()["trouble"] = why->second;
   }
   std::ranges::stable_sort(busy, std::greater{}, &busy_actor::turns);
   json::array busiest;

@@ -59,10 +59,37 @@ bool index_filler::stop_after_crash(const letter& culprit, store_job& next) {
   for (auto& each : passes_)
     if (culprit.table.empty() && each.of->name == culprit.to.kind && !each.stored.cursor.empty()) {
       each.stored.trouble = fmt::format("the state of {} has crashed the process", printable(culprit.to.key));
-      each.save(next);
+      each.save(next); // All shards stop, and the report of the crash is in the log already.
       return true;
     }
   return false;
+}
+
+void index_filler::stop(pass& stopped, std::string trouble, store_job& next) {
+  notes_.push_back({note::level::error, stopped_fill_text(stopped.of->name, trouble)});
+  stopped.stored.trouble = std::move(trouble);
+  stopped.save(next);
+}
+
+/// Counting the calls, and not the time, keeps a process that was frozen from blaming a state.
+void index_filler::stop_if_stuck(store_job& next) {
+  constexpr int looks_max = 10;
+  if (stage_ != stage::evaluating || ++batch_->looks < looks_max)
+    return;
+  const auto culprit = actor_with(batch_->page.records.at(batch_->current).first);
+  stop(passes_[current_], fmt::format("the program's code hangs on the state of {}", printable(culprit.key)),
+       next);
+  stage_ = stage::idle;
+  is_restarted_ = false;
+  evaluated_ = nullptr;
+}
+
+std::map<std::string, std::string> index_filler::troubles() const {
+  std::map<std::string, std::string> all;
+  for (const auto& each : passes_)
+    if (!each.stored.trouble.empty())
+      all.emplace(each.of->name, stopped_fill_text(each.of->name, each.stored.trouble));
+  return all;
 }
 
 void index_filler::resume(std::string_view kind_name, store_job& next) {
@@ -92,7 +119,8 @@ void index_filler::add_reads(store_job& next) {
 }
 
 void index_filler::take_page(const record_page& page) {
-  batch_ = std::make_shared<batch>(batch{page});
+  batch_ = std::make_shared<batch>();
+  batch_->page = page;
   stage_ = page.records.empty() ? stage::correcting : stage::to_evaluate;
 }
 
@@ -106,7 +134,9 @@ turn_job index_filler::begin_evaluation() {
 }
 
 void index_filler::batch::evaluate(const kind& of, actor_name& blamed) {
-  for (const auto& [key, value] : page.records) {
+  for (std::size_t place = 0; const auto& [key, value] : page.records) {
+    current = place++;
+    looks = 0;
     if (key.front() == index_prefix) {
       if (const auto actor = indexed_actor(key, value))
         suspects.push_back({actors_prefix(of) + *actor, key});
@@ -171,14 +201,8 @@ void index_filler::end_page(store_job& next) {
   if (std::exchange(is_restarted_, false))
     return;
   auto& [of, stored, left_out] = passes_[current_];
-  if (ended->page.next.empty()) { // The scan has met damage, so nobody knows which actors it has missed.
-    notes_.push_back(
-      {note::level::error,
-       fmt::format("the indexes of {} cannot be filled, as the store is damaged: restore a backup",
-                   of->name)});
-    stored.trouble = "the store is damaged";
-    return passes_[current_].save(next);
-  }
+  if (ended->page.next.empty()) // The scan has met damage, so nobody knows which actors it has missed.
+    return stop(passes_[current_], "the store is damaged", next);
   if (left_out == 0 && !ended->failures.empty())
     notes_.push_back({note::level::error, ended->failures.front()});
   left_out += ended->failures.size();

@@ -13,6 +13,8 @@
 #include "actors/durable/shard/turn_runner.hpp"
 #include "actors/runtime/machine.hpp"
 
+#include <atomic>
+
 namespace troupe::durable {
 
 class index_filler {
@@ -39,9 +41,14 @@ public:
   /// Stops the pass of a kind if any shard has crashed the process in such a pass, and returns whether it
   /// did. Skipping one actor would not do, as many states may have the same flaw.
   bool stop_after_crash(const letter& culprit, store_job& next);
-  /// Continues to fill the kind's indexes, if a crash or damage has stopped that work.
+  /// Stops a pass whose thread does not get past one state. Otherwise each reload of the shard would block
+  /// one more thread. Call this about once a second.
+  void stop_if_stuck(store_job& next);
+  /// Says why each stopped pass has stopped, by the name of its kind.
+  std::map<std::string, std::string> troubles() const;
+  /// Continues to fill the kind's indexes, if that work has stopped.
   void resume(std::string_view kind_name, store_job& next);
-  /// The lines for the log, about actors that are left out.
+  /// The lines for the log, about actors that are left out and passes that have stopped.
   std::vector<note> take_notes() { return std::exchange(notes_, {}); }
 
 private:
@@ -63,11 +70,14 @@ private:
     record_page page;
     std::vector<suspect> suspects = {};
     std::vector<std::string> failures = {};
+    std::atomic<std::size_t> current = 0; ///< The record that evaluate() works on.
+    std::atomic<int> looks = 0;           ///< How often stop_if_stuck() has seen that record.
 
     void evaluate(const kind& of, actor_name& blamed);
   };
 
   void end_page(store_job& next);
+  void stop(pass& stopped, std::string trouble, store_job& next);
 
   std::vector<pass> passes_;
   std::size_t current_ = 0;

@@ -50,6 +50,12 @@ void set_indexed(state_record& actor, std::string_view record_key, std::vector<s
   actor.indexed = std::move(now);
 }
 
+std::string stopped_fill_text(std::string_view kind_name, const std::string& trouble) {
+  const std::string name{kind_name};
+  return "the indexes of " + name + " cannot be filled, as " + trouble +
+         " (fix that, and then type `durable resume " + name + "`)";
+}
+
 // ---- values
 
 std::string encode_indexed(std::string_view text) {

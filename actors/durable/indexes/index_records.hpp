@@ -42,6 +42,8 @@ struct fill_record {
   bool is_purging() const { return cursor.starts_with(index_prefix); }
 };
 
+std::string stopped_fill_text(std::string_view kind_name, const std::string& trouble);
+
 struct index_query {
   std::string from = {}; ///< An encoded value, like `until`. Empty for an open end.
   std::string until = {};

@@ -62,11 +62,7 @@ expected<std::uint64_t, call_error> require_filled(const kind& of, std::size_t s
       if (fill->version > of.version)
         return newer_index();
       if (fill->version == of.version && !is_ready && !fill->trouble.empty())
-        return query_failed(
-          call_errc::paused,
-          fmt::format(
-            "the indexes of {0} cannot be filled, as {1} (fix that, and then type `durable resume {0}`)",
-            of.name, fill->trouble));
+        return query_failed(call_errc::paused, stopped_fill_text(of.name, fill->trouble));
       ready += fill->version == of.version && is_ready ? 1U : 0U;
       left_out += fill->left_out;
     }

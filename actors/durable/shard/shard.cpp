@@ -85,6 +85,7 @@ void shard::handle(const lease_renewed& renewed, time_point now) {
   suspects_.watch(at(now));
   tasks_.watch(at(now));
   watches_.end_old(at(now));
+  data_.watch_fill();
   look_after_records(now);
   report_backlog(now);
   flush(now);

@@ -58,6 +58,7 @@ public:
   /// Returns up to `count` loaded actors with the most turns, in descending order.
   std::vector<busy_actor> busiest(std::size_t count) const;
   std::set<actor_name> blocked_actors() const { return turns_.blocked_actors(); }
+  auto stopped_fills() const { return data_.filler().troubles(); }
   // These two are for the checks of the laboratory.
   const shard_data& data() const { return data_; }
   std::size_t held_bytes() const { return out_.held_bytes(); }

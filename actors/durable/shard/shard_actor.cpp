@@ -111,6 +111,7 @@ public:
       const std::scoped_lock lock{shared().guard};
       shared().busiest.swap(busiest);
       shared().blocked = core_->machine().blocked_actors();
+      shared().stopped_fills = core_->machine().stopped_fills();
     });
   }
   void wake(const timer_fired& fired) {

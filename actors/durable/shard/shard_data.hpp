@@ -76,6 +76,7 @@ public:
       forbid_reserve();
   }
   bool stop_fill(const letter& culprit) { return filler_.stop_after_crash(culprit, next_); }
+  void watch_fill() { filler_.stop_if_stuck(next_); }
   void resume_fill(std::string_view kind_name) { filler_.resume(kind_name, next_); }
   index_filler& filler() { return filler_; }
   const index_filler& filler() const { return filler_; }

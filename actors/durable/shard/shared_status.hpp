@@ -33,7 +33,8 @@ struct shared_status {
   shard_status status;
   /// The actors with the most turns, as of the last renewal of the shard's lease.
   std::vector<busy_actor> busiest;
-  std::set<actor_name> blocked; ///< Likewise, the actors that wait for a blocked handler.
+  std::set<actor_name> blocked;                     ///< Likewise, the actors that wait for a blocked handler.
+  std::map<std::string, std::string> stopped_fills; ///< See index_filler::troubles().
   std::uint64_t turns = 0;
   std::uint64_t blocked_turns = 0;  ///< Turns whose handler has run for more than a second.
   std::vector<turn_counts> by_kind; ///< Indexed like the kinds. Empty until the first turn.

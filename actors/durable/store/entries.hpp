@@ -14,8 +14,9 @@ constexpr char garbage_prefix = 'g';
 /// The place behind an entry of a log.
 struct log_position {
   std::uint64_t number = 0; ///< 0 is the place before the first entry.
-  /// A number alone may mean another entry once the actor was deleted, or the store has gone back in time. So
-  /// a log draws a new term whenever it grows under a new lease. With 0, the term is not checked.
+  /// The term is a random id of the lease under which the entry was read. Without the term, a reader would
+  /// not notice that a deletion or a restore has given its number to another entry. A term of 0 is not
+  /// checked.
   std::uint64_t term = 0;
 
   friend auto operator<=>(const log_position&, const log_position&) = default;

@@ -200,4 +200,22 @@ TEST_CASE_METHOD(upgraded_shard, "indexes: a crash stops the fill until an opera
   CHECK_THAT(find(1).error().text, Contains("newer program"));
 }
 
+TEST_CASE_METHOD(upgraded_shard, "indexes: code that hangs stops the fill, and blocks only one thread",
+                 "[unit][durable]") {
+  start<2>({"22"});
+  for (int looks = 0; looks < 10; ++looks) {
+    REQUIRE(one->machine.stopped_fills().empty());
+    one->feed(lease_renewed{one->epoch, one->now + 3s});
+  }
+  one->settle();
+  CHECK_THAT(one->only<note>().text, Contains("hangs on the state of 22"));
+  one->grant();
+  CHECK(one->blocked.size() == 1);
+  CHECK(find(1).error().text == one->machine.stopped_fills().at("adder"));
+  one->blocking.clear();
+  order(call_request::action::resume, "");
+  one->finish();
+  CHECK(first(1'000).size() == 100);
+}
+
 } // namespace indexes_test
