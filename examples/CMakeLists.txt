@@ -17,7 +17,7 @@ foreach(source ${sources})
   add_dependencies(examples_built ${name})
 endforeach()
 
-foreach(name bank rate_limiter orders rooms) # durable actors
+foreach(name bank rate_limiter orders rooms shop) # durable actors
   add_subdirectory(${name})
   add_dependencies(examples_built ${name})
 endforeach()

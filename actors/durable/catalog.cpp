@@ -252,7 +252,7 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
   // for which it might have to wait.
   const auto changes = catalog_changes(kinds, store);
   if (changes && std::ranges::any_of(kinds, [](const kind& each) {
-        return !each.collections.empty() || !each.indexes.empty();
+        return !each.collections.empty() || !each.indexes.empty() || each.has_flows();
       }))
     if (const auto raised = store.raise_format(); !raised)
       return catalog_unusable(describe(raised.error()));

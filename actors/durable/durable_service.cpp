@@ -5,7 +5,7 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/calls/client_interface.hpp"
-#include "actors/durable/catalog.hpp"
+#include "actors/durable/flows/flow_check.hpp"
 #include "actors/durable/leases/cluster_interface.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
 #include "actors/durable/shard/shared_status.hpp"
@@ -74,15 +74,18 @@ open_store(const std::string& url, const std::vector<kind>& kinds, const service
 /// Checks that the program may run on this store, and returns the identity of the store, if it needs one.
 expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, actor_store& records,
                                                 const cluster_options& cluster, const std::string& owner,
-                                                const node_context& context) {
+                                                const node_context& context, bool breaks_flows) {
   if (const auto known = cluster.expects ? cluster.expects->check(records) : expected<void, explained>{};
       !known)
     return unexpected(known.error());
   // A worker only checks its kinds here, and enters them when it gets shards. Entering newer versions now
   // would lock out the older workers that still serve.
-  if (const auto fit = fit_kinds(kinds, records).and_then([&] {
-        return cluster.link ? expected<void, catalog_error>{} : enter_kinds(kinds, records, owner);
-      });
+  if (const auto fit = fit_kinds(kinds, records)
+                         .and_then([&] { return admit_build(kinds, records, owner, breaks_flows); })
+                         .and_then([&] {
+                           return cluster.link ? expected<void, catalog_error>{}
+                                               : enter_kinds(kinds, records, owner);
+                         });
       !fit)
     return unexpected<explained>(fit.error());
   return cluster.expects ? cluster.expects->settle(records, owner, context) : store_identity{};
@@ -139,7 +142,8 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
   if (!records)
     return unexpected(records.error());
   const auto identity =
-    simulated ? store_identity{} : enter_store(kinds, **records, cluster, owner, links.context);
+    simulated ? store_identity{}
+              : enter_store(kinds, **records, cluster, owner, links.context, with.flag("break_flows"));
   if (!identity)
     return unexpected(identity.error());
   const auto new_fields =
@@ -263,7 +267,9 @@ service clustered_service(std::vector<kind> kinds, cluster_options cluster,
      setting{"task_threads",
              "tasks that run at the same time; each kind also gets its share of them while others hang",
              number{16}}
-       .range(1, 1'024)},
+       .range(1, 1'024),
+     setting{"break_flows",
+             "start even if this program cannot replay some open flows, which then become stuck", false}},
     [kinds, cluster, simulated](const service_links& links, const section_values& with,
                                 const stored_state& state) {
       return make_parts(kinds, cluster, simulated, links, with, state);

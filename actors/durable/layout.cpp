@@ -24,6 +24,8 @@ constexpr auto state_root = "(state)";
 constexpr std::string_view entries_root = "(entries ";
 /// The `type` of this root lists the indexes. A kind without any lacks the root.
 constexpr auto indexes_root = "(indexes)";
+/// A kind has a root with this text, a table and ")" for each message that begins a flow, or once did.
+constexpr std::string_view flow_root = "(flow ";
 // The note of a root has these words in its `name` if the kind takes the table as a message or as a task.
 constexpr std::string_view message_role = "message ";
 constexpr std::string_view task_role = "task ";
@@ -138,12 +140,17 @@ expected<kind_record, explained> layout_of(const kind& of) {
     for (const auto table : {handler.table, handler.answer_table})
       tables.emplace(table, table);
   for (const auto& runner : of.tasks)
-    tables.emplace(runner.table, runner.table);
+    for (const auto table : {runner.table, runner.result_table})
+      tables.emplace(table, table);
   for (const auto& kept : of.collections)
     tables.emplace(root_of(kept), kept.table);
   return layout_with(of.version, tables).map([&](kind_record layout) {
     for (const auto& kept : of.collections)
       layout.fields[root_of(kept)] = {type_of(kept), std::string{kept.name}};
+    for (const auto& each : of.handlers)
+      if (each.begin_flow != nullptr)
+        layout.fields[fmt::format("{}{})", flow_root, each.table)] = {
+          "flow", fmt::format("the flow {}", short_name_of(each.table))};
     std::set<std::string> indexes;
     for (const auto& each : of.indexes)
       indexes.insert(fmt::format("{} {}", each.name, each.type));
@@ -276,7 +283,7 @@ public:
 
 private:
   objection changed_collection() const {
-    bool had_any = false;
+    bool had_any = of_.has_flows();
     for (const auto& [path, stored] : before_.fields) {
       if (path != root_of(path) || !path.starts_with(entries_root))
         continue;
@@ -288,7 +295,7 @@ private:
     }
     for (const auto& [path, field] : now_.fields)
       if (before_.version == now_.version && path == root_of(path) && !before_.fields.contains(path) &&
-          (path.starts_with(entries_root) || (had_any && path == state_root)))
+          (path.starts_with(entries_root) || path.starts_with(flow_root) || (had_any && path == state_root)))
         return fmt::format("{} is new (write `static constexpr unsigned version = {};` in the kind, so that "
                            "older programs cannot drop it)",
                            field.name, now_.version + 1);
@@ -384,7 +391,8 @@ void add_new_fields(const kind& of, const kind_record& before, field_names& to) 
 }
 
 std::optional<letter> coming_answer(const std::vector<kind>& kinds, const letter& waiting) {
-  const auto* const of = waiting.is_answered ? nullptr : find_kind(kinds, waiting.to.kind);
+  const auto* const of =
+    waiting.is_answered || waiting.waiter.flow != 0 ? nullptr : find_kind(kinds, waiting.to.kind);
   if (of == nullptr)
     return std::nullopt;
   if (const auto* const handler = of->handler_for(waiting.table);
@@ -419,7 +427,7 @@ dropped_tables::dropped_tables(const kind& of, const kind_record& before) {
 
 std::optional<explained> dropped_tables::objection_to(const letter& waiting) const {
   const bool is_task = waiting.role == letter_role::task;
-  if (!(is_task ? tasks_ : messages_).contains(waiting.table))
+  if (waiting.answers_flow() || !(is_task ? tasks_ : messages_).contains(waiting.table))
     return std::nullopt;
   const auto* const sort = is_task                              ? "a task"
                            : waiting.role == letter_role::timer ? "a timer"

@@ -77,6 +77,8 @@ std::vector<metric> metrics_of(worker_state& service) {
     sum.tasks += shared.status.tasks;
     sum.dead_letters += shared.status.dead_letters;
     sum.keys += shared.status.keys;
+    sum.flows += shared.status.flows;
+    sum.stuck_flows += shared.status.stuck_flows;
   }
   const auto& stored = *service.store;
   const auto* const history = stored.records->history();
@@ -92,7 +94,10 @@ std::vector<metric> metrics_of(worker_state& service) {
     gauge("waiting_messages", "messages between actors that wait in an outbox or a mailbox", sum.messages),
     gauge("waiting_tasks", "tasks that run or wait", sum.tasks),
     gauge("dead_letters", "dead letters in the store", sum.dead_letters),
-    gauge("idempotency_keys", "idempotency keys in the store, except those of the release 0.3.0", sum.keys),
+    gauge("idempotency_keys",
+          "idempotency keys and results of flows in the store, except those of the release 0.3.0", sum.keys),
+    gauge("open_flows", "flows that have begun and not ended, including stuck ones", sum.flows),
+    gauge("stuck_flows", "flows that wait for another build or for an operator", sum.stuck_flows),
     gauge("log_watches", "places in logs at which readers of this process wait",
           service.client->feeds().watches()),
     gauge("waiting_call_bytes", "memory of the calls that have no answer yet",

@@ -2,6 +2,7 @@
 // Implements store_check.hpp. It holds one page of records at a time, so its memory does not grow with the
 // store.
 #include "actors/durable/store_check.hpp"
+#include "actors/durable/flows/flow_check.hpp"
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
@@ -58,7 +59,9 @@ public:
             prefix == actor_prefix ? check_state(shard, key, value) : check_letter(shard, prefix, value);
           });
         });
-      step = step.and_then([&] { return check_index_entries(shard); });
+      step = step.and_then([&] { return check_index_entries(shard); }).and_then([&] {
+        return check_flows(shard);
+      });
     }
     return step.map([&] { return std::move(report_); });
   }
@@ -174,6 +177,29 @@ private:
     return read;
   }
 
+  expected<void, explained> check_flows(shard_id shard) {
+    using enum flow_checker::verdict;
+    flow_checker checker{
+      kinds_, [&](const flow_record& flow, flow_checker::verdict found, const std::string& why) {
+        if (const auto* const of = find_kind(kinds_, flow.start.to.kind))
+          ++counts_of(*of).flows;
+        if (found != fits)
+          add_finding(found == lacks_kind         ? report_.lacking
+                      : found == has_other_values ? report_.warnings
+                                                  : report_.failures,
+                      flow.start.to.kind,
+                      found == is_damaged
+                        ? "damaged flows"
+                        : fmt::format("open flows of {}{}", short_name_of(flow.start.table),
+                                      found == differs ? " that this program would break" : ""),
+                      fmt::format("{} {}{}{}", printable(flow.start.to.key), flow_id_text(flow.id),
+                                  why.empty() ? "" : ": ", why));
+      }};
+    return each_record(shard, range_of({flow_prefix}, checked_page_bytes),
+                       std::bind_front(&flow_checker::add, &checker))
+      .map([&] { checker.finish(); });
+  }
+
   void check_entry(const actor_name& actor, const std::string& collection, const std::string& value) {
     const auto subject = "entries of " + printable(collection);
     const auto* const of = find_kind(kinds_, actor.kind);
@@ -213,7 +239,7 @@ private:
     if (stored->role == letter_role::task)
       check_body(*stored, of->runner_for(stored->table), subject);
     else
-      check_body(*stored, of->handler_for(stored->table), subject);
+      check_body(*stored, of->handler_for(stored->answers_flow() ? flow_table : stored->table), subject);
   }
 
   void check_dropped(const letter& waiting) {

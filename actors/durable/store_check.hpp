@@ -26,6 +26,7 @@ struct store_report {
     std::uint64_t tasks = 0;
     std::uint64_t dead_letters = 0;
     std::uint64_t entries = 0; ///< Of all maps and logs.
+    std::uint64_t flows = 0;
   };
   /// All records of one kind that have the same trouble.
   struct finding {
@@ -39,6 +40,8 @@ struct store_report {
   std::vector<std::string> refusals = {}; ///< Why the program would not start: at most one for each kind.
   std::vector<finding> failures = {};     ///< Records that the program cannot read, or would lose a value of.
   std::vector<finding> lacking = {};      ///< Records of kinds and messages that the program does not have.
+  std::vector<finding> warnings =
+    {}; ///< Flows that go on, although the program would have sent other values.
 };
 
 /// Compares the kinds with the catalog, and then reads and migrates each state, entry and letter as a turn

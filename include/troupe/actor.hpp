@@ -11,19 +11,25 @@
 
 namespace troupe {
 
+using durable::all;
+using durable::any;
+using durable::cancelled;
 using durable::collections;
 using durable::done;
+using durable::flow;
 using durable::history;
 using durable::index;
 using durable::kinds;
 using durable::messages;
 using durable::refusal;
 using durable::refused;
+using durable::step;
 using durable::stored_log;
 using durable::stored_map;
 using durable::task;
 using durable::task_options;
 using durable::turn;
 using durable::user;
+using durable::waits;
 
 } // namespace troupe

@@ -146,6 +146,24 @@ troupe_mutation(index_entry_in_later_commit SOURCE actors/durable/shard/shard_da
       { later.commit.changes.insert(changes.extract(entry))$<SEMICOLON> } \
     return std::exchange(next_, later)"
   SCENARIO durable-collections CHECK shards-consistent SEEDS 50)
+troupe_mutation(step_sent_in_replay SOURCE actors/durable/flows/flow_turns.cpp
+  FIND "frame->replay(stored)"
+  REPLACE "auto first = stored.journal.at(0)$<SEMICOLON> first.steps.clear()$<SEMICOLON> \
+    if (!flow.frame) { const auto before = draft_.save()$<SEMICOLON> \
+      flow_frame{*job_.of, flow.record, false}.run(first, draft_)$<SEMICOLON> const auto sent = draft_.result.orders$<SEMICOLON> \
+      draft_.restore(before)$<SEMICOLON> draft_.result.orders = sent$<SEMICOLON> } frame->replay(stored)"
+  SCENARIO durable-flows CHECK ledger-flows-right SEEDS 50)
+troupe_mutation(results_replayed_in_other_order SOURCE actors/durable/flows/flow_turns.cpp
+  FIND "frame->replay(stored)"
+  REPLACE "std::ranges::sort(stored.journal, {}, &journal_turn::woken_by)$<SEMICOLON> frame->replay(stored)"
+  SCENARIO durable-flows CHECK flows-end SEEDS 50)
+troupe_mutation(journal_in_later_commit SOURCE actors/durable/shard/shard_data.cpp
+  FIND "return std::exchange(next_, {})"
+  REPLACE "store_job later$<SEMICOLON> const auto entry = changes.lower_bound(std::string{garbage_prefix})$<SEMICOLON> \
+    if (changes.size() > 1 && entry != changes.begin() && std::prev(entry)->first.front() == flow_prefix) \
+      { later.commit.changes.insert(changes.extract(std::prev(entry)))$<SEMICOLON> } \
+    return std::exchange(next_, later)"
+  SCENARIO durable-flows CHECK flows-end SEEDS 50)
 troupe_mutation(outdated_entry_cached SOURCE actors/durable/collections/stored_entries.cpp
   FIND "newer.lower_bound(loaded.key)" REPLACE "newer.end()"
   SCENARIO durable-collections CHECK ledger-entries-right SEEDS 50)

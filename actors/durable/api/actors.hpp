@@ -53,14 +53,9 @@ public:
   template <class Kind, class Getter, class Token>
   auto find(const index<Getter>& by, const query<typename index_codec_of<Kind, Getter>::value_type>& wanted,
             std::chrono::nanoseconds timeout, Token&& token) const {
-    using values = index_codec_of<Kind, Getter>;
-    index_query encoded{values::pack(wanted.from), values::pack(wanted.until), wanted.after, wanted.limit,
-                        wanted.backward};
-    if (wanted.is)
-      encoded.only(values::pack(wanted.is));
     return complete_with<expected<found_keys, call_error>>(
-      std::forward<Token>(token), [all = *this, request = encoded.request(Kind::kind, by.name, values::type),
-                                   timeout](auto done) mutable {
+      std::forward<Token>(token),
+      [all = *this, request = request_for<Kind>(by, wanted), timeout](auto done) mutable {
         all.call(std::move(request), timeout,
                  [done = std::move(done)](const call_outcome& outcome) mutable { done(keys_in(outcome)); });
       });
@@ -116,11 +111,26 @@ public:
                           std::string{codec<Message>::table},
                           codec<Message>::pack(message)},
                          idempotency_key_};
-    return complete_with<result<Message>>(
-      std::forward<Token>(token), [all = all_, request = std::move(request), timeout](auto done) mutable {
-        all.call(std::move(request), timeout,
-                 [done = std::move(done)](call_outcome outcome) mutable { done(decoded<Message>(outcome)); });
-      });
+    return send<answer_of<Kind, Message>>(std::move(request), timeout, std::forward<Token>(token));
+  }
+
+  /// Goes on waiting for the flow of an ask() that has ended with `running`. `flow_id` is that error's
+  /// flow().
+  template <class Message, class Token>
+  auto await_flow(std::string flow_id, std::chrono::nanoseconds timeout, Token&& token) const {
+    return send<answer_of<Kind, Message>>({.message = {.to = {Kind::kind, key_},
+                                                       .table = std::string{codec<Message>::table},
+                                                       .tag = std::move(flow_id)},
+                                           .asks = call_request::action::await_flow},
+                                          timeout, std::forward<Token>(token));
+  }
+
+  /// Cancels a flow, and completes `token` with an `expected<done, call_error>` once that is stored. The flow
+  /// itself decides how it ends. Fails with `not_found` if the flow is not open.
+  template <class Token>
+  auto cancel_flow(std::string_view flow_id, std::chrono::nanoseconds timeout, Token&& token) const {
+    return send<done>({flow_letter({Kind::kind, key_}, {flow_id_in(flow_id), flow_command::cancel_flow})},
+                      timeout, std::forward<Token>(token));
   }
 
   /// Passes the committed entries behind `after` to `take`, page by page, and then each new one. `take` gets
@@ -138,12 +148,21 @@ public:
   }
 
 private:
+  template <class Answer, class Token>
+  auto send(call_request request, std::chrono::nanoseconds timeout, Token&& token) const {
+    return complete_with<expected<Answer, call_error>>(
+      std::forward<Token>(token), [all = all_, request = std::move(request), timeout](auto done) mutable {
+        all.call(std::move(request), timeout,
+                 [done = std::move(done)](call_outcome outcome) mutable { done(decoded<Answer>(outcome)); });
+      });
+  }
+
   /// A client may have another schema than the worker that answered. If the exception for such an answer
   /// escaped on a thread of the runtime, the caller would wait for ever.
-  template <class Message>
-  static result<Message> decoded(const call_outcome& outcome) {
+  template <class Answer>
+  static expected<Answer, call_error> decoded(const call_outcome& outcome) {
     try {
-      return outcome.map(codec<answer_of<Kind, Message>>::unpack);
+      return outcome.map(codec<Answer>::unpack);
     } catch (const std::invalid_argument& error) {
       return unexpected(
         call_error{call_errc::unavailable,

@@ -71,6 +71,11 @@ void actors::call(call_request&& request, duration timeout, std::function<void(c
     done(unexpected(no_kinds_error()));
   else if (request.asks == call_request::action::find)
     service_->find(std::move(request), timeout, std::move(done));
+  else if (const auto& asked = request.message; request.asks == call_request::action::await_flow)
+    service_->await_flow(asked.to, asked.tag, timeout,
+                         [table = asked.table, done = std::move(done)](const call_outcome& awaited) {
+                           done(outcome_of_flow(awaited, table));
+                         });
   else
     service_->call(std::move(request), timeout, std::move(done));
 }

@@ -11,7 +11,7 @@
 namespace troupe::durable {
 
 /// Why a call has no answer. After `timed_out` or `unavailable`, the call may have taken effect. After any
-/// other error, a stored actor is unchanged.
+/// other error, a stored actor is unchanged, unless the handler is a flow.
 ///
 /// The numbers are stored with the answers that are kept for repeated calls, so they must never change.
 enum class call_errc : std::uint8_t {
@@ -27,6 +27,7 @@ enum class call_errc : std::uint8_t {
   unavailable = 10,   ///< The node has stopped, has given up, or is restarting its actors.
   state_changed = 11, ///< The actor's state is not one that call_request::if_match names.
   paused = 12,        ///< An operator has paused the actor or its kind.
+  running = 13,       ///< The call has begun a flow, which has not ended before the timeout and goes on.
 };
 
 struct call_error {
@@ -39,8 +40,11 @@ struct call_error {
   /// Returns whether the call may have taken effect in spite of the error, or still may. Repeating such a
   /// call without an idempotency key can apply its message twice.
   bool may_have_happened() const {
-    return !is_untouched && (code == call_errc::timed_out || code == call_errc::unavailable);
+    return !is_untouched &&
+           (code == call_errc::timed_out || code == call_errc::unavailable || code == call_errc::running);
   }
+  /// Returns the id of the flow after `running`, and otherwise an empty text.
+  std::string flow() const;
 };
 
 /// The encoded answer of a handler, or the reason why there is none.
@@ -66,6 +70,9 @@ struct call_request {
     read_log, ///< Answers a log_read with a log_page.
     watch,    ///< Like `read_log`, but waits for some seconds if there is nothing new.
     find,     ///< Answers an index_query with found_keys. Any shard will do.
+    // In these two, `message.tag` is the id of a flow.
+    read_flow,  ///< Answers with the flow_record if the flow has ended, and otherwise fails with `running`.
+    await_flow, ///< Like `read_flow`, but waits until its timeout while the flow is open.
   };
   letter message;
   std::string idempotency_key = {}; ///< Empty if the call has no idempotency key.
@@ -76,9 +83,12 @@ struct call_request {
   /// Lets `resend` send a question or a task whose actor has already got a refusal. With `remove_letter`,
   /// the actor itself gets no refusal, which would bring it back after its deletion.
   bool is_forced = false;
+  /// If the call begins a flow, it ends with `running` as soon as that is committed. This flag stays in the
+  /// caller's process.
+  bool is_detached = false;
 
   /// Whether no shard ever keeps an answer for this call, so that the call may wait without holding any.
-  bool is_unnumbered() const { return asks >= action::read_log && asks <= action::find; }
+  bool is_unnumbered() const { return asks >= action::read_log && asks <= action::await_flow; }
 };
 
 } // namespace troupe::durable

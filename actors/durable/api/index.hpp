@@ -64,4 +64,14 @@ struct query {
   std::string after = {};                    ///< The `next` of the page before.
 };
 
+template <class Kind, class Getter, class Value>
+call_request request_for(const index<Getter>& by, const query<Value>& wanted) {
+  using values = index_codec_of<Kind, Getter>;
+  index_query encoded{values::pack(wanted.from), values::pack(wanted.until), wanted.after, wanted.limit,
+                      wanted.backward};
+  if (wanted.is)
+    encoded.only(values::pack(wanted.is));
+  return encoded.request(Kind::kind, by.name, values::type);
+}
+
 } // namespace troupe::durable

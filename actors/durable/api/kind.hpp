@@ -16,12 +16,20 @@
 namespace troupe::durable {
 
 struct context_maker;
+class flow_frame;
 class task;
 class turn;
 
 /// The name and the table of the timer that sends the next page of a turn::send_to_all(). Timers are stored,
 /// so this text must not change.
 constexpr std::string_view next_page_table = "troupe.send_to_all";
+
+/// The tables of a flow_letter(), and of the task that makes a flow's query. These texts are stored, too.
+constexpr std::string_view flow_table = "troupe.flow";
+constexpr std::string_view query_table = "troupe.find";
+
+/// Returns a number that changes with the code of this process. It is never 0.
+std::uint64_t this_build();
 
 struct kind {
   /// One `on` function of the user's struct.
@@ -40,6 +48,8 @@ struct kind {
     std::string_view old_table = {};
     /// Decodes and migrates `body` as `run` does, and throws likewise, but runs no handler.
     void (*read)(std::string_view body) = nullptr;
+    /// Takes the place of `run` if the handler is a flow. It runs the user's function up to its first wait.
+    void (*begin_flow)(flow_frame& frame, std::string_view body) = nullptr;
 
     /// Whether callers outside may send the message. `refusal` and `done` only come from actors.
     bool is_callable() const;
@@ -99,14 +109,25 @@ struct kind {
   /// The runtime's own handler for next_page_table. Null if the kind has no collections.
   const handler* next_page = nullptr;
   std::vector<index> indexes = {};
+  std::uint64_t build = this_build(); ///< A stuck flow is tried again when this has changed.
+
+  // The runtime's own rows, which have no functions.
+  static const handler wakes_flow;
+  static const task_runner runs_query;
+
+  bool has_flows() const;
 
   bool is_stored() const { return !state_table.empty(); }
   /// Returns null if the kind does not take this message.
   const handler* handler_for(std::string_view table) const {
-    return table == next_page_table ? next_page : find(handlers, table);
+    return table == next_page_table             ? next_page
+           : table == flow_table && is_stored() ? &wakes_flow
+                                                : find(handlers, table);
   }
   /// Returns null if the kind does not have this task.
-  const task_runner* runner_for(std::string_view table) const { return find(tasks, table); }
+  const task_runner* runner_for(std::string_view table) const {
+    return table == query_table ? &runs_query : find(tasks, table);
+  }
   /// Returns null if the kind does not keep such a collection.
   const collection* collection_named(std::string_view wanted) const {
     return find(collections, wanted, &collection::name);

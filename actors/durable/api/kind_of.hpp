@@ -8,22 +8,13 @@
 // errors.
 #pragma once
 
+#include "actors/durable/api/flow.hpp"
 #include "actors/durable/api/index.hpp"
 #include "actors/durable/api/kind.hpp"
 #include "actors/durable/api/turn.hpp"
 #include "actors/durable/events/log_page.hpp"
 
 namespace troupe::durable {
-
-template <class Kind, class Message>
-concept handles =
-  requires(Kind& actor, const Message& message, turn& current) { actor.on(message, current); };
-
-/// The type that a caller gets when it sends `Message` to `Kind`: the handler's return type, or `done` for
-/// void.
-template <class Kind, class Message>
-using answer_of =
-  as_message<decltype(std::declval<Kind&>().on(std::declval<const Message&>(), std::declval<turn&>()))>;
 
 template <class Kind>
 concept has_state = requires { &Kind::state; };
@@ -112,6 +103,24 @@ std::string run_watched_handler_of(void* actor, std::string_view body, turn& cur
   return answer;
 }
 
+template <class Kind, class Message>
+void begin_flow_of(flow_frame& frame, std::string_view body) {
+  const auto handle = std::make_shared<flow<Kind>>(frame);
+  frame.keep(handle);
+  const auto root = Kind::on(read_message<Kind, Message>(body), *handle);
+  frame.set_root(root.slot, [](flow_slot& result) {
+    return pack_result([&]() -> decltype(auto) { return decltype(root){&result}.get(); });
+  });
+}
+
+template <class Kind, class... Messages>
+constexpr bool has_flow_among(messages<Messages...>) {
+  return (begins_flow<Kind, Messages> || ...);
+}
+
+template <class Kind>
+concept has_flows = has_flow_among<Kind>(typename Kind::takes{}) || has_flow_among<Kind>(internal_of<Kind>{});
+
 /// Wraps the handler of `Message` in a function that takes and returns encoded tables.
 template <class Kind, class Message>
 kind::handler handler_of() {
@@ -120,18 +129,22 @@ kind::handler handler_of() {
     !is_internal || !Kind::takes::template has<Message>,
     "troupe: a message is both in the kind's `takes` and in its `internal`. Keep it in `takes` if "
     "it may come from outside, and otherwise in `internal`");
-  static_assert(is_internal || handles<Kind, Message>,
+  static_assert(is_internal || handles<Kind, Message> || begins_flow<Kind, Message>,
                 "troupe: a message in the kind's `takes` has no handler. Write a public "
                 "`Answer on(const Message&, troupe::turn&)` for it");
-  static_assert(!is_internal || handles<Kind, Message>,
+  static_assert(!is_internal || handles<Kind, Message> || begins_flow<Kind, Message>,
                 "troupe: a message in the kind's `internal` has no handler. Write a public "
                 "`void on(const Message&, troupe::turn&)` for it");
   kind::handler handler{};
-  if constexpr (handles<Kind, Message>) {
+  if constexpr (handles<Kind, Message> || begins_flow<Kind, Message>) {
     describe_message<Kind, Message>(handler);
     handler.answer_table = codec<answer_of<Kind, Message>>::table;
-    handler.is_const = handles<const Kind, Message>;
     handler.is_internal = is_internal;
+  }
+  if constexpr (begins_flow<Kind, Message>) {
+    handler.begin_flow = begin_flow_of<Kind, Message>;
+  } else if constexpr (handles<Kind, Message>) {
+    handler.is_const = handles<const Kind, Message>;
     handler.run = run_handler_of<Kind, Message>;
     if constexpr (handles<const Kind, Message> && has_state<Kind>)
       if constexpr (from_schema<decltype(Kind::state)>)
@@ -150,7 +163,7 @@ kind::task_runner runner_of() {
   kind::task_runner runner{};
   if constexpr (runs) {
     using result = as_message<decltype(Kind::run(std::declval<const Task&>(), std::declval<task&>()))>;
-    static_assert(std::is_same_v<result, done> || can_receive<Kind, result>,
+    static_assert(std::is_same_v<result, done> || can_receive<Kind, result> || has_flows<Kind>,
                   "troupe: the result of a task comes back as a message. Add it to the kind's `takes`, or to "
                   "its `internal`");
     describe_message<Kind, Task>(runner);
@@ -319,7 +332,7 @@ kind kind_of() {
     erased.save = [](const void* actor) { return state_codec::pack(static_cast<const Kind*>(actor)->state); };
     if constexpr (migrates_from_old_state<Kind>)
       erased.old_state_table = old_state_codec<Kind>::table;
-  } else if constexpr (decltype(keeps_of<Kind>())::collection_count > 0) {
+  } else if constexpr (decltype(keeps_of<Kind>())::collection_count > 0 || has_flows<Kind>) {
     require_usable_migrate<Kind, done>();
     erased.state_table = done_table;
     erased.save = [](const void*) { return std::string{}; };

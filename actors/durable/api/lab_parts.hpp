@@ -167,6 +167,7 @@ struct history {
   std::map<std::pair<actor_name, std::string>, collection_record> all_collections = {};
   std::vector<reader_record> all_readers = {};
   bool has_gone_back = false; ///< The fault store-rollback has undone commits.
+  std::vector<flow_record> open_flows = {};
 };
 
 /// A named pattern of calls. A scenario chooses it with `pattern = "NAME"` in a workload of kind "calls".

@@ -39,6 +39,14 @@ constexpr std::size_t turn_reads_max = 64;
 constexpr std::size_t read_entries_max = 1'000;
 constexpr std::size_t turn_read_bytes_max = 16U << 20U;
 
+/// The most turns of a flow that goes on waiting, and their most bytes. Each replay has to read them all.
+constexpr std::size_t flow_turns_max = 10'000;
+constexpr std::size_t journal_bytes_max = 4U << 20U;
+/// The most open flows of one actor, whose record lists them all.
+constexpr std::size_t actor_flows_max = 10'000;
+/// The most of those that have an open condition. Each turn that may change the state checks them all.
+constexpr std::size_t watching_flows_max = 1'000;
+
 /// The most lines that one turn may log, and the most bytes of a line. What is beyond that is left out.
 constexpr std::size_t turn_log_lines_max = 100;
 constexpr std::size_t log_line_max = 4'096;

@@ -43,6 +43,13 @@ const surroundings& no_surroundings() {
   return none;
 }
 
+constinit const kind::handler kind::wakes_flow{flow_table, flow_table, false, nullptr, true};
+constinit const kind::task_runner kind::runs_query{query_table, query_table, nullptr, nullptr};
+
+bool kind::has_flows() const {
+  return std::ranges::any_of(handlers, [](const handler& each) { return each.begin_flow != nullptr; });
+}
+
 bool kind::handler::is_callable() const {
   return !is_internal && table != refusal_table && table != done_table;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/api/test_bed.hpp"
+#include "actors/durable/flows/flow_turns.hpp"
 
 #include "actors/durable/collections/stored_entries.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
@@ -50,7 +51,7 @@ std::string test_bed::handle(letter message) {
 
 std::string test_bed::run(letter message) {
   message.to = self;
-  const auto* const handler = of_.handler_for(message.table);
+  const auto* const handler = of_.handler_for(message.answers_flow() ? flow_table : message.table);
   turn_job job{std::make_shared<const letter>(std::move(message)), &of_, handler};
   job.version = of_.version;
   job.wall_ms = now_ms;
@@ -61,6 +62,7 @@ std::string test_bed::run(letter message) {
     job.state = of_.save(before);
   else
     job.object = object_;
+  add_flows(job);
   run_turn({}, job, around);
   for (auto& line : job.lines)
     log.push_back(std::move(line.text));
@@ -83,12 +85,15 @@ std::string test_bed::run(letter message) {
   for (auto& order : result.orders)
     if (order.role == letter_role::cancel_task)
       std::erase_if(tasks, [&](const letter& work) {
-        if (work.tag == order.tag)
+        const bool is_named = work.tag == order.tag && work.waiter.flow == 0;
+        if (is_named)
           cancelled.push_back(work);
-        return work.tag == order.tag;
+        return is_named;
       });
     else
       apply(std::move(order));
+  if (job.flows)
+    store_flows(job);
   for (const auto& work : cancelled)
     end_task(work, refusal_table, "it was cancelled (the task may have happened)");
   return std::move(result.answer);
@@ -97,11 +102,12 @@ std::string test_bed::run(letter message) {
 void test_bed::apply(letter order) {
   if (order.role == letter_role::forget) {
     object_ = nullptr;
-    timers.clear();
+    std::erase_if(timers, [](const auto& each) { return each.second.table != flow_table; });
     collections_.clear();
   } else if (order.table == next_page_table) {
     next_pages_.push_back(std::move(order));
-  } else if (order.role == letter_role::cancel_timer) {
+  } else if (order.role == letter_role::cancel_timer ||
+             order.task_id == of_.build) { // No other build retries a flow here.
     timers.erase(order.tag);
   } else if (order.role == letter_role::timer) {
     const auto name = order.tag;
@@ -144,7 +150,7 @@ void test_bed::run_tasks() {
   for (const auto waiting = tasks; const auto& work : waiting) {
     // The result of an earlier task may have made the actor cancel this one.
     const auto place = std::ranges::find(tasks, work.task_id, &letter::task_id);
-    if (place == tasks.end())
+    if (place == tasks.end() || work.table == query_table)
       continue;
     const auto& runner = *of_.runner_for(work.table);
     call_outcome result;
@@ -164,8 +170,68 @@ void test_bed::run_tasks() {
 }
 
 void test_bed::end_task(const letter& work, std::string_view table, std::string body) {
-  if (of_.handler_for(table) != nullptr)
-    handle({.table = std::string{table}, .body = std::move(body), .tag = work.tag, .from = self});
+  if (work.waiter.flow != 0 || of_.handler_for(table) != nullptr)
+    handle({.table = std::string{table},
+            .body = std::move(body),
+            .tag = work.tag,
+            .from = self,
+            .is_answer = true,
+            .waiter = work.waiter});
+}
+
+// ---- flows
+
+std::uint64_t test_bed::begin_flow(letter message) {
+  const auto id = flows.size() + 1;
+  handle(std::move(message));
+  return id;
+}
+
+void test_bed::add_flows(turn_job& job) const {
+  job.flows = flow_work::of(open_, job);
+  if (!job.flows)
+    return;
+  if (job.handler->begin_flow != nullptr)
+    job.flows->id = flows.size() + 1;
+  const auto all = range_of({flow_prefix}, 0);
+  job.entries->keep({all.from, all.until});
+  for (const auto& [key, value] : journals_)
+    job.entries->keep({key, key + '\0', std::make_shared<const std::string>(value.value())});
+  job.entries->end_miss(false);
+}
+
+void test_bed::store_flows(const turn_job& ended) {
+  for (const auto& [key, value] : ended.flows->records)
+    value ? void(journals_[key] = value) : void(journals_.erase(key));
+  if (ended.flows->outcome)
+    flows[ended.flows->id].outcome = ended.flows->outcome;
+  for (const auto& [record, mode, is_new, was_stuck] : ended.flows->changes) {
+    flows[record.id] = record;
+    record.outcome ? void(open_.erase(record.id)) : void(open_[record.id] = mode);
+  }
+  for (const auto& change : ended.flows->changes)
+    if (change.record.is_stuck())
+      throw std::runtime_error{change.record.text() + " is stuck: " + change.record.trouble};
+}
+
+void test_bed::end_step(std::string_view asked, std::string_view table, std::string body) {
+  for (auto* const letters : {&sent, &tasks})
+    for (auto& each : *letters)
+      if (each.table == asked && open_.contains(each.waiter.flow) && !std::exchange(each.is_answered, true)) {
+        const auto ended = each;
+        std::erase_if(tasks, std::mem_fn(&letter::is_answered));
+        return end_task(ended, table, std::move(body));
+      }
+  throw std::logic_error{"no flow has an open step with " + std::string{asked}};
+}
+
+const std::string& test_bed::result_of(std::uint64_t flow) const {
+  const auto& record = flows.at(flow);
+  if (!record.outcome)
+    throw std::logic_error{"the flow has not ended: " + record.trouble + record.waits_for};
+  if (!*record.outcome)
+    throw refused{record.outcome->error().text};
+  return **record.outcome;
 }
 
 } // namespace troupe::durable

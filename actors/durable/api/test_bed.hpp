@@ -11,6 +11,7 @@
 namespace troupe::durable {
 
 class stored_entries;
+struct turn_job;
 
 /// The part of test::actor that does not depend on the kind. It checks each turn against the same limits as a
 /// node does.
@@ -21,6 +22,14 @@ public:
   /// Runs one turn, and returns the encoded answer. Throws `refused` after a refusal, and std::runtime_error
   /// after any other error. The turn of a stored actor is then undone.
   std::string handle(letter message);
+  /// The same for a message that begins a flow. Returns the flow's id. From then on, any function here throws
+  /// std::runtime_error if the flow becomes stuck.
+  std::uint64_t begin_flow(letter message);
+  /// Ends the oldest question, task or query with the table `asked` that a flow has begun, and that has not
+  /// ended.
+  void end_step(std::string_view asked, std::string_view table, std::string body);
+  /// Returns the answer of a flow, or throws its refusal.
+  const std::string& result_of(std::uint64_t flow) const;
   /// Fires the timers that become due, in their order.
   void pass(std::chrono::milliseconds time);
   /// Runs the tasks that wait now, and gives the actor their results and refusals.
@@ -37,10 +46,13 @@ public:
   std::vector<letter> tasks; ///< The tasks that have not ended.
   std::map<std::string, letter> timers;
   std::vector<std::string> log;
+  std::map<std::uint64_t, flow_record> flows; ///< Including those that have ended.
 
 private:
   std::string run(letter message);
   void store(const std::string& collection, collection_change change);
+  void add_flows(turn_job& job) const;
+  void store_flows(const turn_job& ended);
   void apply(letter order);
   /// Drops a refusal or a `done` that the kind does not take, as a node would not deliver it either.
   void end_task(const letter& work, std::string_view table, std::string body);
@@ -52,6 +64,8 @@ private:
   std::shared_ptr<stored_entries> entries_; // Its cache drops nothing, and so stands for the store.
   std::uint64_t serial_ = 0;
   std::vector<letter> next_pages_; // Of send_to_all().
+  open_flows open_;
+  record_changes journals_;
 };
 
 } // namespace troupe::durable
@@ -67,6 +81,20 @@ public:
     durable::actor_name to;
     std::string tag;
     Message message;
+  };
+
+  /// A flow that the test has begun. It must not outlive the actor.
+  template <class Answer>
+  struct begun_flow {
+    bool is_done() const { return bed->flows.at(id).outcome.has_value(); }
+    /// Returns the answer, or throws the refusal. Throws std::logic_error while the flow waits.
+    Answer get() const { return durable::codec<Answer>::unpack(bed->result_of(id)); }
+    /// Names the steps that the flow waits for, as in "until approval, sleep".
+    std::string waits_for() const { return bed->flows.at(id).waits_for; }
+    void cancel() const { bed->handle(durable::flow_letter(bed->self, {id, durable::cancel_flow})); }
+
+    durable::test_bed* bed;
+    std::uint64_t id;
   };
 
   explicit actor(std::string key = "test") : bed_(durable::kind_of<Kind>(), std::move(key)) {}
@@ -89,6 +117,8 @@ public:
   template <class Message>
   auto receive(const Message& message, durable::actor_name from, std::string tag = {}) {
     durable::require_message<Kind, Message, true>();
+    static_assert(!durable::begins_flow<Kind, Message>,
+                  "troupe: the handler of this message is a flow, so use begin()");
     using message_codec = durable::codec<Message>;
     return durable::codec<durable::answer_of<Kind, Message>>::unpack(
       bed_.handle({.table = std::string{message_codec::table},
@@ -96,6 +126,27 @@ public:
                    .tag = std::move(tag),
                    .from = std::move(from)}));
   }
+  /// Runs a flow up to its first wait. The flow is replayed before each further turn, as in the laboratory.
+  template <class Message>
+  begun_flow<durable::answer_of<Kind, Message>> begin(const Message& message) {
+    static_assert(durable::begins_flow<Kind, Message>,
+                  "troupe: the handler of this message is no flow, so use call()");
+    using message_codec = durable::codec<Message>;
+    return {&bed_, bed_.begin_flow(
+                     {.table = std::string{message_codec::table}, .body = message_codec::pack(message)})};
+  }
+  /// Ends the oldest open ask or task of a flow that has the type `Asked`. `result` may be a
+  /// `troupe::refusal`.
+  template <class Asked, class Result = durable::done>
+  void answer(const Result& result = {}) {
+    bed_.end_step(durable::codec<Asked>::table, durable::codec<Result>::table,
+                  durable::codec<Result>::pack(result));
+  }
+  /// Likewise for flow.find().
+  void answer_query(const durable::found_keys& found) {
+    bed_.end_step(durable::query_table, durable::query_table, encode(found));
+  }
+
   /// Lets time pass. Timers fire, and tasks that reach their time limit end in a refusal.
   void pass(std::chrono::milliseconds time) { bed_.pass(time); }
   /// Runs each waiting task once: its `stand_in` if it has one, and otherwise its `run`. A task that throws

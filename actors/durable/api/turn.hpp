@@ -32,6 +32,11 @@ using wall_time = std::chrono::sys_time<std::chrono::milliseconds>;
 struct task_options {
   /// The task is stopped this long after it was started, counting all its tries and its waits. 0: no limit.
   std::chrono::milliseconds within{0};
+
+  /// A limit below 0 is over already. As 0, it would mean no limit.
+  std::uint64_t limit_ms() const {
+    return within.count() < 0 ? 1 : static_cast<std::uint64_t>(within.count());
+  }
 };
 
 /// The handling of one message by one actor.
@@ -147,15 +152,15 @@ public:
   void start(const Task& work, std::string tag = {}, task_options options = {}) {
     auto& started = order(letter_role::task, current_.to, work, std::move(tag));
     started.task_id = random();
-    // A limit below 0 is over already. As 0, it would mean no limit.
-    started.limit_ms = options.within.count() < 0 ? 1 : ms_in(options.within);
+    started.limit_ms = options.limit_ms();
   }
   /// Stops all tasks that this actor has started with this tag. Each of them still ends in one message: in a
   /// `troupe::refusal`, or in its result if that was faster. After a refusal, the task may have happened.
   void cancel_task(std::string tag) { order(letter_role::cancel_task, current_.to, done{}, std::move(tag)); }
 
   /// Deletes the actor's state and collections at the end of the turn, and the timers that were set so far.
-  /// Messages and results of tasks that are on their way still arrive, and find a new actor.
+  /// Messages and results of tasks that are on their way still arrive, and find a new actor. Open flows go
+  /// on, too.
   void forget() { order(letter_role::forget, current_.to, done{}, {}); }
 
   /// Only for the runtime: the function of kind::next_page.

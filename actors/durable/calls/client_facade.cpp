@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/calls/client_interface.hpp"
+#include "actors/durable/flows/flow_records.hpp"
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/shard/shared_status.hpp"
@@ -66,13 +67,62 @@ open_calls::hooks call_client::make_hooks() {
             post(addresses_.router, deadline_added{at});
           },
           [this](open_calls::callback done, call_outcome outcome, std::optional<time_point> begun) {
-            if (begun) {
-              ++counters_.endings.local().at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
-              counters_.seconds.add(in_seconds(settings_.links.context.clock->now() - *begun));
-            }
+            if (begun)
+              count(outcome, *begun);
             call_back(std::move(done), std::move(outcome));
           },
-          [this](remote_answer answer) { mail(&router_outbox::mail::answers, std::move(answer)); }};
+          [this](remote_answer answer) { mail(&router_outbox::mail::answers, std::move(answer)); },
+          [this](const attempt& call, std::string flow, open_calls::callback done, time_point begun) {
+            await_open_flow(call.request->message.to, std::move(flow), call.deadline,
+                            [weak = service_.weak_from_this(), table = call.request->message.table,
+                             done = std::move(done), begun](const call_outcome& awaited) {
+                              auto outcome = outcome_of_flow(awaited, table);
+                              if (const auto service = weak.lock())
+                                service->client->count(outcome, begun);
+                              done(std::move(outcome));
+                            });
+          }};
+}
+
+void call_client::count(const call_outcome& outcome, time_point begun) {
+  ++counters_.endings.local().at(outcome ? 0 : static_cast<std::size_t>(outcome.error().code));
+  counters_.seconds.add(in_seconds(settings_.links.context.clock->now() - begun));
+}
+
+call_outcome outcome_of_flow(const call_outcome& awaited, std::string_view table) {
+  return awaited.and_then([&](const std::string& value) -> call_outcome {
+    if (auto ended = decode<flow_record>(value);
+        ended && ended->outcome && (!*ended->outcome || ended->start.table == table))
+      return *std::move(ended->outcome);
+    return unexpected(call_error{call_errc::not_found, "another message has begun that flow"});
+  });
+}
+
+/// The flow is known to have begun. So after any error the caller gets its id, and can ask again.
+void call_client::await_open_flow(actor_name actor, std::string flow, time_point deadline,
+                                  open_calls::callback done) {
+  const auto shard = shard_of(actor, settings_.for_shards.shards);
+  const auto id = flow_id_in(flow);
+  call(
+    shard,
+    {.message = {.to = std::move(actor), .tag = std::move(flow)}, .asks = call_request::action::await_flow},
+    deadline - settings_.links.context.clock->now(),
+    [id, done = std::move(done)](call_outcome ended) { done(ended ? std::move(ended) : still_running(id)); });
+}
+
+/// A first call finds out whether the flow exists. Otherwise an outage would look like a flow that goes on.
+void call_client::await_flow(const actor_name& actor, const std::string& flow, duration timeout,
+                             const open_calls::callback& done) {
+  call(
+    {.message = {.to = actor, .tag = flow_id_text(flow_id_in(flow))},
+     .asks = call_request::action::read_flow},
+    timeout,
+    [=, weak = service_.weak_from_this(), begun = settings_.links.context.clock->now()](call_outcome found) {
+      if (const auto service = weak.lock(); service && !found && found.error().code == call_errc::running)
+        service->client->await_open_flow(actor, flow, begun + timeout, done);
+      else
+        done(std::move(found));
+    });
 }
 
 log_feeds::hooks call_client::make_feed_hooks() {

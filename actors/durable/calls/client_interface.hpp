@@ -16,7 +16,7 @@ struct call_ending {
   unsigned http_status;
 };
 /// Index 0 is an answered call. An error has the index of its call_errc, so the order must match that enum.
-constexpr std::array<call_ending, 13> call_endings{{{"answered", 200},
+constexpr std::array<call_ending, 14> call_endings{{{"answered", 200},
                                                     {"refused", 409},
                                                     {"failed", 500},
                                                     {"not_found", 404},
@@ -28,7 +28,8 @@ constexpr std::array<call_ending, 13> call_endings{{{"answered", 200},
                                                     {"timed_out", 503},
                                                     {"unavailable", 503},
                                                     {"state_changed", 412},
-                                                    {"paused", 503}}};
+                                                    {"paused", 503},
+                                                    {"running", 202}}};
 
 struct call_counters {
   histogram seconds{{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}};
@@ -81,6 +82,10 @@ public:
 
   /// Sends a query to a shard of this process if there is one, as any worker can answer it.
   void find(call_request&& query, duration timeout, open_calls::callback&& done);
+  /// Passes the encoded flow_record to `done` once the flow has ended. At the timeout, `done` gets `running`
+  /// instead.
+  void await_flow(const actor_name& actor, const std::string& flow, duration timeout,
+                  const open_calls::callback& done);
   log_feeds& feeds() { return feeds_; }
   /// Runs the code of a user where it may block.
   void call_back(open_calls::callback done, call_outcome outcome) const;
@@ -106,6 +111,8 @@ private:
   template <class Item>
   void mail(std::vector<Item> router_outbox::mail::* list, Item item);
   void wake(shard_id shard);
+  void count(const call_outcome& outcome, time_point begun);
+  void await_open_flow(actor_name actor, std::string flow, time_point deadline, open_calls::callback done);
 
   worker_state& service_;
   const worker_settings& settings_;
@@ -116,5 +123,9 @@ private:
   router_outbox outbox_;
   std::atomic<std::uint64_t> router_runs_{0};
 };
+
+/// Returns the flow's own outcome from that of await_flow(). Fails unless `table` is that of the flow's
+/// message.
+call_outcome outcome_of_flow(const call_outcome& awaited, std::string_view table);
 
 } // namespace troupe::durable

@@ -193,7 +193,10 @@ void open_calls::complete(ended_call ended) const {
         error.code == call_errc::paused)
       error.code = call_errc::unavailable;
   }
-  if (call.caller == nobody)
+  if (call.begun && !*outcome && outcome->error().code == call_errc::running &&
+      !call.latest.request->is_detached)
+    hooks_.await_flow(call.latest, outcome->error().flow(), std::move(call.done), *call.begun);
+  else if (call.caller == nobody)
     hooks_.complete(std::move(call.done), *std::move(outcome), call.begun);
   else
     hooks_.answer({call.caller,

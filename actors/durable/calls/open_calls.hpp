@@ -41,6 +41,8 @@ public:
     std::function<void(callback, call_outcome, std::optional<time_point> begun)> complete;
     /// Must send the answer to the process that has made the call.
     std::function<void(remote_answer)> answer;
+    /// Takes the place of `complete` if the call has begun the flow with this id, and waits for its end.
+    std::function<void(const attempt&, std::string flow, callback, time_point begun)> await_flow = nullptr;
   };
 
   open_calls(std::size_t shards, std::uint64_t session, hooks outside)

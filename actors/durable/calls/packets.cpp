@@ -21,7 +21,7 @@ packet_writer::text packet_writer::add_text(const std::string& content, repeated
 }
 
 void packet_writer::add(shard_id shard, const attempt& call, time_point now) {
-  const auto& [message, idempotency_key, asks, if_match, is_forced] = *call.request;
+  const auto& [message, idempotency_key, asks, if_match, is_forced, is_detached] = *call.request;
   // The owner gives up a little earlier than the caller. Its answer can say that the call was never begun,
   // whereas the caller's own timeout would leave that unknown.
   const auto left = std::max(call.deadline - now, duration::zero());
@@ -125,7 +125,7 @@ attempt_ended read_answer(const wire::WorkerAnswer& answer) {
     return ended;
   if (answer.error() == 0)
     ended.outcome = GetString(answer.body());
-  else if (code > call_errc::paused) // A code of a later release promises the caller nothing.
+  else if (code > call_errc::running) // A code of a later release promises the caller nothing.
     ended.outcome = unexpected(call_error{call_errc::unavailable, GetString(answer.body())});
   else
     ended.outcome =

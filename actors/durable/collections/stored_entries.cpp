@@ -152,7 +152,8 @@ void stored_entries::take_loaded(entry_reader& reader, entry_cache::interval loa
   const auto keep_until = [&](const std::string& end) {
     loaded.until = end;
     reader.keep(loaded);
-    cache_->insert(loaded);
+    if (until.front() == entry_prefix) // Journals are read this way, too, but their cache is the frame_cache.
+      cache_->insert(loaded);
   };
   const auto& newer = next.commit.changes;
   for (auto at = newer.lower_bound(loaded.key); at != newer.end() && at->first < until; ++at) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/durable/api/kind.hpp"
+#include "actors/durable/api/limits.hpp"
 #include "actors/durable/store/entries.hpp"
 #include "actors/durable/store/letter.hpp"
 
@@ -66,6 +67,14 @@ public:
   /// fan-out early.
   bool send_page(const actor_name& self, std::uint64_t now_ms, std::vector<letter>& orders);
 
+  /// Lets the limits count anew for the next turn of the same job. Returns about how much memory this turn
+  /// has taken.
+  std::size_t end_turn() {
+    // A read counts for much, as each miss runs the whole job again.
+    constexpr std::size_t bytes_of_read = turn_bytes_max / turn_reads_max / 4;
+    return std::exchange(reads_, 0) * bytes_of_read + std::exchange(writes_, 0) * key_max +
+           std::exchange(read_bytes_, 0) + std::exchange(written_bytes_, 0);
+  }
   collection_changes take_changes() { return std::move(changes_); }
 
 private:

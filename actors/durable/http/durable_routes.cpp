@@ -89,6 +89,7 @@ void serve_call(const worker_pointer& service, const http_request& request, cons
   if (!wanted)
     return;
   wanted->message.table = handler->table;
+  wanted->is_detached = handler->begin_flow != nullptr && prefers_async(request);
   const bool can_repeat = is_repeatable(*of, *wanted);
   auto ask = [=, call = *std::move(wanted)](const expected<std::string, http_response>& text) mutable {
     if (!text)
@@ -97,10 +98,14 @@ void serve_call(const worker_pointer& service, const http_request& request, cons
     if (!body)
       return reply(rejection(400, body.error().text));
     call.message.body = *std::move(body);
-    service->client->call(std::move(call), http_call_timeout, [=](const call_outcome& outcome) {
+    auto answer = [=, actor = call.message.to](const call_outcome& outcome) {
+      // During an upgrade, the handler may only be a flow on the worker that has the actor.
+      if (handler->begin_flow != nullptr || (!outcome && outcome.error().code == call_errc::running))
+        return reply(response_of_flow(actor, handler->answer_table, outcome, can_repeat));
       reply(outcome ? json_of(message_to_json(handler->answer_table, *outcome))
                     : response_to(outcome.error(), can_repeat));
-    });
+    };
+    service->client->call(std::move(call), http_call_timeout, std::move(answer));
   };
   read_whole(request, std::move(ask), json_bytes_max);
 }
@@ -125,6 +130,9 @@ json::object kind_json(const kind& of) {
                      {"messages", std::move(messages)}};
   for (const auto& kept : of.collections)
     add_to_list(shown, "collections", {{"name", kept.name}, {"sort", kept.is_log() ? "log" : "map"}});
+  for (const auto& each : of.handlers)
+    if (each.begin_flow != nullptr)
+      add_to_list(shown, "flows", {{"name", short_name_of(each.table)}});
   for (const auto& by : of.indexes)
     add_to_list(shown, "indexes", index_json(of, by));
   return shown;
@@ -152,6 +160,8 @@ json::object overview_of(worker_state& service) {
                    {"turns", shared.turns},
                    {"messages", status.messages},
                    {"tasks", status.tasks},
+                   {"flows", status.flows},
+                   {"stuck_flows", status.stuck_flows},
                    {"dead_letters", status.dead_letters}});
     busy.insert(busy.end(), shared.busiest.begin(), shared.busiest.end());
     for (const auto& each : shared.blocked)
@@ -201,7 +211,8 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
     shown["state"] = record.state.empty() ? json::value{} : message_to_json(of->state_table, record.state);
     auto& timers = shown["timers"].emplace_array();
     for (const auto& [name, timer] : record.timers)
-      timers.push_back(json::object{{"name", mended_utf8(name)}, {"due_ms", timer.due_ms}});
+      if (!is_flow_timer(name))
+        timers.push_back(json::object{{"name", mended_utf8(name)}, {"due_ms", timer.due_ms}});
     for (const auto& kept : of->collections)
       if (const auto stored = record.collections.find(kept.name); stored != record.collections.end()) {
         json::object entry{{"name", kept.name}};
@@ -209,6 +220,8 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
           entry.insert({{"first", stored->second.first}, {"last", stored->second.last}});
         add_to_list(shown, "collections", std::move(entry));
       }
+    if (!record.flows.empty())
+      shown["flows"] = record.flows.size();
     auto response = json_of(shown);
     if (!record.state.empty())
       response.headers.emplace_back("ETag", fmt::format(R"("{}")", state_tag(record.state)));
@@ -254,7 +267,8 @@ std::vector<api_route> durable_routes(const worker_pointer& service) {
     route_of(service, "GET", "/*/*", serve_actor),
     route_of(service, "DELETE", "/*/*", serve_actor, {"work", "after"}),
     route_of(service, "POST", "/*/*/*", serve_call)};
-  for (auto* const further : {work_routes, collection_routes, pause_routes, dead_letter_routes, cut_routes})
+  for (auto* const further :
+       {work_routes, collection_routes, flow_routes, pause_routes, dead_letter_routes, cut_routes})
     std::ranges::move(further(service), std::back_inserter(routes));
   return routes;
 }

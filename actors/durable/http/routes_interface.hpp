@@ -21,6 +21,12 @@ std::vector<api_route> work_routes(const worker_pointer& service);
 std::vector<api_route> pause_routes(const worker_pointer& service);
 std::vector<api_route> dead_letter_routes(const worker_pointer& service);
 std::vector<api_route> collection_routes(const worker_pointer& service);
+std::vector<api_route> flow_routes(const worker_pointer& service);
+/// Whether the request has `Prefer: respond-async`.
+bool prefers_async(const http_request& request);
+/// Returns the response for the outcome of a flow, which is 202 while the flow goes on.
+http_response response_of_flow(const actor_name& actor, std::string_view answer_table,
+                               const call_outcome& outcome, bool can_repeat);
 /// Serves `GET KIND?by=INDEX`.
 void serve_query(worker_state& service, const kind& of, const http_request& request, const http_reply& reply);
 /// Describes an index for the list of kinds.

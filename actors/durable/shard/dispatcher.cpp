@@ -28,6 +28,10 @@ bool exceeds_backlog(const shard_data& data, const std::vector<letter>& orders) 
   });
 }
 
+bool goes_on(const call_outcome& outcome) {
+  return !outcome && outcome.error().code == call_errc::running;
+}
+
 bool holds_condition(shard_data& data, const call_request& request, time_point now) {
   if (request.if_match.empty())
     return true;
@@ -57,9 +61,9 @@ bool dispatcher::is_in_memory(const actor_name& actor) const {
   return of != nullptr && !of->is_stored();
 }
 
-bool dispatcher::takes(const actor_name& actor, std::string_view table) const {
-  const auto* const of = find_kind(*kinds_, actor.kind);
-  return of != nullptr && of->handler_for(table) != nullptr;
+bool dispatcher::takes(const letter& asked, std::string_view table) const {
+  const auto* const of = find_kind(*kinds_, (asked.role == letter_role::task ? asked.to : asked.from).kind);
+  return asked.waiter.flow != 0 || (of != nullptr && of->handler_for(table) != nullptr);
 }
 
 void dispatcher::drop_memory_actors(time_point unused_since) {
@@ -101,6 +105,9 @@ expected<void, call_error> dispatcher::begin_turn(shard_data& data, shared_lette
     return call_failed(
       call_errc::failed,
       fmt::format("its state has version {}, but this program only knows {}", actor.version, of.version));
+  if ((*handler)->begin_flow != nullptr && actor.flows.size() >= actor_flows_max)
+    return call_failed(call_errc::overloaded,
+                       fmt::format("the actor has {} open flows, which is the limit", actor_flows_max));
   entry->used = now;
   entry->pins += of.is_stored() ? 1U : 0U;
   ++actor.turns;
@@ -117,7 +124,38 @@ expected<void, call_error> dispatcher::begin_turn(shard_data& data, shared_lette
   job->has_backlog = data.head()->messages >= backlog_max / 2;
   job->begun = now;
   job->actor_key = std::move(key);
+  add_flows(data, actor, *job);
   return {};
+}
+
+void dispatcher::add_flows(shard_data& data, const loaded_actor& actor, turn_job& job) {
+  job.flows = flow_work::of(actor.flows, job);
+  if (!job.flows)
+    return;
+  // The serial orders the flows. The random bits keep an id from coming again after the store has gone back
+  // in time.
+  constexpr unsigned random_bits = 20;
+  if (job.handler->begin_flow != nullptr)
+    job.flows->id = data.next_serial() << random_bits | rng_.below(1U << random_bits);
+  job.flows->frames = data.frames().take(job.actor_key);
+  job.state = actor.state; // Undoing the turn of one flow needs a new object.
+  if (!job.entries)
+    job.entries = data.entries().reader_for({});
+}
+
+void dispatcher::end_flows(shard_data& data, turn_job& ended) {
+  data.frames().put(ended.actor_key, std::move(ended.flows->frames), ended.begun);
+  for (auto& change : ended.flows->changes) {
+    auto& flow = change.record;
+    if (!flow.outcome)
+      continue;
+    // A message whose flow was cancelled on purpose is no dead letter, but an actor that has asked must learn
+    // of it.
+    if (!flow.start.from.kind.empty() && (!flow.is_cancelled || flow.start.role == letter_role::question))
+      answer_letter(data, flow.start, flow.answer_table, *flow.outcome);
+    flow.start.body.clear();
+    data.keep_result(flow, keys_kept_);
+  }
 }
 
 /// An actor in memory has no pin. If it was dropped as idle while its handler ran, it comes back here.
@@ -149,6 +187,8 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
   auto& actor = entry.record;
   const bool in_memory = !ended.of->is_stored();
   actor.object.swap(ended.object);
+  if (!ended.result && ended.flows) // The frames that the turn has changed are gone already.
+    data.frames().put(ended.actor_key, std::move(ended.flows->frames), ended.begun);
   if (!ended.result)
     return {unexpected(ended.result.error())};
   auto& result = *ended.result;
@@ -164,7 +204,8 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
   }
   if (result.state == actor.state && (actor.version == ended.of->version || actor.state.empty()))
     result.state.reset();
-  const bool is_change = result.state || !result.orders.empty() || !result.collections.empty();
+  const bool is_change = result.state || !result.orders.empty() || !result.collections.empty() ||
+                         (ended.flows && !ended.flows->changes.empty());
   if (std::ranges::count(result.orders, letter_role::forget, &letter::role) > 0)
     undo_object();
   // An actor in memory has no record. Deleting it, or cancelling a timer, would mark one as changed.
@@ -175,6 +216,12 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
   data.apply(entry, ended);
   if (is_change)
     data.forbid_reserve();
+  if (ended.flows)
+    end_flows(data, ended);
+  if (ended.flows && ended.flows->outcome)
+    return {*std::move(ended.flows->outcome), is_change};
+  if (is_call && ended.handler == &kind::wakes_flow && result.answer.empty())
+    return {call_failed(call_errc::not_found, "the actor has no such open flow")};
   return {std::move(result.answer), is_change};
 }
 
@@ -277,7 +324,9 @@ void dispatcher::keep_answer(shard_data& data, const attempt& call, const std::s
   const auto repeated_for = 2 * std::min<duration>(call.deadline - now, call_timeout_max);
   entry.record.fingerprint = std::move(fingerprint);
   data.keep_answer(key, entry, has_key ? std::nullopt : std::optional{call.number}, result.outcome,
-                   has_key ? std::max(keys_kept_, repeated_for) : answers_kept);
+                   !has_key                  ? answers_kept
+                   : goes_on(result.outcome) ? delay_max
+                                             : std::max(keys_kept_, repeated_for));
   result.is_change = true;
   if (call.request->asks == action::handle)
     data.forbid_reserve();
@@ -300,8 +349,12 @@ void dispatcher::begin_letter(shard_data& data, const std::string& key, const sh
   // The timer of a damaged actor is not listed either, but becomes a dead letter.
   if (entry != nullptr && !entry->is_damaged && !lists_timer(entry->record, key, *stored))
     return data.timer_fired(key, *stored, *entry, false);
-  const auto begun =
-    reason.empty() ? begin_turn(data, stored, false, now, job) : call_failed(call_errc::failed, reason);
+  // A flow would wait for ever for a dead letter. So it keeps the letter in its journal, and becomes stuck.
+  const bool wakes_flow = stored->answers_flow() || stored->table == flow_table;
+  const auto begun = reason.empty() || wakes_flow ? begin_turn(data, stored, false, now, job)
+                                                  : call_failed(call_errc::failed, reason);
+  if (begun && wakes_flow)
+    job->flows->trouble = reason;
   if (begun)
     return;
   data.forbid_reserve();
@@ -323,15 +376,20 @@ void dispatcher::end_letter(shard_data& data, const std::string& key, turn_job& 
   // the handler has cancelled or replaced.
   if (stored.role == letter_role::timer)
     data.timer_fired(key, stored, entry, true);
-  auto outcome = end_turn(data, entry, ended, false).outcome;
-  const bool is_question = stored.role == letter_role::question;
+  if (auto outcome = end_turn(data, entry, ended, false).outcome; !goes_on(outcome))
+    answer_letter(data, stored, ended.handler->answer_table, std::move(outcome));
+}
+
+void dispatcher::answer_letter(shard_data& data, const letter& handled, std::string_view table,
+                               call_outcome outcome) {
+  const bool is_question = handled.role == letter_role::question;
   if (outcome && is_question)
-    return_to(data, stored.from, stored, ended.handler->answer_table, *std::move(outcome));
+    return_to(data, handled.from, handled, table, *std::move(outcome));
   else if (!outcome && is_question && outcome.error().code == call_errc::refused &&
-           takes(stored.from, refusal_table))
-    return_to(data, stored.from, stored, refusal_table, outcome.error().text);
+           takes(handled, refusal_table))
+    return_to(data, handled.from, handled, refusal_table, outcome.error().text);
   else if (!outcome)
-    add_dead_letter(data, stored, outcome.error().text);
+    add_dead_letter(data, handled, outcome.error().text);
 }
 
 void dispatcher::end_task(shard_data& data, const std::string& key, const letter& work, call_outcome result) {
@@ -350,10 +408,9 @@ void dispatcher::end_task(shard_data& data, const std::string& key, const letter
   if (result) {
     const auto table = find_kind(*kinds_, work.to.kind)->runner_for(work.table)->result_table;
     // An actor need not take `done`. Sending it anyway would make a dead letter of each such task.
-    if (!work.is_answered && (table != done_table || takes(work.to, table)))
+    if (!work.is_answered && (table != done_table || takes(work, table)))
       return_to(data, work.to, work, table, *std::move(result));
-  } else if (result.error().code == call_errc::refused && !work.is_answered &&
-             takes(work.to, refusal_table)) {
+  } else if (result.error().code == call_errc::refused && !work.is_answered && takes(work, refusal_table)) {
     return_to(data, work.to, work, refusal_table, result.error().text);
   } else {
     add_dead_letter(data, work, result.error().text);
@@ -370,7 +427,8 @@ void dispatcher::return_to(shard_data& data, const actor_name& asker, const lett
              .from = question.to,
              .time_ms = data.clock().wall_ms(),
              .trace = question.trace,
-             .is_answer = true});
+             .is_answer = true,
+             .waiter = question.waiter});
 }
 
 void dispatcher::add_dead_letter(shard_data& data, letter dead, std::string reason) {
@@ -383,7 +441,12 @@ void dispatcher::add_dead_letter(shard_data& data, letter dead, std::string reas
 
 bool dispatcher::refuse_for_answer(shard_data& data, const letter& lost, const std::string& reason) const {
   return lost.is_answer && lost.table != refusal_table &&
-         refuse(data, {.role = letter_role::question, .to = lost.from, .tag = lost.tag, .from = lost.to},
+         refuse(data,
+                {.role = letter_role::question,
+                 .to = lost.from,
+                 .tag = lost.tag,
+                 .from = lost.to,
+                 .waiter = lost.waiter},
                 reason + " (what was asked for has happened)");
 }
 
@@ -391,7 +454,7 @@ bool dispatcher::refuse(shard_data& data, const letter& unanswered, const std::s
   const bool is_task = unanswered.role == letter_role::task;
   const auto& waiter = is_task ? unanswered.to : unanswered.from;
   if ((!is_task && unanswered.role != letter_role::question) || unanswered.is_answered ||
-      !takes(waiter, refusal_table))
+      !takes(unanswered, refusal_table))
     return false;
   return_to(data, waiter, unanswered, refusal_table,
             is_task ? reason + " (the task may have happened)" : reason);

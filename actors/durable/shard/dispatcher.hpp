@@ -98,7 +98,11 @@ private:
                    time_point now) const;
   static void return_to(shard_data& data, const actor_name& asker, const letter& question,
                         std::string_view table, std::string body);
-  bool takes(const actor_name& actor, std::string_view table) const;
+  void add_flows(shard_data& data, const loaded_actor& actor, turn_job& job);
+  void end_flows(shard_data& data, turn_job& ended);
+  void answer_letter(shard_data& data, const letter& handled, std::string_view table, call_outcome outcome);
+  /// Whether the actor or flow that waits for the end of this question or task takes such a message.
+  bool takes(const letter& asked, std::string_view table) const;
 
   const std::vector<kind>* kinds_;
   duration keys_kept_;

@@ -81,7 +81,8 @@ activity_record activity_of(const shard_moment& at, const turn_scheduler& turns,
   const auto& paused = at.data.parked().list().paused;
   activity_record found{paused.contains(actor), paused.contains({actor.kind, {}}), at.data.clock().lead_ms()};
   for (const auto& [name, timer] : stored.timers)
-    found.timers.push_back(timed_key(agenda_prefix, timer.due_ms, timer.serial));
+    if (!is_flow_timer(name))
+      found.timers.push_back(timed_key(agenda_prefix, timer.due_ms, timer.serial));
   for (const auto& [key, work] : at.tasks.started())
     if (work->to == actor)
       found.started_tasks.push_back(key);
@@ -106,6 +107,7 @@ void delete_actor(const shard_moment& at, turn_scheduler& turns, const actor_nam
   at.rules.drop_object(at.data, actor, at.now);
   const auto key = actor_key(actor);
   at.data.forget(key, *at.data.actor(key, at.now));
+  at.data.abort_flows(key, *at.data.actor(key, at.now));
 }
 
 call_outcome set_pause(const shard_moment& at, const actor_name& name, bool is_paused) {
@@ -128,6 +130,9 @@ call_outcome remove_timer(const shard_moment& at, turn_scheduler& turns, const l
   const auto key = actor_key(named.to);
   if (!at.data.actor(key, at.now)->record.timers.contains(named.tag))
     return call_failed(call_errc::not_found, "the actor has no such timer");
+  if (is_flow_timer(named.tag))
+    return call_failed(call_errc::refused,
+                       "a flow would wait for this timer for ever (use `durable flows cancel`)");
   if (const auto turn = turns.turn_of(named.to);
       turn && turn->message->role == letter_role::timer && turn->message->tag == named.tag)
     turns.abandon_turn_of(at, named.to, removed_text);

@@ -38,11 +38,14 @@ shard::shard(shard_options options, const std::vector<kind>& kinds, wall_clock w
     evictions_(rng.split("evictions")) {}
 
 /// A program that lacks a kind may do so by mistake, so the kind's timers and tasks wait for one that has it.
+/// The timer of a stuck flow likewise waits for another build.
 shard_data shard::new_data(const shard_clock& clock) const {
-  const auto lacks_kind = [kinds = kinds_](const letter& stored) {
-    return stored.role != letter_role::expiry && find_kind(*kinds, stored.to.kind) == nullptr;
+  const auto needs_other_program = [kinds = kinds_](const letter& stored) {
+    const auto* const of = find_kind(*kinds, stored.to.kind);
+    return of == nullptr ? stored.role != letter_role::expiry
+                         : stored.task_id == of->build && stored.table == flow_table;
   };
-  return shard_data{lacks_kind, clock, *kinds_, term_seed_};
+  return shard_data{needs_other_program, clock, *kinds_, term_seed_};
 }
 
 shard_moment shard::at(time_point now) {
@@ -85,6 +88,7 @@ void shard::handle(const lease_renewed& renewed, time_point now) {
   suspects_.watch(at(now));
   tasks_.watch(at(now));
   watches_.end_old(at(now));
+  flow_watches_.end_old(at(now));
   data_.watch_fill();
   look_after_records(now);
   report_backlog(now);
@@ -153,6 +157,7 @@ void shard::drop_records(bool is_disk_full, bool has_lost_lease) {
   dispatcher_.take_notes();
   shipper_.reset();
   watches_.reset(out_);
+  flow_watches_.reset(out_);
   data_ = new_data(data_.clock());
   epoch_ = has_lost_lease ? 0 : epoch_;
 }
@@ -161,10 +166,12 @@ void shard::drop_records(bool is_disk_full, bool has_lost_lease) {
 
 void shard::handle(std::span<attempt> calls, time_point) {
   for (auto& call : calls)
-    if (call.request->is_unnumbered())
+    if (!call.request->is_unnumbered())
+      turns_.add(std::move(call), dispatcher_);
+    else if (call.request->asks < call_request::action::read_flow)
       watches_.add(std::move(call), *kinds_, out_);
     else
-      turns_.add(std::move(call), dispatcher_);
+      flow_watches_.add(std::move(call));
 }
 
 std::optional<turn_job> shard::handle(turn_wanted, time_point now) {
@@ -312,6 +319,7 @@ void shard::limit_entries() {
 
 void shard::serve_logs_and_indexes(time_point now) {
   watches_.serve(at(now));
+  flow_watches_.serve(at(now));
   if (is_serving() && now >= full_until_)
     data_.fill_indexes(now);
   for (auto& line : data_.filler().take_notes())
@@ -333,7 +341,7 @@ void shard::flush(time_point now) {
       owed.generation = generation_of(epoch_);
       out_.hold(owed);
     }
-    for (auto& messages : shipper_.take_transfers(data_, now)) {
+    for (auto& messages : shipper_.take_transfers(data_, now, !out_.holds_any() && !data_.has_job())) {
       messages.generation = generation_of(epoch_);
       out_.hold(std::move(messages));
     }
@@ -389,7 +397,8 @@ shard_status shard::snapshot() const {
   if (head == nullptr)
     return {epoch_, loaded};
   const auto messages = head->messages + data_.parked().messages();
-  return {epoch_, loaded, messages, head->tasks, head->dead_letters, head->keys};
+  return {epoch_,     loaded,      messages,         head->tasks, head->dead_letters,
+          head->keys, head->flows, head->stuck_flows};
 }
 
 std::vector<busy_actor> shard::busiest(std::size_t count) const {

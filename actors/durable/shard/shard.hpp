@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The machine of one shard (docs/protocols/durable.md). It keeps the shard's lease and its one job at the
 // store, and connects the parts that own the rest: turn_scheduler, task_starter, shipper, log_watches,
-// quarantine and output_gate. Pure: it hands each turn out as a turn_job, and gets it back when the handler
-// has run.
+// flow_watches, quarantine and output_gate. Pure: it hands each turn out as a turn_job, and gets it back when
+// the handler has run.
 //
 // Turns do not wait for commits. They go on in memory, and their changes go into the next job. So when a
 // commit fails, everything in memory may rest on changes that were never stored, and the shard drops it all.
 #pragma once
 
 #include "actors/durable/events/log_watches.hpp"
+#include "actors/durable/flows/flow_watches.hpp"
 #include "actors/durable/shard/quarantine.hpp"
 #include "actors/durable/shard/shipper.hpp"
 #include "actors/durable/shard/task_starter.hpp"
@@ -94,6 +95,7 @@ private:
   task_starter tasks_;
   shipper shipper_;
   log_watches watches_;
+  flow_watches flow_watches_;
   random_stream evictions_;
   std::uint64_t epoch_ = 0;      // 0 while the shard waits for a lease.
   std::uint64_t last_epoch_ = 0; // Unlike epoch_, this stays when the lease is lost.

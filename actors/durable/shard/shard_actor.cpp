@@ -174,7 +174,10 @@ public:
     else
       service_->client->route(received);
   }
-  void operator()(task_due due) const { send_untraced(service_->addresses.keeper, std::move(due)); }
+  void operator()(task_due due) const {
+    due.work->table == query_table ? run_query(due)
+                                   : send_untraced(service_->addresses.keeper, std::move(due));
+  }
   void operator()(const task_recalled& recall) const { send_untraced(service_->addresses.keeper, recall); }
   void operator()(const lease_wanted& wanted) const { send_untraced(service_->addresses.keeper, wanted); }
   void operator()(const retry_permit_wanted& wanted) const {
@@ -262,6 +265,20 @@ private:
       (*this)(attempt_ended{call.entry, call.tries,
                             call_failed(call_errc::not_found, "this program keeps no index")});
     return true;
+  }
+
+  /// The query of a flow is a task that needs no thread. After `failed`, it is tried again like any task.
+  void run_query(const task_due& due) const {
+    service_->client->find(
+      {decode<letter>(due.work->body).value_or(letter{}), {}, call_request::action::find}, watch_timeout,
+      [own = service_->addresses.shards[id_], key = due.key](call_outcome found) {
+        if (!found)
+          found.error().code =
+            found.error().code == call_errc::invalid || found.error().code == call_errc::not_found
+              ? call_errc::refused
+              : call_errc::failed;
+        send_untraced(own, task_ran{key, std::move(found)});
+      });
   }
 
   void finish_turn(turn_job& ended) {

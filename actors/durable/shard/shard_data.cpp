@@ -107,7 +107,7 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
       take_keys(page);
     else if (from.front() == actor_prefix || from.front() == index_prefix)
       filler_.take_page(page);
-    else if (from.front() != entry_prefix && from.front() != garbage_prefix)
+    else if (from.front() != entry_prefix && from.front() != garbage_prefix && from.front() != flow_prefix)
       std::ranges::move(from.front() == outbox_prefix   ? outbox_.take_page(from, page, next_)
                         : from.front() == agenda_prefix ? agenda_.take_page(from, page, next_)
                         : from.front() == parked_prefix ? mailboxes_.take_page(from, page, next_)
@@ -133,6 +133,7 @@ void shard_data::limit_memory(std::size_t actors_max) {
 void shard_data::drop_unused(time_point since) {
   actors_.drop_unused(since);
   answers_.drop_unused(since);
+  frames_.drop_unused(since);
 }
 
 void shard_data::forget_wants() {
@@ -175,10 +176,12 @@ void shard_data::apply(actor_entry& entry, turn_job& ended) {
   }
   for (auto& [name, change] : result.collections)
     change_collection(key, entry, name, std::move(change));
+  if (ended.flows)
+    change_flows(key, entry, *ended.flows);
   if (ended.handler == ended.of->next_page && result.orders.size() >= turn_letters_max)
     outbox_.scale_window(fan_out_window_factor);
   for (auto& order : result.orders) {
-    order.trace = ended.trace;
+    order.trace = order.trace.valid() ? order.trace : ended.trace;
     // The turn has counted by the wall clock, but timers and tasks are due by the shard's time.
     if (order.role >= letter_role::timer)
       order.time_ms += ended.lead_ms;
@@ -207,6 +210,45 @@ void shard_data::change_collection(const std::string& key, actor_entry& entry, c
   actors_.mark_changed(key, entry);
   if (changed_logs_.empty() || changed_logs_.back() != key)
     changed_logs_.push_back(key);
+}
+
+void shard_data::change_flows(const std::string& key, actor_entry& entry, flow_work& done) {
+  for (auto& [written, value] : done.records) {
+    unwritten_bytes_ += written.size() + (value ? value->size() : 0);
+    next_.commit.changes[written] = std::move(value);
+  }
+  auto& open = entry.record.flows;
+  for (const auto& [record, mode, is_new, was_stuck] : done.changes) {
+    auto& head = change_head();
+    head.flows += is_new ? 1U : 0U;
+    head.flows -= record.outcome && head.flows > 0 ? 1U : 0U;
+    head.stuck_flows =
+      std::min(head.flows, head.stuck_flows + (record.is_stuck() ? 1U : 0U) - (was_stuck ? 1U : 0U));
+    if (record.outcome ? open.erase(record.id) > 0 : std::exchange(open[record.id], mode) != mode || is_new)
+      actors_.mark_changed(key, entry);
+  }
+}
+
+void shard_data::abort_flows(const std::string& key, actor_entry& entry) {
+  for (auto& [id, mode] : entry.record.flows) {
+    mode = flow_mode::deleted;
+    auto timer = flow_timer(actor_with(key), {id, abort_flow}, clock_.time_ms());
+    remove_timer(key, entry, timer.tag);
+    set_timer(entry.record, std::move(timer));
+  }
+}
+
+void shard_data::keep_result(const flow_record& ended, duration kept_for) {
+  const auto key = ended_flow_key(ended.start.to, ended.id);
+  auto& by_id = answers_.overwrite(key);
+  by_id.record.fingerprint.bytes.resize(message_hashes::stored_size);
+  keep_answer(key, by_id, std::nullopt, ended_flows_.emplace_back(ended.id, encode(ended)).second, kept_for);
+  if (ended.answers_key.empty())
+    return;
+  auto& by_key = answers_.overwrite(ended.answers_key);
+  by_key.record.fingerprint = ended.fingerprint;
+  by_key.record.is_counted_key = true; // The head has counted the key since the flow began.
+  keep_answer(ended.answers_key, by_key, std::nullopt, ended.outcome.value(), kept_for);
 }
 
 void shard_data::send(letter order) {
@@ -251,8 +293,9 @@ void shard_data::restart_timer(actor_entry& entry, letter timer) {
 
 void shard_data::forget(const std::string& key, actor_entry& entry) {
   auto& actor = entry.record;
-  while (!actor.timers.empty())
-    cancel_timer(actor, actor.timers.begin()->first);
+  for (auto next = actor.timers.begin(); next != actor.timers.end();)
+    if (const auto& name = next++->first; actor.flows.empty() || !is_flow_timer(name))
+      cancel_timer(actor, name);
   while (!actor.collections.empty())
     change_collection(key, entry, std::string{actor.collections.begin()->first}, {});
   set_indexed(actor, key, {}, next_.commit.changes);

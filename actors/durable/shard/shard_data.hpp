@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/durable/collections/stored_entries.hpp"
+#include "actors/durable/flows/frame_cache.hpp"
 #include "actors/durable/indexes/index_filler.hpp"
 #include "actors/durable/shard/key_sweep.hpp"
 #include "actors/durable/shard/mailboxes.hpp"
@@ -82,6 +83,10 @@ public:
   const index_filler& filler() const { return filler_; }
   /// Returns the keys of the actors whose logs may have changed since the last call.
   std::vector<std::string> take_changed_logs() { return std::exchange(changed_logs_, {}); }
+  frame_cache& frames() { return frames_; }
+  /// Returns the id and the encoded record of each flow that has ended since the last call.
+  auto take_ended_flows() { return std::exchange(ended_flows_, {}); }
+
   // See stored_tasks.
   void reload_tasks() { tasks_.reload(); }
   void reload_tasks(letter_queue::filter is_left_out) { tasks_.reload(std::move(is_left_out)); }
@@ -119,6 +124,11 @@ public:
   /// Moves a received message into a mailbox, and returns its key there. See mailboxes::put().
   std::string park(const letter& message, bool for_kind);
   void forget(const std::string& key, actor_entry& entry);
+  /// Lets the timers of the actor's flows abort them. Only a flow's own record says who waits for its answer.
+  void abort_flows(const std::string& key, actor_entry& entry);
+  /// Keeps the result of a flow that has ended, under its id and under its caller's idempotency key.
+  void keep_result(const flow_record& ended, duration kept_for);
+  std::uint64_t next_serial() { return ++change_head().serial; }
   /// A name with an empty key stands for a whole kind.
   void set_paused(const actor_name& name, bool is_paused);
   void remove_timer(const std::string& key, actor_entry& entry, const std::string& name);
@@ -147,7 +157,7 @@ private:
   void set_timer(loaded_actor& actor, letter timer);
   void cancel_timer(loaded_actor& actor, const std::string& name);
   void plan_expiry(const std::string& key, std::uint64_t at_ms);
-  std::uint64_t next_serial() { return ++change_head().serial; }
+  void change_flows(const std::string& key, actor_entry& entry, flow_work& done);
 
   store_job next_; // The next job, as far as it is known.
   std::size_t unwritten_bytes_ = 0;
@@ -165,6 +175,8 @@ private:
   stored_entries entries_;
   index_filler filler_;
   std::vector<std::string> changed_logs_;
+  frame_cache frames_;
+  std::vector<std::pair<std::uint64_t, std::string>> ended_flows_;
   std::optional<key_sweep> sweep_;
   shard_clock clock_;
 };

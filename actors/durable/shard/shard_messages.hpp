@@ -28,7 +28,9 @@ struct shard_status {
   std::uint64_t messages = 0; ///< Those of the outbox, and those of the mailboxes.
   std::uint64_t tasks = 0;
   std::uint64_t dead_letters = 0;
-  std::uint64_t keys = 0; ///< Idempotency keys.
+  std::uint64_t keys = 0; ///< Idempotency keys, and the results of flows.
+  std::uint64_t flows = 0;
+  std::uint64_t stuck_flows = 0;
 };
 struct busy_actor {
   actor_name name;

@@ -3,7 +3,8 @@
 
 namespace troupe::durable {
 
-std::vector<transfer> shipper::take_transfers(shard_data& data, time_point now) {
+std::vector<transfer> shipper::take_transfers(shard_data& data, time_point now, bool is_idle) {
+  const auto erase_at = std::exchange(erase_at_, std::nullopt).value_or(now + erased_after);
   if (data.outbox().window().empty() && in_transit_.empty())
     return {};
   std::vector<transfer> transfers;
@@ -32,8 +33,11 @@ std::vector<transfer> shipper::take_transfers(shard_data& data, time_point now) 
       by_receiver.try_emplace(receiver, transfer{id_, receiver, {}})
         .first->second.letters.emplace_back(serial_in(key), content);
   }
-  for (const auto& key : confirmed)
-    data.message_received(key);
+  if (!confirmed.empty() && is_idle && by_receiver.empty() && data.outbox().is_all_loaded() && now < erase_at)
+    erase_at_ = erase_at;
+  else
+    for (const auto& key : confirmed)
+      data.message_received(key);
   for (auto& [receiver, messages] : by_receiver) {
     in_transit_[receiver] = {++transfers_, messages.letters.back().first, now, now + first_probe_after,
                              first_probe_after};
@@ -61,10 +65,11 @@ void shipper::reset() {
   in_transit_.clear();
   confirmed_.clear();
   silent_.clear();
+  erase_at_.reset();
 }
 
 std::optional<time_point> shipper::next_probe() const {
-  std::optional<time_point> next;
+  auto next = erase_at_;
   for (const auto& [receiver, sent] : in_transit_)
     next = std::min(next.value_or(sent.probe_at), sent.probe_at);
   return next;

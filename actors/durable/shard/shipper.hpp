@@ -25,17 +25,20 @@ public:
   /// store.
   static constexpr duration silent_after = std::chrono::milliseconds{1'500};
 
+  static constexpr duration erased_after = std::chrono::milliseconds{100};
+
   shipper(shard_id id, std::size_t shards) : id_(id), shards_(shards) {}
 
   /// Erases the messages that receipts have confirmed, and returns the transfers and probes that are due. The
   /// caller must hold them until the next commit has succeeded, or a receiver could handle a message whose
-  /// turn is then undone.
-  std::vector<transfer> take_transfers(shard_data& data, time_point now);
+  /// turn is then undone. With `is_idle`, the erasing would cost a commit of its own, so it waits for up to
+  /// erased_after.
+  std::vector<transfer> take_transfers(shard_data& data, time_point now, bool is_idle = false);
   void handle(shard_data& data, const receipt& received);
   /// Call this when the shard drops its records. The numbers of transfers go on, so that a late receipt
   /// cannot ask for a later transfer.
   void reset();
-  /// Returns when take_transfers() has to be called again, or nullopt if no transfer is on its way.
+  /// Returns when take_transfers() has to be called again, or nullopt if nothing waits.
   std::optional<time_point> next_probe() const;
 
 private:
@@ -56,7 +59,8 @@ private:
   /// The last serial that each receiver has confirmed. Its messages up to there are erased when they are in
   /// the window, which may be much later.
   std::map<shard_id, std::uint64_t> confirmed_;
-  std::set<shard_id> silent_; // The receivers whose messages are left in the store.
+  std::optional<time_point> erase_at_; // Set while confirmed messages wait for a commit.
+  std::set<shard_id> silent_;          // The receivers whose messages are left in the store.
 };
 
 } // namespace troupe::durable

@@ -80,7 +80,17 @@ public:
   /// The size of the records that were found loaded since forget_wants().
   std::size_t wanted_bytes() const { return wanted_bytes_; }
   /// The store has left this load out. The next find() asks for the record again.
-  void cancel_load(const std::string& key) { entries_.erase(key); }
+  void cancel_load(const std::string& key) {
+    if (const auto* const asked = entries_.find(key); asked != nullptr && !asked->is_loaded)
+      entries_.erase(key);
+  }
+
+  /// Returns an empty record without a load. The caller must mark it as changed.
+  entry& overwrite(const std::string& key) {
+    auto& found = *entries_.try_emplace(key).first;
+    note_erased(key);
+    return found;
+  }
   /// Tells the cache that the record was erased past it. A load that is under way would still find the
   /// record.
   void note_erased(const std::string& key) {

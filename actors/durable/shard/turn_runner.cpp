@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/shard/turn_runner.hpp"
+#include "actors/durable/flows/flow_turns.hpp"
+#include "actors/durable/shard/turn_draft.hpp"
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/turn.hpp"
@@ -13,103 +15,23 @@
 namespace troupe::durable {
 namespace {
 
-void require_handler(const kind& of, std::string_view table, std::string_view needed_for) {
-  if (of.handler_for(table) == nullptr)
-    throw std::invalid_argument{
-      fmt::format("{} needs {} in its `takes`, for {}", of.name, short_name_of(table), needed_for)};
-}
-
-/// Finds the mistakes in an order while the turn can still fail. Later, the order would be committed, and
-/// could only become a dead letter.
-void check_order(const std::vector<kind>& kinds, const turn_job& job, const letter& order) {
-  constexpr auto delay_ms_max = static_cast<std::uint64_t>(std::chrono::milliseconds{delay_max}.count());
-  const auto& of = *job.of;
-  require_at_most(order.body.size(), message_max, short_name_of(order.table), "bytes");
-  require_at_most(order.tag.size(), tag_max, "a tag or the name of a timer", "bytes");
-  if (order.role == letter_role::message || order.role == letter_role::question) {
-    const auto handler = find_handler(kinds, order);
-    if (!handler && !kinds.empty())
-      throw std::invalid_argument{handler.error().text};
-    if (order.to.key.empty())
-      throw std::invalid_argument{"the key of a receiver is empty"};
-    require_at_most(order.to.key.size(), key_max, "the key of a receiver", "bytes");
-    if (order.role == letter_role::question && handler)
-      require_handler(of, (*handler)->answer_table, "the answer to its question");
-  } else if (order.role == letter_role::timer) {
-    if (!of.is_stored())
-      throw std::invalid_argument{fmt::format("{} has no state, so it cannot have timers", of.name)};
-    require_handler(of, order.table, "its timer");
-    if (order.time_ms > job.wall_ms + delay_ms_max)
-      throw std::invalid_argument{"a timer is due in more than 100 years"};
-    if (order.period_ms != 0 && order.period_ms < static_cast<std::uint64_t>(period_min.count()))
-      throw std::invalid_argument{
-        fmt::format("a timer repeats more often than every {} ms", period_min.count())};
-  } else if (order.role == letter_role::task && of.runner_for(order.table) == nullptr) {
-    throw std::invalid_argument{
-      fmt::format("{} needs {} in its `tasks`", of.name, short_name_of(order.table))};
-  } else if (order.limit_ms > delay_ms_max) {
-    throw std::invalid_argument{"the time limit of a task is more than 100 years"};
-  }
-}
-
-void check_fan_outs(const std::vector<kind>& kinds, const std::vector<letter>& messages,
-                    const std::vector<letter>& orders) {
-  for (const auto& message : messages)
-    if (const auto handler = find_handler(kinds, message); !handler && !kinds.empty())
-      throw std::invalid_argument{handler.error().text};
-  if (!messages.empty() && std::ranges::count(orders, letter_role::forget, &letter::role) > 0)
-    throw std::logic_error{"the turn calls both send_to_all() and forget(), so nobody would get the message"};
-}
-
 thread_local dropped_objects* delayed_objects = nullptr;
 
-std::shared_ptr<void> make_object(const turn_job& job) {
-  auto object = job.of->make(job.state, job.version);
+turn_result run_handler(const std::vector<kind>& kinds, turn_job& job, const surroundings& around) {
+  turn_draft draft{kinds, job, around};
+  job.flows ? run_with_flows(job, draft, around.is_simulated) : draft.run_handler();
+  return draft.finish();
+}
+
+} // namespace
+
+std::shared_ptr<void> with_delayed_destruction(std::shared_ptr<void> object) {
   auto* const address = object.get();
   return {address, [object = std::move(object)](void*) mutable {
             if (delayed_objects != nullptr)
               delayed_objects->push_back(std::move(object));
           }};
 }
-
-turn_result run_handler(const std::vector<kind>& kinds, turn_job& job, const surroundings& around) {
-  if (!job.object)
-    job.object = make_object(job);
-  turn_result result;
-  std::optional<turn_entries> entries;
-  turn context{*job.message,
-               job.wall_ms,
-               job.rng,
-               result.orders,
-               around,
-               &job.lines,
-               job.entries ? &entries.emplace(*job.of, *job.entries, job.has_backlog) : nullptr};
-  result.answer = job.handler->run(job.object.get(), job.message->body, context);
-  if (entries) {
-    check_fan_outs(kinds, entries->fan_outs(), result.orders);
-    result.collections = entries->take_changes();
-  }
-  // If a later release has dropped the message, the receivers make dead letters of it. A page that failed
-  // would hold up all later ones.
-  if (job.handler == job.of->next_page)
-    return result;
-  require_at_most(result.answer.size(), message_max, "the answer", "bytes");
-  if (job.of->is_stored() && !job.handler->is_const) {
-    result.state = job.of->save(job.object.get());
-    require_at_most(result.state->size(), state_max, "the state", "bytes");
-    result.indexed = job.of->indexed(job.object.get());
-  }
-  require_at_most(result.orders.size(), turn_letters_max, "the turn", "messages, timers and tasks");
-  std::size_t size = 0;
-  for (const auto& order : result.orders) {
-    check_order(kinds, job, order);
-    size += order.body.size();
-  }
-  require_at_most(size, turn_bytes_max, "the turn", "bytes of messages, timers and tasks");
-  return result;
-}
-
-} // namespace
 
 destruction_delay::destruction_delay(dropped_objects& to) : outer_(std::exchange(delayed_objects, &to)) {}
 
@@ -132,7 +54,8 @@ call_error error_of_exception() {
 expected<const kind::handler*, call_error> find_handler(const std::vector<kind>& kinds,
                                                         const letter& message) {
   const auto* const of = find_kind(kinds, message.to.kind);
-  const auto* const handler = of == nullptr ? nullptr : of->handler_for(message.table);
+  const auto* const handler =
+    of == nullptr ? nullptr : of->handler_for(message.answers_flow() ? flow_table : message.table);
   if (handler != nullptr)
     return handler;
   const auto name = printable(message.to.kind, kind_name_max);
@@ -174,13 +97,17 @@ void run_turn(const std::vector<kind>& kinds, turn_job& job, const surroundings&
 
 /// Orders can replace and cancel timers, so near the limit the count is only known by playing them through.
 expected<void, call_error> check_timer_count(const state_record& actor, const std::vector<letter>& orders) {
-  if (actor.timers.size() + orders.size() <= timers_max)
+  const auto sets_timer = [](const letter& order) {
+    return order.role == letter_role::timer && order.table != flow_table;
+  };
+  if (actor.timers.size() + orders.size() <= timers_max || std::ranges::none_of(orders, sets_timer))
     return {};
   std::set<std::string_view> names;
   for (const auto& [name, timer] : actor.timers)
-    names.insert(name);
+    if (!is_flow_timer(name))
+      names.insert(name);
   for (const auto& order : orders)
-    if (order.role == letter_role::timer)
+    if (sets_timer(order))
       names.insert(order.tag);
     else if (order.role == letter_role::cancel_timer)
       names.erase(order.tag);

@@ -19,6 +19,8 @@ struct loaded_actor : state_record {
   std::uint64_t turns = 0;                ///< Counted since the actor was loaded.
 };
 
+struct flow_work;
+
 struct turn_result {
   std::string answer = {};
   std::optional<std::string> state = {}; ///< The encoded state, or nullopt if the handler cannot change it.
@@ -42,7 +44,9 @@ struct turn_job {
   random_stream rng{0};
   std::uint32_t tries_max =
     1; ///< How often the handler gets the message, if it throws anything but a refusal.
-  std::shared_ptr<entry_reader> entries = nullptr; ///< Null if the kind has no collections.
+  std::shared_ptr<entry_reader> entries =
+    nullptr; ///< Null if the kind has no collections, and no flow takes part.
+  std::shared_ptr<flow_work> flows = nullptr; ///< Null unless the turn begins a flow, or may wake one.
   bool has_backlog =
     false; ///< So many messages wait that send_to_all() must leave the rest of the room to calls.
   /// If this is set, the job is no turn, but other work with the code of the user. It must not throw.
@@ -96,6 +100,9 @@ public:
 private:
   dropped_objects* outer_;
 };
+/// Returns a pointer to an object of the user that heeds a destruction_delay.
+std::shared_ptr<void> with_delayed_destruction(std::shared_ptr<void> object);
+
 /// Fails with not_found if the program has no such kind, or if the kind does not take the message.
 expected<const kind::handler*, call_error> find_handler(const std::vector<kind>& kinds,
                                                         const letter& message);

@@ -30,13 +30,14 @@ struct cut_pass {
 };
 /// The heads come first, as the head of a receiver decides whether a message is still in flight. They are
 /// read again at the end, so that cut_check notices a store that has changed during the read.
-constexpr std::array<cut_pass, 8> cut_passes{{{head_prefix, nullptr},
+constexpr std::array<cut_pass, 9> cut_passes{{{head_prefix, nullptr},
                                               {actor_prefix, "actors"},
                                               {outbox_prefix, "messages"},
                                               {agenda_prefix, "timers"},
                                               {task_prefix, "tasks"},
                                               {dead_prefix, "dead_letters"},
                                               {entry_prefix, "entries"},
+                                              {flow_prefix, "flows"},
                                               {head_prefix, nullptr}}};
 
 std::string path_of_actor(const actor_name& actor) {
@@ -70,6 +71,27 @@ json::value entry_key_json(const kind::collection& in, std::string_view key) {
     else
       parts.emplace_back(static_cast<std::int64_t>(take_key_number(key, true)));
   return parts.empty() ? json::value(number_in(key)) : parts.size() == 1 ? parts.front() : json::value(parts);
+}
+
+json::object flow_json(const flow_record& flow) {
+  json::object shown{{"id", flow_id_text(flow.id)},
+                     {"actor", actor_json(flow.start.to)},
+                     {"message", short_name_of(flow.start.table)},
+                     {"state", flow.is_stuck() ? "stuck"
+                               : !flow.outcome ? "waiting"
+                               : *flow.outcome ? "done"
+                                               : "refused"},
+                     {"waits_for", flow.waits_for},
+                     {"is_cancelled", flow.is_cancelled},
+                     {"begun_ms", flow.start.time_ms},
+                     {"changed_ms", flow.changed_ms}};
+  if (flow.outcome && *flow.outcome)
+    shown["answer"] = message_to_json(flow.answer_table, **flow.outcome);
+  else if (flow.outcome || flow.is_stuck())
+    shown["reason"] = mended_utf8(flow.outcome ? flow.outcome->error().text : flow.trouble);
+  if (const auto& trace = flow.start.trace; trace.valid())
+    shown["trace"] = fmt::format("{:016x}{:016x}", trace.trace_high, trace.trace_low);
+  return shown;
 }
 
 json::object actor_json(const actor_name& actor) {
@@ -154,6 +176,8 @@ void cut_reader::add_record(shard_id shard, const std::string& key, const std::s
     check_.add_head(shard, value);
   else if (key.front() == head_prefix)
     check_.add_head_again(shard, value);
+  else if (key.front() == flow_prefix)
+    add_flow(shard, key, value);
   else if (key.front() == entry_prefix)
     add_entry(shard, key, value);
   else if (cut_passes.at(pass_).prefix == entry_prefix)
@@ -185,6 +209,17 @@ void cut_reader::add_actor(shard_id shard, const std::string& key, const std::st
   entry["version"] = record->state.empty() ? json::value{} : json::value(record->version);
   entry["state"] = std::move(state);
   list(entry);
+}
+
+void cut_reader::add_flow(shard_id shard, const std::string& key, const std::string& value) {
+  if (serial_in(key) != 0) // The record is a turn of a journal.
+    return;
+  if (const auto flow = decode<flow_record>(value); !flow) {
+    ++left_out_["damaged flows"];
+    check_.add_damaged(shard);
+  } else if (count(flow->start.to.kind, flow->start.table, {})) {
+    list(flow_json(*flow));
+  }
 }
 
 void cut_reader::add_collections(shard_id shard, const std::string& key, const std::string& value) {

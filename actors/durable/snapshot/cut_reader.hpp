@@ -12,6 +12,7 @@
 #pragma once
 
 #include "actors/durable/api/kind.hpp"
+#include "actors/durable/flows/flow_records.hpp"
 #include "actors/durable/snapshot/cut_check.hpp"
 
 #include <boost/json/value.hpp>
@@ -23,6 +24,8 @@ namespace troupe::durable {
 /// Describes an actor as {kind, key, path}. A key may have any bytes, but JSON only holds UTF-8, so `key` may
 /// be altered. `path` has the exact key, percent-encoded as in a URL.
 boost::json::object actor_json(const actor_name& actor);
+/// Describes a flow, without its steps.
+boost::json::object flow_json(const flow_record& flow);
 /// Returns the key of an entry as JSON: an array for a tuple, and the entry's number for a log.
 boost::json::value entry_key_json(const kind::collection& in, std::string_view key);
 
@@ -61,6 +64,7 @@ private:
   void end_pass();
   void add_record(shard_id shard, const std::string& key, const std::string& value);
   void add_actor(shard_id shard, const std::string& key, const std::string& value);
+  void add_flow(shard_id shard, const std::string& key, const std::string& value);
   void add_collections(shard_id shard, const std::string& key, const std::string& value);
   void add_entry(shard_id shard, const std::string& key, const std::string& value);
   void add_letter(shard_id shard, const std::string& key, const std::string& value);

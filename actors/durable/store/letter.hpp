@@ -30,6 +30,12 @@ enum class letter_role : std::uint8_t {
   cancel_task = 7,
 };
 
+/// One step of one flow. A `flow` of 0 stands for none.
+struct flow_step {
+  std::uint64_t flow = 0;
+  std::uint64_t step = 0;
+};
+
 struct letter {
   letter_role role = letter_role::message;
   actor_name to = {};
@@ -52,6 +58,9 @@ struct letter {
   std::uint64_t limit_ms = 0;    ///< The time limit of a task, or 0 if it has none.
   std::uint64_t deadline_ms = 0; ///< When that limit is reached, by the time of the task's shard.
   bool is_answer = false;        ///< This message ends a question or a task of its receiver.
+  flow_step waiter = {}; ///< The step that waits for the end of this question or task, or for this answer.
+
+  bool answers_flow() const { return is_answer && waiter.flow != 0; }
 };
 
 } // namespace troupe::durable

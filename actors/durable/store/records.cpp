@@ -107,7 +107,8 @@ std::string encode(const letter& record) {
   return out.finish(wire::CreateDurableLetter(
     out, static_cast<std::uint8_t>(record.role), to_kind, to_key, table, body, tag, from_kind, from_key,
     record.time_ms, record.period_ms, record.task_id, record.failures, reason, trace_bytes,
-    record.is_answered, record.is_stopped, record.limit_ms, record.deadline_ms, record.is_answer));
+    record.is_answered, record.is_stopped, record.limit_ms, record.deadline_ms, record.is_answer,
+    record.waiter.flow, record.waiter.step));
 }
 
 template <>
@@ -132,7 +133,8 @@ std::optional<letter> decode(const std::string& value) {
                 root->is_stopped(),
                 root->limit(),
                 root->deadline(),
-                root->is_answer()};
+                root->is_answer(),
+                {root->flow(), root->step()}};
 }
 
 std::string encode(const state_record& record) {
@@ -152,8 +154,12 @@ std::string encode(const state_record& record) {
       wire::CreateDurableCollection(out, out.add(name), each.space, each.first, each.last, listed_terms));
   }
   const auto indexed = out.add(record.indexed);
-  return out.finish(
-    wire::CreateDurableActor(out, state, record.version, listed_timers, out.add(collections), indexed));
+  std::vector<wire::DurableOpenFlow> flows;
+  for (const auto& [id, mode] : record.flows)
+    flows.emplace_back(id, static_cast<std::uint8_t>(mode));
+  const auto listed_flows = flows.empty() ? 0 : out.CreateVectorOfStructs(flows);
+  return out.finish(wire::CreateDurableActor(out, state, record.version, listed_timers, out.add(collections),
+                                             indexed, listed_flows));
 }
 
 template <>
@@ -170,6 +176,8 @@ std::optional<state_record> decode(const std::string& value) {
     each_of(each.terms(), [&](const auto& start) { kept.terms.push_back({start.number(), start.term()}); });
   });
   record.indexed = strings_of(root->indexed());
+  each_of(root->flows(),
+          [&](const auto& open) { record.flows[open.id()] = static_cast<flow_mode>(open.mode()); });
   return record;
 }
 
@@ -217,10 +225,10 @@ std::string encode(const head_record& record) {
   std::vector<wire::DurableSuspect> suspects;
   for (const auto& [id, suspect] : record.suspects)
     suspects.emplace_back(id.second, suspect.session, id.first, suspect.tries);
-  return out.finish(wire::CreateDurableHeadDirect(out, record.serial, record.messages, record.tasks,
-                                                  record.dead_letters, received.empty() ? nullptr : &received,
-                                                  suspects.empty() ? nullptr : &suspects, record.time_ms,
-                                                  record.unobserved_ms, record.keys, record.sweep_at_ms));
+  return out.finish(wire::CreateDurableHeadDirect(
+    out, record.serial, record.messages, record.tasks, record.dead_letters,
+    received.empty() ? nullptr : &received, suspects.empty() ? nullptr : &suspects, record.time_ms,
+    record.unobserved_ms, record.keys, record.sweep_at_ms, record.flows, record.stuck_flows));
 }
 
 template <>
@@ -228,8 +236,18 @@ std::optional<head_record> decode(const std::string& value) {
   const auto* root = verified_root<wire::DurableHead>(value);
   if (root == nullptr)
     return std::nullopt;
-  head_record record{root->serial(), root->messages(),   root->tasks(), root->dead_letters(), {}, {},
-                     root->time(),   root->unobserved(), root->keys(),  root->sweep_at()};
+  head_record record{root->serial(),
+                     root->messages(),
+                     root->tasks(),
+                     root->dead_letters(),
+                     {},
+                     {},
+                     root->time(),
+                     root->unobserved(),
+                     root->keys(),
+                     root->sweep_at(),
+                     root->flows(),
+                     root->stuck_flows()};
   each_of(root->received(),
           [&](const wire::DurableReceived& last) { record.received[last.shard()] = last.serial(); });
   each_of(root->suspects(), [&](const wire::DurableSuspect& suspect) {

@@ -58,6 +58,14 @@ inline std::string mailbox_prefix(std::uint64_t id) {
 /// byte, so the prefix must not be empty or end with 0xff.
 key_range range_of(std::string prefix, std::size_t bytes_max);
 
+/// What the record of an actor says about one of its open flows. The numbers are stored.
+enum class flow_mode : std::uint8_t {
+  waiting,
+  watching, ///< The flow has an open condition, so each turn that may change the state has to check it.
+  deleted,  ///< An operator has deleted the actor, so whatever wakes the flow aborts it.
+};
+using open_flows = std::map<std::uint64_t, flow_mode>;
+
 /// What is stored for one actor.
 struct state_record {
   /// The parts of a timer's key in the agenda. Without them, cancelling a timer would need a scan.
@@ -72,8 +80,9 @@ struct state_record {
   /// The keys of the actor's index entries, each without the actor's own key. A program whose code has
   /// changed could not work them out in order to erase them.
   std::vector<std::string> indexed = {};
+  open_flows flows = {};
 
-  bool empty() const { return state.empty() && timers.empty() && collections.empty(); }
+  bool empty() const { return state.empty() && timers.empty() && collections.empty() && flows.empty(); }
 };
 
 /// Returns a short text that changes whenever the encoded state changes. It is the ETag of HTTP, without the
@@ -138,6 +147,8 @@ struct head_record {
   std::uint64_t unobserved_ms = 0;
   std::uint64_t keys = 0;        ///< The records with answers_record::is_counted_key.
   std::uint64_t sweep_at_ms = 0; ///< Before this time, a key_sweep would not be worth its reads.
+  std::uint64_t flows = 0;       ///< The open flows, including the stuck ones.
+  std::uint64_t stuck_flows = 0;
 };
 
 /// Whether the set has the actor, or a name with an empty key, which stands for all actors of its kind.

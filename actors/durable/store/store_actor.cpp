@@ -209,14 +209,14 @@ private:
     return reads.size();
   }
 
-  /// Makes the reads one by one, so that damage among actors, entries or indexes does not stop the whole
-  /// shard.
+  /// Makes the reads one by one, so that damage among actors, entries, indexes or flows does not stop the
+  /// whole shard.
   actor_store::result<read_records> read_around_damage(const shard_reads& wanted) const {
     auto& records = *service_->store->records;
     const auto stops_shard = [](const auto& read, const std::string& key) {
-      return !read &&
-             (read.error() != store::store_errc::record_damaged ||
-              (key.front() != entry_prefix && key.front() != actor_prefix && key.front() != index_prefix));
+      return !read && (read.error() != store::store_errc::record_damaged ||
+                       (key.front() != entry_prefix && key.front() != actor_prefix &&
+                        key.front() != index_prefix && key.front() != flow_prefix));
     };
     read_records found;
     std::size_t size = 0;

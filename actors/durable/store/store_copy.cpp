@@ -3,6 +3,7 @@
 // atomic. Instead it holds the leases of both stores to keep nodes out, and marks the target as unfinished
 // until the last commit.
 #include "actors/durable/store/store_copy.hpp"
+#include "actors/durable/flows/flow_records.hpp"
 
 #include "actors/durable/indexes/index_records.hpp"
 #include "actors/durable/store/claimed_store.hpp"
@@ -75,7 +76,8 @@ expected<std::uint64_t, explained> copy_store(actor_store& source, actor_store& 
         for (const auto& [key, value] : records) {
           actors += shard < shard_count && key.front() == actor_prefix ? 1U : 0U;
           has_collections |=
-            shard < shard_count && (key.front() == entry_prefix || key.front() == fill_prefix);
+            shard < shard_count &&
+            (key.front() == entry_prefix || key.front() == fill_prefix || key.front() == flow_prefix);
           progress(key.size() + value->size());
         }
         return to.commit(shard, std::move(records)).and_then(renew_both);

@@ -144,7 +144,7 @@ std::optional<boost::json::value> table_to_json(const table_schema& table, std::
 }
 
 boost::json::value message_to_json(std::string_view table, std::string_view body) {
-  if (table == done_table || table == next_page_table)
+  if (table == done_table || table == next_page_table || table == flow_table || table == query_table)
     return boost::json::object{};
   if (table == refusal_table)
     return boost::json::object{{"reason", mended_utf8(body)}};

@@ -190,6 +190,11 @@ std::function<void(duration)> actor_database::begin_lag(duration now) {
   };
 }
 
+expected<durable::history, explained> actor_database::read(std::size_t shards) {
+  const std::scoped_lock lock{guard_};
+  return read_history(records_, shards, 0);
+}
+
 std::string actor_database::take_history(std::size_t shards, std::uint64_t due_by_ms) {
   const std::scoped_lock lock{guard_};
   auto found = read_history(records_, shards, due_by_ms).and_then([this](durable::history stored) {
@@ -247,6 +252,9 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
         head = decode<head_record>(value).value();
       } else if (key.front() == entry_prefix) {
         entries.emplace(key, value);
+      } else if (key.front() == flow_prefix) {
+        if (serial_in(key) == 0)
+          found.open_flows.push_back(decode<flow_record>(value).value());
       } else if (key.front() == garbage_prefix) {
         return unexpected(explained{fmt::format("shard {} has not erased its removed entries", shard)});
       } else if (key.front() == actor_prefix) {
@@ -263,8 +271,8 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
         has_mailboxes = !decode<mailboxes_record>(value).value().by_owner.empty();
       } else if (key.front() != answers_prefix && key.front() != index_prefix && key.front() != fill_prefix) {
         auto stored = decode<letter>(value).value();
-        const bool is_due =
-          stored.role == letter_role::timer && stored.period_ms == 0 && stored.time_ms <= due_by_ms;
+        const bool is_due = stored.role == letter_role::timer && stored.period_ms == 0 &&
+                            stored.time_ms <= due_by_ms && stored.table != flow_table;
         if (key.front() == dead_prefix) {
           ++dead;
           found.dead_letters.push_back(std::move(stored));
@@ -279,7 +287,7 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
         }
       }
     }
-    if (auto wrong = contradiction_in_indexes(all); !wrong.empty())
+    if (auto wrong = contradiction_in_indexes(all) + contradiction_in_flows(all); !wrong.empty())
       return unexpected(explained{std::move(wrong)});
     if (head.messages != 0 || head.tasks != 0 || head.dead_letters != dead || has_mailboxes ||
         timers != named_timers || !entries.empty())

@@ -51,6 +51,9 @@ public:
   std::string take_history(std::size_t shards, std::uint64_t due_by_ms);
   const std::optional<durable::history>& history() const { return history_; }
 
+  /// Returns what is stored now, without the calls. Fails while messages or tasks wait.
+  expected<durable::history, explained> read(std::size_t shards);
+
   std::deque<durable::call_record> calls;
   log_readers readers;
   std::map<node_index, std::uint32_t> upgrades; ///< how much higher the versions of a node's kinds are

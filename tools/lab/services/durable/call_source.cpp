@@ -17,6 +17,8 @@ std::function<void(durable::user&)> step_of(const calls_spec& spec, std::uint64_
     return own->step;
   if (spec.pattern == random_pattern_name)
     return random_pattern(callable_messages(this_program().kinds), spec.count, seed, rng.split("random"));
+  if (spec.pattern == saga_pattern_name)
+    return call_sagas;
   return [spec](durable::user& user) { call_ledgers(user, spec); };
 }
 
@@ -27,6 +29,7 @@ std::vector<std::string_view> pattern_names() {
   if (!this_program().kinds.empty())
     names.push_back(random_pattern_name);
   names.push_back(ledger_pattern_name);
+  names.push_back(saga_pattern_name);
   return names;
 }
 

@@ -32,6 +32,7 @@ constexpr duration call_timeout = 1s;
 constexpr duration next_try_after = 300ms; // so that tries overlap
 constexpr duration reader_stays_max = 3s;
 constexpr duration calls_pursued_every = 50ms;
+constexpr std::size_t time_skips_max = 1'000;  // as a flow may sleep again and again for ever
 constexpr std::size_t shown_max = 120;         // bytes of a message or an answer in the report
 constexpr std::uint64_t padding_max = 900'000; // leaves a ledger room for its entries
 
@@ -68,6 +69,11 @@ public:
 
   std::string missing(const std::map<node_index, node_status>&) override {
     pursue();
+    const auto shards = std::ranges::find(options_.what->workloads, calls_spec::kind, &workload_spec::kind)
+                          ->as<calls_spec>()
+                          ->shards;
+    if (auto waiting = has_flows_ ? let_flows_end(shards) : ""; !waiting.empty())
+      return waiting;
     if (!open_.empty()) {
       const auto& message = database_->calls[open_.begin()->first].message;
       return fmt::format("{} for {} {} has no answer", durable::short_name_of(message.table), message.to.kind,
@@ -83,8 +89,7 @@ public:
     if (true_time_ms < *timers_due_by_ms_ &&
         std::ranges::count(options_.what->faults, fault_kind::jump, &fault_spec::kind) > 0)
       return "the time of timers_within is not over";
-    const auto first = std::ranges::find(options_.what->workloads, calls_spec::kind, &workload_spec::kind);
-    return database_->take_history(first->as<calls_spec>()->shards, *timers_due_by_ms_);
+    return database_->take_history(shards, *timers_due_by_ms_);
   }
 
   void add_operations(std::vector<operation_record>& to) const override {
@@ -93,6 +98,32 @@ public:
   }
 
 private:
+  /// Once nothing but time can wake the open flows, sets the wall clocks forward to the next timer. Returns
+  /// what the run still waits for. The calls of the flows that stay open are given up.
+  std::string let_flows_end(std::size_t shards) {
+    const auto stored = database_->read(shards);
+    if (!stored || stored->open_flows.empty())
+      return stored ? "" : stored.error().text;
+    const auto waits_for_flow = [&](const auto& open) {
+      return std::ranges::count(stored->open_flows, flow_of_call_[open.first], &durable::flow_record::id) > 0;
+    };
+    if (!std::ranges::all_of(open_, waits_for_flow) || !to_follow_.empty())
+      return ""; // The caller reports those calls.
+    auto next_ms = UINT64_MAX;
+    for (const auto& timer : stored->timers)
+      if (durable::woken_by(timer).step != durable::retry_flow)
+        next_ms = std::min(next_ms, timer.time_ms);
+    if (next_ms == UINT64_MAX || ++time_skips_ > time_skips_max) {
+      while (!open_.empty())
+        close_call(open_.begin()->first);
+      return "";
+    }
+    for (node_index node = 0; node < options_.nodes->size(); ++node)
+      if (auto& clock = options_.nodes->clock(node); clock.wall_ms() < next_ms)
+        clock.jump(static_cast<std::int64_t>(next_ms - clock.wall_ms()));
+    return stored->open_flows.front().text() + " has not ended";
+  }
+
   void plan_step(duration from) {
     options_.plan->at(drawn_after(from, options_.rng, spec_.every), [this](duration when) {
       begin_calls(source_.step(options_.rng));
@@ -185,6 +216,8 @@ private:
            {std::uint64_t{index}, simulated->events(), static_cast<std::uint64_t>(now().count())})
         simulated->fold(number);
     auto& call = database_->calls[index];
+    if (!outcome && outcome.error().code == durable::call_errc::running)
+      flow_of_call_[index] = durable::flow_id_in(outcome.error().flow());
     if (!open_.contains(index) || (call.is_repeated && !is_final(outcome)))
       return;
     operations_[index].on = node;
@@ -202,6 +235,10 @@ private:
   std::vector<std::size_t> to_follow_;                 // calls that have ended, and have a continuation
   std::exception_ptr thrown_;                          // by a continuation
   std::optional<std::uint64_t> timers_due_by_ms_;
+  bool has_flows_ = spec_.pattern == saga_pattern_name ||
+                    std::ranges::any_of(this_program().kinds, &durable::kind::has_flows);
+  std::map<std::size_t, std::uint64_t> flow_of_call_;
+  std::size_t time_skips_ = 0;
 };
 
 void describe_calls(form& on, workload_spec& value, const scenario& in, node_index) {
@@ -250,6 +287,7 @@ void describe_calls(form& on, workload_spec& value, const scenario& in, node_ind
 std::vector<durable::kind> lab_kinds(std::uint32_t upgrades) {
   auto kinds = this_program().kinds;
   kinds.push_back(ledger_kind());
+  kinds.push_back(saga_kind());
   for (auto& each : kinds) {
     each.version += upgrades;
     for (auto& runner : each.tasks)

@@ -71,6 +71,17 @@ std::string failed_call(const durable::history& history) {
   return {};
 }
 
+/// While a timer is set, the laboratory cannot tell whether it would end a wait.
+std::string hopeless_flow(const durable::history& history) {
+  for (const auto& flow : history.open_flows)
+    if (flow.is_stuck())
+      return fmt::format("{} is stuck: {}", flow.text(), flow.trouble);
+  if (history.open_flows.empty() || !history.timers.empty())
+    return {};
+  return fmt::format("{} waits for `{}`, but nothing is left that could end that wait",
+                     history.open_flows.front().text(), history.open_flows.front().waits_for);
+}
+
 std::string first_dead_letter(const durable::history& history) {
   if (history.dead_letters.empty())
     return {};
@@ -96,6 +107,8 @@ const std::vector<history_rule>& history_rules() {
   static const durable::check ordered{"linearizable", not_linearizable};
   static const durable::check fired{"ledger-timers-fired", stalled_timer};
   static const durable::check modelled{"ledger-entries-right", wrong_collection};
+  static const durable::check ending{"flows-end", hopeless_flow};
+  static const durable::check sagas{"ledger-flows-right", wrong_saga};
   static const auto all = [] {
     const auto& own = this_program();
     std::vector<history_rule> rules{
@@ -110,6 +123,14 @@ const std::vector<history_rule>& history_rules() {
       rules.push_back(
         {&modelled,
          "the maps and logs of the pattern `ledger`, and what their readers get, always equal a model",
+         false});
+    if (!is_own_check(ending.name))
+      rules.push_back({&ending,
+                       "no flow is stuck, differs in a replay, or waits for something that cannot come",
+                       std::ranges::any_of(own.kinds, &durable::kind::has_flows)});
+    if (!is_own_check(sagas.name))
+      rules.push_back(
+        {&sagas, "each flow of the pattern `ledger-flows` ends once, and each of its steps takes effect once",
          false});
     for (const auto& rule : own.checks)
       rules.push_back({&rule, "a check of this program", true});

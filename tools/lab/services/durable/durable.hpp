@@ -74,4 +74,10 @@ std::string not_linearizable(const durable::history& history);
 std::string wrong_collection(const durable::history& history);
 std::string stalled_timer(const durable::history& history);
 
+// The laboratory's own flows (saga.cpp).
+constexpr std::string_view saga_pattern_name = "ledger-flows";
+durable::kind saga_kind();
+void call_sagas(durable::user& user);
+std::string wrong_saga(const durable::history& history);
+
 } // namespace troupe::lab

@@ -138,4 +138,29 @@ std::string contradiction_in_indexes(const decltype(durable::record_page::record
            : "an index differs from a scan of the states (does its lambda use more than the state?)";
 }
 
+std::string contradiction_in_flows(const decltype(durable::record_page::records)& records) {
+  using namespace durable;
+  std::set<std::string> stored;
+  std::set<std::string> wanted;
+  head_record head;
+  head_record counted;
+  for (const auto& [key, value] : records) {
+    if (key.front() == head_prefix)
+      head = decode<head_record>(value).value();
+    if (key.front() == actor_prefix)
+      for (const auto actor = decode<state_record>(value).value(); const auto& [id, mode] : actor.flows)
+        wanted.insert(flow_key(actor_with(key), id));
+    if (key.front() != flow_prefix || serial_in(*stored.insert(key).first) != 0)
+      continue;
+    const auto flow = decode<flow_record>(value).value();
+    ++counted.flows;
+    counted.stuck_flows += flow.is_stuck() ? 1U : 0U;
+    for (auto turn = flow.first_turn; turn < flow.end_turn; ++turn)
+      wanted.insert(flow_key(flow.start.to, flow.id, turn));
+  }
+  return stored == wanted && head.flows == counted.flows && head.stuck_flows == counted.stuck_flows
+           ? ""
+           : "the records of flows contradict each other";
+}
+
 } // namespace troupe::lab

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Finds the open flows that a program would break, by replaying them (docs/guides/flows.md, "Changing a
+// flow"). The functions block, and run the code of the user on the caller's thread.
+#pragma once
+
+#include "actors/durable/catalog.hpp"
+#include "actors/durable/flows/flow_records.hpp"
+
+namespace troupe::durable {
+
+/// Takes the records with flow_prefix in their order, and replays each flow. It holds one journal at a time.
+class flow_checker {
+public:
+  enum class verdict : std::uint8_t { fits, has_other_values, differs, is_damaged, lacks_kind };
+  using listener = std::function<void(const flow_record& flow, verdict found, const std::string& why)>;
+
+  flow_checker(const std::vector<kind>& kinds, listener report) : kinds_(kinds), report_(std::move(report)) {}
+
+  void add(const std::string& key, const std::string& value);
+  /// Call this behind the last record.
+  void finish();
+
+private:
+  const std::vector<kind>& kinds_;
+  listener report_;
+  std::optional<stored_flow> flow_;
+};
+
+/// Fails if this build would make an open flow stuck, unless `is_forced`. Then it notes the build in the
+/// catalog, so that the next start of the same build reads no flow. `owner` names this process in the
+/// catalog's lease.
+expected<void, catalog_error> admit_build(const std::vector<kind>& kinds, actor_store& store,
+                                          const std::string& owner, bool is_forced);
+
+} // namespace troupe::durable

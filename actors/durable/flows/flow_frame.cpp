@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/flows/flow_frame.hpp"
+#include "actors/durable/shard/turn_draft.hpp"
+#include "messages/coding/crc32c.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+
+const void* flow_slot::get() const {
+  if (!is_done)
+    throw std::logic_error{"get() was called for a step that has not ended (co_await the step first)"};
+  if (refusal)
+    std::rethrow_exception(refusal);
+  return value.get();
+}
+
+// ---- coroutines
+
+bool flow_frame::wait::is_met() const {
+  return needs_all ? std::ranges::all_of(slots, &flow_slot::is_done)
+                   : std::ranges::any_of(slots, &flow_slot::is_done);
+}
+
+bool flow_frame::wait::await_ready() const {
+  const auto is_open_pause = [](const flow_slot* each) { return each->is_pause && !each->is_done; };
+  // A wait for all steps first waits for its asks and tasks, so that a saga knows what to compensate.
+  const auto is_open_work = [](const flow_slot* each) { return !each->is_pause && !each->is_done; };
+  return frame->is_running() && (is_met() || (own->must_cancel && std::ranges::any_of(slots, is_open_pause) &&
+                                              (!needs_all || std::ranges::none_of(slots, is_open_work))));
+}
+
+void flow_frame::wait::await_suspend(std::coroutine_handle<> suspended) {
+  coroutine = suspended;
+  frame->waits_.push_back(this);
+  frame->current_ = std::exchange(own->caller, nullptr);
+  if (slots.empty())
+    frame->fail("it waits for any() of no steps");
+}
+
+void flow_frame::wait::await_resume() const {
+  const auto has_ended_cancelled = [](const flow_slot* each) { return each->is_done && each->was_cancelled; };
+  // any() passes on no refusal, so there the coroutine has not learnt of the cancellation from its sub-flow.
+  if (!is_met() || (needs_all && std::ranges::any_of(slots, has_ended_cancelled))) {
+    own->must_cancel = false;
+    own->was_cancelled = true;
+  }
+  if (!is_met())
+    throw cancelled{};
+  if (needs_all)
+    std::ranges::for_each(slots, &flow_slot::get);
+}
+
+flow_slot* flow_frame::begin_coroutine() {
+  return current_ = &slots_.emplace_front(
+           flow_slot{.must_cancel = current_ != nullptr && current_->must_cancel, .caller = current_});
+}
+
+void flow_frame::end_coroutine(flow_slot& own) {
+  own.is_done = true;
+  current_ = std::exchange(own.caller, nullptr);
+}
+
+void flow_frame::take_exception(flow_slot& own) {
+  own.refusal = std::current_exception();
+  if (auto error = error_of_exception(); error.code != call_errc::refused)
+    fail(std::move(error.text));
+}
+
+// ---- turns
+
+flow_frame::flow_frame(const kind& of, const flow_record& record, bool is_strict)
+  : self(record.start.to), sender(record.start.from), id(record.id),
+    handler_(of.handler_for(record.start.table)), program_version_(of.version), is_strict_(is_strict),
+    next_step_(record.first_step) {
+  if (handler_ == nullptr || handler_->begin_flow == nullptr || handler_->answer_table != record.answer_table)
+    throw std::runtime_error{fmt::format(
+      "this program has no flow for {} that answers with {} (keep that handler until its flows have ended)",
+      record.start.table, record.answer_table)};
+}
+
+flow_frame::~flow_frame() {
+  turn_ = nullptr;
+  while (!waits_.empty()) {
+    const auto coroutine = waits_.back()->coroutine;
+    waits_.pop_back();
+    coroutine.destroy();
+  }
+}
+
+void flow_frame::replay(stored_flow& stored) {
+  if (!stored.is_complete())
+    throw std::runtime_error{"its journal is damaged: restore a backup"};
+  for (std::size_t i = 0; i < stored.record.next_turn - stored.record.first_turn; ++i)
+    play(stored.journal.at(i), nullptr);
+}
+
+void flow_frame::play(journal_turn& next, turn_draft* draft) {
+  if (next.version > program_version_)
+    throw std::runtime_error{fmt::format("its journal has version {}, but this program only knows {}",
+                                         next.version, program_version_)};
+  turn_ = &next;
+  draft_ = draft;
+  turn_steps_ = 0;
+  time_ms = next.time_ms;
+  version = next.version;
+  rng = random_stream{next.seed};
+  try {
+    wake(next);
+  } catch (...) { // A handler that is no coroutine itself lets the exception of with() out, but that says less.
+    if (trouble_)
+      throw std::runtime_error{*trouble_};
+    throw;
+  }
+  for (auto ready = waits_.end();
+       (ready = std::ranges::find_if(waits_, &wait::await_ready)) != waits_.end();) {
+    const auto coroutine = (*ready)->coroutine;
+    current_ = (*ready)->own;
+    waits_.erase(ready);
+    coroutine.resume();
+  }
+  if (turn_steps_ < next.steps.size())
+    differ(next_step_, '`' + next.steps[turn_steps_].text() + '`', root_->is_done ? "its end" : "a wait");
+  else if (root_->is_done && draft == nullptr)
+    differ(next_step_, "a wait", "its end");
+  else if (!root_->is_done && open_.empty())
+    fail("it waits for nothing");
+  turn_ = nullptr;
+  if (trouble_)
+    throw std::runtime_error{*trouble_};
+  try {
+    if (root_->is_done)
+      outcome_ = next_message_ && !root_->refusal ? "" : encode_(*root_);
+  } catch (const refused&) {
+    next_message_.reset();
+    outcome_ = unexpected(error_of_exception());
+  }
+}
+
+void flow_frame::wake(const journal_turn& next) {
+  if (root_ == nullptr)
+    return handler_->begin_flow(*this, next.body);
+  if (next.woken_by == cancel_flow)
+    for (auto* const each : waits_)
+      each->own->must_cancel = true;
+  const auto ended = open_.extract(next.woken_by);
+  if (!ended)
+    return;
+  const auto& [slot, step, answer, decode] = ended.mapped();
+  conditions_.erase(next.woken_by);
+  sleeps_.erase({step.due_ms, next.woken_by});
+  slot->is_done = true;
+  if (next.table == refusal_table)
+    slot->refusal = std::make_exception_ptr(refused{next.body});
+  else if (next.table != answer)
+    differ(next.woken_by, "the result " + next.table, std::string{answer});
+  else if (decode != nullptr)
+    slot->value = decode(next.body);
+}
+
+void flow_frame::fail(std::string why) {
+  if (!trouble_)
+    trouble_ = std::move(why);
+}
+
+void flow_frame::differ(std::uint64_t step, const std::string& stored, const std::string& now) {
+  const auto guard = std::max(program_version_, version + 1);
+  fail(fmt::format("at step {}, the journal has {}, but the code has {} ({})", step, stored, now,
+                   is_strict_ ? "a flow must not depend on anything but its message and its steps: use "
+                                "flow.now(), flow.random() and flow.with()"
+                              : fmt::format("write `static constexpr unsigned version = {0};` in the kind, "
+                                            "and make the change only `if (flow.version() >= {0})`",
+                                            guard)));
+}
+
+// ---- steps
+
+/// Adds the step to a new turn, or compares it with the journal. Returns null if the step must not begin.
+journal_step* flow_frame::note(journal_step step) {
+  if (turn_steps_ >= turn_letters_max)
+    fail(fmt::format("it has more than {} steps between two waits, which is the limit", turn_letters_max));
+  if (!is_running())
+    return nullptr;
+  const auto number = next_step_++;
+  const auto place = turn_steps_++;
+  if (draft_ != nullptr)
+    return &turn_->steps.emplace_back(std::move(step));
+
+  auto* const stored = place < turn_->steps.size() ? &turn_->steps[place] : nullptr;
+  if (stored == nullptr ||
+      std::tie(stored->sort, stored->name, stored->subject) != std::tie(step.sort, step.name, step.subject))
+    differ(number, stored == nullptr ? "a wait" : '`' + stored->text() + '`',
+           stored != nullptr && stored->text() == step.text() ? "another type of result"
+                                                              : '`' + step.text() + '`');
+  else if (stored->content != step.content && is_strict_)
+    differ(number, '`' + stored->text() + '`', "other values in it");
+  else if (stored->content != step.content && warning_.empty())
+    warning_ = fmt::format("step {}, `{}`, has begun with other values than this code would give it", number,
+                           step.text());
+  return trouble_ ? nullptr : stored;
+}
+
+flow_slot* flow_frame::open(const journal_step* noted, std::string_view answer, decoder decode) {
+  auto& slot = slots_.emplace_front(
+    flow_slot{.is_done = noted != nullptr && noted->result, .is_pause = decode == nullptr});
+  if (noted != nullptr && !slot.is_done)
+    open_.emplace(next_step_ - 1, open_step{&slot, *noted, answer, decode});
+  return &slot;
+}
+
+flow_slot* flow_frame::order(journal_step step, letter sent, std::string_view answer, decoder decode) {
+  step.content = crc32c(as_bytes(sent.body));
+  const auto* const noted = note(std::move(step));
+  if (noted != nullptr && draft_ != nullptr) {
+    sent.waiter = decode == nullptr ? flow_step{} : flow_step{id, next_step_ - 1};
+    draft_->order(std::move(sent));
+  }
+  return decode == nullptr ? nullptr : open(noted, answer, decode);
+}
+
+flow_slot* flow_frame::sleep(std::chrono::milliseconds length) {
+  if (length > delay_max)
+    fail("it sleeps for more than 100 years");
+  const auto length_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(length.count(), 0));
+  auto* const noted = note({.sort = step_sort::sleep, .content = static_cast<std::uint32_t>(length_ms)});
+  if (noted != nullptr && draft_ != nullptr)
+    noted->due_ms = draft_->shard_time_ms() + length_ms;
+  if (noted != nullptr)
+    sleeps_.emplace(noted->due_ms, next_step_ - 1);
+  return open(noted);
+}
+
+flow_slot* flow_frame::until(std::string name, condition holds) {
+  auto* const noted = note({step_sort::until, std::move(name)});
+  try {
+    if (noted != nullptr && draft_ != nullptr && holds(draft_->actor()))
+      noted->result.emplace();
+  } catch (...) { // The flow must not catch this exception, as a replay would not throw it.
+    fail(error_of_exception().text);
+  }
+  if (noted != nullptr && !noted->result)
+    conditions_.emplace(next_step_ - 1, std::move(holds));
+  return open(noted);
+}
+
+std::optional<std::string> flow_frame::with(std::string name, std::string type, const access& use) {
+  auto* const noted = note({step_sort::with, std::move(name), std::move(type)});
+  try {
+    if (noted != nullptr && draft_ != nullptr)
+      noted->result = draft_->with({.to = self, .from = sender}, use);
+  } catch (...) {
+    fail(error_of_exception().text);
+  }
+  if (noted == nullptr || !noted->result)
+    return std::nullopt;
+  if (!*noted->result)
+    throw refused{noted->result->error().text};
+  return **noted->result;
+}
+
+void flow_frame::again(std::string_view table, std::string body) {
+  if (table != handler_->table)
+    fail(fmt::format("again() needs the flow's own message {}, not {}", handler_->table, table));
+  require_at_most(body.size(), message_max, short_name_of(table), "bytes");
+  next_message_ = std::move(body);
+}
+
+void flow_frame::log(std::string_view text, log_level level) const {
+  if (is_running() && draft_ != nullptr)
+    draft_->log(text, level);
+}
+
+// ---- what the flow waits for
+
+std::uint64_t flow_frame::fulfilled(const void* actor) const {
+  for (const auto& [number, holds] : conditions_)
+    if (holds(actor))
+      return number;
+  return 0;
+}
+
+std::pair<std::uint64_t, std::uint64_t> flow_frame::next_sleep() const {
+  return sleeps_.empty() ? decltype(sleeps_)::value_type{} : *sleeps_.begin();
+}
+
+/// Only the latest steps are looked at, as a long flow may have thousands that have lost an any().
+std::string flow_frame::waits_for() const {
+  constexpr std::size_t named_max = 3;
+  std::size_t left = 0;
+  for (const auto* each : waits_)
+    left += static_cast<std::size_t>(std::ranges::count(each->slots, false, &flow_slot::is_done));
+  std::string text;
+  std::size_t named = 0;
+  for (auto at = open_.rbegin(); at != open_.rend() && named < left; ++at) {
+    if (std::ranges::none_of(
+          waits_, [&](const wait* each) { return std::ranges::count(each->slots, at->second.slot) > 0; }))
+      continue;
+    if (named++ == named_max)
+      return text + ", and more";
+    text.insert(0, at->second.step.text() + (text.empty() ? "" : ", "));
+  }
+  return text;
+}
+
+} // namespace troupe::durable

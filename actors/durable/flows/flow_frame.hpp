@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The coroutines of one flow, and the steps that they wait for (docs/protocols/durable.md, "Flows").
+// api/flow.hpp adds the types of the user. One thread uses a frame at a time.
+//
+// A frame is only a cache. Running the turns of the journal again, in their order, makes an equal one. Such a
+// replay compares each step with the journal, and has no effect.
+#pragma once
+
+#include "actors/durable/api/turn.hpp"
+#include "actors/durable/flows/flow_records.hpp"
+
+#include <coroutine>
+#include <forward_list>
+
+namespace troupe::durable {
+
+class turn_draft;
+
+/// Thrown from a wait for a sleep or a condition, after somebody has cancelled the flow.
+class cancelled : public refused {
+public:
+  cancelled() : refused{"the flow was cancelled"} {}
+};
+
+/// The result of a step or of a coroutine. Its frame owns it.
+struct flow_slot {
+  std::shared_ptr<void> value = nullptr;
+  std::exception_ptr refusal = nullptr;
+  bool is_done = false;
+  bool is_pause = false; ///< The step is a sleep or a condition, whose wait a cancellation ends.
+
+  // The rest is for coroutines. Each has its own flags, or a sub-flow that nobody waits for could use up the
+  // cancellation of the whole flow.
+  bool must_cancel = false;
+  bool was_cancelled = false;
+  flow_slot* caller = nullptr; ///< The coroutine that goes on when this one first waits.
+
+  /// Throws the refusal, or std::logic_error if there is no result yet.
+  const void* get() const;
+};
+
+class flow_frame {
+public:
+  using decoder = std::shared_ptr<void> (*)(std::string_view body);
+  using encoder = std::string (*)(flow_slot& result);
+  using condition = std::function<bool(const void* actor)>;
+  using access = std::function<std::string(void* actor, turn& current)>;
+
+  /// The awaiter of one co_await.
+  struct wait {
+    flow_frame* frame;
+    flow_slot* own;
+    std::vector<flow_slot*> slots;
+    bool needs_all;
+    std::coroutine_handle<> coroutine = nullptr;
+
+    bool is_met() const;
+    bool await_ready() const;
+    void await_suspend(std::coroutine_handle<> suspended);
+    void await_resume() const;
+  };
+
+  /// With `is_strict`, a replay also fails if the content of a step differs.
+  flow_frame(const kind& of, const flow_record& record, bool is_strict);
+  ~flow_frame();
+  flow_frame(const flow_frame&) = delete;
+  flow_frame& operator=(const flow_frame&) = delete;
+
+  // ---- for the runtime. After an exception, the frame is of no further use.
+
+  /// Runs a new turn, and adds its steps to `next`. Throws if the flow fails in any other way than by a
+  /// refusal.
+  void run(journal_turn& next, turn_draft& draft) { play(next, &draft); }
+  /// Replays the turns that have run. Throws if the code does not do what the journal says.
+  void replay(stored_flow& stored);
+  /// Returns the number of the first open condition that holds, or 0. Passes on what a condition throws.
+  std::uint64_t fulfilled(const void* actor) const;
+  bool has_condition() const { return !conditions_.empty(); }
+  /// Returns the time and the number of the sleep that ends first, or zeros.
+  std::pair<std::uint64_t, std::uint64_t> next_sleep() const;
+  std::string waits_for() const;
+
+  const std::optional<call_outcome>& outcome() const { return outcome_; }
+  /// The message with which the flow begins anew, once it has ended without a refusal.
+  const std::optional<std::string>& next_message() const { return next_message_; }
+  bool was_cancelled() const { return root_->was_cancelled; }
+  std::uint64_t next_step() const { return next_step_; }
+  const std::string& warning() const {
+    return warning_;
+  } ///< Names a step whose content differed in the replay.
+
+  // ---- for api/flow.hpp. After a failure, and while the frame is destroyed, no step begins or ends.
+
+  /// Begins an ask, a send, a task or a query, whose result has the table `answer`.
+  flow_slot* order(journal_step step, letter sent, std::string_view answer, decoder decode);
+  flow_slot* sleep(std::chrono::milliseconds length);
+  flow_slot* until(std::string name, condition holds);
+  /// Throws the refusal of `use`. Returns nullopt after a failure, as a destructor may be the caller.
+  std::optional<std::string> with(std::string name, std::string type, const access& use);
+  void again(std::string_view table, std::string body);
+  void log(std::string_view text, log_level level) const;
+
+  flow_slot* begin_coroutine();
+  void end_coroutine(flow_slot& own);
+  /// Call this in a catch block.
+  void take_exception(flow_slot& own);
+  /// `handle` is the flow<Kind> to which the coroutines refer.
+  void keep(std::shared_ptr<void> handle) { handle_ = std::move(handle); }
+  void set_root(flow_slot* root, encoder encode) {
+    root_ = root;
+    encode_ = encode;
+  }
+
+  const actor_name self;
+  const actor_name sender;
+  const std::uint64_t id;
+  // These three are those of the latest turn.
+  std::uint64_t time_ms = 0;
+  std::uint32_t version = 0;
+  random_stream rng{0};
+
+private:
+  struct open_step {
+    flow_slot* slot;
+    journal_step step;
+    std::string_view answer;
+    decoder decode;
+  };
+
+  void play(journal_turn& next, turn_draft* draft);
+  void wake(const journal_turn& next);
+  journal_step* note(journal_step step);
+  flow_slot* open(const journal_step* noted, std::string_view answer = {}, decoder decode = nullptr);
+  void differ(std::uint64_t step, const std::string& stored, const std::string& now);
+  void fail(std::string why);
+  bool is_running() const { return turn_ != nullptr && !trouble_; }
+
+  const kind::handler* handler_;
+  std::uint32_t program_version_;
+  bool is_strict_;
+  std::shared_ptr<void> handle_;
+  flow_slot* root_ = nullptr;
+  encoder encode_ = nullptr;
+
+  std::forward_list<flow_slot> slots_;
+  std::map<std::uint64_t, open_step> open_;
+  std::map<std::uint64_t, condition> conditions_;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> sleeps_; // The time and the number of each open one.
+  std::vector<wait*> waits_;                                 // One for each suspended coroutine.
+  std::uint64_t next_step_;
+
+  journal_turn* turn_ = nullptr; // Null between turns.
+  turn_draft* draft_ = nullptr;  // Null in a replay.
+  std::size_t turn_steps_ = 0;
+  flow_slot* current_ = nullptr; // The coroutine that runs.
+
+  std::optional<std::string> trouble_; // No catch block of the user can clear this.
+  std::string warning_;
+  std::optional<call_outcome> outcome_;
+  std::optional<std::string> next_message_;
+};
+
+} // namespace troupe::durable

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/flows/flow_records.hpp"
+#include "actors/durable/api/kind.hpp"
+#include "actors/durable/store/record_builder.hpp"
+#include "messages/codec/utf8.hpp"
+#include "messages/crypto/sha256.hpp"
+
+#include <charconv>
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+constexpr std::size_t flow_id_digits = 16;
+constexpr std::string_view running_flow_text = "it goes on as the flow ";
+constexpr std::string_view flow_timer_prefix = "troupe.flow ";
+
+flatbuffers::Offset<wire::DurableAnswer> add_outcome(record_builder& out,
+                                                     const std::optional<call_outcome>& outcome) {
+  if (!outcome)
+    return {};
+  return wire::CreateDurableAnswer(out, 0, *outcome ? 0 : static_cast<std::uint8_t>(outcome->error().code),
+                                   out.add(*outcome ? **outcome : outcome->error().text));
+}
+
+std::optional<call_outcome> outcome_in(const wire::DurableAnswer* stored) {
+  if (stored == nullptr)
+    return std::nullopt;
+  return stored->error() == 0
+           ? call_outcome{string_of(stored->body())}
+           : unexpected(call_error{static_cast<call_errc>(stored->error()), string_of(stored->body())});
+}
+
+} // namespace
+
+// ---- names
+
+/// The size comes before the key, or the flows of the actor "a/b" would lie among those of "a".
+std::string flows_prefix(const actor_name& actor) {
+  auto prefix = flow_prefix + actor.kind + '/';
+  if (!actor.key.empty())
+    prefix.append(big_endian(actor.key.size()), sizeof(std::uint64_t) - 2).append(actor.key).append(1, '/');
+  return prefix;
+}
+
+flow_record flow_named_by(std::string_view key) {
+  const auto slash = key.find('/');
+  const auto rest = key.substr(std::min(slash + 3, key.size()));
+  return {.id = serial_in(key.substr(0, key.size() - sizeof(std::uint64_t))),
+          .start = {.to = {std::string{key.substr(1, slash - 1)},
+                           std::string{rest.substr(0, number_in(key.substr(slash + 1, 2)))}}},
+          .trouble = "its record is damaged: restore a backup"};
+}
+
+/// No other kept answer has a key of this length.
+std::string ended_flow_key(const actor_name& actor, std::uint64_t id) {
+  constexpr std::size_t hash_size = 10;
+  return serial_key(answers_prefix, id) += as_text(sha256({as_bytes(actor_key(actor))})).substr(0, hash_size);
+}
+
+std::string flow_id_text(std::uint64_t id) {
+  return fmt::format("{:016x}", id);
+}
+
+std::uint64_t flow_id_in(std::string_view text) {
+  std::uint64_t id = 0;
+  const auto* const end = std::from_chars(text.data(), text.data() + text.size(), id, 16).ptr;
+  return text.size() == flow_id_digits && end == text.data() + text.size() ? id : 0;
+}
+
+unexpected<call_error> still_running(std::uint64_t id) {
+  return unexpected(call_error{call_errc::running, std::string{running_flow_text} + flow_id_text(id)});
+}
+
+std::string call_error::flow() const {
+  return code == call_errc::running && text.starts_with(running_flow_text)
+           ? text.substr(running_flow_text.size(), flow_id_digits)
+           : "";
+}
+
+const char* name_of(step_sort sort) {
+  return std::array{"ask", "send", "task", "sleep", "until", "with", "find"}.at(
+    static_cast<std::size_t>(sort));
+}
+
+std::string journal_step::text() const {
+  std::string words = name_of(sort);
+  for (const auto* part : {&subject, &name})
+    if (!part->empty() && (sort != step_sort::with || part == &name))
+      words.append(1, ' ').append(printable(*part));
+  return words;
+}
+
+std::string flow_record::text() const {
+  return fmt::format("the flow {} {} of {} {}", short_name_of(start.table), flow_id_text(id), start.to.kind,
+                     printable(start.to.key));
+}
+
+// ---- letters
+
+letter flow_letter(const actor_name& actor, flow_step wakes) {
+  return {
+    .to = actor, .table = std::string{flow_table}, .body = big_endian(wakes.flow) + big_endian(wakes.step)};
+}
+
+letter flow_timer(const actor_name& actor, flow_step wakes, std::uint64_t due_ms) {
+  auto timer = flow_letter(actor, wakes);
+  timer.role = wakes.step == 0 ? letter_role::cancel_timer : letter_role::timer;
+  timer.tag = std::string{flow_timer_prefix} + flow_id_text(wakes.flow);
+  timer.from = actor;
+  timer.time_ms = due_ms;
+  return timer;
+}
+
+bool is_flow_timer(std::string_view name) {
+  return name.starts_with(flow_timer_prefix);
+}
+
+flow_step woken_by(const letter& message) {
+  return message.table == flow_table && message.body.size() == 2 * sizeof(std::uint64_t)
+           ? flow_step{number_in(message.body), serial_in(message.body)}
+           : message.waiter;
+}
+
+// ---- encodings
+
+void stored_flow::add_turn(std::string_view key, const std::string& value) {
+  if (auto turn = decode<journal_turn>(value);
+      turn && !is_complete() && serial_in(key) == record.first_turn + journal.size())
+    journal.push_back(*std::move(turn));
+}
+
+std::string encode(const flow_record& record) {
+  record_builder out;
+  const std::array parts{out.add(encode(record.start)),
+                         out.add(record.answer_table),
+                         out.add(record.answers_key),
+                         out.add(record.fingerprint.bytes),
+                         out.add(record.fingerprint.meaning),
+                         out.add(record.waits_for),
+                         out.add(record.trouble)};
+  const auto& [start, answer_table, answers_key, fingerprint, meaning, waits_for, trouble] = parts;
+  return out.finish(wire::CreateDurableFlow(
+    out, record.id, start, answer_table, answers_key, fingerprint, meaning, record.first_turn,
+    record.next_turn, record.end_turn, record.first_step, record.bytes, record.alarm, record.is_cancelled,
+    record.changed_ms, waits_for, trouble, add_outcome(out, record.outcome)));
+}
+
+template <>
+std::optional<flow_record> decode(const std::string& value) {
+  const auto* root = verified_root<wire::DurableFlow>(value);
+  auto start = root == nullptr ? std::nullopt : decode<letter>(string_of(root->start()));
+  if (!start)
+    return std::nullopt;
+  return flow_record{root->id(),
+                     *std::move(start),
+                     string_of(root->answer_table()),
+                     string_of(root->answers_key()),
+                     {string_of(root->fingerprint()), string_of(root->meaning())},
+                     root->first_turn(),
+                     root->next_turn(),
+                     root->end_turn(),
+                     root->first_step(),
+                     root->bytes(),
+                     root->alarm(),
+                     root->is_cancelled(),
+                     root->changed(),
+                     string_of(root->waits_for()),
+                     string_of(root->trouble()),
+                     outcome_in(root->outcome())};
+}
+
+std::string encode(const journal_turn& record) {
+  record_builder out;
+  std::vector<flatbuffers::Offset<wire::DurableFlowStep>> steps;
+  for (const auto& each : record.steps) {
+    const std::array parts{out.add(each.name), out.add(each.subject)};
+    steps.push_back(wire::CreateDurableFlowStep(out, static_cast<std::uint8_t>(each.sort), parts[0], parts[1],
+                                                each.content, each.due_ms, add_outcome(out, each.result)));
+  }
+  const std::array parts{out.add(record.table), out.add(record.body)};
+  return out.finish(wire::CreateDurableFlowTurn(out, record.woken_by, parts[0], parts[1], record.time_ms,
+                                                record.version, record.seed, out.add(steps)));
+}
+
+template <>
+std::optional<journal_turn> decode(const std::string& value) {
+  const auto* root = verified_root<wire::DurableFlowTurn>(value);
+  if (root == nullptr)
+    return std::nullopt;
+  journal_turn turn{root->woken_by(),        string_of(root->table_name()),
+                    string_of(root->body()), root->time(),
+                    root->version(),         root->seed()};
+  each_of(root->steps(), [&](const wire::DurableFlowStep& each) {
+    turn.steps.push_back({static_cast<step_sort>(each.sort()), string_of(each.name()),
+                          string_of(each.subject()), each.content(), each.due(), outcome_in(each.result())});
+  });
+  if (std::ranges::any_of(turn.steps, [](const journal_step& each) { return each.sort > step_sort::find; }))
+    return std::nullopt;
+  return turn;
+}
+
+} // namespace troupe::durable

@@ -1,0 +1,373 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/flows/flow_turns.hpp"
+#include "actors/durable/shard/turn_draft.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+/// Beyond this size, an actor only keeps the frames that have open conditions.
+constexpr std::size_t actor_frames_bytes_max = 4 * journal_bytes_max;
+
+class flow_turns {
+public:
+  flow_turns(turn_job& job, turn_draft& draft, bool is_strict)
+    : job_(job), work_(*job.flows), self_(job.message->to), draft_(draft), is_strict_(is_strict),
+      watching_(work_.watching) {
+    if (!work_.frames)
+      work_.frames =
+        std::static_pointer_cast<flow_frames>(with_delayed_destruction(std::make_shared<flow_frames>()));
+  }
+
+  void run() {
+    if (job_.handler->begin_flow != nullptr)
+      begin();
+    else if (job_.handler == &kind::wakes_flow)
+      wake(*job_.message);
+    else
+      draft_.run_handler();
+    if (draft_.result.state || draft_.forgets())
+      check_conditions();
+    if (job_.has_missed()) // The user has caught the miss, so the changed frames must not be kept.
+      return;
+    for (auto& [id, flow] : changed_)
+      store(flow);
+    work_.records = std::move(records_);
+  }
+
+private:
+  struct changed_flow : loaded_flow {
+    bool was_stuck = false;
+    bool is_new = false;
+    bool is_put_off = false;  ///< Its conditions have to be checked in a later job.
+    bool needs_timer = false; ///< Its timer has fired, or an operator may have removed it.
+  };
+
+  // ---- loading
+
+  /// A changed flow leaves the cache, so that an exception or a miss takes its frame along.
+  changed_flow& change(std::uint64_t id) {
+    if (const auto known = changed_.find(id); known != changed_.end())
+      return known->second;
+    auto cached = work_.frames->by_id.extract(id);
+    work_.frames->memory -= cached ? cached.mapped().memory() : 0;
+    changed_flow flow{cached ? std::move(cached.mapped()) : loaded_flow{read_record(id)}};
+    flow.was_stuck = flow.record.is_stuck();
+    return changed_[id] = std::move(flow);
+  }
+
+  void keep(loaded_flow flow) {
+    work_.frames->memory += flow.memory();
+    const auto id = flow.record.id;
+    work_.frames->by_id.emplace(id, std::move(flow));
+  }
+
+  /// A miss loads a whole page, up to the flow `last`.
+  flow_record read_record(std::uint64_t id, std::uint64_t last = 0) const {
+    const auto found =
+      job_.entries->scan({flow_key(self_, id), flow_key(self_, std::max(id, last) + 1), 1}).entries;
+    auto record = found.empty() || found.front().key != flow_key(self_, id)
+                    ? std::nullopt
+                    : decode<flow_record>(*found.front().value);
+    if (!record)
+      throw std::runtime_error{fmt::format(
+        "its flow {} is damaged: restore a backup, or end that flow with `durable flows cancel --force`",
+        flow_id_text(id))};
+    return *std::move(record);
+  }
+
+  /// Replays the journal. This must come before the job adds to that journal.
+  void revive(loaded_flow& flow) {
+    stored_flow stored{flow.record};
+    for (const auto& each : job_.entries->scan(flow_range(self_, flow.record.id)).entries)
+      if (serial_in(each.key) != 0)
+        stored.add_turn(each.key, *each.value);
+    auto frame = std::make_shared<flow_frame>(*job_.of, flow.record, is_strict_);
+    frame->replay(stored);
+    if (!frame->warning().empty())
+      draft_.log(fmt::format("in the flow {}, {}", flow_id_text(frame->id), frame->warning()),
+                 log_level::warn);
+    flow.frame = flow.frame ? flow.frame : std::move(frame);
+    flow.message = stored.journal.at(0).body;
+    flow.due.assign(stored.journal.end() -
+                      static_cast<std::ptrdiff_t>(flow.record.end_turn - flow.record.next_turn),
+                    stored.journal.end());
+  }
+
+  /// Returns whether `work` has succeeded. Otherwise the flow is stuck now.
+  bool guard(std::uint64_t id, const auto& work) {
+    try {
+      work();
+      return true;
+    } catch (...) {
+      if (job_.has_missed())
+        throw;
+      make_stuck(change(id), error_of_exception().text);
+      return false;
+    }
+  }
+
+  void make_stuck(changed_flow& flow, const std::string& why) {
+    flow.frame = nullptr;
+    flow.record.trouble = why.empty() ? "an exception without a text" : why;
+    watching_.erase(flow.record.id);
+    draft_.log(fmt::format("the flow {} {} is stuck: {}", short_name_of(flow.record.start.table),
+                           flow_id_text(flow.record.id), why),
+               log_level::error);
+  }
+
+  // ---- what makes a flow run
+
+  void begin() {
+    auto& flow = changed_[work_.id];
+    flow.is_new = true;
+    flow.record = {work_.id, *job_.message, std::string{job_.handler->answer_table},
+                   job_.fingerprint.bytes.empty() ? "" : job_.answers_key, job_.fingerprint};
+    flow.record.start.time_ms = job_.wall_ms;
+    flow.message = std::exchange(flow.record.start.body, {});
+    flow.frame = std::make_shared<flow_frame>(*job_.of, flow.record, is_strict_);
+    add_turn(flow, {0, flow.record.start.table, flow.message});
+    run_turn(flow);
+  }
+
+  void wake(const letter& message) {
+    const auto step = woken_by(message).step;
+    if (step == abort_flow || work_.mode == flow_mode::deleted)
+      return abort();
+    if (!work_.mode) // The result has come after the end of its flow.
+      return;
+    auto& flow = change(work_.id);
+    flow.needs_timer = message.role == letter_role::timer || step == retry_flow;
+    if (step == retry_flow)
+      flow.record.trouble.clear();
+    if (!work_.trouble.empty())
+      make_stuck(flow, work_.trouble);
+    if (!flow.record.is_stuck() && (!flow.frame || is_strict_))
+      guard(work_.id, [&] { revive(flow); });
+    if (step == cancel_flow ? !std::exchange(flow.record.is_cancelled, true)
+                            : step >= flow.record.first_step && step < cancel_flow)
+      add_turn(flow,
+               message.is_answer ? journal_turn{step, message.table, message.body} : journal_turn{step});
+    run_due_turns(flow);
+    // The state may have changed while the flow was stuck or put off.
+    while (watching_.contains(work_.id) && check_conditions_of(work_.id))
+      continue;
+  }
+
+  /// This also ends a flow whose record is damaged, or that its actor has lost through damage.
+  void abort() {
+    if (!work_.mode && job_.entries->scan(flow_range(self_, work_.id, 1)).entries.empty())
+      return;
+    try {
+      change(work_.id);
+    } catch (const std::runtime_error&) {
+      changed_[work_.id] = {{{.id = work_.id, .start = {.to = self_}, .alarm = abort_flow}}};
+      erase_readable_turns();
+    }
+    auto& record = change(work_.id).record;
+    record.is_cancelled = true;
+    record.outcome = unexpected(
+      call_error{call_errc::refused, "an operator has ended the flow halfway, or has deleted its actor"});
+    watching_.erase(work_.id);
+  }
+
+  void erase_readable_turns() try {
+    for (const auto& each : job_.entries->scan(flow_range(self_, work_.id)).entries)
+      records_[each.key] = std::nullopt;
+  } catch (const std::runtime_error& damage) {
+    draft_.log(damage.what(), log_level::error);
+  }
+
+  /// Each flow sees the changes of those before it, so two flows cannot both find a lock free.
+  void check_conditions() {
+    for (const auto id : std::set{watching_})
+      if (!work_.frames->by_id.contains(id) && !changed_.contains(id)) {
+        loaded_flow flow{read_record(id, *work_.watching.rbegin())};
+        if (guard(id, [&] { revive(flow); }))
+          keep(std::move(flow));
+      }
+    for (bool has_run = true; std::exchange(has_run, false);)
+      for (const auto id : std::set{watching_})
+        has_run = check_conditions_of(id) || has_run;
+  }
+
+  bool check_conditions_of(std::uint64_t id) {
+    std::uint64_t step = 0;
+    guard(id, [&] {
+      loaded_flow& flow = changed_.contains(id) ? changed_.at(id) : work_.frames->by_id.at(id);
+      step = flow.due.empty() ? flow.frame->fulfilled(draft_.actor()) : 0;
+      if (step != 0 && is_strict_ && !changed_.contains(id))
+        revive(flow);
+    });
+    if (step == 0 && !draft_.forgets())
+      return false;
+    auto& flow = change(id);
+    if (flow.is_put_off = is_full(); flow.is_put_off)
+      return false;
+    add_turn(flow, {step});
+    run_due_turns(flow);
+    return true;
+  }
+
+  // ---- turns
+
+  /// Two flows that keep waking each other would otherwise never let the job end.
+  bool is_full() const { return draft_.is_full() || written_bytes_ >= turn_bytes_max; }
+
+  /// The turn is stored even if it cannot run, so a stuck flow loses no result.
+  void add_turn(changed_flow& flow, journal_turn next) {
+    next.time_ms = job_.wall_ms;
+    records_[flow_key(self_, flow.record.id, flow.record.end_turn++)] = encode(next);
+    flow.due.push_back(std::move(next));
+  }
+
+  void run_due_turns(changed_flow& flow) {
+    while (flow.frame && !flow.due.empty() && !is_full()) {
+      auto before = draft_.save();
+      if (!guard(flow.record.id, [&] { run_turn(flow); }))
+        draft_.restore(std::move(before));
+    }
+    if (flow.frame && flow.frame->has_condition())
+      watching_.insert(flow.record.id);
+  }
+
+  void run_turn(changed_flow& flow) {
+    auto& record = flow.record;
+    auto next = std::move(flow.due.front());
+    flow.due.erase(flow.due.begin());
+    next.time_ms = job_.wall_ms;
+    next.version = job_.of->version;
+    next.seed = job_.rng.next();
+    const auto first_order = draft_.result.orders.size();
+    flow.frame->run(next, draft_);
+    draft_.end_turn(first_order);
+    for (auto& order : std::span{draft_.result.orders}.subspan(first_order))
+      order.trace = trace_for(record);
+    watching_.erase(record.id);
+    if (flow.frame->outcome())
+      return end(flow);
+
+    auto value = encode(next);
+    require_at_most(record.next_turn + 1 - record.first_turn, flow_turns_max, "without again(), the flow",
+                    "turns");
+    require_at_most(record.bytes + value.size(), journal_bytes_max, "without again(), the flow",
+                    "bytes of journal");
+    if (flow.frame->has_condition()) {
+      require_at_most(watching_.size() + 1, watching_flows_max, "the actor", "flows with open conditions");
+      watching_.insert(record.id);
+    }
+    record.bytes += value.size();
+    written_bytes_ += value.size();
+    records_[flow_key(self_, record.id, record.next_turn++)] = std::move(value);
+  }
+
+  /// After again(), the first turn waits for the flow's timer. A flow without any wait would otherwise hold
+  /// the thread.
+  void end(changed_flow& flow) {
+    auto& record = flow.record;
+    const auto frame = std::exchange(flow.frame, nullptr);
+    if (!frame->next_message()) {
+      require_at_most(frame->outcome()->value_or("").size(), message_max, "the answer", "bytes");
+      record.outcome = frame->outcome();
+      return;
+    }
+    erase_journal(record);
+    record.first_turn = record.next_turn = record.end_turn;
+    record.first_step = frame->next_step();
+    record.bytes = 0;
+    add_turn(flow, {0, record.start.table, *frame->next_message()});
+    record.is_cancelled = record.is_cancelled && !frame->was_cancelled();
+    if (record.is_cancelled)
+      add_turn(flow, {cancel_flow});
+  }
+
+  /// A signal or a command comes with its own trace, but the flow's steps belong to the trace of its start.
+  trace_context trace_for(const flow_record& record) const {
+    return record.start.trace.trace_low == job_.message->trace.trace_low ? trace_context{}
+                                                                         : record.start.trace;
+  }
+
+  // ---- the result
+
+  void erase_journal(const flow_record& record) {
+    for (auto turn = record.first_turn; turn < record.end_turn; ++turn)
+      records_[flow_key(self_, record.id, turn)] = std::nullopt;
+  }
+
+  void set_timer(changed_flow& flow) {
+    auto& record = flow.record;
+    std::pair<std::uint64_t, std::uint64_t> next{draft_.shard_time_ms(), 0};
+    auto& [due_ms, step] = next;
+    if (record.is_stuck())
+      step = retry_flow;
+    else if (!record.outcome && (flow.is_put_off || record.next_turn < record.end_turn))
+      step = continue_flow;
+    else if (!record.outcome)
+      next = flow.frame->next_sleep();
+    if (std::exchange(record.alarm, step) == step && !flow.needs_timer)
+      return;
+    auto& timer = draft_.result.orders.emplace_back(
+      flow_timer(self_, {record.id, step}, due_ms - std::min(due_ms, job_.lead_ms)));
+    timer.trace = trace_for(record);
+    timer.task_id = step == retry_flow ? job_.of->build : 0; // The shard leaves this timer to another build.
+  }
+
+  void store(changed_flow& flow) {
+    auto& record = flow.record;
+    set_timer(flow);
+    record.changed_ms = job_.wall_ms;
+    record.waits_for = flow.frame && !record.outcome ? flow.frame->waits_for() : "";
+    if (flow.is_new)
+      work_.outcome = record.outcome.value_or(still_running(record.id));
+    if (record.id == work_.id && job_.message->table == flow_table)
+      draft_.result.answer = encode(record);
+    if (flow.is_new && record.outcome) {
+      records_.erase(records_.lower_bound(flow_key(self_, record.id)),
+                     records_.lower_bound(flow_key(self_, record.id + 1)));
+      return;
+    }
+    records_[flow_key(self_, record.id)] = record.outcome ? std::nullopt : std::optional{encode(record)};
+    if (record.outcome) {
+      erase_journal(record);
+      record.start.body = std::move(flow.message);
+    }
+    const bool watches = watching_.contains(record.id);
+    work_.changes.push_back(
+      {record, watches ? flow_mode::watching : flow_mode::waiting, flow.is_new, flow.was_stuck});
+    if (flow.frame && !record.outcome && (watches || work_.frames->memory < actor_frames_bytes_max))
+      keep(std::move(flow));
+  }
+
+  turn_job& job_;
+  flow_work& work_;
+  const actor_name& self_;
+  turn_draft& draft_;
+  bool is_strict_;
+  std::set<std::uint64_t> watching_; // The flows with an open condition, as of now.
+  std::map<std::uint64_t, changed_flow> changed_;
+  record_changes records_;
+  std::size_t written_bytes_ = 0;
+};
+
+} // namespace
+
+std::shared_ptr<flow_work> flow_work::of(const open_flows& flows, const turn_job& job) {
+  const bool wakes = job.handler == &kind::wakes_flow;
+  if ((flows.empty() && !wakes && job.handler->begin_flow == nullptr) || job.handler == job.of->next_page)
+    return nullptr;
+  auto work = std::make_shared<flow_work>(flow_work{wakes ? woken_by(*job.message).flow : 0});
+  for (const auto& [id, mode] : flows) {
+    if (id == work->id)
+      work->mode = mode;
+    if (mode == flow_mode::watching)
+      work->watching.insert(work->watching.end(), id);
+  }
+  return work;
+}
+
+void run_with_flows(turn_job& job, turn_draft& draft, bool is_strict) {
+  flow_turns{job, draft, is_strict}.run();
+}
+
+} // namespace troupe::durable

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Runs the flows of one actor during one turn_job: the flow that the job's message begins or wakes, and then
+// those whose conditions have come true (docs/protocols/durable.md, "Flows"). It runs on the thread of the
+// handler, and changes no record. The shard stores the flow_changes in the commit of the job's state and
+// orders.
+#pragma once
+
+#include "actors/durable/flows/flow_frame.hpp"
+#include "actors/durable/shard/turn_runner.hpp"
+
+namespace troupe::durable {
+
+struct loaded_flow {
+  flow_record record;
+  std::shared_ptr<flow_frame> frame =
+    nullptr;                          ///< Null until the journal is replayed, and while the flow is stuck.
+  std::string message = {};           ///< The body of the first turn. It is only known with a frame.
+  std::vector<journal_turn> due = {}; ///< Likewise, the turns that have not run.
+
+  /// An estimate, as the variables of the user are unknown.
+  std::size_t memory() const { return 2'048 + 2 * record.bytes; }
+};
+
+/// The flows of one actor that need no replay. Invariant: each one equals the shard's records.
+struct flow_frames {
+  std::map<std::uint64_t, loaded_flow> by_id;
+  std::size_t memory = 0;
+};
+
+struct flow_change {
+  flow_record record; ///< If the flow has ended, `start` has its body again.
+  flow_mode mode;
+  bool is_new;
+  bool was_stuck;
+};
+
+struct flow_work {
+  /// Returns null if a turn of this handler has nothing to do with the actor's flows.
+  static std::shared_ptr<flow_work> of(const open_flows& flows, const turn_job& job);
+
+  std::uint64_t id = 0; ///< The flow that the message wakes. The shard has to set the id of a new flow.
+  std::optional<flow_mode> mode = std::nullopt; ///< That flow's mode, if the flow is open.
+  std::set<std::uint64_t> watching = {};
+  std::string trouble = {};                      ///< If this is set, that flow becomes stuck without running.
+  std::shared_ptr<flow_frames> frames = nullptr; ///< They must be dropped if the job's result is not stored.
+
+  // A successful run sets these three.
+  std::vector<flow_change> changes = {};
+  record_changes records = {};
+  std::optional<call_outcome> outcome =
+    std::nullopt; ///< Replaces the answer if the message has begun a flow.
+};
+
+/// Passes on the exceptions of the job's handler, and those of a flow's first turn. Later ones make their
+/// flow stuck. With `is_strict`, each flow is replayed before it runs, and must repeat even the contents of
+/// its steps.
+void run_with_flows(turn_job& job, turn_draft& draft, bool is_strict);
+
+} // namespace troupe::durable

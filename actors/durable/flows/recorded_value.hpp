@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Encodes what the lambda of flow::with() returns, for the journal. type() is stored, too, so that a replay
+// never reads the bytes as another type.
+#pragma once
+
+#include "actors/durable/api/message.hpp"
+#include "actors/durable/store/records.hpp"
+
+#include <bit>
+
+namespace troupe::durable {
+
+template <class Value>
+struct recorded_value : codec<Value> {
+  static_assert(from_schema<Value> || std::is_same_v<Value, done>,
+                "troupe: the lambda of with() returns nothing, a table, a std::string, a number, a bool or "
+                "an enum, or a std::optional or std::vector of these");
+  static std::string type() { return std::string{codec<Value>::table}; }
+};
+
+template <>
+struct recorded_value<std::string> {
+  static std::string type() { return "string"; }
+  static std::string pack(std::string value) { return value; }
+  static std::string unpack(std::string stored) { return stored; }
+};
+
+template <class Value>
+  requires(std::is_arithmetic_v<Value> || std::is_enum_v<Value>)
+struct recorded_value<Value> {
+  using widest = std::conditional_t<std::is_floating_point_v<Value>, double, std::int64_t>;
+
+  static std::string type() {
+    return (std::is_floating_point_v<Value> ? "float" : "int") + std::to_string(8 * sizeof(Value));
+  }
+  static std::string pack(Value value) {
+    return big_endian(std::bit_cast<std::uint64_t>(static_cast<widest>(value)));
+  }
+  static Value unpack(const std::string& stored) {
+    return static_cast<Value>(std::bit_cast<widest>(number_in(stored)));
+  }
+};
+
+template <class Value>
+struct recorded_value<std::optional<Value>> {
+  static std::string type() { return recorded_value<Value>::type() + '?'; }
+  static std::string pack(const std::optional<Value>& value) {
+    return value ? '+' + recorded_value<Value>::pack(*value) : "";
+  }
+  static std::optional<Value> unpack(const std::string& stored) {
+    return stored.empty() ? std::nullopt
+                          : std::optional<Value>{recorded_value<Value>::unpack(stored.substr(1))};
+  }
+};
+
+template <class Value>
+struct recorded_value<std::vector<Value>> {
+  static std::string type() { return recorded_value<Value>::type() + "[]"; }
+  static std::string pack(const std::vector<Value>& values) {
+    std::string stored;
+    for (const auto& each : values)
+      append_key_text(stored, recorded_value<Value>::pack(each), false);
+    return stored;
+  }
+  static std::vector<Value> unpack(std::string_view stored) {
+    std::vector<Value> values;
+    while (stored.size() >= 2)
+      values.push_back(recorded_value<Value>::unpack(take_key_text(stored, false)));
+    return values;
+  }
+};
+
+} // namespace troupe::durable

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The routes that wait for flows, show them, and cancel or retry them (docs/reference/http-api.md, "Flows").
+#include "actors/durable/calls/client_interface.hpp"
+#include "actors/durable/flows/flow_records.hpp"
+#include "actors/durable/http/json/table_json.hpp"
+#include "actors/durable/http/routes_interface.hpp"
+#include "actors/durable/snapshot/cut_reader.hpp"
+#include "messages/codec/hex.hpp"
+#include "messages/codec/typed_text.hpp"
+#include "messages/codec/utf8.hpp"
+
+#include <boost/json.hpp>
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+namespace json = boost::json;
+
+struct named_flow {
+  actor_name actor;
+  std::uint64_t id;
+
+  call_request read() const {
+    return {.message = {.to = actor, .tag = flow_id_text(id)}, .asks = call_request::action::read_flow};
+  }
+};
+
+std::optional<named_flow> flow_for(worker_state& service, const http_request& request,
+                                   const http_reply& reply) {
+  const auto segments = segments_of(request);
+  if (kind_for(service, segments.at(0), reply) == nullptr || !has_no_condition(request, "a flow", reply))
+    return std::nullopt;
+  if (const auto id = flow_id_in(segments.at(3));
+      id != 0 && id != UINT64_MAX && segments[1].size() <= key_max)
+    return named_flow{{segments[0], segments[1]}, id};
+  reply(rejection(404, "the actor has no such flow (the id of a flow has 16 hexadecimal digits)"));
+  return std::nullopt;
+}
+
+http_response failed_read(call_error error) {
+  error.is_untouched = true;
+  return response_to(error, true);
+}
+
+void serve_result(const worker_pointer& service, const http_request& request, const http_reply& reply) {
+  const auto flow = flow_for(*service, request, reply);
+  if (!flow)
+    return;
+  const auto answer = [=](const call_outcome& awaited) {
+    const auto ended = awaited ? decode<flow_record>(*awaited) : std::nullopt;
+    auto response =
+      awaited ? response_of_flow(flow->actor, ended.value().answer_table, ended->outcome.value(), true)
+      : awaited.error().code == call_errc::running ? response_of_flow(flow->actor, {}, awaited, true)
+                                                   : failed_read(awaited.error());
+    response.headers.emplace_back("Cache-Control", "no-store");
+    reply(std::move(response));
+  };
+  if (prefers_async(request))
+    service->client->call(flow->read(), http_call_timeout, answer);
+  else
+    service->client->await_flow(flow->actor, flow_id_text(flow->id), http_call_timeout, answer);
+}
+
+void serve_command(const worker_pointer& service, const http_request& request, const http_reply& reply) {
+  const auto flow = flow_for(*service, request, reply);
+  const auto is_forced = flow ? switch_in(request, "force", reply) : std::nullopt;
+  if (!is_forced)
+    return;
+  const auto command = request.method == "POST" ? retry_flow : *is_forced ? abort_flow : cancel_flow;
+  service->client->call(
+    {flow_letter(flow->actor, {flow->id, command})}, http_call_timeout, [=](const call_outcome& outcome) {
+      if (outcome || outcome.error().code != call_errc::not_found)
+        return reply(outcome ? json_of(flow_json(decode<flow_record>(*outcome).value()))
+                             : response_to(outcome.error(), true));
+      service->client->call(flow->read(), http_call_timeout, [=](const call_outcome& ended) {
+        reply(ended ? rejection(409, "the flow has ended already") : failed_read(ended.error()));
+      });
+    });
+}
+
+json::array steps_json(const stored_flow& flow) {
+  json::array steps;
+  const auto end = [](json::value& step, std::uint64_t time_ms, const std::string* refusal) {
+    step.at("ended_ms") = time_ms;
+    if (refusal != nullptr)
+      step.as_object()["refusal"] = mended_utf8(*refusal);
+  };
+  for (const auto& turn : flow.journal) {
+    if (const auto place = turn.woken_by - flow.record.first_step; place < steps.size())
+      end(steps[place], turn.time_ms, turn.table == refusal_table ? &turn.body : nullptr);
+    for (const auto& each : turn.steps) {
+      auto& shown = steps.emplace_back(json::object{{"number", flow.record.first_step + steps.size()},
+                                                    {"sort", name_of(each.sort)},
+                                                    {"text", each.text()},
+                                                    {"version", turn.version},
+                                                    {"begun_ms", turn.time_ms},
+                                                    {"ended_ms", nullptr}});
+      if (each.sort == step_sort::sleep)
+        shown.as_object()["due_ms"] = each.due_ms;
+      if (each.result || each.sort == step_sort::send)
+        end(shown, turn.time_ms, each.result && !*each.result ? &each.result->error().text : nullptr);
+    }
+  }
+  return steps;
+}
+
+http_response flow_with_steps(const stored_flow& flow) {
+  auto shown = flow_json(flow.record);
+  shown["body"] = flow.journal.empty() ? json::value{}
+                                       : message_to_json(flow.record.start.table, flow.journal.front().body);
+  shown["steps"] = steps_json(flow);
+  shown["has_all_steps"] = !flow.journal.empty() && flow.is_complete();
+  auto response = json_of(shown);
+  response.headers.emplace_back("Cache-Control", "no-store");
+  return response;
+}
+
+flow_record flow_in(const listed_record& record) {
+  return decode<flow_record>(record.value).value_or(flow_named_by(record.key));
+}
+
+void serve_steps(const worker_pointer& service, const http_request& request, const http_reply& reply) {
+  const auto flow = flow_for(*service, request, reply);
+  if (!flow)
+    return;
+  const auto answer = [=](const actor_store::result<listing>& found) {
+    if (!found)
+      return reply(failed_read({call_errc::unavailable, describe(found.error())}));
+    if (found->records.empty() || serial_in(found->records.front().key) != 0)
+      return service->client->call(flow->read(), http_call_timeout, [=](const call_outcome& ended) {
+        reply(ended ? flow_with_steps({decode<flow_record>(*ended).value()})
+              : ended.error().code == call_errc::running
+                ? flow_with_steps({flow_named_by(flow_key(flow->actor, flow->id))})
+                : failed_read(ended.error()));
+      });
+    stored_flow stored{flow_in(found->records.front())};
+    for (const auto& each : std::span{found->records}.subspan(1))
+      stored.add_turn(each.key, each.value);
+    reply(flow_with_steps(stored));
+  };
+  const shard_range keys{shard_of(flow->actor, service->statuses.size()),
+                         flow_range(flow->actor, flow->id, listing_bytes_max)};
+  post(service->addresses.store, listing_order{{{keys}, SIZE_MAX}, {service->settings.links.caller, answer}});
+}
+
+void serve_flows(const worker_pointer& service, const http_request& request, const http_reply& reply) {
+  const actor_name of{std::string{request.parameter("kind")}, std::string{request.parameter("key")}};
+  const auto only_stuck = switch_in(request, "stuck", reply);
+  if (!only_stuck || (!of.kind.empty() && kind_for(*service, of.kind, reply) == nullptr))
+    return;
+  if (!of.key.empty() && (of.kind.empty() || of.key.size() > key_max))
+    return reply(rejection(400, fmt::format("key needs a kind, and has at most {} bytes", key_max)));
+  // A cursor is the shard in one byte, and the key of the last record that was read.
+  const auto after = from_hex(request.parameter("after"));
+  if (!after || after->size() > record_key_max)
+    return reply(rejection(400, "after is the value of `next` in the answer before"));
+  const auto shards = service->statuses.size();
+  auto ranges = ranges_in_all(
+    shards, of.kind.empty() ? std::string{flow_prefix} : flows_prefix(of),
+    after->empty() ? std::nullopt
+                   : std::optional{listed_record{after->front(), std::string{as_text(*after).substr(1)}}});
+  std::erase_if(ranges, [&](const shard_range& each) {
+    return each.keys.from >= each.keys.until || (!of.key.empty() && each.shard != shard_of(of, shards));
+  });
+  const auto is_wanted = [=](const listed_record& record) {
+    return serial_in(record.key) == 0 && (!*only_stuck || flow_in(record).is_stuck());
+  };
+  serve_listing(
+    *service, {std::move(ranges), 0, is_wanted}, request, reply, "flows",
+    [](const listed_record& record) -> json::value { return flow_json(flow_in(record)); },
+    [](const listed_record& record) {
+      return to_hex(as_bytes(static_cast<char>(record.shard) + record.key));
+    });
+}
+
+} // namespace
+
+bool prefers_async(const http_request& request) {
+  return std::ranges::any_of(request.headers, [](const auto& header) {
+    return typed::lower_case(header.first) == "prefer" &&
+           typed::lower_case(header.second).find("respond-async") != std::string::npos;
+  });
+}
+
+http_response response_of_flow(const actor_name& actor, std::string_view answer_table,
+                               const call_outcome& outcome, bool can_repeat) {
+  if (outcome)
+    return json_of(message_to_json(answer_table, *outcome));
+  if (outcome.error().code == call_errc::refused) // A flow keeps what it has done before its refusal.
+    return with_effect(http_error(409, outcome.error().text), true);
+  if (outcome.error().code != call_errc::running)
+    return response_to(outcome.error(), can_repeat);
+  const auto location = fmt::format("/api/v1/durable/{}/_flows/{}",
+                                    actor_json(actor).at("path").as_string().c_str(), outcome.error().flow());
+  auto response = json_of(json::object{{"flow", outcome.error().flow()}, {"location", location}});
+  response.status = 202;
+  response.headers.emplace_back("Location", location);
+  return response;
+}
+
+std::vector<api_route> flow_routes(const worker_pointer& service) {
+  return {route_of(service, "GET", "/_flows", serve_flows, {"kind", "key", "stuck", "after", "limit"}),
+          route_of(service, "GET", "/*/*/_flows/*", serve_result),
+          route_of(service, "DELETE", "/*/*/_flows/*", serve_command, {"force"}),
+          route_of(service, "GET", "/*/*/_flows/*/steps", serve_steps),
+          route_of(service, "POST", "/*/*/_flows/*/retry", serve_command)};
+}
+
+} // namespace troupe::durable

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Collects what the code of a user does during one turn_job, and checks it against the limits. A job can have
+// several turns: that of its handler, and those of the flows that it wakes. Each of the latter can be undone
+// by itself. The thread of the handler owns the draft.
+#pragma once
+
+#include "actors/durable/api/turn.hpp"
+#include "actors/durable/shard/turn_runner.hpp"
+
+namespace troupe::durable {
+
+class turn_draft {
+public:
+  struct savepoint {
+    std::optional<std::string> state;
+    std::vector<std::string> indexed;
+    std::size_t orders;
+    std::optional<turn_entries> entries;
+  };
+
+  turn_draft(const std::vector<kind>& kinds, turn_job& job, const surroundings& around);
+
+  /// Runs the job's handler, which must be no flow, as one turn.
+  void run_handler();
+  turn_result finish();
+
+  // ---- for the turns of flows
+
+  /// Returns the user's struct, which is only made when somebody needs it.
+  void* actor();
+  /// Lets `use` change the actor. A refusal undoes those changes, and is returned. Other exceptions are
+  /// passed on.
+  call_outcome with(const letter& current, const std::function<std::string(void*, turn&)>& use);
+  /// Fills in the sender and the time.
+  void order(letter sent);
+  void log(std::string_view text, log_level level) { turn_for(*job_.message).log(text, level); }
+  std::uint64_t shard_time_ms() const { return job_.wall_ms + job_.lead_ms; }
+
+  savepoint save() const { return {result.state, result.indexed, result.orders.size(), entries_}; }
+  void restore(savepoint earlier);
+  /// Throws if the turn has broken a limit. Its orders are those from `first_order` on.
+  void end_turn(std::size_t first_order);
+  /// Whether further turns have to wait for the next job, as this one is large or deletes the actor at its
+  /// end.
+  bool is_full() const { return bytes_ >= turn_bytes_max || forgets_; }
+  bool forgets() const { return forgets_; }
+
+  turn_result result;
+
+private:
+  turn turn_for(const letter& current);
+  void save_state();
+
+  const std::vector<kind>& kinds_;
+  turn_job& job_;
+  const surroundings& around_;
+  std::optional<turn_entries> entries_;
+  std::size_t bytes_ = 0;
+  bool forgets_ = false;
+};
+
+} // namespace troupe::durable

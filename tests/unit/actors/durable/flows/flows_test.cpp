@@ -1,0 +1,384 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The rules of flows, with the test kit and in one shard. The scenario durable-flows runs flows under faults.
+#include "actors/durable/api/test_bed.hpp"
+#include "actors/durable/layout.hpp"
+#include "tests/unit/actors/durable/shard/running_shard.hpp"
+
+namespace flows_test {
+
+using namespace shard_fixture;
+using Catch::Contains;
+
+struct waiter;
+using own_flow = flow<waiter>;
+waits<NoteT> (*script)(JobT, own_flow&) = nullptr;
+bool is_broken = false;
+
+/// A Job begins the script, and a Note adds to the state.
+struct waiter : adder {
+  using takes = messages<NoteT, JobT>;
+  using adder::on;
+  static waits<NoteT> on(JobT job, own_flow& flow) { return script(std::move(job), flow); }
+};
+
+step<> reaches(own_flow& flow, std::int64_t sum) {
+  return flow.until(
+    "sum", [](const waiter& self, std::int64_t least) { return self.state.number >= least; }, sum);
+}
+
+NoteT add_to_state(own_flow& flow, std::int64_t number) {
+  return flow.with(
+    "add", [](waiter& self, turn&, std::int64_t more) { return NoteT{"", self.state.number += more}; },
+    number);
+}
+
+waits<> nap(own_flow& flow) {
+  co_await flow.sleep(24h);
+}
+
+waits<NoteT> signalled(JobT, own_flow& flow) {
+  const auto signal = reaches(flow, 1);
+  const auto limit = flow.sleep(240h);
+  co_await any(signal, limit);
+  const auto sum = add_to_state(flow, 10);
+  if (is_broken)
+    throw std::runtime_error{"broken"};
+  co_return sum;
+}
+
+// ---- with the test kit
+
+struct flow_kit {
+  auto begin(decltype(script) code, std::string text = {}) {
+    script = code;
+    is_broken = false;
+    return one.begin(JobT{std::move(text)});
+  }
+  troupe::test::actor<waiter> one;
+};
+
+waits<NoteT> compensating(JobT, own_flow& flow) {
+  [[maybe_unused]] const auto bystander = nap(flow);
+  const auto held = flow.ask<adder>("b", PeekT{});
+  co_await held;
+  try {
+    const auto first = nap(flow);
+    const auto second = nap(flow);
+    co_await all(first, second);
+    co_return {"slept"};
+  } catch (const cancelled&) {
+    add_to_state(flow, held.get().number);
+  }
+  co_await flow.sleep(1s);
+  throw refused{"undone"};
+}
+
+TEST_CASE_METHOD(flow_kit, "flows: a cancellation spares asks, reaches sub-flows, and comes once",
+                 "[unit][durable]") {
+  const auto flow = begin(compensating);
+  flow.cancel();
+  CHECK_THAT(flow.waits_for(), Contains("ask adder b"));
+  one.answer<PeekT>(NoteT{"", 5});
+  flow.cancel();
+  CHECK(flow.waits_for() == "sleep");
+  one.pass(1s);
+  CHECK_THROWS_WITH(flow.get(), "undone");
+  CHECK((one->state.number == 5 && one.sent<PeekT>().size() == 1));
+}
+
+waits<NoteT> gathering(JobT job, own_flow& flow) {
+  std::vector<step<NoteT>> asks;
+  for (int i = 0; i < std::stoi(job.text); ++i)
+    asks.push_back(flow.ask<adder>(key_in(1), PeekT{}));
+  co_await any(asks);
+  if (is_broken)
+    throw std::runtime_error{"broken"};
+  co_await all(asks);
+  co_return asks.back().get();
+}
+
+TEST_CASE_METHOD(flow_kit, "flows: all() waits for each step before it throws a refusal", "[unit][durable]") {
+  const auto flow = begin(gathering, "2");
+  one.answer<PeekT>(refusal{"no"});
+  CHECK_FALSE(flow.is_done());
+  one.answer<PeekT>(NoteT{});
+  CHECK_THROWS_WITH(flow.get(), "no");
+  CHECK_THROWS_WITH(begin(gathering, "0"), Contains("no steps"));
+  CHECK_THROWS_WITH(begin(gathering, "1001"), Contains("1000 steps"));
+  CHECK_NOTHROW(begin(gathering, "1000"));
+}
+
+waits<NoteT> recording(JobT, own_flow& flow) {
+  using values = std::vector<std::optional<double>>;
+  add_to_state(flow, 1);
+  try {
+    flow.with("refuse", [](waiter& self, turn& current) {
+      self.on(NoteT{"send", 100}, current);
+      throw refused{"no"};
+    });
+  } catch (const refused& why) {
+    flow.log(why.what());
+  }
+  const auto got = flow.with("values", [](waiter&, turn&) { return values{0, std::nullopt, -0.5}; });
+  co_await flow.sleep(std::chrono::milliseconds{1 + flow.random() % 100 + (is_broken ? 1 : 0)});
+  co_return {"", got == values{0, std::nullopt, -0.5}};
+}
+
+TEST_CASE_METHOD(flow_kit, "flows: with() runs once, and its refusal undoes only its own changes",
+                 "[unit][durable]") {
+  const auto flow = begin(recording);
+  one.pass(1s);
+  CHECK(
+    (flow.get().number == 1 && one->state.number == 1 && one.sent<NoteT>().empty() && one.log().size() == 1));
+  begin(recording);
+  is_broken = true;
+  CHECK_THROWS_WITH(one.pass(1s), Contains("step 4") && Contains("other values"));
+}
+
+waits<NoteT> looping(JobT job, own_flow& flow) {
+  const auto asked = flow.ask<adder>("b", PeekT{});
+  const auto limit = flow.sleep(1s);
+  co_await any(asked, limit);
+  if (!asked.is_done())
+    co_return flow.again(JobT{job.text + "+"});
+  co_return {job.text, asked.get().number};
+}
+
+TEST_CASE_METHOD(flow_kit, "flows: again() keeps the caller, and drops the results of earlier steps",
+                 "[unit][durable]") {
+  const auto flow = begin(looping);
+  one.pass(2s);
+  for (int number = 1; number <= 3; ++number)
+    one.answer<PeekT>(NoteT{"", number});
+  CHECK((flow.get().text == "++" && flow.get().number == 3));
+}
+
+// ---- in a shard
+
+struct flow_shard {
+  flow_shard() {
+    is_broken = false;
+    start(1);
+  }
+  void start(std::uint64_t build, std::uint32_t version = 1) {
+    std::vector<kind> program{kind_of<waiter>()};
+    program[0].handlers.push_back(handler_of<adder, PeekT>());
+    program[0].build = build;
+    program[0].version = version;
+    one.emplace(disk, 1, 0s, program, one ? one->wall_ms : 1'000'000);
+  }
+  void send(call_request request) {
+    auto call = attempt_of(++calls, {});
+    call.lowest_open = calls;
+    call.request = std::make_shared<const call_request>(std::move(request));
+    one->call(call);
+    one->run_turns(true);
+  }
+  call_outcome call(call_request request) {
+    send(std::move(request));
+    one->settle();
+    return one->answer();
+  }
+  void begin(decltype(script) code, std::string text = {}, std::string key = {}) {
+    script = code;
+    id = flow_id_in(call({letter_with(JobT{std::move(text)}), std::move(key)}).error().flow());
+  }
+  call_outcome signal() { return call({letter_with(NoteT{"", 1})}); }
+  call_outcome command(flow_command which) { return call({flow_letter(self, {id, which})}); }
+  call_request asking(call_request::action what) const {
+    return {{.to = self, .tag = flow_id_text(id)}, {}, what};
+  }
+  call_outcome result() {
+    return call(asking(call_request::action::read_flow)).and_then([](const auto& value) {
+      return decode<flow_record>(value).value().outcome.value();
+    });
+  }
+  std::string trouble() { return decode<flow_record>(disk.records.at(flow_key(self, id))).value().trouble; }
+  void receive(letter message) {
+    one->feed(transfer{1, 0, {{++serial, std::make_shared<const letter>(std::move(message))}}});
+  }
+  void answer(std::uint64_t step) {
+    auto message = letter_with(NoteT{"", static_cast<std::int64_t>(step)});
+    message.is_answer = true;
+    message.waiter = {id, step};
+    receive(message);
+  }
+  void pass(std::chrono::milliseconds time) {
+    one->pass(time);
+    one->settle();
+  }
+  bool is_clean() {
+    const auto status = one->machine.snapshot();
+    return disk.scan(range_of({flow_prefix}, SIZE_MAX)).records.empty() &&
+           status.flows + status.stuck_flows == 0 &&
+           std::ranges::count(disk.letters(agenda_prefix), letter_role::timer, &letter::role) == 0;
+  }
+
+  const actor_name self{"adder", "a"};
+  stored_shard disk;
+  std::optional<running_shard> one;
+  std::uint64_t calls = 0;
+  std::uint64_t serial = 0;
+  std::uint64_t id = 0;
+};
+
+TEST_CASE_METHOD(flow_shard, "flows: a signal, the flow's next turn and its answer share a commit",
+                 "[unit][durable]") {
+  begin(signalled);
+  send(asking(call_request::action::await_flow));
+  send({letter_with(NoteT{"", 1})});
+  CHECK(one->out.empty());
+  one->end_job();
+  CHECK((one->take<attempt_ended>().size() == 2 && is_clean()));
+  CHECK(number_of(result()) == 11);
+  CHECK(number_of(call({letter_with(JobT{})})) == 21); // The signal has come early.
+  CHECK(error_of(command(cancel_flow)) == call_errc::not_found);
+  CHECK(is_clean());
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: an idempotency key and a result last until a day after the end",
+                 "[unit][durable]") {
+  begin(signalled, "", "key");
+  pass(239h);
+  const auto first = id;
+  begin(signalled, "", "key");
+  CHECK(id == first);
+  start(1);
+  pass(1h);
+  pass(23h);
+  CHECK(number_of(call({letter_with(JobT{}), "key"})) == 10);
+  CHECK(error_of(call({letter_with(JobT{"other"}), "key"})) == call_errc::key_reused);
+  CHECK(one->machine.snapshot().keys == 2);
+  pass(2h);
+  CHECK(error_of(result()) == call_errc::not_found);
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: an exception undoes the flow's turn, but not its signal",
+                 "[unit][durable]") {
+  begin(signalled);
+  start(1);
+  is_broken = true;
+  CHECK((number_of(signal()) == 1 && number_of(signal()) == 2));
+  CHECK((trouble() == "broken" && one->machine.snapshot().stuck_flows == 1));
+  CHECK(error_of(call({letter_with(JobT{})})) == call_errc::failed);
+  start(2);
+  is_broken = false;
+  start(2);
+  CHECK(error_of(result()) == call_errc::running);
+  GENERATE(false, true) ? start(3) : void(command(retry_flow));
+  CHECK((number_of(result()) == 12 && is_clean()));
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a stuck flow keeps the results that come meanwhile", "[unit][durable]") {
+  begin(gathering, "3");
+  is_broken = true;
+  for (const auto step : {2U, 3U, 1U})
+    answer(step);
+  one->settle();
+  is_broken = false;
+  start(2);
+  CHECK((number_of(result()) == 3 && disk.letters(outbox_prefix).size() == 3));
+}
+
+waits<NoteT> with_new_step(JobT job, own_flow& flow) {
+  if (is_broken || flow.version() >= 2)
+    add_to_state(flow, 100);
+  return signalled(std::move(job), flow);
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a new step needs a guard, and a new flow a higher version",
+                 "[unit][durable]") {
+  begin(signalled);
+  script = with_new_step;
+  is_broken = true;
+  start(2, 2);
+  signal();
+  CHECK_THAT(trouble(), Contains("step 1, the journal has `until sum`, but the code has `with add`") &&
+                          Contains("flow.version() >= 2"));
+  is_broken = false;
+  start(3, 2);
+  CHECK((number_of(result()) == 11 && number_of(call({letter_with(JobT{})})) == 121));
+  CHECK_THAT(next_layout(kind_of<waiter>(), next_layout(kind_of<adder>(), {}).value()).error().text,
+             Contains("the flow Job is new"));
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: deleting an actor ends its flows, and tells those who have asked",
+                 "[unit][durable]") {
+  begin(signalled);
+  auto question = letter_with(JobT{});
+  question.role = letter_role::question;
+  question.from = {"adder", key_in(1)};
+  question.waiter = {7, 1};
+  receive(question);
+  one->settle();
+  start(1);
+  REQUIRE(call(asking(call_request::action::forget)));
+  CHECK((error_of(result()) == call_errc::refused && is_clean() && !disk.records.contains(actor_key(self))));
+  const auto told = disk.letters(outbox_prefix).at(0);
+  CHECK((told.table == refusal_table && told.waiter.flow == 7));
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: damage is reported, and an operator can end such a flow",
+                 "[unit][durable]") {
+  begin(signalled);
+  const auto turn = GENERATE(0U, 1U);
+  disk.records.at(flow_key(self, id, turn)).clear();
+  start(1);
+  const auto signalled = signal();
+  CHECK_THAT(turn == 0 ? signalled.error().text : trouble(), Contains("damaged"));
+  REQUIRE(command(abort_flow));
+  CHECK((signal() && error_of(result()) == call_errc::refused && is_clean()));
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a receipt costs no commit of its own", "[unit][durable]") {
+  begin(gathering, "1");
+  one->feed(receipt{1, 0, one->only<transfer>().letters.at(0).first});
+  CHECK_FALSE(one->job);
+  GENERATE(false, true) ? answer(1) : one->pass(100ms);
+  one->end_job();
+  CHECK((!one->job && disk.letters(outbox_prefix).empty()));
+}
+
+waits<NoteT> endless(JobT job, own_flow& flow) {
+  for (;;) {
+    flow.with("pad", [](waiter&, turn&, const std::string& text) { return text; }, job.text);
+    co_await flow.sleep(0s);
+  }
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a journal has limits", "[unit][durable]") {
+  begin(endless);
+  CHECK_THAT(trouble(), Contains("10001 turns"));
+  begin(endless, std::string(500'000, 'x'));
+  CHECK_THAT(trouble(), Contains("bytes of journal"));
+}
+
+waits<NoteT> sending_much(JobT, own_flow& flow) {
+  const auto signal = reaches(flow, 1);
+  co_await signal;
+  flow.send<adder>(key_in(1), NoteT{std::string(10'000, 'x')});
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: one signal wakes as many flows as may watch an actor",
+                 "[unit][durable]") {
+  script = sending_much;
+  for (std::size_t count = 0; count < watching_flows_max; ++count)
+    receive(letter_with(JobT{}));
+  one->settle();
+  CHECK_THAT(call({letter_with(JobT{})}).error().text, Contains("flows with open conditions"));
+  start(1);
+  signal();
+  CHECK((is_clean() && disk.letters(outbox_prefix).size() == watching_flows_max));
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: an actor has a limit of open flows", "[unit][durable]") {
+  state_record full;
+  for (std::uint64_t number = 1; number < actor_flows_max; ++number)
+    full.flows[number] = flow_mode::waiting;
+  disk.records[actor_key(self)] = encode(full);
+  begin(signalled);
+  CHECK((id != 0 && error_of(call({letter_with(JobT{})})) == call_errc::overloaded));
+}
+
+} // namespace flows_test
