@@ -60,8 +60,11 @@ export function answer_from(source) {
   recorded = source;
 }
 
-/** The JSON that the node answers. Throws its error text. `reviver` is that of JSON.parse, and `options` are those of fetch. */
-export async function load(path, method = "GET", reviver = undefined, options = {}) {
+/**
+ * The JSON that the node answers. Throws its error text. `reviver` is that of JSON.parse, and `options` are those of fetch.
+ * `result_of` gets the JSON and the status of a success, for a caller that has to tell 200 from 202.
+ */
+export async function load(path, method = "GET", reviver = undefined, options = {}, result_of = (content, _status) => content) {
   if (recorded)
     return recorded(path);
   const answer = await request(path, {method, ...options});
@@ -76,7 +79,7 @@ export async function load(path, method = "GET", reviver = undefined, options = 
   if (!answer.ok)
     throw Object.assign(new Error(content.error ?? `the node answered ${answer.status}`),
       {status: answer.status, may_have_happened: content.may_have_happened});
-  return content;
+  return result_of(content, answer.status);
 }
 
 /** The same, or nothing if the node runs without what the path is about. */

@@ -5,6 +5,7 @@ import {load_if_there} from "./api.js";
 import * as collections from "./durable_collections.js";
 import * as dead_letters from "./durable_dead_letters.js";
 import {at, release_selection} from "./durable_elements.js";
+import * as flows from "./durable_flows.js";
 import * as kind_part from "./durable_kind.js";
 import * as overview_part from "./durable_overview.js";
 import * as pauses from "./durable_pauses.js";
@@ -94,6 +95,7 @@ export async function refresh() {
     pauses.refresh(name);
   if (part === "kind") {
     kind_part.refresh(kind, key, query);
+    flows.refresh(kind, key, query);
     work.refresh(key && `${name}/${key}`);
   } else if (part === "dead") {
     dead_letters.refresh(query.get("after") ?? "");

@@ -11,7 +11,7 @@ import {clock_text} from "./text.js";
  * @typedef {import("./durable_elements.js").ActorName} ActorName
  * @typedef {{name: string, answer: string | null, changes_state: boolean}} Message
  * @typedef {{name: string, version: number, stored: boolean, messages: Message[], collections?: {name: string, sort: "log" | "map"}[],
- *   indexes?: {name: string, type: string, values?: string[]}[]}} Kind
+ *   indexes?: {name: string, type: string, values?: string[]}[], flows?: {name: string}[], trouble?: string}} Kind
  * @typedef {ActorName & {shard: number, version: number | null, state: object | null, timers: {name: string, due_ms: number}[],
  *   collections?: {name: string, first?: unknown, last?: unknown}[]}} Actor
  */

@@ -6,7 +6,7 @@ import {count_text, several} from "./text.js";
 
 /**
  * @typedef {{shard: number, worker?: string | null, elsewhere?: boolean, epoch: number, loaded: number,
- * turns: number, messages: number, tasks: number, dead_letters: number}} Shard
+ * turns: number, messages: number, tasks: number, dead_letters: number, flows?: number, stuck_flows?: number}} Shard
  * @typedef {Shard & {rate: number, backlog: number}} MeasuredShard `rate` is in turns a second
  * @typedef {import("./durable_elements.js").ActorName & {turns: number}} BusyActor
  * @typedef {{kinds: import("./durable_kind.js").Kind[], shards: Shard[], busiest: BusyActor[]}} Overview
@@ -72,20 +72,29 @@ function draw_shards(shards) {
     note(backlogs ? `Shards with a backlog: ${backlogs}.` : "No message or task waits.")]);
 }
 
-/** @param {MeasuredShard[]} shards */
-function draw_tiles(shards) {
-  /** @param {"rate" | "loaded" | "messages" | "tasks" | "dead_letters"} field */
-  const sum = field => shards.reduce((total, each) => total + each[field], 0);
+/**
+ * @param {MeasuredShard[]} shards
+ * @param {Overview["kinds"]} kinds
+ */
+function draw_tiles(shards, kinds) {
+  /** @param {"rate" | "loaded" | "messages" | "tasks" | "dead_letters" | "flows" | "stuck_flows"} field */
+  const sum = field => shards.reduce((total, each) => total + (each[field] ?? 0), 0);
   const tiles = [["turns a second", rate_text(sum("rate"))], ["actors loaded", count_text(sum("loaded"))],
     ["messages waiting", count_text(sum("messages"))], ["tasks waiting", count_text(sum("tasks"))],
     ["dead letters", count_text(sum("dead_letters")), sum("dead_letters") ? "bad" : ""]];
+  if (sum("flows") || kinds.some(each => each.flows))
+    tiles.push(["open flows", count_text(sum("flows"))], ["stuck flows", count_text(sum("stuck_flows")), sum("stuck_flows") ? "bad" : ""]);
   redraw_unless_held(at("tiles"), tiles, () => tiles.map(([name, value, state]) => tile(name, value, state)));
 }
 
 /** @param {Overview} overview */
 export function draw({kinds, shards, busiest}) {
   const measured = measure(shards);
-  draw_tiles(measured);
+  draw_tiles(measured, kinds);
+  const has_stuck = shards.some(each => each.stuck_flows);
+  redraw_unless_held(at("troubles"), [kinds, has_stuck], () => kinds.flatMap(({name, trouble, flows}) => [
+    trouble && make("p", {class: "bad"}, `The kind ${name}: ${trouble}`),
+    has_stuck && flows && make("p", {}, make("a", {href: `#/durable/${name}?stuck=true`}, `Look for stuck flows of the kind ${name}`))]));
   draw_shards(measured);
   redraw_unless_held(at("busiest"), busiest, () => busiest.length
     ? [table(["Actor", "Turns"], busiest.map(each => [link_to_actor(each), count_text(each.turns)])), note("Since each actor was loaded.")]

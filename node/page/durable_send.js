@@ -2,6 +2,7 @@
 // Sends a message to the chosen actor. The form is made from the message's schema in the node's OpenAPI document.
 import {load} from "./api.js";
 import {at, ends_with_dots, error_or_loading, keep_digits, load_exactly, note} from "./durable_elements.js";
+import {flow_address} from "./durable_flows.js";
 import {make, redraw} from "./elements.js";
 import {refresh_now} from "./live.js";
 import {teller} from "./transfer.js";
@@ -100,14 +101,17 @@ function body_text() {
  * @param {string} path
  * @param {string} body
  * @param {boolean} needs_key
+ * @param {boolean} is_flow
+ * @returns {Promise<{result: any, status: number}>}
  */
-async function call(path, body, needs_key) {
+async function call(path, body, needs_key, is_flow) {
   if (needs_key && in_doubt?.call !== path + body)
     in_doubt = {call: path + body, key: crypto.getRandomValues(new Uint32Array(4)).join("-")};
-  const headers = {"Content-Type": "application/json", ...needs_key && {"Idempotency-Key": in_doubt.key}};
+  const headers = {"Content-Type": "application/json", ...needs_key && {"Idempotency-Key": in_doubt.key},
+    ...is_flow && {Prefer: "respond-async"}};
   let is_settled = true;
   try {
-    return await load(path, "POST", keep_digits, {body, headers});
+    return await load(path, "POST", keep_digits, {body, headers}, (result, status) => ({result, status}));
   } catch (error) {
     // A repeat that finds the actor paused or overloaded says nothing about the first try.
     is_settled = [400, 409, 422].includes(error.status) || (error.status === 500 && error.may_have_happened === false);
@@ -150,9 +154,16 @@ form.addEventListener("submit", async event => {
   at("send-answer").textContent = "";
   tell(`${subject}..`);
   try {
-    const result = await call(`durable/${path}/${name}`, body_text(), kind.stored && changes_state);
-    at("send-answer").textContent = answer ? JSON.stringify(result, undefined, 2) : "";
-    tell(`${subject}: done.`);
+    const is_flow = Boolean(kind.flows?.some(each => each.name === name)), address = location.hash;
+    const {result, status} = await call(`durable/${path}/${name}`, body_text(), kind.stored && changes_state, is_flow);
+    if (status === 202) {
+      tell(`${subject}: the flow ${result.flow} has begun.`);
+      if (location.hash === address) // A late answer must not take the user away from another view.
+        location.hash = flow_address(path, result.flow);
+    } else {
+      at("send-answer").textContent = answer ? JSON.stringify(result, undefined, 2) : "";
+      tell(`${subject}: done.`);
+    }
   } catch (error) {
     tell(`${subject}: ${error.message}`, true);
   }

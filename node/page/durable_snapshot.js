@@ -2,12 +2,13 @@
 // Takes a snapshot of all durable actors, and shows its verdict, its sums and the first entries of its lists.
 import {load} from "./api.js";
 import {at, json_element, keep_digits, link_to_actor, note, table} from "./durable_elements.js";
+import {flows_table} from "./durable_flows.js";
 import {make, tile} from "./elements.js";
 import {clock_text, count_text, duration_text} from "./text.js";
 import {teller} from "./transfer.js";
 
 /**
- * @typedef {"actors" | "messages" | "timers" | "tasks" | "dead_letters" | "entries"} List
+ * @typedef {"actors" | "messages" | "timers" | "tasks" | "flows" | "dead_letters" | "entries"} List
  * @typedef {{list: List, kind: string, type: string, count: number, sums: object}} Total
  * @typedef {Record<List, any[]> & {id: string, state: string, consistent: boolean, why: string, in_flight: number, ms: number,
  *   begun_unix_ms: number, checked: string[], left_out: {why: string}[], totals: Total[]}} Cut
@@ -16,7 +17,7 @@ import {teller} from "./transfer.js";
 const rows_max = 20; // each may have 1 MiB
 /** @type {Map<List, string>} */
 const titles = new Map([["messages", "Messages in flight"], ["actors", "Actors"], ["timers", "Timers"], ["tasks", "Tasks"],
-  ["dead_letters", "Dead letters"], ["entries", "Entries"]]);
+  ["flows", "Flows"], ["dead_letters", "Dead letters"], ["entries", "Entries"]]);
 
 const tell = teller(at("cut-told"));
 const take = /** @type {HTMLButtonElement} */ (at("cut-take"));
@@ -60,6 +61,7 @@ function list_section(cut, list) {
   return make("section", {id: `durable-cut-${list}`}, make("h2", {}, titles.get(list)),
     make("div", {class: "scroll"}, list === "actors"
       ? table(["Actor", "State"], entries.map(each => [link_to_actor(each), json_element(each.state)]))
+      : list === "flows" ? flows_table(entries)
       : list === "entries" ? table(["Actor", "Collection", "Key", "Value"],
         entries.map(each => [link_to_path(each.actor), each.collection, json_element(each.key), json_element(each.value)]))
       : table(["From", "To", "Type", "Body"],

@@ -7,7 +7,7 @@ import os
 import tempfile
 from pathlib import Path
 
-from durable_test import DurableTest, Node, click, disabled, main, texts, visible
+from durable_test import DurableTest, Node, click, disabled, main, visible
 from fake_node import HOSTILE
 from page_test import count, search, text
 from programs import eventually
@@ -47,22 +47,6 @@ class ActorView(DurableTest):
             "collections": [{"name": "cards", "sort": "map"}, *({"name": f"l{i}", "sort": "log"} for i in range(15))],
             "indexes": [{"name": "status", "type": "int", "values": ["Open", "Paid"]}],
         }
-
-    def fill(self, selector, value):
-        self.browser.wait(visible(selector))
-        self.browser.run(
-            f"{{const field = document.querySelector({selector!r}); field.value = {json.dumps(value)};"
-            "for (const name of ['input', 'change']) field.dispatchEvent(new Event(name, {bubbles: true}))}"
-        )
-
-    def send(self, outcome, **fields):
-        for name, value in fields.items():
-            self.fill(f"[data-name={name}]", value)
-        self.press("#durable-send button")
-        self.wait_for_text("#durable-send-told", outcome)
-
-    def wait_for_texts(self, selector, expected):
-        self.browser.wait(f"JSON.stringify({texts(selector)}) === JSON.stringify({json.dumps([*map(str, expected)])})")
 
     def stream(self, number):
         eventually(lambda: self.assertGreater(len(self.durable.streams), number))

@@ -3,6 +3,7 @@
 
 Where there is no Chromium it ends with 77, which means skipped. With CI=true that is a failure."""
 
+import json
 import os
 import sys
 import tempfile
@@ -55,6 +56,22 @@ class DurableTest(PageTest):
         self.browser.wait(f"{visible(selector)} && !{disabled(selector)}")
         answer = f"window.asked = '', window.confirm = text => (window.asked = text, {str(agrees).lower()})"
         return self.browser.run(f"{answer}, {click(selector)}, asked")
+
+    def fill(self, selector, value):
+        self.browser.wait(visible(selector))
+        self.browser.run(
+            f"{{const field = document.querySelector({selector!r}); field.value = {json.dumps(value)};"
+            "for (const name of ['input', 'change']) field.dispatchEvent(new Event(name, {bubbles: true}))}"
+        )
+
+    def send(self, outcome, **fields):
+        for name, value in fields.items():
+            self.fill(f"[data-name={name}]", value)
+        self.press("#durable-send button")
+        self.wait_for_text("#durable-send-told", outcome)
+
+    def wait_for_texts(self, selector, expected):
+        self.browser.wait(f"JSON.stringify({texts(selector)}) === JSON.stringify({json.dumps([*map(str, expected)])})")
 
 
 class DurableView(DurableTest):

@@ -121,6 +121,7 @@ class FakeDurable:
         self.streams = []
         self.queries = []  # of the lists of actors
         self.left_out = 0
+        self.flows = {}  # by id, with their steps
         self.calls = []  # the message and the idempotency key of each
 
     def follow(self, target, last_id, out):
@@ -158,6 +159,10 @@ class FakeDurable:
                 if letter not in self.errors:
                     self.dead_letters = [each for each in self.dead_letters if each["id"] != letter]
                 return self.error_or(letter, {})
+            case "GET", ["_flows"]:
+                return 200, self.page_of_flows(query)
+            case _, [_, _, "_flows", id, *_]:
+                return self.error_or(id, self.flows[id]) if id in self.flows else rejection(404, "no such flow")
             case "GET", ["_paused"]:
                 return self.error_or("_paused", {"paused": self.pauses()})
             case "PUT" | "DELETE", ["_paused", kind, *key]:
@@ -189,6 +194,13 @@ class FakeDurable:
         keys = [key for key in list(self.states) if "is" not in query or self.states[key][query["by"]] == query["is"]]
         answer = page("actors", {key.hex(): actor_name(key) for key in keys}, query)
         return self.error_or(query.get("by"), answer | ({"left_out": self.left_out} if self.left_out else {}))
+
+    def page_of_flows(self, query):
+        """The filter comes after the paging, so that a page may be empty and have `next`, as on a real node."""
+        listed = page("flows", self.flows, query)
+        if query.get("stuck") == "true":
+            listed["flows"] = [each for each in listed["flows"] if each["state"] == "stuck"]
+        return listed
 
     def error_or(self, name, answer):
         status, text = self.errors.get(name, (200, ""))
