@@ -91,7 +91,7 @@ class Commands(ShortRun):
         self.bench("cluster", "--samples 1 --kills 2", free="skipped")  # Erlang is optional
 
     def test_durable(self):
-        report = self.bench("durable", "--seconds 0.1 --keys 100")
+        report = self.bench("durable", "--seconds 0.1 --keys 100", free="trouble collections sleeping")
         self.assertEqual({run["via"] for run in report["runs"]}, {"http", "process", "tls"})
 
 
@@ -163,7 +163,7 @@ def run_ratios(saved, *flags):
         return done, json.loads(results.read_text()), ElementTree.parse(plot)
 
 
-class Quick(unittest.TestCase):
+class Quick(ShortRun):
     def assert_covers(self, tests, names):
         short_runs = {name.removeprefix("test_") for name in unittest.defaultTestLoader.getTestCaseNames(tests)}
         self.assertEqual(set(names), short_runs, f"each benchmark needs a test in the class {tests.__name__}")
@@ -174,6 +174,14 @@ class Quick(unittest.TestCase):
 
     def test_each_script_has_a_short_run(self):
         self.assert_covers(Scripts, (script.stem for script in SCRIPTS.glob("*.py")))
+
+    def test_flows_end_and_sleeping_flows_survive_a_kill(self):
+        words = "bench durable --json --only flows,sleeping --seconds 0.1 --keys 10"
+        [report] = self.reports(TROUPE, *words.split(), free="runs trouble collections")
+        self.assertEqual([row["callers"] for row in report["flows"] if row["store"] == "embedded"], [1, 64])
+        for row in report["flows"]:
+            self.assertEqual(list(row), ["system", "store", "callers", "flows_s", "p50_ms"])
+        self.assertEqual(report["sleeping"]["flows"], 100)
 
     def test_ratios_tell_met_missed_and_failed_apart(self):
         done, _, plot = run_ratios(SAVED, "--only")

@@ -5,6 +5,7 @@
 #include "actors/durable/api/actors.hpp"
 #include "node/node.hpp"
 #include "tools/bench/counter_kinds.hpp"
+#include "tools/bench/flows_bench.hpp"
 
 #include <algorithm>
 #include <fstream>
@@ -14,14 +15,17 @@ namespace troupe::bench {
 
 using bench_clock = std::chrono::steady_clock;
 
-constexpr std::size_t hanging_tasks = 1'000;
+inline std::vector<durable::kind> node_kinds() {
+  return with_flow_kinds(
+    durable::kinds<stored_counter, memory_counter, troublemaker, indexed_counter, follower, collector>);
+}
 
 inline std::unique_ptr<node> start_counters(runtime& shared, const std::string& folder,
-                                            const std::string& store = {}) {
-  node::options options{
-    .kinds =
-      durable::kinds<stored_counter, memory_counter, troublemaker, indexed_counter, follower, collector>};
-  options.config.services["durable.task_threads"] = std::uint64_t{hanging_tasks};
+                                            const std::string& store = {},
+                                            std::optional<std::uint64_t> task_threads = {}) {
+  node::options options{.kinds = node_kinds()};
+  if (task_threads)
+    options.config.services["durable.task_threads"] = *task_threads;
   options.config.data = folder + "/troupe";
   options.config.services["durable.store"] = store;
   auto started = node::start(shared, std::move(options));

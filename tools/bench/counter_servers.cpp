@@ -15,11 +15,13 @@ namespace troupe::bench {
 namespace {
 
 constexpr child_process::seconds server_start_limit{120};
-const process_options until_parent_ends{.environment = {}, .directory = {}, .ends_with_parent = true};
 
 /// The process prints "port NUMBER" when it is ready.
-counter_server started(std::vector<std::string> command, counter_server server) {
-  auto& process = server.processes.emplace_back(std::move(command), until_parent_ends);
+counter_server started(std::vector<std::string> command, counter_server server,
+                       std::map<std::string, std::string> environment = {}) {
+  auto& process = server.processes.emplace_back(
+    std::move(command),
+    process_options{.environment = std::move(environment), .directory = {}, .ends_with_parent = true});
   const auto line = process.read_until("port ", server_start_limit);
   if (!line || !line->starts_with("port "))
     throw std::runtime_error{"a server has not started: " + process.output()};
@@ -30,6 +32,19 @@ counter_server started(std::vector<std::string> command, counter_server server) 
 counter_server start_rival(const char* name, const std::string& folder) {
   return started({"node", in_source_tree("tools/bench/counter_rivals/serve.mjs"), name, folder},
                  {.prefix = "/counter/", .add = "/add", .get = "/get", .closes_idle_connections = true});
+}
+
+expected<void, explained> install_rivals(const std::string& name) {
+  const auto folder = in_source_tree("tools/bench/" + name);
+  if (!std::filesystem::exists(folder))
+    return unexpected(explained{"the source tree is not at " + in_source_tree()});
+  if (!std::filesystem::exists(folder + "/node_modules/.package-lock.json")) {
+    const auto installed = run({"npm", "install", "--no-package-lock", "--ignore-scripts"}, {},
+                               {.environment = {}, .directory = folder}, child_process::seconds{900});
+    if (installed.code != 0)
+      return unexpected(explained{"npm cannot install them: " + installed.output});
+  }
+  return {};
 }
 
 counter_server troupe_paths() {
@@ -80,19 +95,34 @@ const counter_system troupe_counters{"troupe", "embedded", SIZE_MAX, [](const st
                                      }};
 
 expected<std::vector<counter_system>, explained> rival_counters() {
-  const auto folder = in_source_tree("tools/bench/counter_rivals");
-  if (!std::filesystem::exists(folder))
-    return unexpected(explained{"the source tree is not at " + in_source_tree()});
-  if (!std::filesystem::exists(folder + "/node_modules/.package-lock.json")) {
-    const auto installed = run({"npm", "install", "--no-package-lock", "--ignore-scripts"}, {},
-                               {.environment = {}, .directory = folder}, child_process::seconds{900});
-    if (installed.code != 0)
-      return unexpected(explained{"npm cannot install them: " + installed.output});
-  }
+  if (const auto installed = install_rivals("counter_rivals"); !installed)
+    return unexpected(installed.error());
   // workerd keeps three files open for each object, so it gets fewer.
   return std::vector<counter_system>{
     {"workerd", "sqlite", 1'000, [](const std::string& data) { return start_rival("workerd", data); }},
     {"restate", "rocksdb", 10'000, [](const std::string& data) { return start_rival("restate", data); }}};
+}
+
+expected<counter_system, explained> restate_flows() {
+  return install_rivals("counter_rivals").map([] {
+    return counter_system{"restate", "rocksdb", 0, std::bind_front(start_rival, "restate")};
+  });
+}
+
+expected<counter_system, explained> dbos_flows(const std::string& database_url) {
+  const auto start = [database_url](const std::string&) {
+    return started({"node", in_source_tree("tools/bench/flow_rivals/dbos_adder.mjs")}, {},
+                   {{"DATABASE_URL", database_url}, {"NODE_ENV", "production"}});
+  };
+  return install_rivals("flow_rivals").map([&] { return counter_system{"dbos", "postgres", 0, start}; });
+}
+
+expected<counter_system, explained> temporal_flows() {
+  if (run({"temporal", "--version"}).code != 0)
+    return unexpected(explained{"the program temporal is not on the PATH"});
+  return install_rivals("flow_rivals").map([] {
+    return counter_system{"temporal", "sqlite", 0, std::bind_front(start_rival, "temporal")};
+  });
 }
 
 } // namespace troupe::bench

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Servers of durable counters, each in processes of its own on loopback, for `troupe bench durable`.
+// Servers of counters and flows, each in processes of its own on loopback, for `troupe bench durable`.
 // Everything here throws std::runtime_error if something does not work.
 #pragma once
 
@@ -39,5 +39,11 @@ counter_system troupe_workers(const std::string& store, std::size_t workers);
 /// workerd and Restate, which npm installs in the source tree on first use. The error says why they cannot
 /// run.
 expected<std::vector<counter_system>, explained> rival_counters();
+
+/// Rivals that run one flow for each POST /adder/run. npm installs them in the same way, apart from the
+/// program `temporal`.
+expected<counter_system, explained> restate_flows();
+expected<counter_system, explained> dbos_flows(const std::string& database_url);
+expected<counter_system, explained> temporal_flows();
 
 } // namespace troupe::bench

@@ -8,6 +8,7 @@
 #include "tools/bench/collections_bench.hpp"
 #include "tools/bench/counter_load.hpp"
 #include "tools/bench/counter_servers.hpp"
+#include "tools/bench/flows_bench.hpp"
 #include "tools/bench/http_load.hpp"
 #include "tools/bench/message_pair.hpp"
 #include "tools/bench/pgbench.hpp"
@@ -34,11 +35,8 @@ call_tally call_over_http(const counter_server& server, const call_load& load) {
       const auto key = keys.next(bench_clock::now());
       return key.empty() ? key : server.prefix + key + (load.adds ? server.add : server.get);
     },
-    [&](std::string_view body, duration taken) {
-      tally.add(std::stoll(std::string{body.substr(std::min(body.find_first_of("0123456789"), body.size()))}),
-                taken);
-    },
-    server.closes_idle_connections, load.is_idempotent);
+    [&](std::string_view body, duration taken) { tally.add(count_in(body), taken); },
+    server.closes_idle_connections, load.is_idempotent ? post_style::idempotent : post_style::plain);
   return tally;
 }
 
@@ -261,18 +259,22 @@ int run_bench_durable(const durable_bench_options& options) {
   const auto collections = !options.only.empty() && has_part("collections")
                              ? bench::measure_collections(options.keys, all.lasts())
                              : boost::json::object{};
+  const auto flows = has_part("flows")
+                       ? bench::measure_flows(all.lasts(), options.rivals, options.json, left_out)
+                       : boost::json::array{};
+  const auto sleeping = !options.only.empty() && has_part("sleeping")
+                          ? bench::measure_sleeping(10 * options.keys, all.lasts())
+                          : boost::json::object{};
   if (options.json) {
-    std::cout << boost::json::object{{"runs", all.runs},
-                                     {"sync_ms", sync},
-                                     {"trouble", trouble},
-                                     {"collections", collections}}
+    std::cout << boost::json::object{{"runs", all.runs},           {"sync_ms", sync}, {"trouble", trouble},
+                                     {"collections", collections}, {"flows", flows},  {"sleeping", sleeping}}
               << '\n';
   } else {
     bench::print_durable_runs(all.runs, sync);
-    for (const auto& each : trouble)
-      std::cout << fmt::format("{:<17}{:>10.1f}\n", each.key_c_str(), each.value().to_number<double>());
-    for (const auto& each : collections)
-      std::cout << fmt::format("{:<19}{:>11.2f}\n", each.key_c_str(), each.value().to_number<double>());
+    bench::print_flows(flows);
+    for (const auto* figures : {&trouble, &collections, &sleeping})
+      for (const auto& each : *figures)
+        std::cout << fmt::format("{:<21}{:>11.2f}\n", each.key_c_str(), each.value().to_number<double>());
   }
   for (const auto& line : left_out)
     complain("bench durable: " + line);

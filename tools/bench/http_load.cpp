@@ -55,7 +55,7 @@ void receive_until(const store::unique_fd& socket, std::string_view text) {
 }
 
 /// Nothing until all of it is there.
-std::optional<std::string_view> body_of(std::string_view answer) {
+std::optional<std::string_view> body_of(std::string_view answer, post_style style) {
   constexpr std::string_view field = "\r\ncontent-length:";
   const auto head_size = answer.find("\r\n\r\n");
   if (head_size == std::string_view::npos)
@@ -64,7 +64,7 @@ std::optional<std::string_view> body_of(std::string_view answer) {
   const auto at = head.find(field);
   const auto value = std::string_view{head}.substr(at == std::string::npos ? head.size() : at + field.size());
   const auto size = typed::parse_number(value.substr(0, value.find('\r')));
-  if (!size || !head.starts_with("http/1.1 200"))
+  if (!size || !head.starts_with(style == post_style::async ? "http/1.1 202" : "http/1.1 200"))
     throw std::runtime_error{"a call has failed: " + std::string{answer.substr(0, 500)}};
   const auto body = answer.substr(head_size + 4);
   return body.size() >= *size ? std::optional{body} : std::nullopt;
@@ -75,7 +75,7 @@ std::optional<std::string_view> body_of(std::string_view answer) {
 void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t callers,
               const std::function<std::string()>& next_path,
               const std::function<void(std::string_view, std::chrono::nanoseconds)>& answered,
-              bool reconnects, bool is_idempotent) {
+              bool reconnects, post_style style) {
   const auto run = std::chrono::system_clock::now().time_since_epoch().count();
   std::uint64_t requests = 0;
   const store::unique_fd poller{::epoll_create1(EPOLL_CLOEXEC)};
@@ -95,7 +95,9 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
       return;
     }
     caller.request = "POST " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 0\r\n";
-    if (is_idempotent)
+    if (style == post_style::async)
+      caller.request += "Prefer: respond-async\r\n";
+    if (style == post_style::idempotent)
       caller.request += "Idempotency-Key: " + std::to_string(run) + '-' + std::to_string(++requests) + "\r\n";
     caller.request += "\r\n";
     caller.sent_at = std::chrono::steady_clock::now();
@@ -123,7 +125,7 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
         throw std::runtime_error{"a server has closed a connection without an answer"};
       require_success(size > 0, "receive");
       caller.received.append(piece.data(), static_cast<std::size_t>(size));
-      if (const auto body = body_of(caller.received)) {
+      if (const auto body = body_of(caller.received, style)) {
         --waiting;
         caller.is_used = true;
         answered(*body, std::chrono::steady_clock::now() - caller.sent_at);
@@ -132,6 +134,13 @@ void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t call
       }
     }
   }
+}
+
+std::int64_t count_in(std::string_view body) {
+  const auto at = body.find_first_of("0123456789");
+  if (at == std::string_view::npos)
+    throw std::runtime_error{"an answer has no number: " + std::string{body}};
+  return std::stoll(std::string{body.substr(at)});
 }
 
 void event_readers::add(std::uint16_t loopback_port, const std::string& path) {

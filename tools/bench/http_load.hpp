@@ -13,15 +13,23 @@
 
 namespace troupe::bench {
 
+enum class post_style : unsigned char {
+  plain,
+  idempotent, ///< Each request has a new Idempotency-Key.
+  async,      ///< Each request only begins a flow, so its status must be 202 instead of 200.
+};
+
 /// Sends a POST without a body for each path that `next_path` gives, until that is empty. `answered` gets the
 /// body of each answer, and its time. Throws std::runtime_error unless all have the status 200.
 /// The callers are spread over the ports. Some servers close connections that seem idle. With `reconnects`,
-/// the caller then opens a new one and repeats its request, once. With `is_idempotent`, each request has a
-/// new Idempotency-Key.
+/// the caller then opens a new one and repeats its request, once.
 void post_all(const std::vector<std::uint16_t>& loopback_ports, std::size_t callers,
               const std::function<std::string()>& next_path,
               const std::function<void(std::string_view body, std::chrono::nanoseconds taken)>& answered,
-              bool reconnects = false, bool is_idempotent = false);
+              bool reconnects = false, post_style style = post_style::plain);
+
+/// Returns the first number in the body of an answer. Throws std::runtime_error if there is none.
+std::int64_t count_in(std::string_view body);
 
 /// Connections that read server-sent events. The functions throw std::runtime_error if one ends or stays
 /// silent.

@@ -13,6 +13,7 @@ namespace troupe::bench {
 namespace {
 
 constexpr std::size_t blocked_handlers = 8;
+constexpr std::size_t hanging_tasks = 1'000;
 
 /// Sends the message to so many troublemakers, and waits for their answers.
 void tell_troublemakers(const durable::actors& actors, std::size_t count, const auto& message) {
@@ -38,7 +39,7 @@ void tell_troublemakers(const durable::actors& actors, std::size_t count, const 
 void measure_blocking(std::size_t keys, duration lasts, boost::json::object& trouble) {
   const temporary_directory data;
   runtime shared;
-  const auto host = start_counters(shared, data.path());
+  const auto host = start_counters(shared, data.path(), "", hanging_tasks);
   const durable::actors actors{*host};
   const auto rate = [&] {
     const auto begun = bench_clock::now();

@@ -2,6 +2,7 @@
 // The program troupe-bench, which `troupe bench` runs with its own arguments. It also has the other commands,
 // as benchmarks start this same program as their nodes and workers.
 #include "tools/bench/counter_kinds.hpp"
+#include "tools/bench/flows_bench.hpp"
 #include "tools/cli/bench_flags.hpp"
 
 #include <algorithm>
@@ -29,6 +30,6 @@ int main(int argc, char** argv) {
   constexpr std::array<std::string_view, 2> asks_for_counters{"--kinds", "bench"};
   troupe::program additions;
   if (!std::ranges::search(words, asks_for_counters).empty())
-    additions.kinds = troupe::bench::counter_kinds();
+    additions.kinds = troupe::bench::with_flow_kinds(troupe::bench::counter_kinds());
   return run_command_line(argc, argv, std::move(additions), commands);
 }

@@ -97,8 +97,9 @@ void add_durable_bench(CLI::App& bench, action& chosen, const benchmarks& run) {
   auto* command =
     bench.add_subcommand("durable", "calls of durable actors: over HTTP, within a process, and in a cluster");
   command->add_flag("--json", options->json, "print JSON only");
-  command->add_flag("--rivals", options->rivals,
-                    "also measure workerd and Restate, which npm installs, pgbench and Erlang");
+  command->add_flag(
+    "--rivals", options->rivals,
+    "also measure workerd, Restate and DBOS, which npm installs, and Temporal, pgbench and Erlang");
   command->add_option("--seconds", options->seconds, "time of each run")
     ->check(CLI::Range(0.1, 60.0))
     ->capture_default_str();
@@ -107,7 +108,7 @@ void add_durable_bench(CLI::App& bench, action& chosen, const benchmarks& run) {
     ->capture_default_str();
   command->add_option("--only", options->only, "measure these parts only, such as postgres,remote")
     ->delimiter(',')
-    ->check(CLI::IsMember({"embedded", "postgres", "remote", "trouble", "collections"}));
+    ->check(CLI::IsMember({"embedded", "postgres", "remote", "flows", "trouble", "collections", "sleeping"}));
   command->callback([&chosen, options, run] { chosen = [options, run] { return run.durable(*options); }; });
   auto folder = std::make_shared<std::string>();
   auto* node = bench.add_subcommand("durable-node", "")->group("");

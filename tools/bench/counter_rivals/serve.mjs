@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// node serve.mjs workerd|restate FOLDER: runs counters that keep their data in FOLDER, for counter_servers.cpp. It prints
-// "port NUMBER" when POST /counter/KEY/add and /counter/KEY/get work. The servers end with this process.
+// node serve.mjs workerd|restate|temporal FOLDER: runs a rival that keeps its data in FOLDER, for counter_servers.cpp. It
+// prints "port NUMBER" when the rival is ready. workerd and Restate have POST /counter/KEY/add and /counter/KEY/get, and
+// Restate and Temporal have POST /adder/run. The servers end with this process.
 import {once} from "node:events";
 import {mkdirSync} from "node:fs";
 import net from "node:net";
@@ -8,8 +9,8 @@ import path from "node:path";
 import {alone, beside, postUntilItWorks, start} from "./servers.mjs";
 
 const [name, place] = process.argv.slice(2);
-if (!["workerd", "restate"].includes(name) || !place) {
-  console.error("usage: node serve.mjs workerd|restate FOLDER");
+if (!["workerd", "restate", "temporal"].includes(name) || !place) {
+  console.error("usage: node serve.mjs workerd|restate|temporal FOLDER");
   process.exit(2);
 }
 const folder = path.resolve(place);
@@ -26,10 +27,11 @@ if (name === "workerd") {
   start([...alone(folder), workerd, "serve", beside("workerd.capnp"), "--socket-fd", "http=3",
          "--directory-path", `data=${folder}`], socket);
 } else {
-  // Restate looks for new releases, and has no switch against that. So it gets a network that has only loopback.
-  start([process.execPath, beside("restate_counter.mjs"), folder], socket, ["unshare", "--net", "--map-root-user"]);
+  // Restate looks for new releases, and has no switch against that. So these servers get a network that has only loopback.
+  const script = name === "restate" ? "restate_counter.mjs" : "../flow_rivals/temporal_adder.mjs";
+  start([process.execPath, beside(script), folder], socket, ["unshare", "--net", "--map-root-user"]);
 }
 listener.close();
 
-await postUntilItWorks(`http://127.0.0.1:${port}/counter/ready/get`);
+await postUntilItWorks(`http://127.0.0.1:${port}/${name === "temporal" ? "adder/run" : "counter/ready/get"}`);
 console.log(`port ${port}`);
