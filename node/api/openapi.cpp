@@ -70,6 +70,10 @@ public:
         parameters.push_back(component("parameters/idempotency_key"));
         parameters.push_back(component("parameters/if_match"));
       }
+      if (handler.begin_flow != nullptr)
+        parameters.push_back(component("parameters/prefer"));
+      else
+        call.at("responses").as_object().erase("202");
       json_body(call.at("requestBody")) = json_schema_of(handler.table, durable::json_direction::in, schemas);
       json_body(call.at("responses").at("200")) =
         json_schema_of(handler.answer_table, durable::json_direction::out, schemas);
@@ -103,6 +107,28 @@ public:
       answer.at("content").at("text/event-stream").at("x-event-data") = entry;
     add_operation(fmt::format("/api/v1/durable/{}/{{key}}/{}/{}", kind.name, sort, kept.name), "get",
                   std::move(read));
+  }
+
+  /// A kind gets a copy of the address of a result. An id does not tell its message, so the schema allows the
+  /// answer of each flow.
+  void add_flows(const durable::kind& kind) {
+    array answers;
+    for (const auto& handler : kind.handlers)
+      if (handler.begin_flow != nullptr)
+        answers.push_back(json_schema_of(handler.answer_table, durable::json_direction::out,
+                                         document_.at("components").at("schemas").as_object()));
+    auto item = described_.at("/api/v1/durable/{kind}/{key}/_flows/{id}").as_object();
+    json_body(item.at("get").at("responses").at("200")) =
+      answers.size() == 1 ? answers.front().as_object() : object{{"anyOf", answers}};
+    for (const auto* const method : {"get", "delete"}) {
+      auto& operation = item.at(method).as_object();
+      operation["operationId"] = fmt::format("{}._flows.{}", kind.name, method);
+      operation.at("tags").as_array().front() = std::string{kind.name};
+      auto& parameters = operation.at("parameters").as_array();
+      parameters.erase(parameters.begin()); // The first parameter is the kind.
+      add_operation(fmt::format("/api/v1/durable/{}/{{key}}/_flows/{{id}}", kind.name), method,
+                    std::move(operation));
+    }
   }
 
   std::string text() {
@@ -208,6 +234,8 @@ std::string openapi_document(const std::vector<guarded_route>& routes,
     writer.add(route);
   for (const auto& kind : kinds) {
     writer.add(kind);
+    if (kind.has_flows())
+      writer.add_flows(kind);
     for (const auto& kept : kind.collections)
       writer.add(kind, kept);
   }

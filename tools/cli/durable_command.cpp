@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <iostream>
 
 namespace troupe::cli {
@@ -49,12 +50,17 @@ void print_durable_status(const json_object& answer) {
     sums["held"] += number_in(shard.as_object(), "epoch").value() != 0 ? 1U : 0U;
     for (const auto* name : {"loaded", "turns", "messages", "tasks", "dead_letters"})
       sums[name] += number_in(shard.as_object(), name).value();
+    for (const auto* name : {"flows", "stuck_flows"}) // A node of an earlier release lacks these fields.
+      sums[name] += number_in(shard.as_object(), name).value_or(0);
   }
   std::cout << fmt::format(
     "\nshards        {} of {}\nloaded actors {}\nturns         {}\nmessages      {} waiting\n"
     "tasks         {} running or waiting\ndead letters  {}\n",
     sums["held"], shards.size(), sums["loaded"], sums["turns"], sums["messages"], sums["tasks"],
     sums["dead_letters"]);
+  const auto has_flows = [](const boost::json::value& kind) { return kind.as_object().contains("flows"); };
+  if (sums["flows"] > 0 || std::ranges::any_of(answer.at("kinds").as_array(), has_flows))
+    std::cout << fmt::format("flows         {} open, {} of them stuck\n", sums["flows"], sums["stuck_flows"]);
   for (bool is_first = true; const auto& actor : answer.at("busiest").as_array())
     std::cout << fmt::format("{}{:>10}  {}\n",
                              std::exchange(is_first, false) ? "\n     turns  busiest actors\n" : "",
@@ -94,8 +100,13 @@ int run_call(const durable_options& options) {
   http_request request{"POST", "", {}, {{"Content-Type", "application/json"}}};
   if (!options.idempotency_key.empty())
     request.headers.emplace_back("Idempotency-Key", idempotency_header(options.idempotency_key));
-  return print_answer(
-    "call", ask_durable(options, request, {options.kind, options.key, options.message}, body), true, nullptr);
+  // A flow then tells its id at once. Without the id, a restart of the node would lose the result.
+  request.headers.emplace_back("Prefer", "respond-async");
+  const auto answer = durable_response(options, request, {options.kind, options.key, options.message}, body);
+  if (!answer)
+    return fail("call", answer.error().text);
+  return answer->status == 202 ? follow_flow(options, answer->body)
+                               : print_answer("call", answer->body, true, nullptr);
 }
 
 int run_durable_status(const durable_options& options) {
@@ -142,6 +153,8 @@ int run_durable_show(const durable_options& options) {
         else
           std::cout << "map " << text_in(one, "name") << '\n';
       }
+    if (const auto flows = number_in(actor, "flows"))
+      std::cout << fmt::format("{} open flow{}\n", *flows, *flows == 1 ? "" : "s");
     const auto now_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds{1};
     for (const auto& timer : actor.at("timers").as_array())
       std::cout << fmt::format("timer {} is due in {:.1f} s\n", text_in(timer.as_object(), "name"),

@@ -40,6 +40,9 @@ public:
     return with_api().with("kind", &durable_options::kind, "KIND", "the kind of the actor");
   }
   durable_command& with_actor() { return with_kind().with("key", &durable_options::key, "KEY", "its key"); }
+  durable_command& with_flow() {
+    return with_actor().with("id", &durable_options::id, "ID", "the flow, as `flows list` prints it");
+  }
   durable_command& with_flag(const char* name, bool durable_options::* value, const char* help) {
     command_->add_flag(name, (*options_).*value, help);
     return *this;
@@ -106,6 +109,23 @@ void add_work_commands(CLI::App& durable, std::function<int()>& chosen) {
     .with_flag("--all", &durable_options::takes_all, "all except refusals; pause the actor first");
 }
 
+void add_flow_commands(CLI::App& durable, std::function<int()>& chosen) {
+  auto& flows = *durable.add_subcommand("flows", "the handlers that wait")->require_subcommand(1);
+  durable_command{flows, "list", "list the open flows, and what they wait for", run_flows_list, chosen}
+    .with_api()
+    .with("kind", &durable_options::kind, "KIND", "only those of this kind", false)
+    .with("key", &durable_options::key, "KEY", "only those of the actor with this key", false)
+    .with_flag("--stuck", &durable_options::only_stuck, "only those that are stuck");
+  durable_command{flows, "show", "print the steps of a flow, or its result", run_flows_show, chosen}
+    .with_flow();
+  durable_command{flows, "cancel", "cancel a flow; exits with 3 if it is stuck", run_flows_cancel, chosen}
+    .with_flow()
+    .with_flag("--force", &durable_options::is_forced,
+               "end it at once, and run none of its code to compensate");
+  durable_command{flows, "retry", "run a stuck flow again; fails if it stays stuck", run_flows_retry, chosen}
+    .with_flow();
+}
+
 void add_dead_commands(CLI::App& durable, std::function<int()>& chosen) {
   auto& dead = *durable.add_subcommand("dead", "messages, timers and tasks that could not be handled")
                   ->require_subcommand(1);
@@ -125,7 +145,9 @@ void add_durable(CLI::App& app, std::function<int()>& chosen) {
     .with("fields", &durable_options::body, "JSON",
           "the fields of the message; - reads them from standard input", false)
     .with("--idempotency-key", &durable_options::idempotency_key, "TEXT",
-          "a call with the same text gets the first answer again, by default for 24 hours", false);
+          "a call with the same text gets the first answer again, by default for 24 hours", false)
+    .with_flag("--no-wait", &durable_options::is_detached,
+               "if a flow has to wait, print its id instead of its answer");
 
   auto& durable =
     *app.add_subcommand("durable", "look after the durable actors of a node")->require_subcommand(1);
@@ -163,6 +185,7 @@ void add_durable(CLI::App& app, std::function<int()>& chosen) {
           "a data directory, the folder of a cluster, or a URL of PostgreSQL")
     .with("to", &durable_options::copy, "STORE", "the same; it must have no durable actors");
   add_work_commands(durable, chosen);
+  add_flow_commands(durable, chosen);
   add_dead_commands(durable, chosen);
 }
 

@@ -16,11 +16,13 @@ struct durable_options : api_options {
   std::string message;
   std::string body = "{}"; ///< JSON; "-" reads standard input
   std::string idempotency_key;
-  std::string id; ///< names a dead letter, or a piece of an actor's work
+  std::string id; ///< names a dead letter, a flow, or a piece of an actor's work
   std::string log;
   http_fields query; ///< The flags that go to the node as they are.
   bool is_backward = false;
   bool stops_at_end = false;
+  bool is_detached = false;
+  bool only_stuck = false;
   bool takes_all = false;
   bool is_forced = false;
   bool with_work = false;
@@ -40,6 +42,12 @@ int run_durable_resume(const durable_options& options);
 int run_stored_pause(const std::string& command, const durable_options& options, bool is_paused);
 int run_work_list(const durable_options& options);
 int run_work_remove(const durable_options& options);
+int run_flows_list(const durable_options& options);
+int run_flows_show(const durable_options& options);
+int run_flows_cancel(const durable_options& options);
+int run_flows_retry(const durable_options& options);
+/// Goes on with a `call` that has begun a flow. `accepted` is the body of the answer with the status 202.
+int follow_flow(const durable_options& options, const std::string& accepted);
 int run_dead_list(const durable_options& options);
 int run_dead_resend(const durable_options& options);
 int run_dead_delete(const durable_options& options);

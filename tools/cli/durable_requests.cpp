@@ -14,12 +14,17 @@
 
 namespace troupe::cli {
 
-expected<std::string, explained> ask_durable(const durable_options& options, http_request request,
-                                             const std::vector<std::string>& segments,
-                                             const std::string& body) {
-  request.raw_path = "/api/v1/durable";
+std::string durable_path(const std::vector<std::string>& segments) {
+  std::string path = "/api/v1/durable";
   for (const auto& segment : segments)
-    request.raw_path += "/" + percent_encoded(segment);
+    path += "/" + percent_encoded(segment);
+  return path;
+}
+
+expected<http_response, explained> durable_response(const durable_options& options, http_request request,
+                                                    const std::vector<std::string>& segments,
+                                                    const std::string& body) {
+  request.raw_path = durable_path(segments);
   constexpr int silent_tries = 3;
   int tries = 0;
   const auto answer = repeat_while_busy(options, [&] {
@@ -36,11 +41,18 @@ expected<std::string, explained> ask_durable(const durable_options& options, htt
     return unexpected(explained{std::move(text)});
   }
   if (answer->status == 200 || answer->status == 202)
-    return answer->body;
+    return *answer;
   const auto overview = answer->status == 404 ? transfer(options, {"GET", "/durable"}, answer_limit) : answer;
   return unexpected(explained{answer->status == 404 && overview && overview->status == 404
                                 ? "that node has no durable actors (start the program that has the kinds)"
                                 : refusal(*answer)});
+}
+
+expected<std::string, explained> ask_durable(const durable_options& options, http_request request,
+                                             const std::vector<std::string>& segments) {
+  return durable_response(options, std::move(request), segments, {}).map([](const http_response& answer) {
+    return answer.body;
+  });
 }
 
 int print_pages(const std::string& command, const durable_options& options, const std::string& segment,

@@ -8,10 +8,15 @@
 
 namespace troupe::cli {
 
-/// Waits while the node says that the request may be repeated.
+std::string durable_path(const std::vector<std::string>& segments);
+
+/// Waits while the node says that the request may be repeated. Any status but 200 and 202 is an error.
+expected<http_response, explained> durable_response(const durable_options& options, http_request request,
+                                                    const std::vector<std::string>& segments,
+                                                    const std::string& body);
+/// The same for a request without a body. Returns the body of the answer.
 expected<std::string, explained> ask_durable(const durable_options& options, http_request request,
-                                             const std::vector<std::string>& segments,
-                                             const std::string& body = {});
+                                             const std::vector<std::string>& segments);
 
 /// Prints the entries of all pages as they come: as lines, or as one JSON object.
 int print_pages(const std::string& command, const durable_options& options, const std::string& segment,

@@ -90,14 +90,16 @@ boost::json::object report_json(const durable::store_report& report) {
       {"timers", counts.timers},
       {"tasks", counts.tasks},
       {"dead_letters", counts.dead_letters},
-      {"entries", counts.entries}});
+      {"entries", counts.entries},
+      {"flows", counts.flows}});
   boost::json::array refusals;
   for (const auto& each : report.refusals)
     refusals.emplace_back(mended_utf8(each));
   return {{"kinds", std::move(kinds)},
           {"refusals", std::move(refusals)},
           {"failures", findings_json(report.failures)},
-          {"lacking", findings_json(report.lacking)}};
+          {"lacking", findings_json(report.lacking)},
+          {"warnings", findings_json(report.warnings)}};
 }
 
 void print_findings(const char* title, const store_findings& findings) {
@@ -109,15 +111,17 @@ void print_findings(const char* title, const store_findings& findings) {
 void print_report(const durable::store_report& report) {
   for (const auto& [name, counts] : report.kinds)
     std::cout << fmt::format(
-      "{}: version {} ({}); states {} (older {}), messages {}, timers {}, tasks {}, dead letters {}{}\n",
+      "{}: version {} ({}); states {} (older {}), messages {}, timers {}, tasks {}, dead letters {}{}{}\n",
       name, counts.version,
       counts.stored_version == 0 ? "not stored yet" : fmt::format("stored {}", counts.stored_version),
       counts.states, counts.older_states, counts.messages, counts.timers, counts.tasks, counts.dead_letters,
-      counts.entries == 0 ? "" : fmt::format(", entries {}", counts.entries));
+      counts.entries == 0 ? "" : fmt::format(", entries {}", counts.entries),
+      counts.flows == 0 ? "" : fmt::format(", flows {}", counts.flows));
   for (const auto& each : report.refusals)
     std::cout << "would not start: " << printable(each) << '\n';
   print_findings("would fail", report.failures);
   print_findings("not in this program", report.lacking);
+  print_findings("warning", report.warnings);
 }
 
 } // namespace
