@@ -9,6 +9,8 @@ troupe_precompile(unoptimised releases)
 add_dependencies(system_tests releases)
 
 durable_test("no change of a program loses data" releases_test.py $<TARGET_FILE_DIR:releases>)
-if(NOT TROUPE_SANITIZE) # it links nothing of troupe
+if(NOT TROUPE_SANITIZE) # these link nothing of troupe
   durable_test("a build has the current schemas" schema_build_test.py ${CMAKE_COMMAND} ${CMAKE_CXX_COMPILER})
+  durable_test("the build explains mistakes in flows" flow_mistakes_test.py ${CMAKE_COMMAND} ${CMAKE_CXX_COMPILER}
+    "$<TARGET_PROPERTY:shop,INCLUDE_DIRECTORIES>")
 endif()

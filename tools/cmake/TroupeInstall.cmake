@@ -28,7 +28,8 @@ install(DIRECTORY ${troupe_generated}/wire DESTINATION ${internal} COMPONENT dev
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupe-config-version.cmake COMPATIBILITY AnyNewerVersion)
 set(cmake_files ${PROJECT_SOURCE_DIR}/tools/cmake)
 install(FILES ${cmake_files}/troupe-config.cmake ${cmake_files}/FindTroupeLibraries.cmake ${cmake_files}/FindCAF.cmake
-  ${cmake_files}/TroupeSchema.cmake ${PROJECT_BINARY_DIR}/troupe-config-version.cmake DESTINATION ${package} COMPONENT development)
+  ${cmake_files}/TroupeSchema.cmake ${cmake_files}/TroupeFlows.cmake ${PROJECT_BINARY_DIR}/troupe-config-version.cmake
+  DESTINATION ${package} COMPONENT development)
 # The paths in these files are relative, so that an installation can move. CMAKE_INSTALL_LIBDIR itself may be absolute.
 file(RELATIVE_PATH to_prefix ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
 file(RELATIVE_PATH to_libraries ${CMAKE_INSTALL_PREFIX} ${CMAKE_INSTALL_FULL_LIBDIR})

@@ -98,6 +98,8 @@ inline const bool has_schema_${id} = add_schema(schema_${id}, sizeof schema_${id
   return()
 endif()
 
+include(${CMAKE_CURRENT_LIST_DIR}/TroupeFlows.cmake)
+
 # Writes the files that programs include. It runs at the end of a CMakeLists.txt, when all schemas of its targets are known.
 function(troupe_schema_write_names)
   get_directory_property(folders troupe_schema_folders)
@@ -179,4 +181,7 @@ function(troupe_schema target)
     endif()
   endforeach()
   target_include_directories(${target} SYSTEM PUBLIC $<BUILD_INTERFACE:${folder}>)
+  if(NOT PROJECT_NAME STREQUAL "troupe") # a test scans troupe's own flows, so that builds need not read all its headers
+    troupe_check_flows(${target})
+  endif()
 endfunction()
