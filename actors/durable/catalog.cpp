@@ -79,8 +79,22 @@ expected<record_changes, catalog_error> changes_of(const std::vector<kind>& kind
   return changes;
 }
 
+/// No kind can have this name. The record exists once a program with flows has used the store.
+constexpr auto last_build_key = "(build)";
+
+std::string build_of(const std::vector<kind>& kinds) {
+  std::string build;
+  for (const auto& each : kinds)
+    build += fmt::format("{} {} {:x}\n", each.name, each.version, each.build);
+  return build;
+}
+
 expected<record_changes, catalog_error> catalog_changes(const std::vector<kind>& kinds, actor_store& store) {
-  return stored_layouts(kinds, store).and_then([&](const auto& stored) { return changes_of(kinds, stored); });
+  auto changes =
+    stored_layouts(kinds, store).and_then([&](const auto& stored) { return changes_of(kinds, stored); });
+  if (changes && std::ranges::any_of(kinds, &kind::has_flows) && is_new_build(kinds, store).value_or(true))
+    (*changes)[last_build_key] = build_of(kinds);
+  return changes;
 }
 
 /// Returns whether the catalog at most lacks the notes on these kinds, as one of the release 0.3.0 does.
@@ -211,6 +225,14 @@ expected<void, catalog_error> fit_kinds(const std::vector<kind>& kinds, actor_st
       return check_waiting_letters(kinds, stored, store);
     });
   });
+}
+
+expected<bool, catalog_error> is_new_build(const std::vector<kind>& kinds, actor_store& store) {
+  const auto noted = store.load(catalog_shard, std::array{std::string{last_build_key}});
+  if (!noted)
+    return catalog_unusable(describe(noted.error()));
+  return noted->front() ? !kinds.empty() && noted->front() != build_of(kinds)
+                        : std::ranges::any_of(kinds, &kind::has_flows);
 }
 
 expected<field_names, catalog_error> fields_beyond_catalog(const std::vector<kind>& kinds,

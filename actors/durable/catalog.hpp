@@ -40,6 +40,10 @@ expected<void, catalog_error> fit_kinds(const std::vector<kind>& kinds, actor_st
 expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
                                           const std::string& owner);
 
+/// Returns false if this very build has last called enter_kinds(), or if no program on this store has had
+/// flows.
+expected<bool, catalog_error> is_new_build(const std::vector<kind>& kinds, actor_store& store);
+
 /// Returns the fields that these kinds have added to the tables in the catalog.
 expected<field_names, catalog_error> fields_beyond_catalog(const std::vector<kind>& kinds,
                                                            actor_store& store);

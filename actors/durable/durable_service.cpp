@@ -78,10 +78,16 @@ expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, 
   if (const auto known = cluster.expects ? cluster.expects->check(records) : expected<void, explained>{};
       !known)
     return unexpected(known.error());
+  if (breaks_flows)
+    context.line(log_level::warn,
+                 "durable.break_flows is set, so open flows are not checked. Those that this program breaks "
+                 "become stuck when they wake, and `durable check` finds them now");
   // A worker only checks its kinds here, and enters them when it gets shards. Entering newer versions now
   // would lock out the older workers that still serve.
   if (const auto fit = fit_kinds(kinds, records)
-                         .and_then([&] { return admit_build(kinds, records, owner, breaks_flows); })
+                         .and_then([&] {
+                           return breaks_flows ? expected<void, catalog_error>{} : fit_flows(kinds, records);
+                         })
                          .and_then([&] {
                            return cluster.link ? expected<void, catalog_error>{}
                                                : enter_kinds(kinds, records, owner);

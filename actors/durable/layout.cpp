@@ -142,6 +142,8 @@ expected<kind_record, explained> layout_of(const kind& of) {
   for (const auto& runner : of.tasks)
     for (const auto table : {runner.table, runner.result_table})
       tables.emplace(table, table);
+  for (const auto table : of.recorded_tables)
+    tables.emplace(table, table);
   for (const auto& kept : of.collections)
     tables.emplace(root_of(kept), kept.table);
   return layout_with(of.version, tables).map([&](kind_record layout) {

@@ -60,9 +60,12 @@ REFUSED = {
     in_flow("switch (co_await s) {}"): f"{NO_VALUE}|not an integer",
     in_flow('co_await troupe::all(s, flow.ask<order>("a", BuyT{}))'): "only take steps that have a name",
     in_flow("co_await std::suspend_always{}"): "troupe: a flow can only await its steps",
+    in_flow('int n; flow.with("a", [&](order&, troupe::turn&) { n = 1; })'): CAPTURE,
     in_flow('int n = 1; auto a = flow.until("a", [n](const order&) { return n > 0; })'): CAPTURE,
+    in_flow('int n; flow.with("a", [](order&, troupe::turn&, int*) {}, &n)'): "no pointers or references",
     in_flow('flow.with("a", [](order&) {})'): "troupe: write `flow.with",
     in_flow('auto a = flow.until("a", [](order&) { return true; })'): "troupe: write `flow.until",
+    in_flow('flow.with("a", [](order&, troupe::turn&) { return std::pair{1, 2}; })'): "troupe: the lambda of with",
     in_flow("auto a = flow.start(HoldT{})"): "troupe: add this task to the kind's `tasks`",
     in_flow('auto a = flow.ask<order>("a", HoldT{})'): "troupe: this kind of actor does not take this message",
     in_flow("flow.again(ShowT{})"): "takes a message of the type that has begun the flow",
@@ -71,6 +74,7 @@ REFUSED = {
     in_kind("static waits<> on(BuyT, troupe::turn&)"): NO_TURN,
     "waits<> NAME(troupe::flow<order>&, troupe::turn&) { co_return; }": BY_VALUE,
     "waits<> NAME(troupe::flow<order>&, std::string_view) { co_return; }": BY_VALUE,
+    "auto NAME = [](troupe::flow<order>&) -> waits<> { co_return; };": BY_VALUE,
 }
 
 # Exactly the lines that end with "// warns" must get a warning.

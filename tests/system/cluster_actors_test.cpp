@@ -39,12 +39,26 @@ struct logging_adder : adder {
   void on(const NoteT& note, durable::turn& current) { current[notes].append(adder::on(note, current)); }
 };
 
+/// Sleeps for as many milliseconds as its note says.
+struct sleeper {
+  static constexpr auto kind = "sleeper";
+  using takes = durable::messages<NoteT>;
+  static durable::waits<NoteT> on(NoteT note, durable::flow<sleeper>& flow) {
+    try {
+      co_await flow.sleep(note.number * 1ms);
+    } catch (const durable::cancelled&) {
+      note.text = "cancelled";
+    }
+    co_return note;
+  }
+};
+
 struct one_worker {
   one_worker() {
     REQUIRE(cluster::make_cluster(folder.path(), 0, 1));
     cluster::worker::options options{folder.path(), "worker-1", {}, {}, nullptr, [](const std::string&) {}};
     options.store = cluster::embedded_store;
-    options.kinds = durable::kinds<adder, logging_adder>;
+    options.kinds = durable::kinds<adder, logging_adder, sleeper>;
     worker = cluster::worker::start(there, options).value();
     client = cluster::client::connect(here, folder.path() + "/certificates",
                                       "127.0.0.1:1," + worker->addresses().front())
@@ -177,6 +191,24 @@ TEST_CASE("cluster: a client follows logs and finds actors", "[system][cluster][
   CHECK(find().value().keys == std::vector<std::string>{"a"});
   CHECK(all.find<adder>(logging_adder::by_sum, {}, 60s, use_future).get().error().code ==
         durable::call_errc::not_found);
+}
+
+TEST_CASE("cluster: a client waits for flows, and cancels them", "[system][cluster][durable]") {
+  const one_worker now;
+  const auto all = GENERATE(false, true) ? now.client->actors() : durable::actors{*now.worker->own_node()};
+  const auto one = all.at<sleeper>("a");
+  CHECK(one.ask(NoteT{"slept", 50}, 60s, use_future).get().value().text == "slept");
+  std::string id;
+  for (int tries = 0; tries < 100 && id.empty();
+       ++tries) // A busy machine may not even begin the flow in time.
+    id = one.once("key").ask(NoteT{"", 3'600'000}, 300ms, use_future).get().error().flow();
+  auto ended = one.await_flow<NoteT>(id, 60s, use_future);
+  CHECK(all.at<sleeper>("b").await_flow<NoteT>(id, 60s, use_future).get().error().code ==
+        durable::call_errc::not_found);
+  REQUIRE(one.cancel_flow(id, 60s, use_future).get());
+  CHECK(ended.get().value().text == "cancelled");
+  CHECK(one.await_flow<NoteT>(id, 60s, use_future).get().value().text == "cancelled");
+  CHECK(one.cancel_flow(id, 60s, use_future).get().error().code == durable::call_errc::not_found);
 }
 
 } // namespace cluster_actors_test

@@ -252,7 +252,7 @@ struct chunks_bench_options {
 int run_bench_chunks(const chunks_bench_options& options);
 struct durable_bench_options {
   bool json = false;
-  bool rivals = false; ///< also measure workerd and Restate
+  bool rivals = false; ///< also measure workerd, Restate, DBOS and Temporal
   double seconds = 3;  ///< of each run
   std::size_t keys = 10'000;
   std::vector<std::string> only; ///< parts; empty: all

@@ -159,7 +159,7 @@ public:
     order<Receiver>(key, message, {}, nullptr);
   }
 
-  sleep_step sleep(std::chrono::milliseconds length) { return sleep_step{frame_.sleep(length)}; }
+  sleep_step sleep(std::chrono::milliseconds length) { return sleep_step{frame_.begin_sleep(length)}; }
 
   /// Asks an index, like actors::find(). While the index is being filled, the step waits.
   template <class Indexed, class Getter>
@@ -245,6 +245,7 @@ public:
                   "values...)`");
     using result = std::remove_cvref_t<std::invoke_result_t<Function, Kind&, turn&, const Values&...>>;
     using recorded = recorded_value<as_message<result>>;
+    static_cast<void>(is_recorded_by<Kind, recorded>);
     const auto returned = frame_.with(std::move(name), recorded::type(), [&](void* actor, turn& current) {
       if constexpr (std::is_void_v<result>) {
         use(*static_cast<Kind*>(actor), current, values...);
@@ -254,7 +255,7 @@ public:
       }
     });
     if constexpr (!std::is_void_v<result>)
-      return recorded::unpack(returned.value());
+      return !returned && frame_.is_unwinding() ? result{} : recorded::unpack(returned.value());
   }
 
   /// `co_return flow.again(message)` begins the flow anew, with an empty journal, for the same caller.
@@ -268,9 +269,10 @@ public:
   }
 
 private:
-  /// A replay does not run the lambda, so it would miss a change of the flow's own variables.
+  /// A replay does not run the lambda, so it would miss a change of the flow's own variables. Without
+  /// `auto`, Clang would check this later, and would not name the user's line.
   template <class Function, class... Values>
-  static void require_no_references() {
+  static auto require_no_references() {
     static_assert(
       std::is_empty_v<Function> || std::is_pointer_v<Function>,
       "troupe: this lambda must capture nothing. Give it further parameters, and pass the values behind it");
@@ -282,6 +284,10 @@ private:
 };
 
 // ---- what the compiler needs for a function that returns `waits`
+
+/// The type of a lambda is incomplete in its own body, where std::is_base_of would not compile.
+template <class Parameter>
+concept flow_parameter = std::is_convertible_v<std::remove_cvref_t<Parameter>*, flow_base*>;
 
 class promise_base {
 public:
@@ -320,7 +326,7 @@ public:
 protected:
   template <class Parameter>
   void take([[maybe_unused]] Parameter& parameter) {
-    if constexpr (std::is_base_of_v<flow_base, Parameter>) {
+    if constexpr (flow_parameter<Parameter>) {
       frame_ = &static_cast<const flow_base&>(parameter).frame_;
       own_ = frame_->begin_coroutine();
     }
@@ -345,8 +351,6 @@ struct flow_promise<void> : promise_base {
   void return_void() const {}
 };
 
-template <class Parameter>
-concept flow_parameter = std::is_base_of_v<flow_base, std::remove_cvref_t<Parameter>>;
 /// Such a parameter could dangle after a wait. The object of a member function or a lambda counts as a
 /// reference.
 template <class Parameter>

@@ -109,7 +109,8 @@ struct kind {
   /// The runtime's own handler for next_page_table. Null if the kind has no collections.
   const handler* next_page = nullptr;
   std::vector<index> indexes = {};
-  std::uint64_t build = this_build(); ///< A stuck flow is tried again when this has changed.
+  std::vector<std::string_view> recorded_tables = {}; ///< Those that flow::with() returns.
+  std::uint64_t build = this_build();                 ///< A stuck flow is tried again when this has changed.
 
   // The runtime's own rows, which have no functions.
   static const handler wakes_flow;

@@ -325,6 +325,8 @@ kind kind_of() {
     erased.tasks = {runner_of<Kind, Tasks>()...};
   }(typename Kind::takes{}, internal_of<Kind>{}, tasks_of<Kind>());
   add_collections<Kind>(erased, keeps_of<Kind>());
+  if constexpr (has_flows<Kind>)
+    erased.recorded_tables.assign(recorded_tables<Kind>().begin(), recorded_tables<Kind>().end());
   if constexpr (has_state<Kind>) {
     require_usable_migrate<Kind, decltype(Kind::state)>();
     using state_codec = codec<decltype(Kind::state)>;

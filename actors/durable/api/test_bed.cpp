@@ -106,8 +106,7 @@ void test_bed::apply(letter order) {
     collections_.clear();
   } else if (order.table == next_page_table) {
     next_pages_.push_back(std::move(order));
-  } else if (order.role == letter_role::cancel_timer ||
-             order.task_id == of_.build) { // No other build retries a flow here.
+  } else if (order.role == letter_role::cancel_timer || waits_for_other_build(order, of_.build)) {
     timers.erase(order.tag);
   } else if (order.role == letter_role::timer) {
     const auto name = order.tag;
@@ -188,7 +187,7 @@ std::uint64_t test_bed::begin_flow(letter message) {
 }
 
 void test_bed::add_flows(turn_job& job) const {
-  job.flows = flow_work::of(open_, job);
+  job.flows = flow_work::of({.flows = open_}, job);
   if (!job.flows)
     return;
   if (job.handler->begin_flow != nullptr)

@@ -98,7 +98,7 @@ call_outcome outcome_of_flow(const call_outcome& awaited, std::string_view table
   });
 }
 
-/// The flow is known to have begun. So after any error the caller gets its id, and can ask again.
+/// The flow is known to have begun. So after a temporary error the caller gets its id, and can ask again.
 void call_client::await_open_flow(actor_name actor, std::string flow, time_point deadline,
                                   open_calls::callback done) {
   const auto shard = shard_of(actor, settings_.for_shards.shards);
@@ -106,8 +106,13 @@ void call_client::await_open_flow(actor_name actor, std::string flow, time_point
   call(
     shard,
     {.message = {.to = std::move(actor), .tag = std::move(flow)}, .asks = call_request::action::await_flow},
-    deadline - settings_.links.context.clock->now(),
-    [id, done = std::move(done)](call_outcome ended) { done(ended ? std::move(ended) : still_running(id)); });
+    deadline - settings_.links.context.clock->now(), [id, done = std::move(done)](call_outcome ended) {
+      if (!ended && ended.error().code == call_errc::not_found)
+        ended.error() = {call_errc::unavailable, "the flow has begun, but the store no longer knows it"};
+      else if (!ended && may_pass(ended.error()))
+        ended = still_running(id);
+      done(std::move(ended));
+    });
 }
 
 /// A first call finds out whether the flow exists. Otherwise an outage would look like a flow that goes on.

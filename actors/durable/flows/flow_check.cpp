@@ -9,9 +9,6 @@
 namespace troupe::durable {
 namespace {
 
-/// No kind can have this name. The record exists once any program with flows has used the store.
-constexpr auto admitted_build_key = "(build)";
-
 unexpected<catalog_error> flows_unreadable(store::store_errc why) {
   return unexpected(
     catalog_error{{fmt::format("the open flows cannot be checked: {}", describe(why))}, false});
@@ -78,23 +75,10 @@ void flow_checker::finish() {
   }
 }
 
-expected<void, catalog_error> admit_build(const std::vector<kind>& kinds, actor_store& store,
-                                          const std::string& owner, bool is_forced) {
-  std::string build;
-  for (const auto& each : kinds)
-    build += fmt::format("{} {} {:x}\n", each.name, each.version, each.build);
-  const auto noted = store.load(catalog_shard, std::array{std::string{admitted_build_key}});
-  if (!noted)
-    return flows_unreadable(noted.error());
-  if (kinds.empty() ||
-      (noted->front() ? noted->front() == build : std::ranges::none_of(kinds, &kind::has_flows)))
-    return {};
-  if (auto replayed = is_forced ? expected<void, catalog_error>{} : require_replays(kinds, store); !replayed)
-    return replayed;
-  // If the note cannot be written, as on a full disk, the next start only repeats the check.
-  static_cast<void>(
-    change_catalog(store, owner, [&] { return record_changes{{admitted_build_key, build}}; }));
-  return {};
+expected<void, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_store& store) {
+  return is_new_build(kinds, store).and_then([&](bool is_new) {
+    return is_new ? require_replays(kinds, store) : expected<void, catalog_error>{};
+  });
 }
 
 } // namespace troupe::durable

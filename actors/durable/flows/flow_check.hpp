@@ -26,10 +26,8 @@ private:
   std::optional<stored_flow> flow_;
 };
 
-/// Fails if this build would make an open flow stuck, unless `is_forced`. Then it notes the build in the
-/// catalog, so that the next start of the same build reads no flow. `owner` names this process in the
-/// catalog's lease.
-expected<void, catalog_error> admit_build(const std::vector<kind>& kinds, actor_store& store,
-                                          const std::string& owner, bool is_forced);
+/// Fails if this build would make an open flow stuck. The build that has last taken shards reads no flow
+/// here.
+expected<void, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_store& store);
 
 } // namespace troupe::durable

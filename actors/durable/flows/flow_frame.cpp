@@ -39,13 +39,15 @@ void flow_frame::wait::await_suspend(std::coroutine_handle<> suspended) {
 }
 
 void flow_frame::wait::await_resume() const {
-  const auto has_ended_cancelled = [](const flow_slot* each) { return each->is_done && each->was_cancelled; };
-  // any() passes on no refusal, so there the coroutine has not learnt of the cancellation from its sub-flow.
-  if (!is_met() || (needs_all && std::ranges::any_of(slots, has_ended_cancelled))) {
+  // A sub-flow passes the cancellation on. any() throws no other refusal, so it has to throw this one itself.
+  const bool comes_from_sub_flow = own->must_cancel && std::ranges::any_of(slots, [](const flow_slot* each) {
+                                     return each->is_done && each->was_cancelled;
+                                   });
+  if (!is_met() || comes_from_sub_flow) {
     own->must_cancel = false;
     own->was_cancelled = true;
   }
-  if (!is_met())
+  if (!is_met() || (comes_from_sub_flow && !needs_all))
     throw cancelled{};
   if (needs_all)
     std::ranges::for_each(slots, &flow_slot::get);
@@ -107,7 +109,7 @@ void flow_frame::play(journal_turn& next, turn_draft* draft) {
   rng = random_stream{next.seed};
   try {
     wake(next);
-  } catch (...) { // A handler that is no coroutine itself lets the exception of with() out, but that says less.
+  } catch (...) { // The first failure says more than the exception that with() throws after it.
     if (trouble_)
       throw std::runtime_error{*trouble_};
     throw;
@@ -201,24 +203,26 @@ journal_step* flow_frame::note(journal_step step) {
 }
 
 flow_slot* flow_frame::open(const journal_step* noted, std::string_view answer, decoder decode) {
-  auto& slot = slots_.emplace_front(
-    flow_slot{.is_done = noted != nullptr && noted->result, .is_pause = decode == nullptr});
+  auto& slot = slots_.emplace_front(flow_slot{
+    .is_done = noted != nullptr && noted->result,
+    .is_pause = noted != nullptr && (noted->sort == step_sort::sleep || noted->sort == step_sort::until)});
   if (noted != nullptr && !slot.is_done)
     open_.emplace(next_step_ - 1, open_step{&slot, *noted, answer, decode});
   return &slot;
 }
 
 flow_slot* flow_frame::order(journal_step step, letter sent, std::string_view answer, decoder decode) {
+  const bool has_result = step.sort != step_sort::send;
   step.content = crc32c(as_bytes(sent.body));
   const auto* const noted = note(std::move(step));
   if (noted != nullptr && draft_ != nullptr) {
-    sent.waiter = decode == nullptr ? flow_step{} : flow_step{id, next_step_ - 1};
+    sent.waiter = has_result ? flow_step{id, next_step_ - 1} : flow_step{};
     draft_->order(std::move(sent));
   }
-  return decode == nullptr ? nullptr : open(noted, answer, decode);
+  return has_result ? open(noted, answer, decode) : nullptr;
 }
 
-flow_slot* flow_frame::sleep(std::chrono::milliseconds length) {
+flow_slot* flow_frame::begin_sleep(std::chrono::milliseconds length) {
   if (length > delay_max)
     fail("it sleeps for more than 100 years");
   const auto length_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(length.count(), 0));

@@ -93,10 +93,12 @@ public:
 
   /// Begins an ask, a send, a task or a query, whose result has the table `answer`.
   flow_slot* order(journal_step step, letter sent, std::string_view answer, decoder decode);
-  flow_slot* sleep(std::chrono::milliseconds length);
+  flow_slot* begin_sleep(std::chrono::milliseconds length);
   flow_slot* until(std::string name, condition holds);
   /// Throws the refusal of `use`. Returns nullopt after a failure, as a destructor may be the caller.
   std::optional<std::string> with(std::string name, std::string type, const access& use);
+  /// Whether the caller is known to be a destructor.
+  bool is_unwinding() const { return turn_ == nullptr || std::uncaught_exceptions() > 0; }
   void again(std::string_view table, std::string body);
   void log(std::string_view text, log_level level) const;
 

@@ -143,7 +143,7 @@ std::string encode(const flow_record& record) {
   return out.finish(wire::CreateDurableFlow(
     out, record.id, start, answer_table, answers_key, fingerprint, meaning, record.first_turn,
     record.next_turn, record.end_turn, record.first_step, record.bytes, record.alarm, record.is_cancelled,
-    record.changed_ms, waits_for, trouble, add_outcome(out, record.outcome)));
+    record.changed_ms, waits_for, trouble, add_outcome(out, record.outcome), record.kept_ms));
 }
 
 template <>
@@ -167,7 +167,8 @@ std::optional<flow_record> decode(const std::string& value) {
                      root->changed(),
                      string_of(root->waits_for()),
                      string_of(root->trouble()),
-                     outcome_in(root->outcome())};
+                     outcome_in(root->outcome()),
+                     root->kept()};
 }
 
 std::string encode(const journal_turn& record) {

@@ -41,6 +41,11 @@ letter flow_letter(const actor_name& actor, flow_step wakes);
 /// timer.
 letter flow_timer(const actor_name& actor, flow_step wakes, std::uint64_t due_ms);
 bool is_flow_timer(std::string_view name);
+/// Whether this is the timer of a flow that became stuck in this build. Such a timer has the build in its
+/// `task_id`.
+inline bool waits_for_other_build(const letter& timer, std::uint64_t build) {
+  return timer.role == letter_role::timer && timer.task_id == build;
+}
 /// Returns what an answer for a flow, or a flow_letter(), wakes.
 flow_step woken_by(const letter& message);
 
@@ -79,7 +84,7 @@ struct flow_record {
   message_hashes fingerprint = {};
 
   // Turns and steps keep counting after again(), so that a late result fits no new step. The turns from
-  // `next_turn` on have not run: they hold the results that have come while the flow was stuck.
+  // `next_turn` on have not run, as the flow is stuck, or goes on in a later job.
   std::uint64_t first_turn = 1;
   std::uint64_t next_turn = 1;
   std::uint64_t end_turn = 1;
@@ -92,6 +97,9 @@ struct flow_record {
   std::string waits_for = {};                         ///< For people to read.
   std::string trouble = {};                           ///< Why the flow is stuck.
   std::optional<call_outcome> outcome = std::nullopt; ///< Set once the flow has ended.
+
+  /// The result is kept at least so long, as the runtime may repeat the call that began the flow.
+  std::uint64_t kept_ms = 0;
 
   bool is_stuck() const { return !trouble.empty() && !outcome; }
   /// Names the flow for people, as in "the flow Buy 00000000001a2b3c of order ada".

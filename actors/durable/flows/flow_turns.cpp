@@ -41,12 +41,12 @@ private:
     bool was_stuck = false;
     bool is_new = false;
     bool is_put_off = false;  ///< Its conditions have to be checked in a later job.
-    bool needs_timer = false; ///< Its timer has fired, or an operator may have removed it.
+    bool needs_timer = false; ///< Its timer has fired, or may have become a dead letter.
   };
 
   // ---- loading
 
-  /// A changed flow leaves the cache, so that an exception or a miss takes its frame along.
+  /// Takes the flow out of the cache, so that a job which fails destroys the changed frame.
   changed_flow& change(std::uint64_t id) {
     if (const auto known = changed_.find(id); known != changed_.end())
       return known->second;
@@ -63,7 +63,7 @@ private:
     work_.frames->by_id.emplace(id, std::move(flow));
   }
 
-  /// A miss loads a whole page, up to the flow `last`.
+  /// A miss also prefetches the flows up to `last`.
   flow_record read_record(std::uint64_t id, std::uint64_t last = 0) const {
     const auto found =
       job_.entries->scan({flow_key(self_, id), flow_key(self_, std::max(id, last) + 1), 1}).entries;
@@ -124,6 +124,7 @@ private:
     flow.is_new = true;
     flow.record = {work_.id, *job_.message, std::string{job_.handler->answer_table},
                    job_.fingerprint.bytes.empty() ? "" : job_.answers_key, job_.fingerprint};
+    flow.record.kept_ms = work_.kept_ms;
     flow.record.start.time_ms = job_.wall_ms;
     flow.message = std::exchange(flow.record.start.body, {});
     flow.frame = std::make_shared<flow_frame>(*job_.of, flow.record, is_strict_);
@@ -162,11 +163,13 @@ private:
     try {
       change(work_.id);
     } catch (const std::runtime_error&) {
+      // With any alarm, set_timer() cancels the timer that the flow may have.
       changed_[work_.id] = {{{.id = work_.id, .start = {.to = self_}, .alarm = abort_flow}}};
       erase_readable_turns();
     }
     auto& record = change(work_.id).record;
     record.is_cancelled = true;
+    draft_.order({.role = letter_role::cancel_task, .to = self_, .waiter = {work_.id}});
     record.outcome = unexpected(
       call_error{call_errc::refused, "an operator has ended the flow halfway, or has deleted its actor"});
     watching_.erase(work_.id);
@@ -182,16 +185,27 @@ private:
   /// Each flow sees the changes of those before it, so two flows cannot both find a lock free.
   void check_conditions() {
     for (const auto id : std::set{watching_})
-      if (!work_.frames->by_id.contains(id) && !changed_.contains(id)) {
-        loaded_flow flow{read_record(id, *work_.watching.rbegin())};
-        if (guard(id, [&] { revive(flow); }))
-          keep(std::move(flow));
-      }
+      if (!work_.frames->by_id.contains(id) && !changed_.contains(id))
+        load_watcher(id);
     for (bool has_run = true; std::exchange(has_run, false);)
       for (const auto id : std::set{watching_})
         has_run = check_conditions_of(id) || has_run;
   }
 
+  /// A flow whose record is damaged cannot be marked as stuck, but must not fail the other turns of its
+  /// actor.
+  void load_watcher(std::uint64_t id) try {
+    loaded_flow flow{read_record(id, *work_.watching.rbegin())};
+    if (guard(id, [&] { revive(flow); }))
+      keep(std::move(flow));
+  } catch (const std::exception& damage) {
+    watching_.erase(id);
+    draft_.log(
+      fmt::format("the conditions of the flow {} cannot be checked: {}", flow_id_text(id), damage.what()),
+      log_level::error);
+  }
+
+  /// Returns whether the flow has run.
   bool check_conditions_of(std::uint64_t id) {
     std::uint64_t step = 0;
     guard(id, [&] {
@@ -200,13 +214,17 @@ private:
       if (step != 0 && is_strict_ && !changed_.contains(id))
         revive(flow);
     });
-    if (step == 0 && !draft_.forgets())
+    // After forget(), the conditions have to see the state of a new actor.
+    if (draft_.forgets() || (step != 0 && is_full()))
+      change(id).is_put_off = true;
+    if (step == 0 || is_full())
       return false;
     auto& flow = change(id);
-    if (flow.is_put_off = is_full(); flow.is_put_off)
-      return false;
     add_turn(flow, {step});
     run_due_turns(flow);
+    // A retry has to check the condition again, as another flow may have taken a lock by then.
+    if (flow.record.is_stuck())
+      records_.erase(flow_key(self_, id, --flow.record.end_turn));
     return true;
   }
 
@@ -242,6 +260,8 @@ private:
     const auto first_order = draft_.result.orders.size();
     flow.frame->run(next, draft_);
     draft_.end_turn(first_order);
+    if (const auto fits = check_timer_count(work_.own_timers, draft_.result.orders); !fits)
+      throw std::length_error{fits.error().text};
     for (auto& order : std::span{draft_.result.orders}.subspan(first_order))
       order.trace = trace_for(record);
     watching_.erase(record.id);
@@ -254,6 +274,7 @@ private:
     require_at_most(record.bytes + value.size(), journal_bytes_max, "without again(), the flow",
                     "bytes of journal");
     if (flow.frame->has_condition()) {
+      work_.lacks_room = flow.is_new && watching_.size() >= watching_flows_max;
       require_at_most(watching_.size() + 1, watching_flows_max, "the actor", "flows with open conditions");
       watching_.insert(record.id);
     }
@@ -310,7 +331,7 @@ private:
     auto& timer = draft_.result.orders.emplace_back(
       flow_timer(self_, {record.id, step}, due_ms - std::min(due_ms, job_.lead_ms)));
     timer.trace = trace_for(record);
-    timer.task_id = step == retry_flow ? job_.of->build : 0; // The shard leaves this timer to another build.
+    timer.task_id = step == retry_flow ? job_.of->build : 0; // See waits_for_other_build().
   }
 
   void store(changed_flow& flow) {
@@ -352,17 +373,21 @@ private:
 
 } // namespace
 
-std::shared_ptr<flow_work> flow_work::of(const open_flows& flows, const turn_job& job) {
+std::shared_ptr<flow_work> flow_work::of(const state_record& actor, const turn_job& job) {
   const bool wakes = job.handler == &kind::wakes_flow;
-  if ((flows.empty() && !wakes && job.handler->begin_flow == nullptr) || job.handler == job.of->next_page)
+  if ((actor.flows.empty() && !wakes && job.handler->begin_flow == nullptr) ||
+      job.handler == job.of->next_page)
     return nullptr;
   auto work = std::make_shared<flow_work>(flow_work{wakes ? woken_by(*job.message).flow : 0});
-  for (const auto& [id, mode] : flows) {
+  for (const auto& [id, mode] : actor.flows) {
     if (id == work->id)
       work->mode = mode;
     if (mode == flow_mode::watching)
       work->watching.insert(work->watching.end(), id);
   }
+  for (const auto& timer : actor.timers)
+    if (!is_flow_timer(timer.first))
+      work->own_timers.timers.insert(timer);
   return work;
 }
 

@@ -36,12 +36,15 @@ struct flow_change {
 
 struct flow_work {
   /// Returns null if a turn of this handler has nothing to do with the actor's flows.
-  static std::shared_ptr<flow_work> of(const open_flows& flows, const turn_job& job);
+  static std::shared_ptr<flow_work> of(const state_record& actor, const turn_job& job);
 
   std::uint64_t id = 0; ///< The flow that the message wakes. The shard has to set the id of a new flow.
   std::optional<flow_mode> mode = std::nullopt; ///< That flow's mode, if the flow is open.
   std::set<std::uint64_t> watching = {};
-  std::string trouble = {};                      ///< If this is set, that flow becomes stuck without running.
+  state_record own_timers = {}; ///< Has the timers that count for timers_max.
+  std::uint64_t kept_ms = 0;    ///< For the record of a new flow.
+  bool lacks_room = false;      ///< The new flow has failed only because other flows are open.
+  std::string trouble = {};     ///< If this is set, that flow becomes stuck without running.
   std::shared_ptr<flow_frames> frames = nullptr; ///< They must be dropped if the job's result is not stored.
 
   // A successful run sets these three.

@@ -12,7 +12,8 @@ namespace troupe::durable {
 class frame_cache {
 public:
   static constexpr std::size_t bytes_max = 128U << 10U;
-  /// The frames of so many actors stay however large they are, as replaying those would cost most.
+  /// The frames of so many actors may exceed that size while they are in use, as replaying those would cost
+  /// most.
   static constexpr std::size_t actors_min = 4;
 
   /// Returns null if the actor has no frames here.
@@ -31,7 +32,12 @@ public:
       return;
     bytes_ += frames->memory;
     places_[actor] = by_age_.insert(by_age_.end(), {actor, std::move(frames), now});
-    while (bytes_ > bytes_max && by_age_.size() > actors_min)
+    shrink(now);
+  }
+
+  void shrink(time_point now) {
+    constexpr std::chrono::seconds in_use_for{2};
+    while (bytes_ > bytes_max && (by_age_.size() > actors_min || now - by_age_.front().used > in_use_for))
       take(by_age_.front().actor);
   }
 

@@ -10,16 +10,26 @@
 
 namespace troupe::durable {
 
+/// This primary template is only chosen for a type that cannot be recorded, and explains the mistake.
 template <class Value>
-struct recorded_value : codec<Value> {
-  static_assert(from_schema<Value> || std::is_same_v<Value, done>,
+struct recorded_value {
+  static_assert(from_schema<Value>,
                 "troupe: the lambda of with() returns nothing, a table, a std::string, a number, a bool or "
                 "an enum, or a std::optional or std::vector of these");
+  static std::string type();
+  static std::string pack(const Value&);
+  static Value unpack(const std::string&);
+};
+
+template <class Value>
+  requires(from_schema<Value> || std::is_same_v<Value, done>)
+struct recorded_value<Value> : codec<Value> {
   static std::string type() { return std::string{codec<Value>::table}; }
 };
 
 template <>
 struct recorded_value<std::string> {
+  static constexpr std::string_view table = done_table;
   static std::string type() { return "string"; }
   static std::string pack(std::string value) { return value; }
   static std::string unpack(std::string stored) { return stored; }
@@ -29,6 +39,7 @@ template <class Value>
   requires(std::is_arithmetic_v<Value> || std::is_enum_v<Value>)
 struct recorded_value<Value> {
   using widest = std::conditional_t<std::is_floating_point_v<Value>, double, std::int64_t>;
+  static constexpr std::string_view table = done_table;
 
   static std::string type() {
     return (std::is_floating_point_v<Value> ? "float" : "int") + std::to_string(8 * sizeof(Value));
@@ -43,6 +54,7 @@ struct recorded_value<Value> {
 
 template <class Value>
 struct recorded_value<std::optional<Value>> {
+  static constexpr std::string_view table = recorded_value<Value>::table;
   static std::string type() { return recorded_value<Value>::type() + '?'; }
   static std::string pack(const std::optional<Value>& value) {
     return value ? '+' + recorded_value<Value>::pack(*value) : "";
@@ -55,6 +67,7 @@ struct recorded_value<std::optional<Value>> {
 
 template <class Value>
 struct recorded_value<std::vector<Value>> {
+  static constexpr std::string_view table = recorded_value<Value>::table;
   static std::string type() { return recorded_value<Value>::type() + "[]"; }
   static std::string pack(const std::vector<Value>& values) {
     std::string stored;
@@ -69,5 +82,16 @@ struct recorded_value<std::vector<Value>> {
     return values;
   }
 };
+
+/// The tables that the flows of a kind record. A kind does not list them, so each use of with() adds its
+/// table before main() begins. Otherwise the catalog would miss a change that makes a replay misread such a
+/// table.
+template <class Kind>
+std::set<std::string_view>& recorded_tables() {
+  static std::set<std::string_view> tables;
+  return tables;
+}
+template <class Kind, class Recorded>
+inline const bool is_recorded_by = recorded_tables<Kind>().insert(Recorded::table).second;
 
 } // namespace troupe::durable

@@ -24,6 +24,8 @@ bool has_build_id(std::string_view notes, std::size_t alignment) {
 
 /// An object without an id counts with its code and its constants, which takes longer.
 int add_loaded_object(dl_phdr_info* object, std::size_t, void* sum) {
+  if (std::string_view{object->dlpi_name}.starts_with("linux-vdso")) // This object changes with the kernel.
+    return 0;
   const std::span segments{object->dlpi_phdr, object->dlpi_phnum};
   const auto content = [&](const ElfW(Phdr) & segment) {
     // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers

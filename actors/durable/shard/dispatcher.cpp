@@ -28,6 +28,12 @@ bool exceeds_backlog(const shard_data& data, const std::vector<letter>& orders) 
   });
 }
 
+/// The runtime itself repeats a call until its deadline, so even a short setting keeps the answer for this
+/// long.
+duration repeated_for(const attempt& call, time_point now) {
+  return 2 * std::min<duration>(call.deadline - now, call_timeout_max);
+}
+
 bool goes_on(const call_outcome& outcome) {
   return !outcome && outcome.error().code == call_errc::running;
 }
@@ -129,7 +135,7 @@ expected<void, call_error> dispatcher::begin_turn(shard_data& data, shared_lette
 }
 
 void dispatcher::add_flows(shard_data& data, const loaded_actor& actor, turn_job& job) {
-  job.flows = flow_work::of(actor.flows, job);
+  job.flows = flow_work::of(actor, job);
   if (!job.flows)
     return;
   // The serial orders the flows. The random bits keep an id from coming again after the store has gone back
@@ -154,7 +160,7 @@ void dispatcher::end_flows(shard_data& data, turn_job& ended) {
     if (!flow.start.from.kind.empty() && (!flow.is_cancelled || flow.start.role == letter_role::question))
       answer_letter(data, flow.start, flow.answer_table, *flow.outcome);
     flow.start.body.clear();
-    data.keep_result(flow, keys_kept_);
+    data.keep_result(flow, std::max<duration>(keys_kept_, std::chrono::milliseconds{flow.kept_ms}));
   }
 }
 
@@ -189,6 +195,8 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
   actor.object.swap(ended.object);
   if (!ended.result && ended.flows) // The frames that the turn has changed are gone already.
     data.frames().put(ended.actor_key, std::move(ended.flows->frames), ended.begun);
+  if (!ended.result && ended.flows && ended.flows->lacks_room)
+    ended.result.error().code = call_errc::overloaded;
   if (!ended.result)
     return {unexpected(ended.result.error())};
   auto& result = *ended.result;
@@ -273,6 +281,9 @@ std::optional<dispatcher::call_result> dispatcher::begin_once(shard_data& data, 
                        : condition_failed();
   if (begun) {
     ++entry.pins;
+    if (job->flows)
+      job->flows->kept_ms =
+        static_cast<std::uint64_t>(repeated_for(call, now) / std::chrono::milliseconds{1});
     job->answers_key = std::move(key);
     job->fingerprint = std::move(fingerprint);
     return std::nullopt;
@@ -319,14 +330,11 @@ void dispatcher::keep_answer(shard_data& data, const attempt& call, const std::s
   if (!result.outcome && result.outcome.error().code == call_errc::overloaded)
     return;
   const bool has_key = !call.request->idempotency_key.empty();
-  // The runtime itself repeats a call until its deadline, so even a short setting keeps the key for that
-  // long.
-  const auto repeated_for = 2 * std::min<duration>(call.deadline - now, call_timeout_max);
   entry.record.fingerprint = std::move(fingerprint);
   data.keep_answer(key, entry, has_key ? std::nullopt : std::optional{call.number}, result.outcome,
                    !has_key                  ? answers_kept
                    : goes_on(result.outcome) ? delay_max
-                                             : std::max(keys_kept_, repeated_for));
+                                             : std::max(keys_kept_, repeated_for(call, now)));
   result.is_change = true;
   if (call.request->asks == action::handle)
     data.forbid_reserve();

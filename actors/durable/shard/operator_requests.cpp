@@ -146,6 +146,10 @@ call_outcome remove_letter(const shard_moment& at, turn_scheduler& turns, const 
   const letter removed = at.data.letter_at(key, at.now)->record;
   if (removed.table.empty() || removed.to != actor)
     return call_failed(call_errc::not_found, "the actor has no such task or message");
+  if (removed.answers_flow() && removed.table == refusal_table && !request.is_forced)
+    return call_failed(
+      call_errc::not_found,
+      "this refusal is part of a flow, which would wait for it for ever (use `durable flows cancel`)");
   if (key.front() == task_prefix) {
     at.tasks.stop(at, key);
     at.data.task_ended(key, removed);

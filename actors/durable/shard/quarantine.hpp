@@ -64,6 +64,7 @@ public:
   /// Starts the quarantine that the grant asks for. It only covers letters that were sent or due by
   /// `wall_ms`, as later ones cannot have crashed the previous process.
   void begin(const lease_granted& granted, std::uint64_t wall_ms);
+  bool is_over(time_point now) const { return now >= until_; }
   /// The process is about to end, so no further letter should be committed as being tried.
   void stop_retries(time_point until) { no_retry_until_ = until; }
 

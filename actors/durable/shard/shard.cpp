@@ -42,8 +42,7 @@ shard::shard(shard_options options, const std::vector<kind>& kinds, wall_clock w
 shard_data shard::new_data(const shard_clock& clock) const {
   const auto needs_other_program = [kinds = kinds_](const letter& stored) {
     const auto* const of = find_kind(*kinds, stored.to.kind);
-    return of == nullptr ? stored.role != letter_role::expiry
-                         : stored.task_id == of->build && stored.table == flow_table;
+    return of == nullptr ? stored.role != letter_role::expiry : waits_for_other_build(stored, of->build);
   };
   return shard_data{needs_other_program, clock, *kinds_, term_seed_};
 }
@@ -101,6 +100,7 @@ void shard::look_after_records(time_point now) {
     data_.drop_unused(now - options_.idle);
     dispatcher_.drop_memory_actors(now - options_.idle);
   }
+  data_.frames().shrink(now);
   clock_saved_at_ = clock_saved_at_.value_or(now);
   if (!is_serving())
     return;
@@ -168,7 +168,8 @@ void shard::handle(std::span<attempt> calls, time_point) {
   for (auto& call : calls)
     if (!call.request->is_unnumbered())
       turns_.add(std::move(call), dispatcher_);
-    else if (call.request->asks < call_request::action::read_flow)
+    else if (const auto asks = call.request->asks;
+             asks != call_request::action::read_flow && asks != call_request::action::await_flow)
       watches_.add(std::move(call), *kinds_, out_);
     else
       flow_watches_.add(std::move(call));
@@ -222,8 +223,16 @@ void shard::handle(const receipt& received, time_point now) {
 }
 
 void shard::handle(task_ran ran, time_point now) {
+  const auto task = tasks_.started().find(ran.key);
+  const bool wakes_flow = task != tasks_.started().end() && task->second->waiter.flow != 0;
   tasks_.handle(at(now), std::move(ran));
-  flush(now);
+  // The flow's next turn shares the commit of the result. In a quarantine, the task would then get the blame
+  // for a crash of that turn.
+  const auto own = wakes_flow && suspects_.is_over(now) ? shipper_.own_messages(data_) : transfer{};
+  if (!own.letters.empty())
+    turns_.messages().add(*data_.head(), own);
+  if (own.letters.empty() || turns_.messages().queue().empty())
+    flush(now);
 }
 
 void shard::handle(retry_permit_given, time_point) {
@@ -339,7 +348,10 @@ void shard::flush(time_point now) {
     data_.entries().collect_garbage();
     for (auto& owed : turns_.messages().take_receipts(*data_.head(), options_.id)) {
       owed.generation = generation_of(epoch_);
-      out_.hold(owed);
+      if (owed.to == options_.id && !shipper_.awaits_receipt(owed.to))
+        shipper_.handle(data_, owed);
+      else
+        out_.hold(owed);
     }
     for (auto& messages : shipper_.take_transfers(data_, now, !out_.holds_any() && !data_.has_job())) {
       messages.generation = generation_of(epoch_);

@@ -285,6 +285,11 @@ private:
     const auto* const error = ended.result ? nullptr : &ended.result.error();
     if (ended.message->trace.valid())
       record_turn(ended, error);
+    if (ended.flows) // A signal or a command has its own trace, so the flow's trace would lack this turn.
+      for (const auto& change : ended.flows->changes)
+        if (const auto& own = change.record.start.trace;
+            own.valid() && own.trace_low != ended.message->trace.trace_low)
+          record_moment(core_->context(), own, "flow woken");
     for (const auto& [level, text] : ended.lines)
       core_->context().line(level, log_text_of(ended.message->to, ended.message->trace, text));
     core_->feed(ended);

@@ -61,6 +61,18 @@ void shipper::handle(shard_data& data, const receipt& received) {
     data.reload_outbox(for_silent_receivers());
 }
 
+transfer shipper::own_messages(const shard_data& data) const {
+  transfer own{id_, id_, {}};
+  const auto handled = data.head()->received.find(id_);
+  const auto& window = data.outbox().window();
+  for (auto at = window.upper_bound(
+         serial_key(outbox_prefix, handled == data.head()->received.end() ? 0 : handled->second));
+       at != window.end(); ++at)
+    if (shard_of(at->second->to, shards_) == id_)
+      own.letters.emplace_back(serial_in(at->first), at->second);
+  return own;
+}
+
 void shipper::reset() {
   in_transit_.clear();
   confirmed_.clear();

@@ -35,6 +35,10 @@ public:
   /// erased_after.
   std::vector<transfer> take_transfers(shard_data& data, time_point now, bool is_idle = false);
   void handle(shard_data& data, const receipt& received);
+  /// Returns the messages that the shard has sent to itself, and not handled yet. They need not wait for a
+  /// commit, as no commit can have their turns without the turns that have sent them.
+  transfer own_messages(const shard_data& data) const;
+  bool awaits_receipt(shard_id from) const { return in_transit_.contains(from); }
   /// Call this when the shard drops its records. The numbers of transfers go on, so that a late receipt
   /// cannot ask for a later transfer.
   void reset();

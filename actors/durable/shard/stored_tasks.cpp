@@ -6,9 +6,10 @@ namespace {
 
 /// The cancellation for a time limit has the serial of its task. That of an actor has a later one.
 bool names_task(std::string_view own_key, const letter& order, std::string_view key, const letter& work) {
-  return order.to == work.to && (order.limit_ms != 0 ? serial_in(key) == serial_in(own_key)
-                                                     : serial_in(key) < serial_in(own_key) &&
-                                                         order.tag == work.tag && work.waiter.flow == 0);
+  return order.to == work.to &&
+         (order.limit_ms != 0 ? serial_in(key) == serial_in(own_key)
+                              : serial_in(key) < serial_in(own_key) && order.tag == work.tag &&
+                                  order.waiter.flow == work.waiter.flow);
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/shard/turn_draft.hpp"
+#include "actors/durable/flows/flow_records.hpp"
 
 #include <fmt/format.h>
 
@@ -18,6 +19,9 @@ void check_order(const std::vector<kind>& kinds, const turn_job& job, const lett
   constexpr auto delay_ms_max = static_cast<std::uint64_t>(std::chrono::milliseconds{delay_max}.count());
   const auto& of = *job.of;
   require_at_most(order.body.size(), message_max, short_name_of(order.table), "bytes");
+  if ((order.role == letter_role::timer || order.role == letter_role::cancel_timer) &&
+      is_flow_timer(order.tag) && of.has_flows())
+    throw std::invalid_argument{"the names of timers that begin with `troupe.flow` are kept for flows"};
   require_at_most(order.tag.size(), tag_max, "a tag or the name of a timer", "bytes");
   if (order.role == letter_role::message || order.role == letter_role::question) {
     const auto handler = find_handler(kinds, order);

@@ -357,9 +357,8 @@ void turn_scheduler::suspend(const shard_moment& at, running_turn turn, turn_job
     auto& first = turn.call->missed;
     first = std::make_shared<attempt::first_run>(
       attempt::first_run{missed.wall_ms, missed.lead_ms, missed.rng, first ? first->misses + 1 : 1});
-    // Only its reader keeps a journal, so a call that stepped aside would miss that journal again.
-    const auto& scan = missed.entries->missed()->scan;
-    if (first->misses <= steps_aside_max && !(scan && scan->from.front() == flow_prefix) &&
+    // Stepping aside would drop the frames and journals that the job has loaded, and the id of a new flow.
+    if (first->misses <= steps_aside_max && !missed.flows &&
         calls_.wait_for_entries(*turn.call, missed.entries))
       return dispatcher::drop_turn(at.data, missed);
   }

@@ -72,8 +72,10 @@ struct task_pool::state {
     } catch (const std::system_error&) {
       return; // The system has no more threads. The task waits, and newly_slow() tries again.
     }
-    // All waiters, because glibc before 2.41 can lose the signal for a single one (bug 25847).
-    changed.notify_all();
+    if (sleepers.empty() || running.size() + sleepers.size() < threads.size())
+      return; // A thread is on its way already.
+    sleepers.back()->notify_all();
+    sleepers.pop_back();
   }
 
   /// Takes a task off the books, when it has returned or when its thread is given up.
@@ -94,7 +96,10 @@ struct task_pool::state {
   receiver deliver; // The destructor sets this to null, which tells the threads to end.
   const logger log;
   std::mutex guard = {};
-  std::condition_variable changed = {};
+  std::condition_variable changed = {}; // For the destructor.
+  // Each idle thread has its own variable. With a shared one, each task would have to wake all threads,
+  // because glibc before 2.41 can lose the signal for one of several waiters (bug 25847).
+  std::vector<std::condition_variable*> sleepers = {};
   std::map<std::string, kind_queue> queues = {};
   std::list<running_task> running = {};
   std::set<std::pair<shard_id, std::string>> known = {}; // The tasks that wait or run, by shard and key.
@@ -119,7 +124,8 @@ task_pool::~task_pool() {
     queue.waiting.clear();
   for (auto& each : state_->running)
     each.control.should_stop = true;
-  state_->changed.notify_all();
+  for (auto* const each : state_->sleepers)
+    each->notify_all();
   const bool are_idle = state_->changed.wait_for(lock, patience, [this] { return state_->running.empty(); });
   auto threads = std::move(state_->threads);
   lock.unlock();
@@ -196,8 +202,12 @@ void task_pool::work(const std::shared_ptr<state>& pool) {
   ::pthread_setname_np(::pthread_self(), "troupe-task");
   const crash_stack stack;
   std::unique_lock lock{pool->guard};
-  for (;;) {
-    pool->changed.wait(lock, [&] { return !pool->deliver || pool->next_queue() != nullptr; });
+  for (std::condition_variable woken;;) {
+    while (pool->deliver && pool->next_queue() == nullptr) {
+      pool->sleepers.push_back(&woken);
+      woken.wait(lock);
+      std::erase(pool->sleepers, &woken);
+    }
     if (!pool->deliver)
       return;
     auto& queue = *pool->next_queue();

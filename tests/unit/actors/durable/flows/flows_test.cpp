@@ -57,14 +57,15 @@ struct flow_kit {
   troupe::test::actor<waiter> one;
 };
 
-waits<NoteT> compensating(JobT, own_flow& flow) {
+waits<NoteT> compensating(JobT job, own_flow& flow) {
   [[maybe_unused]] const auto bystander = nap(flow);
   const auto held = flow.ask<adder>("b", PeekT{});
   co_await held;
   try {
     const auto first = nap(flow);
     const auto second = nap(flow);
-    co_await all(first, second);
+    const auto both = job.text == "all" ? all(first, second) : any(first, second);
+    co_await both;
     co_return {"slept"};
   } catch (const cancelled&) {
     add_to_state(flow, held.get().number);
@@ -75,7 +76,7 @@ waits<NoteT> compensating(JobT, own_flow& flow) {
 
 TEST_CASE_METHOD(flow_kit, "flows: a cancellation spares asks, reaches sub-flows, and comes once",
                  "[unit][durable]") {
-  const auto flow = begin(compensating);
+  const auto flow = begin(compensating, GENERATE("all", "any"));
   flow.cancel();
   CHECK_THAT(flow.waits_for(), Contains("ask adder b"));
   one.answer<PeekT>(NoteT{"", 5});
@@ -324,8 +325,8 @@ TEST_CASE_METHOD(flow_shard, "flows: damage is reported, and an operator can end
   const auto turn = GENERATE(0U, 1U);
   disk.records.at(flow_key(self, id, turn)).clear();
   start(1);
-  const auto signalled = signal();
-  CHECK_THAT(turn == 0 ? signalled.error().text : trouble(), Contains("damaged"));
+  CHECK(signal());
+  CHECK_THAT(turn == 0 ? command(retry_flow).error().text : trouble(), Contains("damaged"));
   REQUIRE(command(abort_flow));
   CHECK((signal() && error_of(result()) == call_errc::refused && is_clean()));
 }
@@ -366,7 +367,7 @@ TEST_CASE_METHOD(flow_shard, "flows: one signal wakes as many flows as may watch
   for (std::size_t count = 0; count < watching_flows_max; ++count)
     receive(letter_with(JobT{}));
   one->settle();
-  CHECK_THAT(call({letter_with(JobT{})}).error().text, Contains("flows with open conditions"));
+  CHECK(error_of(call({letter_with(JobT{})})) == call_errc::overloaded);
   start(1);
   signal();
   CHECK((is_clean() && disk.letters(outbox_prefix).size() == watching_flows_max));
@@ -379,6 +380,57 @@ TEST_CASE_METHOD(flow_shard, "flows: an actor has a limit of open flows", "[unit
   disk.records[actor_key(self)] = encode(full);
   begin(signalled);
   CHECK((id != 0 && error_of(call({letter_with(JobT{})})) == call_errc::overloaded));
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a retry checks the condition of an undone turn again",
+                 "[unit][durable]") {
+  begin(signalled);
+  is_broken = true;
+  signal();
+  is_broken = false;
+  call({letter_with(NoteT{"", -1})});
+  command(retry_flow);
+  CHECK((trouble().empty() && error_of(result()) == call_errc::running));
+  signal();
+  CHECK(number_of(result()) == 11);
+}
+
+waits<NoteT> with_many_timers(JobT job, own_flow& flow) {
+  const std::shared_ptr<void> guard{nullptr, [&flow](void*) { add_to_state(flow, 1); }};
+  [[maybe_unused]] const auto work = flow.start(job);
+  co_await flow.sleep(1s);
+  flow.with("timers", [](waiter&, turn& current) {
+    for (std::size_t name = 0; name <= timers_max; ++name)
+      current.set_timer(std::to_string(name), 1h, NoteT{});
+    return PeekT{};
+  });
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: too many timers make a flow stuck, and an abort stops its tasks",
+                 "[unit][durable]") {
+  begin(with_many_timers);
+  start(1); // This destroys the frame, whose guard must neither throw nor count.
+  pass(1s);
+  CHECK_THAT(trouble(), Contains("101 timers"));
+  command(abort_flow);
+  CHECK((disk.letters(task_prefix).empty() && disk.letters(dead_prefix).empty() && number_of(signal()) == 1));
+  CHECK(next_layout(kind_of<waiter>(), {}).value().fields.contains(std::string{codec<PeekT>::table}));
+}
+
+waits<NoteT> working(JobT job, own_flow& flow) {
+  const auto work = flow.start(job);
+  co_await work;
+  co_return work.get();
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: the result of a task shares a commit with the next turn",
+                 "[unit][durable]") {
+  script = working;
+  call({letter_with(JobT{}, {"adder", key_in(0)})});
+  one->feed(task_ran{one->only<task_due>().key, codec<NoteT>::pack({})});
+  one->end_job();
+  CHECK((!one->job && one->out.empty() && is_clean() && disk.letters(outbox_prefix).empty()));
 }
 
 } // namespace flows_test
