@@ -16,6 +16,7 @@ struct recorded_value {
   static_assert(from_schema<Value>,
                 "troupe: the lambda of with() returns nothing, a table, a std::string, a number, a bool or "
                 "an enum, or a std::optional or std::vector of these");
+  static constexpr std::string_view table = done_table;
   static std::string type();
   static std::string pack(const Value&);
   static Value unpack(const std::string&);

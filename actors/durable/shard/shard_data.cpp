@@ -396,7 +396,8 @@ void shard_data::erase_dead(const std::string& key, letter_entry& entry) {
 }
 
 void shard_data::message_received(const std::string& key) {
-  outbox_.erase(key, next_);
+  // A message that the shard has sent to itself may be handled before it was ever written.
+  next_.commit.changes.erase(key) > 0 ? outbox_.skip(key) : outbox_.erase(key, next_);
   if (--change_head().messages == 0)
     outbox_.scale_window(1);
 }
