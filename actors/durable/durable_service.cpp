@@ -71,6 +71,23 @@ open_store(const std::string& url, const std::vector<kind>& kinds, const service
   });
 }
 
+expected<void, catalog_error> check_open_flows(const std::vector<kind>& kinds, actor_store& records,
+                                               const node_context& context, bool breaks_flows) {
+  if (breaks_flows) {
+    context.line(log_level::warn,
+                 "durable.break_flows is set, so open flows are not checked. Those that this program breaks "
+                 "become stuck when they wake, and `durable check` finds them now");
+    return {};
+  }
+  return is_new_build(kinds, records).and_then([&](bool is_new) -> expected<void, catalog_error> {
+    if (!is_new)
+      return {};
+    context.line(log_level::info,
+                 "replaying the open flows with this new build (durable.break_flows skips that)");
+    return fit_flows(kinds, records);
+  });
+}
+
 /// Checks that the program may run on this store, and returns the identity of the store, if it needs one.
 expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, actor_store& records,
                                                 const cluster_options& cluster, const std::string& owner,
@@ -78,16 +95,10 @@ expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, 
   if (const auto known = cluster.expects ? cluster.expects->check(records) : expected<void, explained>{};
       !known)
     return unexpected(known.error());
-  if (breaks_flows)
-    context.line(log_level::warn,
-                 "durable.break_flows is set, so open flows are not checked. Those that this program breaks "
-                 "become stuck when they wake, and `durable check` finds them now");
   // A worker only checks its kinds here, and enters them when it gets shards. Entering newer versions now
   // would lock out the older workers that still serve.
   if (const auto fit = fit_kinds(kinds, records)
-                         .and_then([&] {
-                           return breaks_flows ? expected<void, catalog_error>{} : fit_flows(kinds, records);
-                         })
+                         .and_then([&] { return check_open_flows(kinds, records, context, breaks_flows); })
                          .and_then([&] {
                            return cluster.link ? expected<void, catalog_error>{}
                                                : enter_kinds(kinds, records, owner);

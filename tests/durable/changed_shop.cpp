@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // One program that stands for several later releases of examples/shop. The variable RELEASE chooses one:
-// `guarded` and `unguarded` have a new step, `patient` also sleeps longer, and `throwing` fails after an
-// approval.
+// `guarded` and `unguarded` have a new step, `patient` also sleeps longer, and `throwing` and `crashing` fail
+// after an approval.
 #include "shop_generated.h"
 
 #include <troupe/actor.hpp>
@@ -53,6 +53,8 @@ struct order {
         throw troupe::refused{"not approved"};
       if (is_release("throwing"))
         throw std::runtime_error{"the till is jammed"};
+      if (is_release("crashing"))
+        std::abort();
       auto charge = flow.start(shop::ChargeT{.count = buy.count});
       co_await charge;
       flow.with("paid", mark_paid, buy.count);

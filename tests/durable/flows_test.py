@@ -9,6 +9,8 @@ import itertools
 import json
 import os
 import random
+import resource
+import select
 import shutil
 import subprocess
 import threading
@@ -111,6 +113,18 @@ class Http(Shop):
         expect([self.node.get(location), self.node.call("order/a%2Fb/Buy", BUY, "k")], [receipt] * 2)
         self.assert_error(self.node.request("DELETE", location), 409, "has ended")
         expect_taken(self.node, 1)
+
+    def test_waiting_callers_leave_connections_for_the_signal(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+        location = begin(self.node, "ada")
+        callers = [self.enterContext(closing(self.node.connect())) for _ in range(1_025)]
+        answered = select.poll()
+        for caller in callers:
+            caller.request("GET", location)
+            answered.register(caller.sock, select.POLLIN)
+        answered.poll(1_000 * PATIENCE_S)
+        self.node.call("order/ada/Approve")
+        expect(sorted(caller.getresponse().status for caller in callers), [200] * 1_024 + [202])
 
     def test_lists_have_pages_and_wrong_names_are_refused(self):
         begun = [words_for(begin(self.node, key))[1:] for key in ("a", "a", "a", "ab", "c")]
@@ -258,6 +272,17 @@ class Changes(Shop):
         self.assertTrue(self.node.get(approved)["id"])
         self.assert_error(self.node.request("GET", cancelled), 409, "cancelled")
         eventually(lambda: expect(self.node.metric("stuck_flows"), 0))
+
+    def test_a_flow_that_crashes_the_node_becomes_stuck(self):
+        location = begin(self.node, "ada")
+        self.deploy("crashing")
+        self.assertRaises(OSError, self.node.call, "order/ada/Approve")
+        self.kill_and_start()
+        self.node.call("order/ada/Approve")
+        eventually(lambda: self.assertIn("has crashed", self.flows("list", "--stuck").stdout))
+        self.deploy("guarded")
+        self.flows("retry", *words_for(location))
+        self.assertTrue(self.node.get(location)["id"])
 
     def test_a_retry_heals_a_flow_whose_trouble_has_passed(self):
         location = begin(self.node, "ada")

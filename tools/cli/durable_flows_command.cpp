@@ -20,7 +20,7 @@ std::string flow_state_text(const boost::json::object& flow) {
     return "is done: " + printable(boost::json::serialize(flow.at("answer")));
   if (state == "refused")
     return "has ended with a refusal: " + text_in(flow, "reason");
-  const std::string cancelled = flow.at("is_cancelled").as_bool() ? "is cancelled, and " : "";
+  const std::string cancelled = flow.at("is_cancelled").as_bool() ? "was asked to cancel, and " : "";
   if (state == "stuck")
     return cancelled + "is stuck: " + text_in(flow, "reason");
   const auto awaited = text_in(flow, "waits_for");
@@ -98,6 +98,7 @@ int await_flow_result(const durable_options& options, const std::string& id) {
       return print_answer("call", answer->body, true, nullptr);
     if (answer && answer->status == 202) {
       gives_up.reset();
+      pause(std::chrono::milliseconds{200}); // A busy node answers without waiting.
       continue;
     }
     const auto why = answer ? refusal(*answer) : answer.error().text;
@@ -105,7 +106,7 @@ int await_flow_result(const durable_options& options, const std::string& id) {
       return fail("call", why);
     if (!gives_up) {
       gives_up = clock::now() + busy_limit;
-      complain("call: still trying: " + why);
+      complain("call: still trying, so do not repeat the call: " + why);
     } else if (clock::now() > *gives_up) {
       return fail("call", fmt::format("{}; the flow may go on (see `durable flows show {} {} {}`)", why,
                                       options.kind, printable(options.key), id));

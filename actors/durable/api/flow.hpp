@@ -34,6 +34,11 @@ struct [[nodiscard]] step {
     }
   }
 
+  /// Any step converts to a `step<>`, so steps of several types fit into one vector.
+  template <class Other>
+    requires std::is_void_v<Result>
+  step(const step<Other>& other) : slot(other.slot) {} // NOLINT(*-explicit-*): only drops the result
+
   explicit step(flow_slot* own) : slot(own) {}
   flow_slot* slot; ///< Only for the runtime.
 };

@@ -86,6 +86,8 @@ public:
   /// instead.
   void await_flow(const actor_name& actor, const std::string& flow, duration timeout,
                   const open_calls::callback& done);
+  /// Each HTTP request that waits for a flow holds a copy of this pointer, which thereby counts them.
+  const std::shared_ptr<void> flow_waiters = std::make_shared<char>();
   log_feeds& feeds() { return feeds_; }
   /// Runs the code of a user where it may block.
   void call_back(open_calls::callback done, call_outcome outcome) const;

@@ -14,29 +14,46 @@ unexpected<catalog_error> flows_unreadable(store::store_errc why) {
     catalog_error{{fmt::format("the open flows cannot be checked: {}", describe(why))}, false});
 }
 
+/// The first pages of several shards are read together, which saves round trips to a database.
+expected<void, catalog_error> read_flows(actor_store& store, flow_checker& checker) {
+  constexpr std::size_t shards_at_once = 32;
+  const auto all = range_of({flow_prefix}, 512U << 10U);
+  for (shard_id next = 0; next < static_cast<shard_id>(shard_count);) {
+    std::vector<shard_reads> reads;
+    while (reads.size() < shards_at_once)
+      reads.push_back({next++, {}, {&all, 1}});
+    for (auto asked = reads.begin(); auto& first : store.read(reads)) {
+      const auto shard = asked++->shard;
+      auto page = std::move(first).map([](read_records found) { return std::move(found.pages.front()); });
+      for (; page; page = store.scan(shard, {page->next, all.until, all.bytes_max})) {
+        for (const auto& [key, value] : page->records)
+          checker.add(key, value);
+        if (page->next == all.until)
+          break;
+      }
+      if (!page && page.error() != store::store_errc::record_damaged)
+        return flows_unreadable(page.error());
+    }
+  }
+  checker.finish();
+  return {};
+}
+
+} // namespace
+
 /// Flows that are stuck or damaged do not count, or one of them would keep every build from starting. A flow
 /// that another worker ends between two pages looks damaged.
-expected<void, catalog_error> require_replays(const std::vector<kind>& kinds, actor_store& store) {
-  constexpr std::size_t page_bytes = 1U << 20U;
+expected<void, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_store& store) {
   std::uint64_t broken = 0;
   std::string first;
-  flow_checker checker{kinds,
-                       [&](const flow_record& flow, flow_checker::verdict found, const std::string& why) {
-                         if (found == flow_checker::verdict::differs && !flow.is_stuck() && broken++ == 0)
-                           first = flow.text() + ": " + why;
-                       }};
-  for (shard_id shard = 0; shard < static_cast<shard_id>(shard_count); ++shard)
-    for (auto rest = range_of({flow_prefix}, page_bytes); rest.from != rest.until;) {
-      const auto page = store.scan(shard, rest);
-      if (!page && page.error() == store::store_errc::record_damaged)
-        break;
-      if (!page)
-        return flows_unreadable(page.error());
-      for (const auto& [key, value] : page->records)
-        checker.add(key, value);
-      rest.from = page->next;
-    }
-  checker.finish();
+  const auto count = [&](const flow_record& flow, flow_checker::verdict found, const std::string& why) {
+    if (found == flow_checker::verdict::differs && broken++ == 0)
+      first = flow.text() + ": " + why;
+  };
+  watch_for_crashes();
+  flow_checker checker{kinds, count, true};
+  if (auto read = read_flows(store, checker); !read)
+    return read;
   if (broken == 0)
     return {};
   return unexpected(
@@ -44,8 +61,6 @@ expected<void, catalog_error> require_replays(const std::vector<kind>& kinds, ac
                                "starts all the same, and such flows become stuck",
                                broken == 1 ? "" : fmt::format("{} open flows, such as ", broken), first)}});
 }
-
-} // namespace
 
 void flow_checker::add(const std::string& key, const std::string& value) {
   if (serial_in(key) != 0)
@@ -59,13 +74,16 @@ void flow_checker::add(const std::string& key, const std::string& value) {
 
 void flow_checker::finish() {
   auto flow = std::exchange(flow_, std::nullopt);
-  if (!flow)
+  if (!flow || (skips_stuck_ && flow->record.is_stuck()))
     return;
   const auto* const of = find_kind(kinds_, flow->record.start.to.kind);
   if (of == nullptr || !flow->is_complete())
     return report_(flow->record, of == nullptr ? verdict::lacks_kind : verdict::is_damaged, {});
   try {
-    const crash_scope blame{flow->record.start, nullptr};
+    const letter blamed{.to = flow->record.start.to,
+                        .table = std::string{flow_table},
+                        .reason = "replaying the flow " + flow_id_text(flow->record.id)};
+    const crash_scope blame{blamed, nullptr};
     flow_frame frame{*of, flow->record, false};
     frame.replay(*flow);
     report_(flow->record, frame.warning().empty() ? verdict::fits : verdict::has_other_values,
@@ -73,12 +91,6 @@ void flow_checker::finish() {
   } catch (...) {
     report_(flow->record, verdict::differs, error_of_exception().text);
   }
-}
-
-expected<void, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_store& store) {
-  return is_new_build(kinds, store).and_then([&](bool is_new) {
-    return is_new ? require_replays(kinds, store) : expected<void, catalog_error>{};
-  });
 }
 
 } // namespace troupe::durable

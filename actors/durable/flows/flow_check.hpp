@@ -14,7 +14,8 @@ public:
   enum class verdict : std::uint8_t { fits, has_other_values, differs, is_damaged, lacks_kind };
   using listener = std::function<void(const flow_record& flow, verdict found, const std::string& why)>;
 
-  flow_checker(const std::vector<kind>& kinds, listener report) : kinds_(kinds), report_(std::move(report)) {}
+  flow_checker(const std::vector<kind>& kinds, listener report, bool skips_stuck = false)
+    : kinds_(kinds), report_(std::move(report)), skips_stuck_(skips_stuck) {}
 
   void add(const std::string& key, const std::string& value);
   /// Call this behind the last record.
@@ -23,11 +24,11 @@ public:
 private:
   const std::vector<kind>& kinds_;
   listener report_;
+  bool skips_stuck_;
   std::optional<stored_flow> flow_;
 };
 
-/// Fails if this build would make an open flow stuck. The build that has last taken shards reads no flow
-/// here.
+/// Fails if this build would make an open flow stuck.
 expected<void, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_store& store);
 
 } // namespace troupe::durable

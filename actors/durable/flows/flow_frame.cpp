@@ -155,7 +155,8 @@ void flow_frame::wake(const journal_turn& next) {
   if (next.table == refusal_table)
     slot->refusal = std::make_exception_ptr(refused{next.body});
   else if (next.table != answer)
-    differ(next.woken_by, "the result " + next.table, std::string{answer});
+    fail(fmt::format("step {}, `{}`, has got a {}, but needs a {}", next.woken_by, step.text(), next.table,
+                     answer));
   else if (decode != nullptr)
     slot->value = decode(next.body);
 }

@@ -98,9 +98,12 @@ private:
   /// Returns whether `work` has succeeded. Otherwise the flow is stuck now.
   bool guard(std::uint64_t id, const auto& work) {
     try {
+      work_.running = job_.handler->begin_flow != nullptr && id == work_.id ? 0 : id;
       work();
+      work_.running = 0;
       return true;
     } catch (...) {
+      work_.running = 0;
       if (job_.has_missed())
         throw;
       make_stuck(change(id), error_of_exception().text);
@@ -139,13 +142,20 @@ private:
     if (!work_.mode) // The result has come after the end of its flow.
       return;
     auto& flow = change(work_.id);
-    flow.needs_timer = message.role == letter_role::timer || step == retry_flow;
+    flow.needs_timer =
+      message.role == letter_role::timer || work_.mode == flow_mode::halted || step == retry_flow;
     if (step == retry_flow)
       flow.record.trouble.clear();
-    if (!work_.trouble.empty())
+    if (work_.mode == flow_mode::halted)
+      make_stuck(flow, "its code has crashed the process, or has hung until an operator interrupted it");
+    else if (!work_.trouble.empty())
       make_stuck(flow, work_.trouble);
     if (!flow.record.is_stuck() && (!flow.frame || is_strict_))
       guard(work_.id, [&] { revive(flow); });
+    while (message.is_answer && flow.frame && flow.due.empty() && overdue_sleep(flow) != 0) {
+      add_turn(flow, {overdue_sleep(flow)});
+      run_due_turns(flow);
+    }
     if (step == cancel_flow ? !std::exchange(flow.record.is_cancelled, true)
                             : step >= flow.record.first_step && step < cancel_flow)
       add_turn(flow,
@@ -156,6 +166,17 @@ private:
       continue;
   }
 
+  /// Returns a sleep that was due before the job's message was sent, or 0. After a pause, the timer may come
+  /// later than that message, and a late approval would then beat its deadline.
+  std::uint64_t overdue_sleep(const loaded_flow& flow) const {
+    const auto& message = *job_.message;
+    const auto sent_ms = message.time_ms == 0
+                           ? draft_.shard_time_ms()
+                           : message.time_ms + (message.role == letter_role::timer ? 0 : job_.lead_ms);
+    const auto [due_ms, step] = flow.frame->next_sleep();
+    return message.table != flow_table && due_ms < std::min(sent_ms, draft_.shard_time_ms()) ? step : 0;
+  }
+
   /// This also ends a flow whose record is damaged, or that its actor has lost through damage.
   void abort() {
     if (!work_.mode && job_.entries->scan(flow_range(self_, work_.id, 1)).entries.empty())
@@ -163,10 +184,10 @@ private:
     try {
       change(work_.id);
     } catch (const std::runtime_error&) {
-      // With any alarm, set_timer() cancels the timer that the flow may have.
-      changed_[work_.id] = {{{.id = work_.id, .start = {.to = self_}, .alarm = abort_flow}}};
+      changed_[work_.id] = {{{.id = work_.id, .start = {.to = self_}}}};
       erase_readable_turns();
     }
+    change(work_.id).needs_timer = true;
     auto& record = change(work_.id).record;
     record.is_cancelled = true;
     draft_.order({.role = letter_role::cancel_task, .to = self_, .waiter = {work_.id}});
@@ -220,7 +241,7 @@ private:
     if (step == 0 || is_full())
       return false;
     auto& flow = change(id);
-    add_turn(flow, {step});
+    add_turn(flow, {overdue_sleep(flow) != 0 ? overdue_sleep(flow) : step});
     run_due_turns(flow);
     // A retry has to check the condition again, as another flow may have taken a lock by then.
     if (flow.record.is_stuck())
@@ -378,7 +399,8 @@ std::shared_ptr<flow_work> flow_work::of(const state_record& actor, const turn_j
   if ((actor.flows.empty() && !wakes && job.handler->begin_flow == nullptr) ||
       job.handler == job.of->next_page)
     return nullptr;
-  auto work = std::make_shared<flow_work>(flow_work{wakes ? woken_by(*job.message).flow : 0});
+  auto work = std::make_shared<flow_work>();
+  work->id = wakes ? woken_by(*job.message).flow : 0;
   for (const auto& [id, mode] : actor.flows) {
     if (id == work->id)
       work->mode = mode;

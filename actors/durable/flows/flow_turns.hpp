@@ -47,6 +47,9 @@ struct flow_work {
   std::string trouble = {};     ///< If this is set, that flow becomes stuck without running.
   std::shared_ptr<flow_frames> frames = nullptr; ///< They must be dropped if the job's result is not stored.
 
+  /// The open flow whose code runs now, or 0. The shard reads this after a crash or a hang.
+  std::atomic<std::uint64_t> running = 0;
+
   // A successful run sets these three.
   std::vector<flow_change> changes = {};
   record_changes records = {};

@@ -89,7 +89,8 @@ void serve_call(const worker_pointer& service, const http_request& request, cons
   if (!wanted)
     return;
   wanted->message.table = handler->table;
-  wanted->is_detached = handler->begin_flow != nullptr && prefers_async(request);
+  const auto permit = handler->begin_flow != nullptr ? permit_to_wait(*service, request) : nullptr;
+  wanted->is_detached = handler->begin_flow != nullptr && !permit;
   const bool can_repeat = is_repeatable(*of, *wanted);
   auto ask = [=, call = *std::move(wanted)](const expected<std::string, http_response>& text) mutable {
     if (!text)
@@ -98,7 +99,7 @@ void serve_call(const worker_pointer& service, const http_request& request, cons
     if (!body)
       return reply(rejection(400, body.error().text));
     call.message.body = *std::move(body);
-    auto answer = [=, actor = call.message.to](const call_outcome& outcome) {
+    auto answer = [=, actor = call.message.to, held = permit](const call_outcome& outcome) {
       // During an upgrade, the handler may only be a flow on the worker that has the actor.
       if (handler->begin_flow != nullptr || (!outcome && outcome.error().code == call_errc::running))
         return reply(response_of_flow(actor, handler->answer_table, outcome, can_repeat));

@@ -47,7 +47,8 @@ void serve_result(const worker_pointer& service, const http_request& request, co
   const auto flow = flow_for(*service, request, reply);
   if (!flow)
     return;
-  const auto answer = [=](const call_outcome& awaited) {
+  const auto permit = permit_to_wait(*service, request);
+  const auto answer = [=, held = permit](const call_outcome& awaited) {
     const auto ended = awaited ? decode<flow_record>(*awaited) : std::nullopt;
     auto response =
       awaited ? response_of_flow(flow->actor, ended.value().answer_table, ended->outcome.value(), true)
@@ -56,7 +57,7 @@ void serve_result(const worker_pointer& service, const http_request& request, co
     response.headers.emplace_back("Cache-Control", "no-store");
     reply(std::move(response));
   };
-  if (prefers_async(request))
+  if (!permit)
     service->client->call(flow->read(), http_call_timeout, answer);
   else
     service->client->await_flow(flow->actor, flow_id_text(flow->id), http_call_timeout, answer);
@@ -176,11 +177,16 @@ void serve_flows(const worker_pointer& service, const http_request& request, con
 
 } // namespace
 
-bool prefers_async(const http_request& request) {
-  return std::ranges::any_of(request.headers, [](const auto& header) {
+std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request) {
+  constexpr long waiters_max = 1'024;
+  const bool prefers_async = std::ranges::any_of(request.headers, [](const auto& header) {
     return typed::lower_case(header.first) == "prefer" &&
            typed::lower_case(header.second).find("respond-async") != std::string::npos;
   });
+  const auto& counter = service.client->flow_waiters;
+  return prefers_async || counter.use_count() > waiters_max
+           ? nullptr
+           : std::make_shared<std::shared_ptr<void>>(counter);
 }
 
 http_response response_of_flow(const actor_name& actor, std::string_view answer_table,

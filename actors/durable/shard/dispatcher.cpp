@@ -138,11 +138,13 @@ void dispatcher::add_flows(shard_data& data, const loaded_actor& actor, turn_job
   job.flows = flow_work::of(actor, job);
   if (!job.flows)
     return;
-  // The serial orders the flows. The random bits keep an id from coming again after the store has gone back
-  // in time.
-  constexpr unsigned random_bits = 20;
+  // The serial orders the flows, and the shard makes their ids unique. The random bits keep an id from coming
+  // again after the store has gone back in time.
+  constexpr std::uint64_t random_values = 1U << 16U;
   if (job.handler->begin_flow != nullptr)
-    job.flows->id = data.next_serial() << random_bits | rng_.below(1U << random_bits);
+    job.flows->id =
+      (data.next_serial() * shard_count + shard_of(job.message->to, shard_count)) * random_values +
+      rng_.below(random_values);
   job.flows->frames = data.frames().take(job.actor_key);
   job.state = actor.state; // Undoing the turn of one flow needs a new object.
   if (!job.entries)

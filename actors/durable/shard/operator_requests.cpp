@@ -89,7 +89,8 @@ activity_record activity_of(const shard_moment& at, const turn_scheduler& turns,
   found.mailbox = at.data.parked().prefix_for(actor);
   if (const auto turn = turns.turn_of(actor)) {
     found.turn_table = turn->message->table;
-    found.turn_key = turn->key;
+    // The timer of a flow is not listed, so its turn shows like a call, which an operator can interrupt.
+    found.turn_key = turn->message->table == flow_table ? "" : turn->key;
     found.turn_age_ms = static_cast<std::uint64_t>((at.now - turn->begun) / std::chrono::milliseconds{1});
   }
   return found;
@@ -106,8 +107,10 @@ void delete_actor(const shard_moment& at, turn_scheduler& turns, const actor_nam
   }
   at.rules.drop_object(at.data, actor, at.now);
   const auto key = actor_key(actor);
-  at.data.forget(key, *at.data.actor(key, at.now));
-  at.data.abort_flows(key, *at.data.actor(key, at.now));
+  auto& entry = *at.data.actor(key, at.now);
+  at.data.forget(key, entry);
+  for (const auto& [id, mode] : entry.record.flows)
+    at.data.stop_flow(key, entry, id, flow_mode::deleted);
 }
 
 call_outcome set_pause(const shard_moment& at, const actor_name& name, bool is_paused) {

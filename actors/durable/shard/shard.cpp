@@ -245,11 +245,13 @@ void shard::handle(process_crashed crash, time_point now) {
   suspects_.stop_retries(now + time_left);
   if (!at(now).is_serving)
     return;
-  auto culprit = turns_.id_of(*crash.culprit);
+  const bool was_flow = turns_.halt_flow(at(now), *crash.culprit);
+  auto culprit = was_flow ? std::nullopt : turns_.id_of(*crash.culprit);
   culprit = culprit ? culprit : tasks_.id_of(*crash.culprit);
-  const bool was_call = turns_.fail_crashed_call(at(now), *crash.culprit);
+  const bool was_call = !was_flow && turns_.fail_crashed_call(at(now), *crash.culprit);
   const bool was_fill = data_.stop_fill(*crash.culprit);
-  if (!culprit && !was_call && !was_fill && data_.head()->suspects.empty() && tasks_.started().empty())
+  if (!culprit && !was_flow && !was_call && !was_fill && data_.head()->suspects.empty() &&
+      tasks_.started().empty())
     return;
   suspects_.forgive_tries(data_);
   if (culprit)

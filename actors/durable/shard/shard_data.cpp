@@ -229,13 +229,14 @@ void shard_data::change_flows(const std::string& key, actor_entry& entry, flow_w
   }
 }
 
-void shard_data::abort_flows(const std::string& key, actor_entry& entry) {
-  for (auto& [id, mode] : entry.record.flows) {
-    mode = flow_mode::deleted;
-    auto timer = flow_timer(actor_with(key), {id, abort_flow}, clock_.time_ms());
-    remove_timer(key, entry, timer.tag);
-    set_timer(entry.record, std::move(timer));
-  }
+void shard_data::stop_flow(const std::string& key, actor_entry& entry, std::uint64_t id, flow_mode mode) {
+  const auto open = entry.record.flows.find(id);
+  if (open == entry.record.flows.end())
+    return;
+  open->second = mode;
+  auto timer = flow_timer(actor_with(key), {id, continue_flow}, clock_.time_ms());
+  remove_timer(key, entry, timer.tag);
+  set_timer(entry.record, std::move(timer));
 }
 
 void shard_data::keep_result(const flow_record& ended, duration kept_for) {

@@ -124,8 +124,9 @@ public:
   /// Moves a received message into a mailbox, and returns its key there. See mailboxes::put().
   std::string park(const letter& message, bool for_kind);
   void forget(const std::string& key, actor_entry& entry);
-  /// Lets the timers of the actor's flows abort them. Only a flow's own record says who waits for its answer.
-  void abort_flows(const std::string& key, actor_entry& entry);
+  /// Marks a flow as deleted or halted, and wakes it at once. Only a turn can load and change the flow's own
+  /// record.
+  void stop_flow(const std::string& key, actor_entry& entry, std::uint64_t id, flow_mode mode);
   /// Keeps the result of a flow that has ended, under its id and under its caller's idempotency key.
   void keep_result(const flow_record& ended, duration kept_for);
   std::uint64_t next_serial() { return ++change_head().serial; }

@@ -99,8 +99,10 @@ std::optional<turn_job> turn_scheduler::next_turn(const shard_moment& at) {
     return job;
   for (std::size_t idle = 0; !job && idle < origin_count;)
     idle = try_source(at, job) ? 0 : idle + 1;
-  if (job)
+  if (job) {
     job->id = running_.back().id;
+    running_.back().flows = job->flows;
+  }
   if (at.is_serving && (!job || (lacks_records_ && !has_asked_)))
     ask_for_records(at);
   return job;
@@ -174,6 +176,7 @@ bool turn_scheduler::try_lane(const shard_moment& at, waiting_calls::lane which,
     const auto& actor = lane.front().request->message.to;
     if (!is_busy(actor) && calls_.aside_for(actor) == nullptr)
       break;
+    interrupt_for_abort(at, lane.front().request->message);
     set_aside(at, std::move(lane.front()));
     lane.pop_front();
   }
@@ -416,6 +419,8 @@ void turn_scheduler::abandon_turn_of(const shard_moment& at, const actor_name& a
   for (auto& each : running_) {
     if (each.letter.content->to == actor && each.is_unreceived())
       park(at, each.letter);
+    if (each.letter.content->to == actor)
+      halt_flow(at, *each.letter.content);
     if (each.letter.content->to != actor || std::exchange(each.is_abandoned, true))
       continue;
     at.rules.drop_object(at.data, actor, at.now); // The handler goes on changing the old one.
@@ -438,6 +443,25 @@ void turn_scheduler::note_blocked(const shard_moment& at) const {
   for (const auto& actor : blocked_actors())
     blocked.insert(++by_kind[actor.kind] < shard_turns_max ? actor : actor_name{actor.kind, {}});
   at.data.set_blocked(std::move(blocked));
+}
+
+bool turn_scheduler::halt_flow(const shard_moment& at, const letter& culprit) const {
+  for (const auto& each : running_)
+    if (const auto id = each.running_flow(); id != 0 && each.letter.content.get() == &culprit)
+      if (auto* const actor = at.data.actor(actor_key(culprit.to), at.now)) {
+        at.data.stop_flow(actor_key(culprit.to), *actor, id, flow_mode::halted);
+        return true;
+      }
+  return false;
+}
+
+/// An abort would otherwise wait behind the very flow that hangs.
+void turn_scheduler::interrupt_for_abort(const shard_moment& at, const letter& command) {
+  const auto wanted = woken_by(command);
+  if (wanted.step == abort_flow &&
+      std::ranges::count(running_, wanted.flow, &running_turn::running_flow) > 0 && at.is_serving &&
+      at.data.actor(actor_key(command.to), at.now) != nullptr)
+    abandon_turn_of(at, command.to, "an operator has ended a flow that hung during the call");
 }
 
 bool turn_scheduler::fail_crashed_call(const shard_moment& at, const letter& culprit) {

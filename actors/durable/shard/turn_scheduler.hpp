@@ -66,6 +66,9 @@ public:
   /// the call, and crash each worker that gets the shard. Returns false if `culprit` is no such call of this
   /// shard.
   bool fail_crashed_call(const shard_moment& at, const letter& culprit);
+  /// If the code of an open flow runs in the turn of `culprit`, makes that flow stuck, and returns true.
+  /// Otherwise a signal would get the blame, and each further signal would run into the same crash or hang.
+  bool halt_flow(const shard_moment& at, const letter& culprit) const;
   /// Returns the id under which the head counts crashes of this letter, if it is a stored one and in a turn.
   std::optional<head_record::letter_id> id_of(const letter& running) const;
 
@@ -100,6 +103,9 @@ private:
     bool is_stuck = false;
     std::shared_ptr<turn_job> suspended = nullptr; ///< Set while the turn waits for an entry.
 
+    std::shared_ptr<const flow_work> flows = nullptr;
+
+    std::uint64_t running_flow() const { return flows && !is_abandoned ? flows->running.load() : 0; }
     bool may_resume() const { return suspended && !suspended->has_missed(); }
     /// Whether this is the turn of a message that the head does not count as received yet.
     bool is_unreceived() const { return !call && letter.key.empty() && counts(); }
@@ -122,6 +128,7 @@ private:
   void set_aside(const shard_moment& at, attempt call);
   void letter_handled(const shard_moment& at, const stored_letter& stored);
   void park(const shard_moment& at, stored_letter& message);
+  void interrupt_for_abort(const shard_moment& at, const letter& command);
   void note_blocked(const shard_moment& at) const;
   void ask_for_records(const shard_moment& at);
 

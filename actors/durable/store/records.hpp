@@ -63,6 +63,7 @@ enum class flow_mode : std::uint8_t {
   waiting,
   watching, ///< The flow has an open condition, so each turn that may change the state has to check it.
   deleted,  ///< An operator has deleted the actor, so whatever wakes the flow aborts it.
+  halted,   ///< Its code has crashed or hung, so whatever wakes the flow makes it stuck.
 };
 using open_flows = std::map<std::uint64_t, flow_mode>;
 

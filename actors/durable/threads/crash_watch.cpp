@@ -58,6 +58,9 @@ void log_crash(const letter& work) {
   crash_line line;
   if (work.role == letter_role::task)
     line << "the task " << short_name_of(work.table) << " of " << work.to.kind << " " << work.to.key;
+  else if (work.table == flow_table)
+    line << (work.reason.empty() ? "a flow" : std::string_view{work.reason}) << " of " << work.to.kind << " "
+         << work.to.key;
   else if (work.table.empty())
     line << "migrating or indexing the state of " << work.to.kind << " " << work.to.key;
   else

@@ -71,13 +71,18 @@ std::string failed_call(const durable::history& history) {
   return {};
 }
 
-/// While a timer is set, the laboratory cannot tell whether it would end a wait.
-std::string hopeless_flow(const durable::history& history) {
+std::string stuck_flow(const durable::history& history) {
   for (const auto& flow : history.open_flows)
     if (flow.is_stuck())
       return fmt::format("{} is stuck: {}", flow.text(), flow.trouble);
+  return {};
+}
+
+/// While a timer is set, the laboratory cannot tell whether it would end a wait. A stuck flow always has a
+/// timer.
+std::string hopeless_flow(const durable::history& history) {
   if (history.open_flows.empty() || !history.timers.empty())
-    return {};
+    return stuck_flow(history);
   return fmt::format("{} waits for `{}`, but nothing is left that could end that wait",
                      history.open_flows.front().text(), history.open_flows.front().waits_for);
 }
@@ -108,6 +113,7 @@ const std::vector<history_rule>& history_rules() {
   static const durable::check fired{"ledger-timers-fired", stalled_timer};
   static const durable::check modelled{"ledger-entries-right", wrong_collection};
   static const durable::check ending{"flows-end", hopeless_flow};
+  static const durable::check unstuck{"no-stuck-flows", stuck_flow};
   static const durable::check sagas{"ledger-flows-right", wrong_saga};
   static const auto all = [] {
     const auto& own = this_program();
@@ -128,6 +134,8 @@ const std::vector<history_rule>& history_rules() {
       rules.push_back({&ending,
                        "no flow is stuck, differs in a replay, or waits for something that cannot come",
                        std::ranges::any_of(own.kinds, &durable::kind::has_flows)});
+    if (!is_own_check(unstuck.name))
+      rules.push_back({&unstuck, "like `flows-end`, but flows may wait for ever", false});
     if (!is_own_check(sagas.name))
       rules.push_back(
         {&sagas, "each flow of the pattern `ledger-flows` ends once, and each of its steps takes effect once",

@@ -433,4 +433,47 @@ TEST_CASE_METHOD(flow_shard, "flows: the result of a task shares a commit with t
   CHECK((!one->job && one->out.empty() && is_clean() && disk.letters(outbox_prefix).empty()));
 }
 
+TEST_CASE_METHOD(flow_shard, "flows: a crash or a hang is blamed on the flow, and not on its signal",
+                 "[unit][durable]") {
+  begin(signalled);
+  one->blocking = {"a"};
+  receive(letter_with(NoteT{"", 1}));
+  one->blocking.clear();
+  one->blocked.at(0).flows->running = id;
+  SECTION("a crash") {
+    one->feed(process_crashed{one->blocked[0].message.get(), nullptr});
+    one->settle();
+    start(1);
+    CHECK_THAT(trouble(), Contains("crashed"));
+  }
+  SECTION("an interruption") {
+    REQUIRE(call(asking(call_request::action::interrupt)));
+    CHECK_THAT(trouble(), Contains("hung"));
+    command(retry_flow);
+    CHECK(number_of(result()) == 11);
+    call({letter_with(NoteT{"", -10})});
+  }
+  SECTION("an abort") {
+    CHECK((command(abort_flow) && is_clean()));
+  }
+  CHECK((number_of(signal()) == 2 && disk.letters(dead_prefix).empty()));
+}
+
+waits<NoteT> with_deadline(JobT, own_flow& flow) {
+  const std::vector<step<>> steps{flow.ask<adder>(key_in(1), PeekT{}), reaches(flow, 1), flow.sleep(1s)};
+  co_await any(steps);
+  co_return {"", steps.back().is_done()};
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a late signal or answer does not beat a deadline after a pause",
+                 "[unit][durable]") {
+  begin(with_deadline);
+  call(asking(call_request::action::pause));
+  pass(3s);
+  GENERATE(false, true) ? answer(1) : receive(letter_with(NoteT{"", 1}));
+  one->settle();
+  call(asking(call_request::action::resume));
+  CHECK((number_of(result()) == 1 && is_clean()));
+}
+
 } // namespace flows_test
