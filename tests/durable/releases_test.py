@@ -86,7 +86,7 @@ class Releases(Case):
         self.node.call("wallet/bob/Remind", {"after_ms": HOUR_MS})
         while_running = self.check("widened", 0)
         counts = {"states": 2, "older_states": 2, "messages": 0, "timers": 1, "tasks": 0, "dead_letters": 0}
-        counts["entries"] = 0
+        counts |= {"entries": 0, "flows": 0}
         expect(while_running["kinds"], [{"kind": "wallet", "version": 2, "stored_version": 1} | counts])
         backup = self.folder / "backup"
         self.run_release("first", "durable", "backup", "--data", self.node.folder, backup)

@@ -150,7 +150,8 @@ troupe_mutation(step_sent_in_replay SOURCE actors/durable/flows/flow_turns.cpp
   FIND "frame->replay(stored)"
   REPLACE "auto first = stored.journal.at(0)$<SEMICOLON> first.steps.clear()$<SEMICOLON> \
     if (!flow.frame) { const auto before = draft_.save()$<SEMICOLON> \
-      flow_frame{*job_.of, flow.record, false}.run(first, draft_)$<SEMICOLON> const auto sent = draft_.result.orders$<SEMICOLON> \
+      flow_frame{*job_.of, flow.record, false}.run(first, draft_)$<SEMICOLON> auto sent = draft_.result.orders$<SEMICOLON> \
+      while (sent.size() > before.orders && sent.back().role != letter_role::message) sent.pop_back()$<SEMICOLON> \
       draft_.restore(before)$<SEMICOLON> draft_.result.orders = sent$<SEMICOLON> } frame->replay(stored)"
   SCENARIO durable-flows CHECK ledger-flows-right SEEDS 50)
 troupe_mutation(results_replayed_in_other_order SOURCE actors/durable/flows/flow_turns.cpp

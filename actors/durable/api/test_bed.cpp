@@ -217,6 +217,7 @@ void test_bed::end_step(std::string_view asked, std::string_view table, std::str
   for (auto* const letters : {&sent, &tasks})
     for (auto& each : *letters)
       if (each.table == asked && open_.contains(each.waiter.flow) && !std::exchange(each.is_answered, true)) {
+        // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the next line erases the original.
         const auto ended = each;
         std::erase_if(tasks, std::mem_fn(&letter::is_answered));
         return end_task(ended, table, std::move(body));

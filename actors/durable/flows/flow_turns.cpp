@@ -229,7 +229,7 @@ private:
   /// Returns whether the flow has run.
   bool check_conditions_of(std::uint64_t id) {
     std::uint64_t step = 0;
-    guard(id, [&] {
+    const bool is_checked = guard(id, [&] {
       loaded_flow& flow = changed_.contains(id) ? changed_.at(id) : work_.frames->by_id.at(id);
       step = flow.due.empty() ? flow.frame->fulfilled(draft_.actor()) : 0;
       if (step != 0 && is_strict_ && !changed_.contains(id))
@@ -238,7 +238,7 @@ private:
     // After forget(), the conditions have to see the state of a new actor.
     if (draft_.forgets() || (step != 0 && is_full()))
       change(id).is_put_off = true;
-    if (step == 0 || is_full())
+    if (!is_checked || step == 0 || is_full())
       return false;
     auto& flow = change(id);
     add_turn(flow, {overdue_sleep(flow) != 0 ? overdue_sleep(flow) : step});

@@ -15,7 +15,7 @@ namespace troupe::durable {
 namespace {
 
 /// Returns the room that a commit of handlers needs in a shared store. That includes a reserve: on a full
-/// disk, a worker could otherwise store no leases, and so would not even answer reads.
+/// disk, a worker could otherwise store no leases and no plan, and so would not even answer reads.
 std::size_t room_for(const record_changes& changes) {
   constexpr std::size_t copied_for_each_record = 8U << 10U;
   std::size_t size = 2U << 20U;
@@ -90,7 +90,8 @@ private:
     for (const auto* each : commits)
       for (const auto& [key, value] : each->changes)
         changes.insert_or_assign(table_key(each->shard, key), value);
-    if (lock_ && !table_.reserve(room_for(changes)) && !may_use_reserve(commits))
+    const bool is_plan = commits.size() == 1 && commits.front()->shard == cluster_shard;
+    if (lock_ && !table_.reserve(room_for(changes)) && !may_use_reserve(commits) && !is_plan)
       return unexpected(store::store_errc::no_space);
     return table_.write(changes).map([this] { unwritten_.clear(); });
   }

@@ -5,6 +5,7 @@
 // Calls of the store block, so the actor has a thread of its own, except in a simulation.
 #include "actors/durable/worker_interface.hpp"
 
+#include "actors/durable/flows/flow_records.hpp"
 #include "actors/durable/indexes/index_records.hpp"
 #include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/guarded_store.hpp"

@@ -72,7 +72,7 @@ drop = 1.5
       "no-false-guilt, losses-blamed, cheats-shunned, bounded-answers, "
       "few-connections, handled-in-time, budgets-kept, sent-once, shards-consistent, "
       "calls-answered, no-dead-letters, exactly-once, linearizable, ledger-timers-fired, "
-      "ledger-entries-right, safety, all",
+      "ledger-entries-right, flows-end, no-stuck-flows, ledger-flows-right, safety, all",
       "2: name \"a/b\" cannot name a folder of results: use letters, digits, '-', '_' and '.', which is not "
       "the first",
       "3: nodes is 0, but must be from 1 to 10000",
