@@ -84,7 +84,11 @@ expected<void, catalog_error> check_open_flows(const std::vector<kind>& kinds, a
       return {};
     context.line(log_level::info,
                  "replaying the open flows with this new build (durable.break_flows skips that)");
-    return fit_flows(kinds, records);
+    return fit_flows(kinds, records).map([&](std::size_t damaged_shards) {
+      if (damaged_shards > 0)
+        context.line(log_level::warn,
+                     "the store is damaged, so not all open flows could be replayed (see `durable check`)");
+    });
   });
 }
 

@@ -126,7 +126,8 @@ public:
                    .tag = std::move(tag),
                    .from = std::move(from)}));
   }
-  /// Runs a flow up to its first wait. The flow is replayed before each further turn, as in the laboratory.
+  /// Begins a flow, and returns when the flow first waits or ends. The test kit replays the flow before each
+  /// later turn, to find code that is not deterministic.
   template <class Message>
   begun_flow<durable::answer_of<Kind, Message>> begin(const Message& message) {
     static_assert(durable::begins_flow<Kind, Message>,

@@ -115,7 +115,8 @@ void call_client::await_open_flow(actor_name actor, std::string flow, time_point
     });
 }
 
-/// A first call finds out whether the flow exists. Otherwise an outage would look like a flow that goes on.
+/// await_open_flow() reports `running` after a timeout, even for a flow that never existed. So this function
+/// first checks that the flow is open.
 void call_client::await_flow(const actor_name& actor, const std::string& flow, duration timeout,
                              const open_calls::callback& done) {
   call(

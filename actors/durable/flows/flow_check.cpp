@@ -15,7 +15,8 @@ unexpected<catalog_error> flows_unreadable(store::store_errc why) {
 }
 
 /// The first pages of several shards are read together, which saves round trips to a database.
-expected<void, catalog_error> read_flows(actor_store& store, flow_checker& checker) {
+expected<std::size_t, catalog_error> read_flows(actor_store& store, flow_checker& checker) {
+  std::size_t damaged_shards = 0;
   constexpr std::size_t shards_at_once = 32;
   const auto all = range_of({flow_prefix}, 512U << 10U);
   for (shard_id next = 0; next < static_cast<shard_id>(shard_count);) {
@@ -33,17 +34,18 @@ expected<void, catalog_error> read_flows(actor_store& store, flow_checker& check
       }
       if (!page && page.error() != store::store_errc::record_damaged)
         return flows_unreadable(page.error());
+      damaged_shards += page ? 0U : 1U;
     }
   }
   checker.finish();
-  return {};
+  return damaged_shards;
 }
 
 } // namespace
 
-/// Flows that are stuck or damaged do not count, or one of them would keep every build from starting. A flow
-/// that another worker ends between two pages looks damaged.
-expected<void, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_store& store) {
+/// This check skips stuck and damaged flows, as one such flow would otherwise keep every build from starting.
+/// A healthy flow looks damaged, too, if another worker erases its journal during the scan.
+expected<std::size_t, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_store& store) {
   std::uint64_t broken = 0;
   std::string first;
   const auto count = [&](const flow_record& flow, flow_checker::verdict found, const std::string& why) {
@@ -52,10 +54,8 @@ expected<void, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_st
   };
   watch_for_crashes();
   flow_checker checker{kinds, count, true};
-  if (auto read = read_flows(store, checker); !read)
+  if (auto read = read_flows(store, checker); !read || broken == 0)
     return read;
-  if (broken == 0)
-    return {};
   return unexpected(
     catalog_error{{fmt::format("this program would break {}{}. With the setting durable.break_flows, it "
                                "starts all the same, and such flows become stuck",

@@ -258,9 +258,14 @@ std::optional<std::string> flow_frame::with(std::string name, std::string type, 
   }
   if (noted == nullptr || !noted->result)
     return std::nullopt;
-  if (!*noted->result)
+  if (*noted->result)
+    return **noted->result;
+  if (!is_unwinding())
     throw refused{noted->result->error().text};
-  return **noted->result;
+  // A second exception that left the destructor would end the process.
+  fail(fmt::format("`{}` has refused in a destructor, during another exception: {}", noted->text(),
+                   noted->result->error().text));
+  return std::nullopt;
 }
 
 void flow_frame::again(std::string_view table, std::string body) {

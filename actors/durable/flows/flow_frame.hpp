@@ -60,7 +60,8 @@ public:
     void await_resume() const;
   };
 
-  /// With `is_strict`, a replay also fails if the content of a step differs.
+  /// Normally, a replay only warns if a message has other values than the first time. With `is_strict`, the
+  /// replay fails.
   flow_frame(const kind& of, const flow_record& record, bool is_strict);
   ~flow_frame();
   flow_frame(const flow_frame&) = delete;
@@ -85,9 +86,8 @@ public:
   const std::optional<std::string>& next_message() const { return next_message_; }
   bool was_cancelled() const { return root_->was_cancelled; }
   std::uint64_t next_step() const { return next_step_; }
-  const std::string& warning() const {
-    return warning_;
-  } ///< Names a step whose content differed in the replay.
+  /// Names a step whose values differed in the replay.
+  const std::string& warning() const { return warning_; }
 
   // ---- for api/flow.hpp. After a failure, and while the frame is destroyed, no step begins or ends.
 

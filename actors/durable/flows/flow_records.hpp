@@ -98,7 +98,8 @@ struct flow_record {
   std::string trouble = {};                           ///< Why the flow is stuck.
   std::optional<call_outcome> outcome = std::nullopt; ///< Set once the flow has ended.
 
-  /// The result is kept at least so long, as the runtime may repeat the call that began the flow.
+  /// The shortest time to keep the result. If the result expired while the runtime still repeats the call,
+  /// the flow would begin again.
   std::uint64_t kept_ms = 0;
 
   bool is_stuck() const { return !trouble.empty() && !outcome; }
@@ -106,7 +107,8 @@ struct flow_record {
   std::string text() const;
 };
 
-/// Returns a stand-in for a damaged flow_record, with what its key says.
+/// Returns a flow_record that only has the actor and the id from the record's key, so that lists can name a
+/// damaged flow.
 flow_record flow_named_by(std::string_view key);
 
 struct stored_flow {

@@ -12,8 +12,8 @@ namespace troupe::durable {
 
 struct loaded_flow {
   flow_record record;
-  std::shared_ptr<flow_frame> frame =
-    nullptr;                          ///< Null until the journal is replayed, and while the flow is stuck.
+  /// Null until the journal is replayed, and while the flow is stuck.
+  std::shared_ptr<flow_frame> frame = nullptr;
   std::string message = {};           ///< The body of the first turn. It is only known with a frame.
   std::vector<journal_turn> due = {}; ///< Likewise, the turns that have not run.
 
@@ -53,8 +53,8 @@ struct flow_work {
   // A successful run sets these three.
   std::vector<flow_change> changes = {};
   record_changes records = {};
-  std::optional<call_outcome> outcome =
-    std::nullopt; ///< Replaces the answer if the message has begun a flow.
+  /// Replaces the answer if the message has begun a flow.
+  std::optional<call_outcome> outcome = std::nullopt;
 };
 
 /// Passes on the exceptions of the job's handler, and those of a flow's first turn. Later ones make their

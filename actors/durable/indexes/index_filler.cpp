@@ -71,7 +71,8 @@ void index_filler::stop(pass& stopped, std::string trouble, store_job& next) {
   stopped.save(next);
 }
 
-/// Counting the calls, and not the time, keeps a process that was frozen from blaming a state.
+/// This function counts how often it sees the same record. A clock would also run while the whole process is
+/// frozen, and would then report a hang.
 void index_filler::stop_if_stuck(store_job& next) {
   constexpr int looks_max = 10;
   if (stage_ != stage::evaluating || ++batch_->looks < looks_max)

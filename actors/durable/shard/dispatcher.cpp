@@ -157,8 +157,8 @@ void dispatcher::end_flows(shard_data& data, turn_job& ended) {
     auto& flow = change.record;
     if (!flow.outcome)
       continue;
-    // A message whose flow was cancelled on purpose is no dead letter, but an actor that has asked must learn
-    // of it.
+    // answer_letter() turns a refused `send` into a dead letter, which a cancellation should not leave
+    // behind. An actor that has used `ask` needs its answer in any case.
     if (!flow.start.from.kind.empty() && (!flow.is_cancelled || flow.start.role == letter_role::question))
       answer_letter(data, flow.start, flow.answer_table, *flow.outcome);
     flow.start.body.clear();

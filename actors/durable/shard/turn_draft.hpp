@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Collects what the code of a user does during one turn_job, and checks it against the limits. A job can have
-// several turns: that of its handler, and those of the flows that it wakes. Each of the latter can be undone
-// by itself. The thread of the handler owns the draft.
+// Collects what the code of a user does during one turn_job, and checks it against the limits. A job first
+// runs its handler, and then the flows that the handler has woken. If one flow fails, only the turn of that
+// flow is undone. The thread of the handler owns the draft.
 #pragma once
 
 #include "actors/durable/api/turn.hpp"
@@ -26,7 +26,8 @@ public:
 
   // ---- for the turns of flows
 
-  /// Returns the user's struct, which is only made when somebody needs it.
+  /// Returns the user's struct. The first call decodes the state, so a turn that ignores the state saves that
+  /// work.
   void* actor();
   /// Lets `use` change the actor. A refusal undoes those changes, and is returned. Other exceptions are
   /// passed on.

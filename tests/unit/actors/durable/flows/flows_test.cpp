@@ -154,6 +154,33 @@ TEST_CASE_METHOD(flow_kit, "flows: again() keeps the caller, and drops the resul
   CHECK((flow.get().text == "++" && flow.get().number == 3));
 }
 
+struct closing_guard {
+  own_flow& flow;
+  ~closing_guard() noexcept(false) {
+    flow.with("close", [](waiter&, turn&) -> int {
+      is_broken ? throw std::runtime_error{"broken"} : throw refused{"no"};
+    });
+  }
+};
+
+waits<NoteT> guarded(JobT job, own_flow& flow) {
+  const closing_guard guard{flow};
+  co_await flow.sleep(1s);
+  if (!job.text.empty())
+    throw refused{job.text};
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_kit, "flows: a with() that fails in a destructor does not end the process",
+                 "[unit][durable]") {
+  const bool unwinds = GENERATE(false, true);
+  const auto flow = begin(guarded, unwinds ? "first" : "");
+  is_broken = GENERATE(false, true);
+  CHECK_THROWS_WITH((one.pass(1s), flow.get()), Catch::EndsWith(is_broken ? "stuck: broken"
+                                                                : unwinds ? "another exception: no"
+                                                                          : "no"));
+}
+
 // ---- in a shard
 
 struct flow_shard {
