@@ -22,6 +22,16 @@ constexpr const char* openapi_source = R"json(@openapi@)json";
 }
 #pragma GCC diagnostic pop
 ]])
+# The same for the JavaScript module of the public port.
+file(READ public/troupe.js module)
+file(READ public/troupe.d.ts module_types)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS public/troupe.js public/troupe.d.ts)
+file(CONFIGURE OUTPUT public_module.hpp @ONLY CONTENT [[#pragma once
+namespace troupe {
+constexpr const char* public_module = R"module(@module@)module";
+constexpr const char* public_module_types = R"module(@module_types@)module";
+}
+]])
 set(revision_header ${CMAKE_CURRENT_BINARY_DIR}/revision.hpp)
 add_custom_target(troupe_revision BYPRODUCTS ${revision_header}
   COMMAND ${CMAKE_COMMAND} -Dsource=${PROJECT_SOURCE_DIR} -Dout=${revision_header}

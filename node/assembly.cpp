@@ -16,6 +16,7 @@
 #include "node/config/network_settings.hpp"
 #include "node/peer_layer.hpp"
 #include "node/program.hpp"
+#include "node/public/public_settings.hpp"
 #include "node/services.hpp"
 #include "node/unsent_messages.hpp"
 
@@ -54,6 +55,8 @@ expected<std::vector<service>, explained> services_of(const node::options& with)
       replace_or_add(all, own); // a worker of a cluster gives its nodes their durable actors
     else
       all.push_back(own);
+  if (!with.kinds.empty())
+    add_public_section(all);
   return all;
 }
 

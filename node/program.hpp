@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/durable/api/lab_parts.hpp"
+#include "actors/durable/api/webhook.hpp"
 
 namespace troupe {
 
@@ -36,6 +37,7 @@ struct program {
   boxed<known_data_type> data_type = {};
   std::vector<durable::workload> workloads = {};
   std::vector<durable::check> checks = {};
+  std::vector<durable::webhook> webhooks = {};
 };
 
 /// Runs troupe's command line with these additions, and returns the exit code. The libraries

@@ -3,6 +3,7 @@
 
 #include "actors/durable/durable_interface.hpp"
 #include "node/program.hpp"
+#include "node/public/public_settings.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -25,6 +26,8 @@ const std::vector<service>& services() {
       listed.push_back(durable::durable_service(additions.kinds));
     for (const auto& own : additions.services)
       listed.push_back(*own.value);
+    if (!additions.kinds.empty())
+      add_public_section(listed);
     return listed;
   }();
   return all;

@@ -33,7 +33,7 @@ troupe_take(durable_main sources cli/durable_main)
 troupe_take(full_main sources cli/full_main)
 troupe_take(network sources conform/ testbed/ lab/audit/ lab/command/audit_ lab/gossip/)
 troupe_take(lab_commands sources lab/ process/)
-troupe_take(commands sources "cli/(cluster_|durable_|lab_|node_api|node_command|config_|snapshot_|trace_)"
+troupe_take(commands sources "cli/(cluster_|durable_|lab_|node_api|node_command|config_|public_|snapshot_|trace_)"
   "cli/(main|complain|completion|flag_values|help|manual|progress_line|reload|store_wait)")
 troupe_part(troupe_lab_commands actor ${lab_commands})
 troupe_part(troupe_commands actor ${commands})

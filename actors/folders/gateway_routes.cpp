@@ -2,10 +2,10 @@
 // The gateway: serves folders and feeds to browsers (docs/reference/files.md, "The gateway"). A site is
 // either below a path such as /ADDRESS/, or has a host of its own. The answers are made on the node's caller.
 #include "actors/chunks/exchange_interface.hpp"
-#include "actors/folders/media_type.hpp"
 #include "actors/folders/paths_interface.hpp"
 #include "actors/folders/site_host.hpp"
 #include "actors/runtime/served_file.hpp"
+#include "messages/codec/media_type.hpp"
 #include "messages/codec/percent_encoding.hpp"
 
 #include <fmt/format.h>

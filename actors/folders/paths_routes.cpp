@@ -2,9 +2,9 @@
 // Paths over HTTP for programs, below /api/v1/files (docs/reference/http-api.md).
 #include "actors/blocks/exchange_interface.hpp"
 #include "actors/chunks/exchange_interface.hpp"
-#include "actors/folders/media_type.hpp"
 #include "actors/folders/paths_interface.hpp"
 #include "actors/runtime/served_file.hpp"
+#include "messages/codec/media_type.hpp"
 #include "messages/codec/percent_encoding.hpp"
 
 #include <boost/json.hpp>

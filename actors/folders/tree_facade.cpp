@@ -3,8 +3,8 @@
 #include "actors/blocks/exchange_interface.hpp"
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/folders/folders_interface.hpp"
-#include "actors/folders/media_type.hpp"
 #include "actors/store/files/facade_interface.hpp"
+#include "messages/codec/media_type.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 

@@ -13,13 +13,17 @@ struct room {
   using takes = troupe::messages<rooms::JoinT, rooms::SayT, rooms::RecentT>;
 
   static constexpr troupe::stored_map<std::string, rooms::MemberT> members{"members"};
-  static constexpr troupe::stored_log<rooms::LineT> lines{"lines", {.keep = 100'000}};
+  static constexpr troupe::stored_log<rooms::LineT> lines{"lines", {.keep = 100'000, .is_open = true}};
   static constexpr troupe::index by_members{"members", &rooms::RoomT::members};
   using keeps = troupe::collections<members, lines, by_members>;
   rooms::RoomT state;
 
+  // On the public port, everybody who has logged in may use each room (docs/guides/public-port.md).
+  using opens = takes;
+  static bool allows(const troupe::caller& who, std::string_view) { return !who.subject.empty(); }
+
   void on(const rooms::JoinT& join, troupe::turn& turn) {
-    check_name(join.name);
+    check_name(join.name, turn.caller());
     if (turn[members].get(join.name))
       return;
     ++state.members;
@@ -27,7 +31,7 @@ struct room {
   }
 
   rooms::SaidT on(const rooms::SayT& say, troupe::turn& turn) {
-    check_name(say.name);
+    check_name(say.name, turn.caller());
     if (say.text.size() > 3'000) // so that the lines for any Recent fit into an answer
       throw troupe::refused{"a line has at most 3000 bytes"};
     if (!turn[members].get(say.name))
@@ -44,7 +48,9 @@ struct room {
     return answer;
   }
 
-  static void check_name(const std::string& name) {
+  static void check_name(const std::string& name, const troupe::caller& who) {
+    if (who.is_public() && name != who.subject)
+      throw troupe::refused{"the name must be the subject of your token"};
     if (name.empty() || name.size() > 100)
       throw troupe::refused{"a name has 1 to 100 bytes"};
   }

@@ -29,6 +29,10 @@ struct order {
   using keeps = troupe::collections<by_status>;
   shop::OrderT state;
 
+  // On the public port, buyers reach their own orders, and cannot approve them (docs/guides/public-port.md).
+  using opens = troupe::messages<shop::BuyT, shop::ShowT>;
+  static bool allows(const troupe::caller& who, std::string_view key) { return who.owns(key); }
+
   static troupe::waits<shop::ReceiptT> on(shop::BuyT buy, troupe::flow<order>& flow) {
     if (buy.item.empty() || buy.item.size() > 100)
       throw troupe::refused{"an item has 1 to 100 bytes"};
@@ -74,7 +78,7 @@ void shoppers(troupe::user& user) {
   constexpr unsigned three_days_ms = 3 * 24 * 3'600'000;
   const auto key = user.key();
   user.call<stock>("tea", shop::RestockT{.count = 1});
-  user.call<order>(key, shop::BuyT{.item = "tea", .count = 1, .approve_within_ms = three_days_ms});
+  user.as({key}).call<order>(key, shop::BuyT{.item = "tea", .count = 1, .approve_within_ms = three_days_ms});
   if (user.number(1, 4) > 1)
     user.call<order>(key, shop::ApproveT{});
 }

@@ -13,12 +13,14 @@ namespace troupe {
 
 using durable::all;
 using durable::any;
+using durable::caller;
 using durable::cancelled;
 using durable::collections;
 using durable::done;
 using durable::flow;
 using durable::history;
 using durable::index;
+using durable::is_signed;
 using durable::kinds;
 using durable::messages;
 using durable::refusal;
@@ -31,5 +33,8 @@ using durable::task_options;
 using durable::turn;
 using durable::user;
 using durable::waits;
+using durable::webhook_call;
+using durable::webhook_request;
+using durable::webhook_to;
 
 } // namespace troupe

@@ -5,6 +5,7 @@
 
 #include "messages/types/expected.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -47,6 +48,7 @@ struct http_request {
   std::string name = {};
   /// The path as it was sent, with nothing decoded. A client sends it in place of `path` if it is not empty.
   std::string raw_path = {};
+  std::string peer = {}; ///< The IP address from which the server has got the request.
 
   /// The value of the first field of that name, or "".
   std::string_view header(std::string_view field) const { return find(headers, field); }
@@ -84,6 +86,12 @@ struct http_response {
   /// For server-sent events: each piece leaves at once, and the connection counts for
   /// http_limits::live_streams.
   bool is_live = false;
+  /// The server ends a live stream after this time.
+  std::optional<std::chrono::milliseconds> ends_after = {};
+  /// Makes the answer a WebSocket. This function gets each message of the client, and returns false to slow
+  /// that client down. Each piece of `stream` is a text message for the client, and an error closes the
+  /// WebSocket.
+  std::function<bool(std::string_view message)> receive = nullptr;
 };
 
 /// Must be called at most once, on any thread and at any time.

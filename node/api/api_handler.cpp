@@ -24,14 +24,6 @@ bool same_token(std::string_view given, std::string_view wanted) {
   return different == 0;
 }
 
-std::string_view bearer_of(std::string_view authorization) {
-  constexpr std::string_view scheme = "bearer ";
-  if (typed::lower_case(authorization.substr(0, scheme.size())) != scheme)
-    return {};
-  return authorization.substr(
-    std::min(authorization.find_first_not_of(' ', scheme.size()), authorization.size()));
-}
-
 /// A name that a foreign web site could point to this machine is not trusted.
 bool trusted(std::string_view host, const std::string& configured) {
   if (host.starts_with('['))
@@ -193,6 +185,14 @@ private:
 };
 
 } // namespace
+
+std::string_view bearer_of(std::string_view authorization) {
+  constexpr std::string_view scheme = "bearer ";
+  if (typed::lower_case(authorization.substr(0, scheme.size())) != scheme)
+    return {};
+  return authorization.substr(
+    std::min(authorization.find_first_not_of(' ', scheme.size()), authorization.size()));
+}
 
 bool takes_requests_of(const api_route& added, const api_route& earlier) {
   // The router chooses the path first, and only then the method.

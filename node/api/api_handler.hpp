@@ -31,4 +31,7 @@ bool takes_requests_of(const api_route& added, const api_route& earlier);
 /// others.
 http_handler api_handler(std::vector<guarded_route> routes, api_access access);
 
+/// Returns the token in the value of an Authorization header, or "".
+std::string_view bearer_of(std::string_view authorization);
+
 } // namespace troupe

@@ -5,6 +5,7 @@
 #include "actors/runtime/trace/active_trace.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/traceparent.hpp"
+#include "node/api/metrics_text.hpp"
 #include "node/api/node_routes.hpp"
 #include "node/api/openapi.hpp"
 #include "node/api/page_routes.hpp"
@@ -44,25 +45,6 @@ std::string status_of(const node& of) {
                                                     {"services", std::move(services)}});
 }
 
-std::vector<metric> metrics_of(const transport::http_counters& server) {
-  std::vector<metric> all{
-    counter("troupe_http_connections_total", "connections to the API", server.connections),
-    gauge("troupe_http_connections_open", "connections to the API now", server.connections_open),
-    counter("troupe_http_displaced_total", "connections closed because there were too many",
-            server.displaced),
-    counter("troupe_http_requests_total", "requests to the API", server.requests),
-    counter("troupe_http_slow_readers_total", "connections closed because the client took no bytes",
-            server.slow_readers)};
-  for (std::size_t status = 0; status < server.answers.size(); ++status)
-    if (const auto count = server.answers[status].load(); count > 0)
-      all.push_back({"troupe_http_answers_total",
-                     "answers by status",
-                     metric::kind::counter,
-                     {{"status", std::to_string(status)}},
-                     static_cast<double>(count)});
-  return all;
-}
-
 /// Calls `ask` for each node, and `done` with all answers in the order of the nodes.
 template <class T>
 void ask_each(const all_nodes& nodes,
@@ -100,7 +82,7 @@ node_sources sources_of(runtime& shared, const all_nodes& nodes,
     ask_each<metric>(
       nodes, [](node& of, auto answer) { of.metrics(std::move(answer)); },
       [nodes, served, done](std::vector<std::vector<metric>> each) {
-        auto all = metrics_of(*served);
+        auto all = http_metrics(*served, "troupe_http_", "the API");
         for (std::size_t i = 0; i < each.size(); ++i)
           for (auto& one : each[i]) {
             if (nodes.size() > 1)

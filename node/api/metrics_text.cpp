@@ -45,4 +45,23 @@ std::string metrics_text(const std::vector<metric>& all) {
   return prometheus::TextSerializer{}.Serialize(families);
 }
 
+std::vector<metric> http_metrics(const transport::http_counters& server, const std::string& prefix,
+                                 const std::string& port) {
+  std::vector<metric> all{
+    counter(prefix + "connections_total", "connections to " + port, server.connections),
+    gauge(prefix + "connections_open", "connections to " + port + " now", server.connections_open),
+    counter(prefix + "displaced_total", "connections closed because there were too many", server.displaced),
+    counter(prefix + "requests_total", "requests to " + port, server.requests),
+    counter(prefix + "slow_readers_total", "connections closed because the client took no bytes",
+            server.slow_readers)};
+  for (std::size_t status = 0; status < server.answers.size(); ++status)
+    if (const auto count = server.answers[status].load(); count > 0)
+      all.push_back({prefix + "answers_total",
+                     "answers by status",
+                     metric::kind::counter,
+                     {{"status", std::to_string(status)}},
+                     static_cast<double>(count)});
+  return all;
+}
+
 } // namespace troupe

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/runtime/metric.hpp"
+#include "transport/http/http_server.hpp"
 
 #include <string>
 #include <vector>
@@ -12,5 +13,9 @@ namespace troupe {
 
 /// The exposition format 0.0.4. Groups metrics with the same name and uses the help text of the first.
 std::string metrics_text(const std::vector<metric>& all);
+
+/// `prefix` begins the names, and `port` names the server in the help texts.
+std::vector<metric> http_metrics(const transport::http_counters& server, const std::string& prefix,
+                                 const std::string& port);
 
 } // namespace troupe

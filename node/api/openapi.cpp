@@ -86,6 +86,10 @@ public:
       add_operation(fmt::format("/api/v1/durable/{}/{{key}}/{}", kind.name, message), "post",
                     std::move(call));
     }
+    if (kind.has_flows())
+      add_flows(kind);
+    for (const auto& kept : kind.collections)
+      add(kind, kept);
   }
 
   /// Each log and map gets a copy of its route, with the schema of its entries.
@@ -136,7 +140,54 @@ public:
     return boost::json::serialize(document_);
   }
 
+  /// Removes what only operators have, and each component that the remaining paths do not refer to.
+  void make_public() {
+    for (auto& item : paths_)
+      for (auto& operation : item.value().as_object()) {
+        auto& parameters = operation.value().at("parameters").as_array();
+        const auto is_closed = [](const boost::json::value& each) {
+          return each == component("parameters/if_match") ||
+                 (each.as_object().contains("name") && each.at("name") == "force");
+        };
+        parameters.erase(std::remove_if(parameters.begin(), parameters.end(), is_closed), parameters.end());
+        auto& responses = operation.value().at("responses").as_object();
+        responses.erase("412");
+        for (const auto* status : {"403", "429"})
+          responses.emplace(status, component("responses/error"));
+        if (operation.key() == "delete")
+          responses["200"] = object{{"description", "The flow was asked to cancel."}};
+      }
+    object used;
+    copy_components(paths_, used);
+    for (const auto& scheme : document_.at("components").at("securitySchemes").as_object())
+      used["securitySchemes"].emplace_object()[scheme.key()] =
+        object{{"type", "http"}, {"scheme", "bearer"}, {"bearerFormat", "JWT"}};
+    document_["components"] = std::move(used);
+    document_["info"] = object{{"title", "The public port"}, {"version", "1"}};
+    document_.erase("tags");
+  }
+
 private:
+  void copy_components(const boost::json::value& user, object& to) const {
+    if (const auto* const items = user.if_array())
+      for (const auto& each : *items)
+        copy_components(each, to);
+    for (const auto& field : user.is_object() ? user.get_object() : object{}) {
+      if (field.key() != "$ref") {
+        copy_components(field.value(), to);
+        continue;
+      }
+      const auto pointer = std::string_view{field.value().as_string()}.substr(1);
+      const auto names = segments_in(pointer);
+      if (to.emplace(names.at(1), object{})
+            .first->value()
+            .as_object()
+            .emplace(names.at(2), document_.at(names[0]).at(names[1]).at(names[2]))
+            .second)
+        copy_components(document_.at(names[0]).at(names[1]).at(names[2]), to);
+    }
+  }
+
   static object component(const std::string& name) { return object{{"$ref", "#/components/" + name}}; }
   static boost::json::value& json_body(boost::json::value& of) {
     return of.at("content").at("application/json").at("schema");
@@ -232,13 +283,23 @@ std::string openapi_document(const std::vector<guarded_route>& routes,
   openapi_writer writer{needs_token};
   for (const auto& route : routes)
     writer.add(route);
-  for (const auto& kind : kinds) {
+  for (const auto& kind : kinds)
     writer.add(kind);
-    if (kind.has_flows())
-      writer.add_flows(kind);
-    for (const auto& kept : kind.collections)
-      writer.add(kind, kept);
+  return writer.text();
+}
+
+std::string public_openapi_document(std::vector<durable::kind> kinds,
+                                    const std::vector<durable::webhook>& hooks, bool needs_token) {
+  openapi_writer writer{needs_token};
+  for (auto& kind : kinds) {
+    std::erase_if(kind.handlers, [](const auto& each) { return !each.is_open; });
+    std::erase_if(kind.collections, [](const auto& each) { return !each.is_open; });
+    writer.add(kind);
   }
+  for (const auto& each : hooks)
+    writer.add(
+      guarded_route{{.path = "/hooks/" + each.name, .serve = nullptr, .method = "POST"}, api_guard::none});
+  writer.make_public();
   return writer.text();
 }
 

@@ -12,6 +12,7 @@
 #include "node/cluster/worker_traces.hpp"
 #include "node/config/config_loader.hpp"
 #include "node/program.hpp"
+#include "node/public/public_port.hpp"
 
 #include <fmt/format.h>
 
@@ -127,6 +128,7 @@ struct worker::impl {
   std::string api_token;
   std::optional<durable::cluster_member> member;
   std::unique_ptr<node_host> nodes;
+  std::unique_ptr<public_port> port;
   std::unique_ptr<api_server> api;
   std::atomic<bool> is_joined{false};
   std::atomic<bool> is_leaving{false};
@@ -298,10 +300,16 @@ expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options 
     if (const auto running = parts.start_own_node(on, context); !running)
       return unexpected(running.error());
   parts.start_actors(on, context);
+  if (parts.member) {
+    auto port = public_port::start(*parts.own, this_program().webhooks);
+    if (!port)
+      return unexpected(port.error());
+    parts.port = *std::move(port);
+  }
   if (with.api != "off") {
     const auto answer_probe = [&parts] {
       parts.watched_until = std::chrono::steady_clock::now() + std::chrono::minutes{1};
-      return parts.is_ready();
+      return parts.is_ready() && (!parts.port || parts.port->is_ready());
     };
     auto api = api_server::start(on, {parts.own.get()},
                                  {with.api, parts.api_token,
@@ -328,9 +336,12 @@ void worker::hand_over() {
 worker::~worker() {
   auto& parts = *impl_;
   parts.is_leaving = true;
+  if (parts.port)
+    parts.port->finish(requests_end_within);
   if (parts.api)
     parts.api->finish(requests_end_within);
   parts.api.reset();
+  parts.port.reset();
   if (parts.nodes)
     parts.nodes->stop();          // first, so that the actor still answers their last calls
   end_and_wait(parts.news->role); // these two use the other parts
@@ -359,6 +370,10 @@ bool worker::is_responsive() {
 
 node* worker::own_node() const {
   return impl_->own.get();
+}
+
+std::string worker::public_url() const {
+  return impl_->port ? impl_->port->url() : "";
 }
 
 std::string worker::api_url() const {

@@ -55,6 +55,7 @@ public:
   /// The node of the worker itself, for durable::actors. It has no data directory. Null without a store and
   /// an API.
   node* own_node() const;
+  std::string public_url() const; ///< empty without a public port
   std::string api_url() const; ///< empty without an API
   /// Where workers with a store listen: this one first, and then the others that it knows of.
   std::vector<std::string> addresses() const;

@@ -266,6 +266,8 @@ int work(const cluster_options& flags, cluster::worker::options with) {
     out->say(flags.announce.empty() ? "[CLUSTER] listening on " + worker.addresses().front()
                                     : fmt::format("[CLUSTER] listening on {}, and announced as {}",
                                                   with.accept.text(), flags.announce));
+  if (!worker.public_url().empty())
+    out->say("[PUBLIC] " + worker.public_url());
   if (!worker.api_url().empty())
     out->say("[API] " + worker.api_url());
   beat_until_stopped(stop.descriptor(), [&] {

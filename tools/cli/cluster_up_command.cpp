@@ -6,6 +6,8 @@
 #include "node/cluster/folder_probe.hpp"
 #include "node/cluster/worker.hpp"
 #include "node/program.hpp"
+#include "node/public/public_settings.hpp"
+#include "node/services.hpp"
 #include "tools/cli/cluster_api.hpp"
 #include "tools/cli/progress_line.hpp"
 #include "tools/process/pause.hpp"
@@ -77,8 +79,10 @@ expected<void, explained> start_part(const cluster_options& options, const std::
   if (options.takes_new_store && !options.store.empty())
     words.emplace_back("--new-store");
   const auto log = (fs::path{options.folder} / (name + ".log")).string();
-  const auto started =
-    start_in_background(words, {.environment = {{store_variable, options.store}}, .directory = {}}, log);
+  process_options how{.environment = {{store_variable, options.store}}, .directory = {}};
+  if (public_section_in(services()) != nullptr) // All these workers read the same address.
+    how.environment["TROUPE_PUBLIC_SHARES_PORT"] = "true";
+  const auto started = start_in_background(words, how, log);
   if (started.pid <= 0)
     return unexpected(explained{fmt::format("{} cannot be started", name)});
   all.push_back({name, started});

@@ -7,6 +7,7 @@
 #include "node/services.hpp"
 #include "node/tree/node_tree.hpp"
 #include "tools/cli/commands.hpp"
+#include "tools/cli/public_command.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -101,17 +102,23 @@ int run_config_check(const config_options& options) {
   if (loaded)
     if (const auto made = check_context(loaded->config); !made)
       loaded = unexpected(std::vector{made.error()});
+  const auto opened = loaded ? public_summary(loaded->config) : json::object{};
   if (options.json) {
     json::array problems;
     if (!loaded)
       for (const auto& problem : loaded.error())
         problems.emplace_back(problem.text);
-    std::cout << json::serialize(json::object{{"ok", loaded.has_value()}, {"problems", problems}}) << '\n';
+    json::object verdict{{"ok", loaded.has_value()}, {"problems", problems}};
+    if (!opened.empty())
+      verdict["public"] = opened;
+    std::cout << json::serialize(verdict) << '\n';
     return loaded ? exit_ok : exit_usage;
   }
   if (!loaded)
     return refuse(loaded.error());
   std::cout << "the settings are valid\n";
+  if (!opened.empty())
+    print_public_summary(opened);
   return exit_ok;
 }
 

@@ -14,6 +14,7 @@
 #include "tools/cli/help.hpp"
 #include "tools/cli/lab_flags.hpp"
 #include "tools/cli/manual.hpp"
+#include "tools/cli/public_command.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -99,6 +100,24 @@ void add_config(CLI::App& app, action& chosen) {
   };
   add("show", "print every setting, its value and where it comes from", run_config_show);
   add("check", "say whether the settings are valid", run_config_check);
+}
+
+void add_token(CLI::App& app, action& chosen) {
+  auto options = std::make_shared<token_options>();
+  auto* command = app.add_subcommand("token", "make a token for the public port, for development");
+  command->add_option("--subject", options->subject, "the user whom the token logs in")
+    ->type_name("NAME")
+    ->required();
+  command->add_option("--seconds", options->seconds, "how long the token is valid")
+    ->check(CLI::Range(1, 31'536'000))
+    ->capture_default_str();
+  command->add_option("--claim", options->claims, "a further claim, as text or JSON; may be repeated")
+    ->type_name("NAME=VALUE");
+  command->add_option("--config", options->sources.file, "TOML file with settings")
+    ->type_name("FILE")
+    ->check(refuse_empty);
+  command->add_flag("--json", options->json, "print JSON only");
+  command->callback([&chosen, options] { chosen = [options] { return run_token(*options); }; });
 }
 
 void add_trace(CLI::App& app, action& chosen) {
@@ -200,7 +219,7 @@ int run(int argc, char** argv, const std::vector<command_adder>& further) {
   app.require_subcommand(1);
   app.set_version_flag("--version", troupe::program_version());
   action chosen;
-  for (const auto add : {add_node, add_durable, add_config, add_trace, add_cluster, add_lab})
+  for (const auto add : {add_node, add_durable, add_config, add_token, add_trace, add_cluster, add_lab})
     add(app, chosen);
   for (const auto& add : further)
     add(app, chosen);

@@ -8,6 +8,7 @@
 #include "node/api/gateway.hpp"
 #include "node/console/console.hpp"
 #include "node/program.hpp"
+#include "node/public/public_port.hpp"
 #include "node/repl/line_source.hpp"
 #include "node/repl/repl_session.hpp"
 #include "node/unsent_messages.hpp"
@@ -167,10 +168,17 @@ expected<int, explained> run(const config_options& options, const node_config& c
   auto sites = start_gateway(running, config, *out);
   if (!sites)
     return unexpected(sites.error());
+  auto opened = public_port::start(running, this_program().webhooks);
+  if (!opened)
+    return unexpected(opened.error());
+  auto& port = *opened;
+  if (port)
+    out->say("[PUBLIC] " + port->url());
   std::unique_ptr<api_server> api;
   if (config.api != "off") {
-    auto serving =
-      api_server::start(shared, {&running}, {config.api, config.api_token, gateway_routes(*sites, config)});
+    auto serving = api_server::start(shared, {&running},
+                                     {config.api, config.api_token, gateway_routes(*sites, config),
+                                      [&port] { return !port || port->is_ready(); }});
     if (!serving)
       return unexpected(serving.error());
     api = std::move(*serving);
@@ -200,7 +208,10 @@ expected<int, explained> run(const config_options& options, const node_config& c
   hangups.reset();
   tell_service_manager("STOPPING=1");
   *sites = {};
+  if (port)
+    port->finish(std::chrono::milliseconds{600});
   api.reset(); // it must not accept messages that the node no longer sends
+  port.reset();
   running.stop();
   if (gave_up.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
     return code;

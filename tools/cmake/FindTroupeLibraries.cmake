@@ -16,6 +16,7 @@ pkg_check_modules(troupe_sodium IMPORTED_TARGET libsodium)
 pkg_check_modules(troupe_lmdb IMPORTED_TARGET lmdb)
 pkg_check_modules(troupe_rocksdb IMPORTED_TARGET rocksdb>=7.8)
 pkg_check_modules(troupe_pq IMPORTED_TARGET libpq)
+pkg_check_modules(troupe_jose IMPORTED_TARGET jose>=11 jansson)
 pkg_check_modules(troupe_quic IMPORTED_TARGET libngtcp2>=0.12 libngtcp2_crypto_gnutls gnutls)
 pkg_check_modules(troupe_isal IMPORTED_TARGET libisal)
 pkg_check_modules(troupe_edit IMPORTED_TARGET libedit)
@@ -23,4 +24,4 @@ pkg_check_modules(troupe_prometheus IMPORTED_TARGET prometheus-cpp-core)
 include(FindPackageHandleStandardArgs)
 find_package_handle_standard_args(TroupeLibraries
   REQUIRED_VARS troupe_sodium_FOUND troupe_lmdb_FOUND troupe_pq_FOUND troupe_quic_FOUND troupe_isal_FOUND
-    troupe_edit_FOUND troupe_prometheus_FOUND troupe_rocksdb_FOUND)
+    troupe_edit_FOUND troupe_prometheus_FOUND troupe_rocksdb_FOUND troupe_jose_FOUND)

@@ -12,7 +12,7 @@ target_link_libraries(troupe_interface INTERFACE CAF::io CAF::core flatbuffers::
 # What only the sources need.
 set(troupe_private_libraries OpenSSL::SSL OpenSSL::Crypto Threads::Threads Boost::json tomlplusplus::tomlplusplus
   PkgConfig::troupe_sodium PkgConfig::troupe_isal PkgConfig::troupe_quic PkgConfig::troupe_lmdb PkgConfig::troupe_pq
-  PkgConfig::troupe_prometheus PkgConfig::troupe_edit PkgConfig::troupe_rocksdb)
+  PkgConfig::troupe_prometheus PkgConfig::troupe_edit PkgConfig::troupe_rocksdb PkgConfig::troupe_jose)
 
 # troupe_sources(<variable> <folder>...): finds every .cpp below the folders. The build notices new ones.
 function(troupe_sources out)

@@ -205,6 +205,12 @@ void http_answer::take(expected<std::string, explained> piece) {
   }
   if (!piece->empty())
     return write_piece(std::move(*piece), events_ && !is_live_ ? &http_answer::pause : &http_answer::ask);
+  end_stream();
+}
+
+void http_answer::end_stream() {
+  if (writing_)
+    return abort();
   chunked_ ? write("0\r\n\r\n", {}, {}, &http_answer::finish) : finish();
 }
 

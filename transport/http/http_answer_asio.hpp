@@ -4,6 +4,7 @@
 #pragma once
 
 #include "transport/http/http_core_asio.hpp"
+#include "transport/http/http_socket_asio.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -31,12 +32,14 @@ public:
     bool keep;   ///< the connection, if the answer allows it
   };
 
-  http_answer(std::shared_ptr<tcp::socket> socket, std::shared_ptr<http_core> core)
+  http_answer(std::shared_ptr<http_socket> socket, std::shared_ptr<http_core> core)
     : socket_(std::move(socket)), core_(std::move(core)), timer_(core_->io) {}
 
   /// Calls `done` once, unless it is cancelled.
   void start(http_response what, options how, std::function<void(after)> done);
   void cancel();
+  /// Ends a stream although it has more pieces.
+  void end_stream();
 
 private:
   using step = void (http_answer::*)();
@@ -59,7 +62,7 @@ private:
   void too_slow();
   void end(after outcome);
 
-  const std::shared_ptr<tcp::socket> socket_;
+  const std::shared_ptr<http_socket> socket_;
   const std::shared_ptr<http_core> core_;
   boost::asio::steady_timer timer_;
   std::uint64_t waits_ = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/http/http_client.hpp"
 
+#include "transport/http/http_socket_asio.hpp"
 #include "transport/http/request_target.hpp"
 #include "transport/tcp/acceptor_asio.hpp"
 
@@ -51,6 +52,12 @@ public:
     }
     if (failed)
       return unexpected(why(failed));
+    if (at_.is_tls) {
+      const auto context = https_client_context(at_.authorities_file);
+      if (!context)
+        return unexpected(context.error());
+      socket_.use_tls(*context, at_.host);
+    }
     may_have_happened_ = asked.method != "GET" && asked.method != "HEAD";
     if (const auto sent = send(asked); !sent)
       return unexpected(sent.error());
@@ -95,8 +102,9 @@ private:
   /// A server may answer early and close. So what cannot be sent is no error: the answer tells more.
   expected<void, explained> send(const http_request& asked) {
     const bool bodiless = !asked.body && (asked.method == "GET" || asked.method == "HEAD");
-    auto head = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n", asked.method,
-                            target_of(asked), at_.text());
+    auto head =
+      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n", asked.method, target_of(asked),
+                  at_.is_tls && at_.port == 443 ? at_.text().substr(0, at_.text().rfind(':')) : at_.text());
     if (!at_.token.empty())
       head += fmt::format("Authorization: Bearer {}\r\n", at_.token);
     for (const auto& [name, value] : asked.headers)
@@ -159,6 +167,8 @@ private:
 
   explained why(error_code failed) const {
     const auto at = at_.text();
+    if (!socket_.handshake_error().empty())
+      return {fmt::format("TLS with {} has failed: {}", at, socket_.handshake_error())};
     if (failed == asio::error::connection_refused)
       return {
         fmt::format("nothing listens on {}: start a node with `troupe node`, or give the address that it "
@@ -202,7 +212,7 @@ private:
   bool is_long_ = false; ///< the time limit is for each step
   bool may_have_happened_ = false; ///< a request that changes something is on its way
   asio::io_context io_{1};
-  tcp::socket socket_{io_};
+  http_socket socket_{tcp::socket{io_}};
 };
 
 } // namespace

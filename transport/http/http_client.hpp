@@ -13,6 +13,8 @@ struct http_address {
   std::string host; ///< a name or an IP address; IPv6 without brackets
   std::uint16_t port = 0;
   std::string token = {}; ///< sent as a bearer token, unless it is empty
+  bool is_tls = false;
+  std::string authorities_file = {}; ///< See https_client_context().
 
   /// "127.0.0.1:4080", "[::1]:4080"
   std::string text() const;

@@ -91,7 +91,12 @@ void http_connection::start() {
   // reader would seem to take nothing for a long time.
   static_cast<void>(::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes_max,
                                  sizeof unsent_bytes_max));
+  peer_ = socket_.remote_endpoint(ignored).address().to_string();
+  if (core_->certificate)
+    socket_.use_tls(core_->certificate->current());
   next_request();
+  if (socket_.is_tls()) // An unfinished handshake takes much memory.
+    step(phase::idle, core_->limits.request_time);
 }
 
 void http_connection::close() {
@@ -106,6 +111,8 @@ void http_connection::close() {
   timer_.cancel();
   if (const auto sending = std::exchange(answer_, nullptr))
     sending->cancel();
+  if (const auto upgraded = std::exchange(web_socket_, nullptr))
+    upgraded->cancel();
   ++number_;
   give_piece(unexpected(explained{"the connection was closed"}));
 }
@@ -145,6 +152,14 @@ void http_connection::watch_deadline() {
 }
 
 void http_connection::late() {
+  if (const auto refusal = std::move(delayed_))
+    return respond(std::move(*refusal), true);
+  if (phase_ == phase::sending) { // The time of http_response::ends_after is over.
+    step(phase::lingering, linger_time);
+    return web_socket_ ? web_socket_->refuse("the token has expired") : std::shared_ptr {
+      answer_
+    } -> end_stream();
+  }
   if (phase_ != phase::answering)
     return close();
   if (take_)
@@ -170,6 +185,8 @@ void http_connection::next_request() {
   if (!received().empty() && received() != "\r")
     return read_header();
   step(phase::idle, core_->limits.idle_time);
+  if (buffer_.capacity() > idle_buffer_bytes)
+    buffer_.shrink_to_fit();
   socket_.async_read_some(buffer_.prepare(4'096), done([this](error_code failed, std::size_t bytes) {
                             if (failed)
                               return close();
@@ -207,6 +224,7 @@ void http_connection::header_read() {
   asked_.method = head_ ? "GET" : view(request.method_string());
   asked_.path = std::move(target->path);
   asked_.query = std::move(target->query);
+  asked_.peer = peer_;
   asked_.name = std::move(target->name);
   asked_.raw_path = std::move(target->raw_path);
   for (const auto& field : request) {
@@ -236,7 +254,7 @@ void http_connection::call_handler(bool with_body) {
     core->post([weak, number, response = std::move(response)]() mutable {
       // The answer is dropped if the time is up or the connection is closed.
       if (const auto self = weak.lock(); self && self->number_ == number)
-        self->respond(std::move(response), true);
+        self->take_reply(std::move(response));
     });
   };
   try {
@@ -368,9 +386,18 @@ http_response http_connection::unanswered(unsigned status, const std::string& wh
                      may_have_happened);
 }
 
+void http_connection::take_reply(http_response response) {
+  if (core_->limits.refusal_delay.count() == 0 || (response.status != 401 && response.status != 429))
+    return respond(std::move(response), true);
+  ++number_;
+  delayed_ = std::make_unique<http_response>(std::move(response));
+  step(phase::sending, core_->limits.refusal_delay);
+}
+
 void http_connection::respond(http_response response, bool keep) {
   ++number_;
-  step(phase::sending, any_time); // the answer has time limits of its own
+  // The answer has time limits of its own.
+  step(phase::sending, std::min<std::chrono::milliseconds>(response.ends_after.value_or(any_time), any_time));
   give_piece(unexpected(explained{"the request has been answered already"}));
   if (response.is_live && core_->live_streams >= core_->limits.live_streams) {
     response = http_error(503, "this node has its limit of " + std::to_string(core_->limits.live_streams) +
@@ -385,7 +412,15 @@ void http_connection::respond(http_response response, bool keep) {
   const auto& request = parser_->get();
   const bool keeps = keep && request.keep_alive() && rest_is_small() && !core_->is_finishing;
   // This pointer to the socket keeps the whole connection.
-  answer_ = std::make_shared<http_answer>(std::shared_ptr<tcp::socket>{shared_from_this(), &socket_}, core_);
+  std::shared_ptr<http_socket> socket{shared_from_this(), &socket_};
+  if (response.receive) {
+    buffer_.clear();
+    buffer_.shrink_to_fit();
+    web_socket_ =
+      web_socket::start(std::move(socket), core_, request, std::move(response), [this] { linger(); });
+    return;
+  }
+  answer_ = std::make_shared<http_answer>(std::move(socket), core_);
   answer_->start(std::move(response), {request.version() == 11, head_, keeps},
                  [this](http_answer::after then) { answered(then); });
 }
@@ -417,8 +452,7 @@ bool http_connection::rest_is_small() const {
 /// answer.
 void http_connection::linger() {
   step(phase::lingering, linger_time);
-  error_code ignored;
-  socket_.shutdown(tcp::socket::shutdown_send, ignored);
+  socket_.end_sending();
   if (!reading_)
     drain();
 }

@@ -6,6 +6,7 @@
 
 #include "transport/http/http_answer_asio.hpp"
 #include "transport/http/placed_body_asio.hpp"
+#include "transport/http/web_socket_asio.hpp"
 
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
@@ -74,13 +75,15 @@ private:
   void refuse(unsigned status, const char* why) { respond(http_error(status, why), false); }
   /// The error for a request that its handler has got, but has not answered.
   http_response unanswered(unsigned status, const std::string& why) const;
+  void take_reply(http_response response);
   void respond(http_response response, bool keep);
   void answered(http_answer::after then);
   bool rest_is_small() const;
   void linger();
   void drain();
 
-  tcp::socket socket_;
+  http_socket socket_;
+  std::string peer_;
   boost::asio::steady_timer timer_;
   const std::shared_ptr<http_core> core_;
   phase phase_ = phase::idle;
@@ -103,6 +106,8 @@ private:
   std::chrono::steady_clock::duration body_time_left_{}; ///< for the client to send the rest of the body
   std::chrono::steady_clock::duration piece_time_{};     ///< for each piece, and for the answer after it
   std::shared_ptr<http_answer> answer_;                  ///< being sent
+  std::shared_ptr<web_socket> web_socket_;
+  std::unique_ptr<http_response> delayed_; ///< See http_limits::refusal_delay.
 };
 
 } // namespace troupe::transport

@@ -15,6 +15,9 @@ namespace troupe::transport {
 
 class http_connection;
 
+/// A connection frees a larger buffer between two requests.
+constexpr std::size_t idle_buffer_bytes = 4'096;
+
 struct http_core {
   http_core(http_handler handle, http_limits bounds, std::shared_ptr<http_counters> counts)
     : handler(std::move(handle)), limits(bounds), counters(std::move(counts)) {}
@@ -42,6 +45,7 @@ struct http_core {
   std::map<std::uint64_t, std::shared_ptr<http_connection>> open;
   std::size_t live_streams = 0; ///< So many of those connections have had a live stream as their answer.
   std::uint64_t steps = 0;
+  std::shared_ptr<server_certificate> certificate; ///< Null without TLS.
   bool is_finishing = false; ///< no connection is kept after its answer
 
 private:

@@ -32,7 +32,8 @@ struct http_server::impl {
 
 void http_server::impl::accepted(tcp::socket socket) const {
   ++core->counters->connections;
-  if (core->open.size() - core->live_streams >= core->limits.connections) {
+  if (core->open.size() - core->live_streams >= core->limits.connections ||
+      core->open.size() >= core->limits.descriptors) {
     ++core->counters->displaced;
     // Idle ones go first. One whose request is being worked on stays, unless its client is silent.
     using phase = http_connection::phase;
@@ -42,7 +43,9 @@ void http_server::impl::accepted(tcp::socket socket) const {
         return 2;
       return doing <= phase::lingering ? 0 : doing < phase::answering || one.second->is_stalled() ? 1 : 2;
     };
-    const auto cheapest = std::ranges::min_element(core->open, {}, cost);
+    auto cheapest = std::ranges::find(core->open, 0, cost); // This spares a look at all connections.
+    if (cheapest == core->open.end())
+      cheapest = std::ranges::min_element(core->open, {}, cost);
     if (cheapest == core->open.end() || cost(*cheapest) == 2)
       return; // this closes the new one
     cheapest->second->close();
@@ -80,11 +83,12 @@ http_server::http_server() = default;
 
 expected<std::unique_ptr<http_server>, explained>
 http_server::listen(const std::string& host, std::uint16_t port, http_handler handler, http_limits limits,
-                    std::shared_ptr<http_counters> counters) {
+                    std::shared_ptr<http_counters> counters, listener_options how) {
   std::unique_ptr<http_server> server{new http_server};
   server->impl_ =
     std::make_unique<impl>(std::make_shared<http_core>(std::move(handler), limits, std::move(counters)));
   auto& made = *server->impl_;
+  made.core->certificate = std::move(how.certificate);
   boost::system::error_code failed;
   auto address = boost::asio::ip::make_address(host == "localhost" ? "127.0.0.1" : host, failed);
   if (failed) {
@@ -94,7 +98,7 @@ http_server::listen(const std::string& host, std::uint16_t port, http_handler ha
         fmt::format("cannot listen on {}: {} (give an IP address of this machine)", host, failed.message())});
     address = found.begin()->endpoint().address();
   }
-  const auto bound = made.door.open({address, port}, {});
+  const auto bound = made.door.open({address, port}, {.reuse_port = how.shares_port});
   if (!bound)
     return unexpected(explained{fmt::format("cannot listen on {}:{}: {}", host, port, bound.error().text)});
   made.port = bound->port();

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "messages/types/http.hpp"
+#include "transport/http/https_context.hpp"
 
 #include <array>
 #include <atomic>
@@ -39,6 +40,15 @@ struct http_limits {
   /// So many live streams may be open besides `connections`, so that readers and callers never displace each
   /// other. A further stream gets 503.
   std::size_t live_streams = 256;
+  std::size_t descriptors = SIZE_MAX; ///< Limits the connections and the live streams together.
+  /// An answer with 401 or 429 waits so long. Otherwise a client that keeps asking could use up the server's
+  /// thread.
+  std::chrono::milliseconds refusal_delay{0};
+};
+
+struct listener_options {
+  std::shared_ptr<server_certificate> certificate = nullptr; ///< Without one, the server speaks plain HTTP.
+  bool shares_port = false; ///< Other processes of the same user may listen on the same port.
 };
 
 /// Written by the server's thread, read by any.
@@ -58,7 +68,8 @@ public:
   /// called on the server's thread.
   static expected<std::unique_ptr<http_server>, explained>
   listen(const std::string& host, std::uint16_t port, http_handler handler, http_limits limits = {},
-         std::shared_ptr<http_counters> counters = std::make_shared<http_counters>());
+         std::shared_ptr<http_counters> counters = std::make_shared<http_counters>(),
+         listener_options how = {});
   ~http_server(); ///< closes all connections, joins the thread and destroys the handler
   /// Stops listening, and closes each connection after its next answer. Returns when no request is under way,
   /// or after `limit`. Clients that keep a connection get a moment for one more request.

@@ -21,6 +21,9 @@ expected<acceptor::tcp::endpoint, explained> acceptor::open(const tcp::endpoint&
     socket_.set_option(tcp::acceptor::reuse_address{true}, error);
   if (!error && at.protocol() == tcp::v6())
     socket_.set_option(boost::asio::ip::v6_only{how.v6_only}, error);
+  if (const int on = 1; !error && how.reuse_port &&
+                        ::setsockopt(socket_.native_handle(), SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0)
+    error = {errno, boost::system::system_category()};
   if (!error)
     socket_.bind(at, error);
   if (!error)

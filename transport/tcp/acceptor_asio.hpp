@@ -40,6 +40,8 @@ public:
     bool v6_only = false;
     /// Connections that the kernel queues until they are accepted.
     int backlog = tcp::acceptor::max_listen_connections;
+    bool reuse_port =
+      false; ///< The kernel spreads connections over all sockets that listen with this option.
   };
 
   explicit acceptor(boost::asio::io_context& context) : socket_(context), pause_(context) {}

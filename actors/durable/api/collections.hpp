@@ -138,6 +138,7 @@ struct stored_map {
 
 struct log_options {
   std::uint64_t keep = 0; ///< Each append trims the log to so many entries. 0 keeps all.
+  bool is_open = false;   ///< On the public port, each caller whom the kind `allows` may read the log.
 };
 
 /// Declares a list that only grows at its end. Its entries are numbered from 1, without gaps.

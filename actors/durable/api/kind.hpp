@@ -15,7 +15,9 @@
 
 namespace troupe::durable {
 
+struct caller;
 struct context_maker;
+struct letter;
 class flow_frame;
 class task;
 class turn;
@@ -27,6 +29,8 @@ constexpr std::string_view next_page_table = "troupe.send_to_all";
 /// The tables of a flow_letter(), and of the task that makes a flow's query. These texts are stored, too.
 constexpr std::string_view flow_table = "troupe.flow";
 constexpr std::string_view query_table = "troupe.find";
+
+constexpr auto forbidden_text = "this caller is not allowed to do that";
 
 /// Returns a number that changes with the code of this process. It is never 0.
 std::uint64_t this_build();
@@ -50,6 +54,7 @@ struct kind {
     void (*read)(std::string_view body) = nullptr;
     /// Takes the place of `run` if the handler is a flow. It runs the user's function up to its first wait.
     void (*begin_flow)(flow_frame& frame, std::string_view body) = nullptr;
+    bool is_open = false; ///< The kind lists the message in `opens`.
 
     /// Whether callers outside may send the message. `refusal` and `done` only come from actors.
     bool is_callable() const;
@@ -76,6 +81,7 @@ struct kind {
     std::string (*migrated)(std::string_view body, std::uint32_t version) = nullptr;
     std::string_view old_table = {};      ///< Like old_state_table.
     const std::type_info* type = nullptr; ///< That of the stored_map or stored_log.
+    bool is_open = false;                 ///< The public port serves this log.
 
     bool is_log() const { return key_types.empty(); }
   };
@@ -111,12 +117,17 @@ struct kind {
   std::vector<index> indexes = {};
   std::vector<std::string_view> recorded_tables = {}; ///< Those that flow::with() returns.
   std::uint64_t build = this_build();                 ///< A stuck flow is tried again when this has changed.
+  /// Whether this caller may use the actor with this key on the public port. Null if the kind opens nothing.
+  bool (*allows)(const caller& who, std::string_view key) = nullptr;
 
   // The runtime's own rows, which have no functions.
   static const handler wakes_flow;
   static const task_runner runs_query;
 
   bool has_flows() const;
+  /// Whether the public port would pass this message on. A letter without a table stands for reading the log
+  /// in its `tag`. Any letter without a caller is admitted.
+  bool admits(const letter& message) const;
 
   bool is_stored() const { return !state_table.empty(); }
   /// Returns null if the kind does not take this message.

@@ -121,6 +121,30 @@ constexpr bool has_flow_among(messages<Messages...>) {
 template <class Kind>
 concept has_flows = has_flow_among<Kind>(typename Kind::takes{}) || has_flow_among<Kind>(internal_of<Kind>{});
 
+/// Programs from before the public port may use the name `opens` for something else.
+template <class Kind>
+concept opens_messages = requires { Kind::opens::template has<done>; };
+
+template <class Kind>
+void add_allows(kind& to) {
+  constexpr bool has_allows = requires(const caller& who, std::string_view key) {
+    { Kind::allows(who, key) } -> std::same_as<bool>;
+  };
+  static_assert(has_allows, "troupe: a kind that opens messages or logs must say to whom. Write `static bool "
+                            "allows(const troupe::caller& who, std::string_view key)`");
+  if constexpr (has_allows)
+    to.allows = [](const caller& who, std::string_view key) { return Kind::allows(who, key); };
+}
+
+template <class Kind, class... Opened>
+void open_messages(kind& to, messages<Opened...>) {
+  static_assert((Kind::takes::template has<Opened> && ...),
+                "troupe: each message in the kind's `opens` must be in its `takes`, too");
+  add_allows<Kind>(to);
+  for (auto& each : to.handlers)
+    each.is_open = each.is_callable() && ((each.table == codec<Opened>::table) || ...);
+}
+
 /// Wraps the handler of `Message` in a function that takes and returns encoded tables.
 template <class Kind, class Message>
 kind::handler handler_of() {
@@ -285,6 +309,10 @@ template <class Kind, const auto& Kept>
 void add_kept(kind& to) {
   if constexpr (!requires { Kept.value_of; }) {
     to.collections.push_back(collection_of<Kind>(Kept));
+    if constexpr (requires { requires Kept.options.is_open; }) {
+      to.collections.back().is_open = true;
+      add_allows<Kind>(to);
+    }
   } else {
     constexpr bool fits = requires(const Kind& actor) { std::invoke(Kept.value_of, actor.state); };
     static_assert(fits, "troupe: an index needs a member of the kind's `state`, or a lambda that takes that "
@@ -325,6 +353,8 @@ kind kind_of() {
     erased.tasks = {runner_of<Kind, Tasks>()...};
   }(typename Kind::takes{}, internal_of<Kind>{}, tasks_of<Kind>());
   add_collections<Kind>(erased, keeps_of<Kind>());
+  if constexpr (opens_messages<Kind>)
+    open_messages<Kind>(erased, typename Kind::opens{});
   if constexpr (has_flows<Kind>)
     erased.recorded_tables.assign(recorded_tables<Kind>().begin(), recorded_tables<Kind>().end());
   if constexpr (has_state<Kind>) {

@@ -55,6 +55,14 @@ public:
   /// Returns how many keys the workload has.
   std::uint32_t keys() const { return keys_; }
 
+  /// Returns a user whose calls count as those of this caller on the public port, as in `user.as({"ada"})`. A
+  /// call that the port would turn down reaches no actor, and ends with `refused`.
+  user as(durable::caller who) const {
+    auto other = *this;
+    other.by_ = std::make_shared<const durable::caller>(std::move(who));
+    return other;
+  }
+
   /// Calls an actor as a careful client would: the laboratory repeats the call with an idempotency key, on
   /// any node, until the call has an answer.
   template <class Kind, class Message>
@@ -90,17 +98,20 @@ public:
   template <class Kind, class Value>
   void follow(std::string key, const stored_log<Value>& log) {
     calls_.push_back(
-      {.message = {.to = {Kind::kind, std::move(key)}, .tag = std::string{log.name}}, .follows = true});
+      {.message = {.to = {Kind::kind, std::move(key)}, .tag = std::string{log.name}, .by = by_},
+       .follows = true});
   }
   /// The untyped form of call(). `body` is an encoded `table`.
   void call_with_bytes(actor_name to, std::string_view table, std::string body) {
     calls_.push_back({{letter_role::message, std::move(to), std::string{table}, std::move(body)}});
+    calls_.back().message.by = by_;
   }
 
 private:
   random_stream& rng_;
   std::uint32_t keys_;
   std::vector<call_record>& calls_;
+  std::shared_ptr<const durable::caller> by_;
 };
 
 /// What a check gets to see of a run, once the faults are over and all messages and tasks are done.
@@ -112,6 +123,7 @@ struct history {
     expected<answer_of<Kind, Message>, call_error> answer;
     std::chrono::nanoseconds begun;
     std::chrono::nanoseconds ended;
+    std::string subject = {}; ///< From user::as().
   };
 
   /// Returns the stored states of all actors of a kind, by key.
@@ -154,7 +166,8 @@ struct history {
     for (const auto& each : all_calls)
       if (each.message.to.kind == Kind::kind && each.message.table == codec<Message>::table)
         found.push_back({each.message.to.key, codec<Message>::unpack(each.message.body),
-                         each.outcome.map(codec<answer_of<Kind, Message>>::unpack), each.begun, each.ended});
+                         each.outcome.map(codec<answer_of<Kind, Message>>::unpack), each.begun, each.ended,
+                         each.message.who().subject});
     return found;
   }
 

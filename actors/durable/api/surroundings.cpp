@@ -50,6 +50,13 @@ bool kind::has_flows() const {
   return std::ranges::any_of(handlers, [](const handler& each) { return each.begin_flow != nullptr; });
 }
 
+bool kind::admits(const letter& message) const {
+  const auto is_open = [](const auto* row) { return row != nullptr && row->is_open; };
+  return !message.by || ((message.table.empty() ? is_open(collection_named(message.tag))
+                                                : is_open(handler_for(message.table))) &&
+                         allows(*message.by, message.to.key));
+}
+
 bool kind::handler::is_callable() const {
   return !is_internal && table != refusal_table && table != done_table;
 }

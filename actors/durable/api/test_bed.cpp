@@ -51,6 +51,9 @@ std::string test_bed::handle(letter message) {
 
 std::string test_bed::run(letter message) {
   message.to = self;
+  message.by = message.from.kind.empty() && message.table != flow_table ? by : nullptr;
+  if (!of_.admits(message))
+    throw refused{forbidden_text};
   const auto* const handler = of_.handler_for(message.answers_flow() ? flow_table : message.table);
   turn_job job{std::make_shared<const letter>(std::move(message)), &of_, handler};
   job.version = of_.version;

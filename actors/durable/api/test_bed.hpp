@@ -47,6 +47,7 @@ public:
   std::map<std::string, letter> timers;
   std::vector<std::string> log;
   std::map<std::uint64_t, flow_record> flows; ///< Including those that have ended.
+  std::shared_ptr<const caller> by;           ///< The caller of messages from outside.
 
 private:
   std::string run(letter message);
@@ -104,6 +105,14 @@ public:
   void set_context(std::shared_ptr<Context> object) {
     bed_.around.context = std::const_pointer_cast<std::remove_const_t<Context>>(std::move(object));
     bed_.around.context_type = &typeid(Context);
+  }
+
+  /// Makes the following calls as this caller on the public port, as in `room.as({"ada"}).call(say)`. A call
+  /// that the port would turn down throws `troupe::refused`. With `troupe::caller::none()`, the operator
+  /// calls again.
+  actor& as(const durable::caller& who) {
+    bed_.by = who.is_public() ? std::make_shared<const durable::caller>(who) : nullptr;
+    return *this;
   }
 
   /// Handles a call from outside, and returns the answer. Throws `troupe::refused` if the handler refuses,

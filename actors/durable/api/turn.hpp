@@ -62,6 +62,9 @@ public:
   /// Returns the actor that sent the message. Its kind and key are empty for a call from outside. Timers and
   /// the results of tasks come from the actor itself.
   const actor_name& sender() const { return current_.from; }
+  /// Returns who has made this call on the public port. Messages that this turn sends do not carry the
+  /// caller.
+  const durable::caller& caller() const { return current_.who(); }
   /// Returns the name of the timer that has fired, or the tag of the ask() or start() that this message
   /// answers. While an actor handles a question, this is the tag that the asker chose.
   const std::string& tag() const { return current_.tag; }

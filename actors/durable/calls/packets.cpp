@@ -37,13 +37,16 @@ void packet_writer::add(shard_id shard, const attempt& call, time_point now) {
                          add_text(message.body),
                          add_text(message.tag),
                          add_text(idempotency_key),
-                         add_text(message.trace.valid() ? as_text(trace) : "")};
+                         add_text(message.trace.valid() ? as_text(trace) : ""),
+                         add_text(message.who().subject),
+                         add_text(message.who().claims)};
   const auto conditions = if_match.empty() ? flatbuffers::Offset<flatbuffers::Vector<text>>{}
                                            : out_.CreateVectorOfStrings(if_match);
-  calls_.push_back(wire::CreateWorkerCall(
-    out_, shard, call.number, call.lowest_open, call.tries, call.is_doubtful,
-    static_cast<std::uint64_t>(timeout / std::chrono::microseconds{1}), static_cast<std::uint8_t>(asks),
-    parts[0], parts[1], parts[2], parts[3], parts[4], parts[5], parts[6], conditions, is_forced));
+  calls_.push_back(
+    wire::CreateWorkerCall(out_, shard, call.number, call.lowest_open, call.tries, call.is_doubtful,
+                           static_cast<std::uint64_t>(timeout / std::chrono::microseconds{1}),
+                           static_cast<std::uint8_t>(asks), parts[0], parts[1], parts[2], parts[3], parts[4],
+                           parts[5], parts[6], conditions, is_forced, parts[7], parts[8]));
 }
 
 void packet_writer::add(shard_id shard, const attempt_ended& answer) {
@@ -101,6 +104,9 @@ attempt read_call(const wire::WorkerCall& call, std::uint64_t session, time_poin
                         GetString(call.tag())},
                        GetString(call.idempotency_key()),
                        static_cast<call_request::action>(call.action())};
+  if (call.claims() != nullptr)
+    request.message.by =
+      std::make_shared<const caller>(caller{GetString(call.subject()), call.claims()->str()});
   request.is_forced = call.is_forced();
   if (call.if_match() != nullptr)
     for (const auto* tag : *call.if_match())

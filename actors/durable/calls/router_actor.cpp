@@ -344,9 +344,10 @@ private:
   }
 
   /// The release 0.3.0 would ignore a condition, and make a change that the caller has ruled out. It would
-  /// answer a request that it does not know as if it had carried it out, and would drop a new field.
+  /// answer a request that it does not know as if it had carried it out, and would drop a new field or the
+  /// caller.
   std::optional<call_outcome> objection_of_old_release(const call_request& request) const {
-    if (!request.if_match.empty() || request.asks > call_request::action::discard)
+    if (!request.if_match.empty() || request.message.by || request.asks > call_request::action::discard)
       return unexpected(call_error{
         call_errc::unavailable, "the actor is on a worker whose release is too old for this request", true});
     if (has_unknown_field(request.message.table, request.message.body, new_fields_))

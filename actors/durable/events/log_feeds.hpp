@@ -35,7 +35,7 @@ struct log_news {
   /// The page as server-sent events. The readers take it one after the other, and the first one that needs
   /// this text writes it for all.
   std::string events;
-  bool is_whole = false; ///< Whether that text has all entries of the page.
+  std::optional<call_error> failure = {}; ///< Why that text ends before the page does.
 };
 
 class log_reader {

@@ -72,7 +72,7 @@ void flow_frame::take_exception(flow_slot& own) {
 // ---- turns
 
 flow_frame::flow_frame(const kind& of, const flow_record& record, bool is_strict)
-  : self(record.start.to), sender(record.start.from), id(record.id),
+  : self(record.start.to), sender(record.start.from), by(record.start.by), id(record.id),
     handler_(of.handler_for(record.start.table)), program_version_(of.version), is_strict_(is_strict),
     next_step_(record.first_step) {
   if (handler_ == nullptr || handler_->begin_flow == nullptr || handler_->answer_table != record.answer_table)
@@ -252,7 +252,7 @@ std::optional<std::string> flow_frame::with(std::string name, std::string type, 
   auto* const noted = note({step_sort::with, std::move(name), std::move(type)});
   try {
     if (noted != nullptr && draft_ != nullptr)
-      noted->result = draft_->with({.to = self, .from = sender}, use);
+      noted->result = draft_->with({.to = self, .from = sender, .by = by}, use);
   } catch (...) {
     fail(error_of_exception().text);
   }

@@ -115,6 +115,7 @@ public:
 
   const actor_name self;
   const actor_name sender;
+  const std::shared_ptr<const caller> by;
   const std::uint64_t id;
   // These three are those of the latest turn.
   std::uint64_t time_ms = 0;

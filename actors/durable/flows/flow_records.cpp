@@ -138,12 +138,16 @@ std::string encode(const flow_record& record) {
                          out.add(record.fingerprint.bytes),
                          out.add(record.fingerprint.meaning),
                          out.add(record.waits_for),
-                         out.add(record.trouble)};
-  const auto& [start, answer_table, answers_key, fingerprint, meaning, waits_for, trouble] = parts;
-  return out.finish(wire::CreateDurableFlow(
-    out, record.id, start, answer_table, answers_key, fingerprint, meaning, record.first_turn,
-    record.next_turn, record.end_turn, record.first_step, record.bytes, record.alarm, record.is_cancelled,
-    record.changed_ms, waits_for, trouble, add_outcome(out, record.outcome), record.kept_ms));
+                         out.add(record.trouble),
+                         out.add(record.start.who().subject),
+                         out.add(record.start.who().claims)};
+  const auto& [start, answer_table, answers_key, fingerprint, meaning, waits_for, trouble, subject, claims] =
+    parts;
+  return out.finish(
+    wire::CreateDurableFlow(out, record.id, start, answer_table, answers_key, fingerprint, meaning,
+                            record.first_turn, record.next_turn, record.end_turn, record.first_step,
+                            record.bytes, record.alarm, record.is_cancelled, record.changed_ms, waits_for,
+                            trouble, add_outcome(out, record.outcome), record.kept_ms, subject, claims));
 }
 
 template <>
@@ -152,6 +156,8 @@ std::optional<flow_record> decode(const std::string& value) {
   auto start = root == nullptr ? std::nullopt : decode<letter>(string_of(root->start()));
   if (!start)
     return std::nullopt;
+  if (auto claims = string_of(root->claims()); !claims.empty())
+    start->by = std::make_shared<const caller>(caller{string_of(root->subject()), std::move(claims)});
   return flow_record{root->id(),
                      *std::move(start),
                      string_of(root->answer_table()),

@@ -98,8 +98,8 @@ class event_stream final : public http_body,
                            public log_reader,
                            public std::enable_shared_from_this<event_stream> {
 public:
-  event_stream(shown_collection log, std::optional<log_position> after)
-    : log_(std::move(log)), after_(after) {}
+  event_stream(shown_collection log, std::optional<log_position> after, bool is_public)
+    : log_(std::move(log)), after_(after), is_public_(is_public) {}
 
   void next(taker wanted) override {
     // A page can have megabytes, which each of many readers would otherwise copy at once.
@@ -112,15 +112,17 @@ public:
     }
     std::string piece{unsent_.substr(0, event_piece_bytes)};
     unsent_.remove_prefix(piece.size());
-    wanted(std::move(piece));
+    wanted(piece.empty() ? std::exchange(last_event_, {}) : std::move(piece));
   }
 
   void take(const std::shared_ptr<log_news>& news) override {
-    if (news->events.empty())
+    if (news->events.empty() && !news->failure)
       write_events(*news);
     news_ = news;
     unsent_ = news->events;
-    has_failed_ = !news->is_whole;
+    has_failed_ = news->failure.has_value();
+    if (news->failure)
+      last_event_ = failure_event(*news->failure);
     if (news->page && news->page->is_reset && !after_) // A reader without a position has missed nothing.
       unsent_.remove_prefix(unsent_.find("\n\n") + 2);
     if (news->page)
@@ -129,13 +131,21 @@ public:
   }
 
 private:
+  /// After a mere comment, the client connects again.
+  std::string failure_event(const call_error& why) const {
+    if (is_public_ && !may_pass(why))
+      log_.service->settings.links.context.line(
+        log_level::error, fmt::format("a public reader of {} {} has failed: {}", log_.actor.kind,
+                                      printable(log_.actor.key), why.text));
+    return (may_pass(why) ? ": " : "event: failed\ndata: ") +
+           json::serialize(
+             json::object{{"error", is_public_ ? public_failure_text(!may_pass(why)) : why.text}}) +
+           "\n\n";
+  }
+
   /// JSON has no line breaks, so no entry can pass for a further field or event.
   void write_events(log_news& news) const {
-    // After a mere comment, the client connects again.
-    const auto fail = [&](const call_error& why) {
-      news.events += (may_pass(why) ? ": " : "event: failed\ndata: ") +
-                     json::serialize(json::object{{"error", why.text}}) + "\n\n";
-    };
+    const auto fail = [&](const call_error& why) { news.failure = why; };
     if (!news.page)
       return fail(news.page.error());
     auto at = news.page->start();
@@ -149,14 +159,15 @@ private:
       ++at.number;
       news.events += fmt::format("id: {}\ndata: {}\n\n", event_id(at), json::serialize(*value));
     }
-    news.is_whole = true;
   }
 
   shown_collection log_;
   std::optional<log_position> after_;
+  bool is_public_;
   taker wanted_;
   std::shared_ptr<log_news> news_;
   std::string_view unsent_; // A part of the text in news_.
+  std::string last_event_;  // Tells of a failure.
   bool has_failed_ = false;
 };
 
@@ -176,33 +187,6 @@ expected<json::object, call_error> log_page_json(const shown_collection& log, bo
                       {"last", page.last},
                       {"reset", page.is_reset && has_position},
                       {"next", event_id(at)}};
-}
-
-void serve_log(const worker_pointer& service, const http_request& request, const http_reply& reply) {
-  const auto log = collection_for(service, true, request, reply);
-  const auto limit = log ? limit_in(request, reply) : std::nullopt;
-  if (!limit)
-    return;
-  // A browser that connects again sends its first URL, so the header has the later position.
-  const auto given =
-    request.header("last-event-id").empty() ? request.parameter("after") : request.header("last-event-id");
-  const auto after = position_in(given);
-  if (!after && !given.empty())
-    return reply(rejection(400, "after and Last-Event-ID are the number of an entry, or the id of an event"));
-  // A stream begins even if the actor cannot be reached, as browsers give up for good after any other status.
-  if (typed::lower_case(request.header("accept")).find("text/event-stream") != std::string::npos)
-    return reply({.content_type = "text/event-stream",
-                  .headers = {{"Cache-Control", "no-store, no-transform"}, {"X-Accel-Buffering", "no"}},
-                  .stream = std::make_shared<event_stream>(*log, after),
-                  .is_live = true});
-  service->client->call(
-    {.message = {.to = log->actor,
-                 .body = encode(log_read{after.value_or(log_position{}), *limit}),
-                 .tag = std::string{log->kept->name}},
-     .asks = call_request::action::read_log},
-    http_call_timeout, [=](const call_outcome& outcome) {
-      reply_with(reply, page_in(outcome).and_then(std::bind_front(log_page_json, *log, after.has_value())));
-    });
 }
 
 // ---- maps
@@ -254,8 +238,37 @@ void serve_map(const worker_pointer& service, const http_request& request, const
 
 } // namespace
 
+void serve_log_to(bool is_public, const worker_pointer& service, const http_request& request,
+                  const http_reply& reply) {
+  const auto log = collection_for(service, true, request, reply);
+  const auto limit = log ? limit_in(request, reply) : std::nullopt;
+  if (!limit)
+    return;
+  // A browser that connects again sends its first URL, so the header has the later position.
+  const auto given =
+    request.header("last-event-id").empty() ? request.parameter("after") : request.header("last-event-id");
+  const auto after = position_in(given);
+  if (!after && !given.empty())
+    return reply(rejection(400, "after and Last-Event-ID are the number of an entry, or the id of an event"));
+  // A stream begins even if the actor cannot be reached, as browsers give up for good after any other status.
+  if (typed::lower_case(request.header("accept")).find("text/event-stream") != std::string::npos)
+    return reply({.content_type = "text/event-stream",
+                  .headers = {{"Cache-Control", "no-store, no-transform"}, {"X-Accel-Buffering", "no"}},
+                  .stream = std::make_shared<event_stream>(*log, after, is_public),
+                  .is_live = true});
+  service->client->call(
+    {.message = {.to = log->actor,
+                 .body = encode(log_read{after.value_or(log_position{}), *limit}),
+                 .tag = std::string{log->kept->name}},
+     .asks = call_request::action::read_log},
+    http_call_timeout, [=](const call_outcome& outcome) {
+      reply_with(reply, page_in(outcome).and_then(std::bind_front(log_page_json, *log, after.has_value())));
+    });
+}
+
 std::vector<api_route> collection_routes(const worker_pointer& service) {
-  return {route_of(service, "GET", "/*/*/_logs/*", serve_log, {"after", "limit"}),
+  return {route_of(service, "GET", "/*/*/_logs/*",
+                   [](const auto&... given) { serve_log_to(false, given...); }, {"after", "limit"}),
           route_of(service, "GET", "/*/*/_maps/*", serve_map, {"after", "limit"})};
 }
 

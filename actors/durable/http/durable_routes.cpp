@@ -13,6 +13,7 @@
 #include "actors/durable/leases/shared_membership.hpp"
 #include "actors/durable/shard/shared_status.hpp"
 #include "actors/durable/snapshot/cut_reader.hpp"
+#include "actors/runtime/trace/active_trace.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
 #include "messages/types/http_effect.hpp"
@@ -78,37 +79,12 @@ bool is_repeatable(const kind& of, const call_request& call) {
   return call.asks == call_request::action::inspect || (of.is_stored() && !call.idempotency_key.empty());
 }
 
-void serve_call(const worker_pointer& service, const http_request& request, const http_reply& reply) {
-  auto segments = segments_of(request);
-  const auto* const of = kind_for(*service, segments.at(0), reply);
-  const auto* const handler = of == nullptr ? nullptr : callable_handler(*of, segments.at(2), reply);
-  if (handler == nullptr)
-    return;
-  auto wanted =
-    call_for({std::move(segments[0]), std::move(segments[1])}, call_request::action::handle, request, reply);
-  if (!wanted)
-    return;
-  wanted->message.table = handler->table;
-  const auto permit = handler->begin_flow != nullptr ? permit_to_wait(*service, request) : nullptr;
-  wanted->is_detached = handler->begin_flow != nullptr && !permit;
-  const bool can_repeat = is_repeatable(*of, *wanted);
-  auto ask = [=, call = *std::move(wanted)](const expected<std::string, http_response>& text) mutable {
-    if (!text)
-      return reply(with_effect(text.error(), false));
-    auto body = table_from_text(*find_table(handler->table), *text);
-    if (!body)
-      return reply(rejection(400, body.error().text));
-    call.message.body = *std::move(body);
-    auto answer = [=, actor = call.message.to, held = permit](const call_outcome& outcome) {
-      // During an upgrade, the handler may only be a flow on the worker that has the actor.
-      if (handler->begin_flow != nullptr || (!outcome && outcome.error().code == call_errc::running))
-        return reply(response_of_flow(actor, handler->answer_table, outcome, can_repeat));
-      reply(outcome ? json_of(message_to_json(handler->answer_table, *outcome))
-                    : response_to(outcome.error(), can_repeat));
-    };
-    service->client->call(std::move(call), http_call_timeout, std::move(answer));
-  };
-  read_whole(request, std::move(ask), json_bytes_max);
+bool is_trace_due(time_point now) {
+  thread_local time_point next;
+  if (now < next)
+    return false;
+  next = now + std::chrono::milliseconds{10};
+  return true;
 }
 
 // ---- looking at actors
@@ -258,6 +234,46 @@ void serve_keys(const worker_pointer& service, const http_request& request, cons
 
 } // namespace
 
+void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer& service,
+                   const http_request& request, const http_reply& reply) {
+  auto segments = segments_of(request);
+  const auto* const of = kind_for(*service, segments.at(0), reply);
+  const auto* const handler = of == nullptr ? nullptr : callable_handler(*of, segments.at(2), reply);
+  if (handler == nullptr)
+    return;
+  auto wanted =
+    call_for({std::move(segments[0]), std::move(segments[1])}, call_request::action::handle, request, reply);
+  if (!wanted)
+    return;
+  wanted->message.by = by;
+  wanted->message.table = handler->table;
+  const auto permit = handler->begin_flow != nullptr ? permit_to_wait(*service, request) : nullptr;
+  wanted->is_detached = handler->begin_flow != nullptr && !permit;
+  const bool can_repeat = is_repeatable(*of, *wanted);
+  auto ask = [=, call = *std::move(wanted)](const expected<std::string, http_response>& text) mutable {
+    if (!text)
+      return reply(with_effect(text.error(), false));
+    auto body = table_from_text(*find_table(handler->table), *text);
+    if (!body)
+      return reply(rejection(400, body.error().text));
+    call.message.body = *std::move(body);
+    auto answer = [=, actor = call.message.to, held = permit](const call_outcome& outcome) {
+      // During an upgrade, the handler may only be a flow on the worker that has the actor.
+      if (handler->begin_flow != nullptr || (!outcome && outcome.error().code == call_errc::running))
+        return reply(response_of_flow(actor, handler->answer_table, outcome, can_repeat));
+      reply(outcome ? json_of(message_to_json(handler->answer_table, *outcome))
+                    : response_to(outcome.error(), can_repeat));
+    };
+    // The operator's server begins traces itself. An end user must not choose a trace, or how many there are.
+    std::optional<trace_step> step;
+    if (const auto& context = service->settings.links.context;
+        call.message.by && is_trace_due(context.clock->now()))
+      step.emplace(context, "public call", trace_context{});
+    service->client->call(std::move(call), http_call_timeout, std::move(answer));
+  };
+  read_whole(request, std::move(ask), json_bytes_max);
+}
+
 std::vector<api_route> durable_routes(const worker_pointer& service) {
   const auto overview = [service](const http_request&, const http_reply& reply) {
     reply(json_of(overview_of(*service)));
@@ -267,7 +283,7 @@ std::vector<api_route> durable_routes(const worker_pointer& service) {
     route_of(service, "GET", "/*", serve_keys, {"after", "limit", "by", "is", "from", "until", "backward"}),
     route_of(service, "GET", "/*/*", serve_actor),
     route_of(service, "DELETE", "/*/*", serve_actor, {"work", "after"}),
-    route_of(service, "POST", "/*/*/*", serve_call)};
+    route_of(service, "POST", "/*/*/*", [](const auto&... given) { serve_call_by(nullptr, given...); })};
   for (auto* const further :
        {work_routes, collection_routes, flow_routes, pause_routes, dead_letter_routes, cut_routes})
     std::ranges::move(further(service), std::back_inserter(routes));

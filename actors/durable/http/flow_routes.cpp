@@ -177,6 +177,40 @@ void serve_flows(const worker_pointer& service, const http_request& request, con
 
 } // namespace
 
+/// A shard does not keep the record of an open flow in memory, so that record comes from the store. A flow's
+/// caller never changes, so the check still holds when the request is served.
+void serve_own_flow(const std::string& subject, const worker_pointer& service, const http_request& request,
+                    const http_reply& reply) {
+  const auto flow = flow_for(*service, request, reply);
+  if (!flow)
+    return;
+  const auto serve_if_own = [=](const call_outcome& stored) {
+    if (!stored && stored.error().code != call_errc::not_found && stored.error().code != call_errc::running)
+      return reply(failed_read(stored.error()));
+    if (const auto record = stored ? decode<flow_record>(*stored) : std::nullopt;
+        !record || record->start.who().subject != subject)
+      return reply(rejection(404, "this caller has no such flow, or the flow's result has expired"));
+    if (request.method == "GET")
+      return serve_result(service, request, reply);
+    // The answer for operators would show the flow's steps and exceptions.
+    serve_command(service, request, [reply](const http_response& full) {
+      reply(full.status == 200 ? json_response("{}") : full);
+    });
+  };
+  const auto take_open = [=](const actor_store::result<listing>& found) {
+    if (!found)
+      reply(failed_read({call_errc::unavailable, describe(found.error())}));
+    else if (found->records.empty())
+      service->client->call(flow->read(), http_call_timeout, serve_if_own);
+    else
+      serve_if_own(found->records.front().value);
+  };
+  const shard_range keys{
+    shard_of(flow->actor, service->statuses.size()),
+    {flow_key(flow->actor, flow->id), flow_key(flow->actor, flow->id, 1), listing_bytes_max}};
+  post(service->addresses.store, listing_order{{{keys}, 1}, {service->settings.links.caller, take_open}});
+}
+
 std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request) {
   constexpr long waiters_max = 1'024;
   const bool prefers_async = std::ranges::any_of(request.headers, [](const auto& header) {

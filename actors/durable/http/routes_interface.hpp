@@ -36,6 +36,21 @@ boost::json::object index_json(const kind& of, const kind::index& by);
 /// Serves `DELETE KIND/KEY?work=true`.
 void delete_with_work(const worker_pointer& service, const http_request& request, const http_reply& reply);
 
+// ---- for the public port, once it has checked what is open and allowed
+
+/// `by` is null for an operator.
+void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer& service,
+                   const http_request& request, const http_reply& reply);
+void serve_log_to(bool is_public, const worker_pointer& service, const http_request& request,
+                  const http_reply& reply);
+/// Serves GET and DELETE for a flow. The flow of another subject looks like one that does not exist.
+void serve_own_flow(const std::string& subject, const worker_pointer& service, const http_request& request,
+                    const http_reply& reply);
+inline const char* public_failure_text(bool is_final) {
+  return is_final ? "the request has failed, and the server's log says why"
+                  : "the service is not available now";
+}
+
 // ---- requests
 
 /// Returns the segments of the path behind /api/v1/durable. The path is split before it is decoded, or an

@@ -251,6 +251,12 @@ std::optional<dispatcher::call_result> dispatcher::begin_call(shard_data& data, 
                                                               bool has_room, time_point now,
                                                               std::optional<turn_job>& job) {
   const auto& request = *call.request;
+  // During an upgrade, only the newer program may open the message. The older handler would not look at its
+  // caller.
+  if (request.message.by &&
+      !find_handler(*kinds_, request.message).map(&kind::handler::is_open).value_or(false))
+    return call_result{unexpected(
+      call_error{call_errc::unavailable, "the worker that has the actor does not open this message", true})};
   if (!is_in_memory(request.message.to))
     return begin_once(data, call, has_room, now, job);
   if (data.is_paused(request.message.to))

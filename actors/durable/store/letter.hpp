@@ -4,9 +4,11 @@
 // them. Letters are plain values, which any thread may own.
 #pragma once
 
+#include "actors/durable/api/caller.hpp"
 #include "messages/types/trace_context.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 namespace troupe::durable {
@@ -59,7 +61,9 @@ struct letter {
   std::uint64_t deadline_ms = 0; ///< When that limit is reached, by the time of the task's shard.
   bool is_answer = false;        ///< This message ends a question or a task of its receiver.
   flow_step waiter = {}; ///< The step that waits for the end of this question or task, or for this answer.
+  std::shared_ptr<const caller> by = nullptr; ///< Null unless this is a call on the public port.
 
+  const caller& who() const { return by ? *by : caller::none(); }
   bool answers_flow() const { return is_answer && waiter.flow != 0; }
 };
 

@@ -101,8 +101,9 @@ private:
   void begin_calls(user& who, std::vector<durable::call_record> calls) {
     for (auto& call : calls) {
       if (call.follows) {
-        readers_.connect(readers_.add(call.message), client_->actors(),
-                         [to = inbox_](auto work) { to->put(std::move(work)); });
+        if (is_admitted(call))
+          readers_.connect(readers_.add(call.message), client_->actors(),
+                           [to = inbox_](auto work) { to->put(std::move(work)); });
         continue;
       }
       call.begun = now();
@@ -114,10 +115,10 @@ private:
   }
 
   void try_call(user& who, std::size_t index) {
-    client_->actors().call(request_of(calls_[index], index), 2s,
-                           [this, &who, index, to = inbox_](const durable::call_outcome& outcome) {
-                             to->put([this, &who, index, outcome] { take_outcome(who, index, outcome); });
-                           });
+    send_call(client_->actors(), calls_[index], index, 2s,
+              [this, &who, index, to = inbox_](const durable::call_outcome& outcome) {
+                to->put([this, &who, index, outcome] { take_outcome(who, index, outcome); });
+              });
   }
 
   void take_outcome(user& who, std::size_t index, const durable::call_outcome& outcome) {

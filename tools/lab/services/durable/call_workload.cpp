@@ -135,7 +135,8 @@ private:
   void begin_calls(std::vector<durable::call_record> calls) {
     for (auto& call : calls) {
       if (call.follows) {
-        readers_[database_->readers.add(call.message)] = now();
+        if (is_admitted(call))
+          readers_[database_->readers.add(call.message)] = now();
         continue;
       }
       call.begun = now();
@@ -202,8 +203,8 @@ private:
     if (!node || nodes.life(*node)->tree() == nullptr)
       return;
     operations_[index].on = *node;
-    durable::actors{tree_host{*nodes.life(*node)->tree()}}.call(
-      request_of(call, index), call_timeout,
+    send_call(
+      durable::actors{tree_host{*nodes.life(*node)->tree()}}, call, index, call_timeout,
       handed_over([this, index, node = *node](const auto& outcome) { take_outcome(index, node, outcome); }));
   }
 
@@ -308,10 +309,18 @@ operation_record operation_of(const durable::call_record& call) {
           calls_spec::kind};
 }
 
-durable::call_request request_of(const durable::call_record& call, std::size_t index) {
+bool is_admitted(const durable::call_record& call) {
+  const auto* const of = durable::find_kind(this_program().kinds, call.message.to.kind);
+  return of == nullptr || of->admits(call.message);
+}
+
+void send_call(const durable::actors& through, const durable::call_record& call, std::size_t index,
+               duration timeout, std::function<void(durable::call_outcome)> done) {
+  if (!is_admitted(call))
+    return done(unexpected(durable::call_error{durable::call_errc::refused, durable::forbidden_text}));
   const auto* const handler = simulated_handler(call.message);
   const bool has_key = call.is_repeated && handler != nullptr && !handler->is_const;
-  return {call.message, has_key ? std::to_string(index) : ""};
+  through.call({call.message, has_key ? std::to_string(index) : ""}, timeout, std::move(done));
 }
 
 void end_call(durable::call_record& call, operation_record& operation, const durable::call_outcome& outcome,

@@ -3,6 +3,7 @@
 // history. The program's own workloads and checks (node/program.hpp) are found here, too.
 #pragma once
 
+#include "actors/durable/api/actors.hpp"
 #include "actors/durable/api/lab_parts.hpp"
 #include "tools/lab/services/services.hpp"
 
@@ -41,8 +42,11 @@ std::vector<durable::kind> lab_kinds(std::uint32_t upgrades);
 
 // What the simulator and worker processes do with the calls of a workload.
 operation_record operation_of(const durable::call_record& call);
-/// `index` is unique to the call.
-durable::call_request request_of(const durable::call_record& call, std::size_t index);
+/// `index` is unique to the call. If the public port would turn the call down, `done` runs at once.
+void send_call(const durable::actors& through, const durable::call_record& call, std::size_t index,
+               duration timeout, std::function<void(durable::call_outcome)> done);
+/// Whether the public port would admit this call or reader of user::as().
+bool is_admitted(const durable::call_record& call);
 /// Whether a repeat would end in the same way.
 inline bool is_final(const durable::call_outcome& outcome) {
   return outcome || outcome.error().code < durable::call_errc::overloaded ||

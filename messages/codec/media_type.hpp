@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-namespace troupe::folders {
+namespace troupe {
 
 constexpr std::string_view unknown_media_type = "application/octet-stream";
 
@@ -93,4 +93,4 @@ inline std::string media_type_of(std::string_view name) {
   return std::string{type} + (is_plain_text ? "; charset=utf-8" : "");
 }
 
-} // namespace troupe::folders
+} // namespace troupe

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A webhook turns the request of another service into a message for an actor (docs/guides/public-port.md,
+// "Webhooks"). Its function runs on a thread for handlers, and may run for several requests at once.
+#pragma once
+
+#include "actors/durable/api/call.hpp"
+#include "actors/durable/api/turn.hpp"
+
+namespace troupe::durable {
+
+struct webhook_request {
+  std::string body; ///< The bytes as they were sent, which a signature covers.
+  std::vector<std::pair<std::string, std::string>> headers = {}; ///< The names are in lower case.
+  std::vector<std::pair<std::string, std::string>> query = {};
+  const surroundings* around = &no_surroundings();
+
+  // These three return "" for what is missing.
+  std::string header(std::string_view name) const;
+  std::string parameter(std::string_view name) const;
+  /// Reads a body in JSON like caller::claim(), as in `field("/data/object/id")`.
+  std::string field(std::string_view name) const { return json_field(body, name); }
+
+  /// Like turn::context().
+  template <class Context>
+  Context& context() const {
+    return *static_cast<Context*>(around->context_as(typeid(Context)));
+  }
+};
+
+/// Whether `signature` is the HMAC-SHA256 of `content`, in hexadecimal or base64, with or without `sha256=`
+/// before it. The comparison takes constant time. An empty secret signs nothing, so a forgotten setting opens
+/// no webhook.
+bool is_signed(std::string_view content, std::string_view secret, std::string_view signature);
+
+/// What a webhook returns. With `{}`, the request is confirmed, and no actor gets a message.
+using webhook_call = std::optional<call_request>;
+
+/// Senders repeat their requests, so pass the id of their event as the idempotency key.
+template <class Kind, class Message>
+webhook_call webhook_to(std::string key, const Message& message, std::string idempotency_key) {
+  require_message<Kind, Message>();
+  return call_request{{letter_role::message,
+                       {Kind::kind, std::move(key)},
+                       std::string{codec<Message>::table},
+                       codec<Message>::pack(message)},
+                      std::move(idempotency_key)};
+}
+
+struct webhook {
+  std::string name; ///< The public port serves `POST /hooks/NAME`.
+  /// Anybody can send the request, so this function must check it, and otherwise throw `troupe::refused`.
+  std::function<webhook_call(const webhook_request&)> read;
+};
+
+} // namespace troupe::durable

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/http/public_interface.hpp"
+
+#include "actors/durable/calls/client_interface.hpp"
+#include "actors/durable/http/json/table_json.hpp"
+#include "actors/durable/http/routes_interface.hpp"
+#include "actors/durable/shard/turn_runner.hpp"
+#include "messages/codec/hex.hpp"
+#include "messages/codec/utf8.hpp"
+#include "messages/crypto/sha256.hpp"
+#include "messages/types/http_effect.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::durable {
+namespace {
+
+/// The text of an exception or of the store may have secrets, or the data of other users.
+http_reply without_details(const worker_pointer& service, const http_request& request, http_reply reply) {
+  return [service, path = request.raw_path, reply = std::move(reply)](http_response response) {
+    if (response.status >= 500) {
+      service->settings.links.context.line(
+        response.status == 500 ? log_level::error : log_level::debug,
+        fmt::format("the public request {} has failed: {}", printable(path, printed_max), response.body));
+      response.body = with_effect(http_error(response.status, public_failure_text(response.status == 500)),
+                                  json_field(response.body, "may_have_happened") != "false")
+                        .body;
+    }
+    reply(std::move(response));
+  };
+}
+
+enum class public_route : std::uint8_t { none, call, log, flow };
+
+public_route open_route_of(const kind& of, const std::string& method,
+                           const std::vector<std::string>& segments) {
+  for (const auto& each : of.handlers) {
+    if (each.is_open && segments.size() == 3 && method == "POST" && short_name_of(each.table) == segments[2])
+      return public_route::call;
+    if (each.is_open && each.begin_flow != nullptr && segments.size() == 4 && segments[2] == "_flows" &&
+        (method == "GET" || method == "DELETE"))
+      return public_route::flow;
+  }
+  const auto* const log = segments.size() == 4 && segments[2] == "_logs" && method == "GET"
+                            ? of.collection_named(segments[3])
+                            : nullptr;
+  return log != nullptr && log->is_open ? public_route::log : public_route::none;
+}
+
+void deliver_webhook(const worker_pointer& service, const webhook& hook, const webhook_request& request,
+                     const http_reply& reply) try {
+  auto call = hook.read(request);
+  if (!call)
+    return reply(json_response("{}"));
+  const bool has_key = !call->idempotency_key.empty();
+  if (has_key) // Two senders may number their events alike.
+    call->idempotency_key = to_hex(sha256({as_bytes(hook.name + '/'), as_bytes(call->idempotency_key)}));
+  call->is_detached = true; // Senders give up after a few seconds.
+  const auto handler = find_handler(service->settings.kinds, call->message);
+  if (!handler)
+    throw std::logic_error{handler.error().text};
+  service->client->call(*std::move(call), http_call_timeout, [=](const call_outcome& outcome) {
+    reply(outcome ? json_of(message_to_json((*handler)->answer_table, *outcome))
+          : outcome.error().code == call_errc::running ? http_response{.status = 202, .body = "{}"}
+                                                       : response_to(outcome.error(), has_key));
+  });
+} catch (...) {
+  const auto error = error_of_exception();
+  reply(rejection(error.code == call_errc::refused ? 403 : 500, error.text));
+}
+
+} // namespace
+
+public_routes::public_routes(const service_host& host)
+  : service_(std::any_cast<worker_pointer>(*host.handles_of(service_name))) {}
+
+/// The routes below read the path with the same segments_of(), so no encoding can name one actor here and
+/// another there.
+void public_routes::serve(const std::shared_ptr<const caller>& who, const http_request& request,
+                          http_reply reply) const {
+  const auto segments = segments_of(request);
+  const auto* const of = find_kind(service_->settings.kinds, segments.at(0));
+  const auto route = of == nullptr ? public_route::none : open_route_of(*of, request.method, segments);
+  if (route == public_route::none)
+    return reply(rejection(404, "nothing is open here: /api/v1/openapi.json lists what is"));
+  if (segments[1].empty() || segments[1].size() > key_max)
+    return reply(rejection(400, fmt::format("a key has 1 to {} bytes", key_max)));
+  // With If-Match, a caller could test guesses about the whole state. A forced end would skip a flow's
+  // compensations.
+  if (std::ranges::count(request.headers, "if-match", &http_fields::value_type::first) > 0 ||
+      request.has_parameter("force"))
+    return reply(rejection(400, "If-Match and force are only for operators"));
+  reply = without_details(service_, request, std::move(reply));
+  try {
+    if (!of->allows(*who, segments[1]))
+      throw refused{forbidden_text};
+    if (route == public_route::flow && who->subject.empty())
+      throw refused{"without a token, repeat the call with its Idempotency-Key to get the result"};
+  } catch (...) {
+    const auto error = error_of_exception();
+    return reply(rejection(error.code != call_errc::refused ? 500
+                           : who->subject.empty()           ? 401
+                                                            : 403,
+                           error.text));
+  }
+  if (route == public_route::call)
+    serve_call_by(who, service_, request, reply);
+  else if (route == public_route::log)
+    serve_log_to(true, service_, request, reply);
+  else
+    serve_own_flow(who->subject, service_, request, reply);
+}
+
+void public_routes::serve(const webhook& hook, const http_request& request, http_reply reply) const {
+  auto take_body = [service = service_, hook,
+                    raw = webhook_request{"", request.headers, request.query, &service_->settings.around},
+                    reply = without_details(service_, request, std::move(reply))](
+                     expected<std::string, http_response> body) mutable {
+    if (!body)
+      return reply(with_effect(body.error(), false));
+    raw.body = *std::move(body);
+    service->client->call_back(
+      [=, whole = std::move(raw)](const call_outcome&) { deliver_webhook(service, hook, whole, reply); }, {});
+  };
+  read_whole(request, std::move(take_body), SIZE_MAX); // The server has the limit.
+}
+
+} // namespace troupe::durable

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Signed JSON Web Tokens (RFC 7519), and the key sets that verify them (RFC 7517). A key decides its
+// algorithm, and nothing in a token can name another key or algorithm (RFC 8725). A key_set never changes, so
+// any thread may use it.
+#pragma once
+
+#include "messages/types/expected.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace troupe {
+
+constexpr std::size_t web_token_max = 8'192;
+constexpr std::size_t subject_max = 255;
+
+struct token_rules {
+  std::string issuer;
+  std::string audience;
+};
+
+struct valid_token {
+  std::string subject;
+  std::string claims;
+  std::uint64_t expires_ms;
+};
+
+struct token_error {
+  std::string text;       ///< It quotes nothing from the token.
+  bool lacks_key = false; ///< A newer key set might accept the token.
+};
+
+class key_set {
+public:
+  static constexpr std::size_t keys_max = 100;
+
+  /// Reads a set, or a single key. Keys that cannot be used are left out, but the set must not consist of
+  /// those. Without `is_private`, that includes each secret, as anybody could have read it.
+  static expected<key_set, explained> parse(std::string_view json, bool is_private);
+  /// Returns the text of a set with one new secret for HS256.
+  static std::string generate();
+
+  bool empty() const { return keys_.empty(); }
+  expected<valid_token, token_error> verify(std::string_view token, const token_rules& rules,
+                                            std::uint64_t now_ms) const;
+  /// Makes a token with the first key that has a private part.
+  expected<std::string, explained> sign(std::string_view claims) const;
+
+private:
+  struct key {
+    std::string id;
+    std::string algorithm;
+    std::string json;
+  };
+  std::vector<key> keys_;
+};
+
+/// Whether `signature` is the HMAC-SHA256 of `content`, in hexadecimal or base64. The comparison takes
+/// constant time.
+bool is_hmac_of(std::string_view content, std::string_view secret, std::string_view signature);
+
+} // namespace troupe

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Decides what a request on the public port gets. Each call passes these checks in turn: the origin of its
+// page, its token, the limits of its caller, and then what the program opens and allows.
+#pragma once
+
+#include "actors/durable/http/public_interface.hpp"
+#include "node/public/caller_limits.hpp"
+#include "node/public/token_checker.hpp"
+
+namespace troupe {
+
+/// The handler must outlive its server. Answers that come later do not use the handler.
+class public_handler {
+public:
+  public_handler(const service_host& host, public_settings with, std::vector<durable::webhook> hooks);
+
+  void serve(const http_request& request, http_reply reply);
+  bool has_keys() const { return !tokens_ || tokens_->has_keys(); }
+
+private:
+  bool allows_origin(const http_request& request) const;
+  void identify(const http_request& request, http_reply reply, bool may_refresh);
+  void serve_caller(const identity_pointer& identity, const http_request& request, http_reply reply);
+  void open_socket(const identity_pointer& identity, const http_request& request, const http_reply& reply);
+  http_reply admit(const identified_caller& identity, const http_request& request, http_reply reply);
+  std::string address_of(const http_request& request) const;
+
+  const public_settings with_;
+  const node_context context_;
+  const std::vector<durable::webhook> hooks_;
+  const durable::public_routes actors_;
+  std::map<std::string, http_response> documents_;
+  caller_limits limits_;
+  std::optional<token_checker> tokens_; // Its thread uses the other members, so it has to end first.
+};
+
+} // namespace troupe

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "node/public/public_settings.hpp"
+
+#include "actors/durable/api/limits.hpp"
+#include "actors/runtime/state_interface.hpp"
+#include "messages/codec/typed_text.hpp"
+#include "node/api/metrics_text.hpp"
+#include "node/public/site_folder.hpp"
+#include "node/public/token_checker.hpp"
+#include "transport/http/http_client.hpp"
+#include "transport/http/https_context.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe {
+namespace {
+
+std::string canonical_origin(std::string_view given) {
+  auto origin = typed::lower_case(given);
+  if (origin.ends_with('/'))
+    origin.pop_back();
+  if (origin.ends_with(origin.starts_with("https:") ? ":443" : ":80"))
+    origin.resize(origin.rfind(':'));
+  return origin;
+}
+
+expected<void, explained> check_site(const public_settings& with) {
+  if (std::error_code ignored; !std::filesystem::is_directory(with.site, ignored))
+    return unexpected(explained{fmt::format("public.site: {} is no folder", with.site)});
+  for (const auto& secret : {with.key, with.keys, std::string{"."}})
+    if (path_within(with.site, secret))
+      return unexpected(
+        explained{fmt::format("public.site would publish {}: give the site a folder of its own",
+                              secret == "." ? "the current folder" : secret)});
+  return {};
+}
+
+expected<void, explained> check_public_section(const section_values& values) {
+  const public_settings with{values};
+  const auto wrong = [](const std::string& why) { return unexpected(explained{"public." + why}); };
+  if (!with.is_on())
+    return {};
+  if (const auto at = transport::parse_http_address(with.listen); !at)
+    return wrong("listen: " + at.error().text);
+  if (with.certificate.empty() != with.key.empty())
+    return wrong("certificate and public.key are needed together");
+  if (!with.key.empty())
+    if (const auto loaded = transport::server_certificate::load(with.certificate, with.key); !loaded)
+      return wrong("certificate: " + loaded.error().text);
+  for (const auto& each : with.origins)
+    if (const auto host = each.find("://");
+        each != "*" &&
+        (host == std::string::npos || each.find_first_of("/*?#, ", host + 3) != std::string::npos))
+      return wrong(fmt::format("origins: '{}' is no origin, such as https://shop.example", each));
+  if (with.keys.empty() != with.tokens.issuer.empty() || with.keys.empty() != with.tokens.audience.empty())
+    return wrong("keys, public.issuer and public.audience are needed together");
+  if (const auto usable = check_key_source(with.keys); !usable)
+    return wrong("keys: " + usable.error().text);
+  return with.site.empty() ? expected<void, explained>{} : check_site(with);
+}
+
+} // namespace
+
+public_settings::public_settings(const section_values& values)
+  : listen(typed::canonical_host_port(values.text("listen"))), certificate(values.text("certificate")),
+    key(values.text("key")), tokens{values.text("issuer"), values.text("audience")},
+    keys(values.text("keys")), site(values.text("site")), anonymous(values.flag("anonymous")),
+    behind_proxy(values.flag("behind_proxy")), shares_port(values.flag("shares_port")),
+    calls_s(values.number("calls_s")), open_calls(values.number("open_calls")),
+    streams(values.number("streams")), body_bytes(values.number("body_bytes")) {
+  std::ranges::transform(values.list("origins"), std::back_inserter(origins), canonical_origin);
+}
+
+void add_public_section(std::vector<service>& to) {
+  if (std::ranges::count(to, public_section, &service::name) > 0)
+    return;
+  using number = std::uint64_t;
+  const std::string none;
+  std::vector table{
+    setting{"listen", "host:port of the port for end users; off: none", std::string{"off"}},
+    setting{"certificate", "PEM file with the chain of certificates; empty: plain HTTP", none}.as_path(),
+    setting{"key", "PEM file with the certificate's key", none}.as_path(),
+    setting{"origins", "other sites whose pages may call, such as https://shop.example; *: all",
+            std::vector<std::string>{}}
+      .as_path(),
+    setting{"issuer", "the claim iss that a token must have", none},
+    setting{"audience", "the claim aud that a token must have", none},
+    setting{"keys", "file or https URL of the JSON Web Key Set that verifies tokens", none}.as_path(),
+    setting{"site", "folder of static files, served at /", none}.as_path(),
+    setting{"anonymous", "pass calls without a token on to the kind's `allows`", false},
+    setting{"behind_proxy", "tell callers without a token apart by the last address in X-Forwarded-For",
+            false},
+    setting{"shares_port", "let several workers of one machine listen on this port", false},
+    setting{"calls_s", "requests a second of one subject, who may use those of 5 s at once", number{200}}
+      .range(1, 1'000'000'000),
+    setting{"open_calls", "requests of one subject that wait for their answers", number{128}}.range(
+      1, 1'000'000),
+    setting{"streams", "WebSockets and followed logs of one subject", number{64}}.range(1, 1'000'000),
+    setting{"body_bytes", "size of the body of a request, or of a WebSocket message", number{256U << 10U}}
+      .range(1'024, 8 * durable::message_max)};
+  const auto make = [](const service_links&, const section_values& values, const stored_state&) {
+    const public_settings with{values};
+    service_parts parts{.save = save_json([] { return "{}"; }), .handles = with};
+    parts.metrics = [counters = with.counters] { return http_metrics(*counters, "", "the public port"); };
+    return with.is_on() ? std::optional{parts} : std::nullopt;
+  };
+  to.push_back(
+    {.name = public_section, .settings = std::move(table), .make = make, .check = check_public_section});
+}
+
+const service* public_section_in(const std::vector<service>& all) {
+  for (const auto& each : all)
+    if (const auto* const check = each.check.target<decltype(&check_public_section)>();
+        check != nullptr && *check == check_public_section)
+      return &each;
+  return nullptr;
+}
+
+} // namespace troupe

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The section [public] of the settings (docs/guides/public-port.md).
+#pragma once
+
+#include "actors/runtime/service_interface.hpp"
+#include "messages/crypto/web_token.hpp"
+#include "transport/http/http_server.hpp"
+
+namespace troupe {
+
+constexpr auto public_section = "public";
+
+struct public_settings {
+  explicit public_settings(const section_values& values);
+
+  bool is_on() const { return !listen.empty() && listen != "off"; }
+
+  std::string listen;
+  std::string certificate;
+  std::string key;
+  std::vector<std::string> origins; ///< As browsers send them: in lower case, and without a default port.
+  token_rules tokens;
+  std::string keys;
+  std::string site;
+  bool anonymous;
+  bool behind_proxy;
+  bool shares_port;
+  std::uint64_t calls_s;
+  std::uint64_t open_calls;
+  std::uint64_t streams;
+  std::uint64_t body_bytes;
+  /// The port writes these, and the service shows them as metrics.
+  std::shared_ptr<transport::http_counters> counters = std::make_shared<transport::http_counters>();
+};
+
+/// Adds the service that has these settings, unless the program has a section of that name already. The
+/// service has no actors. Its handles are the public_settings.
+void add_public_section(std::vector<service>& to);
+/// Returns that service, or null.
+const service* public_section_in(const std::vector<service>& all);
+
+} // namespace troupe

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "node/public/site_folder.hpp"
+
+#include "actors/store/posix_file.hpp"
+#include "messages/codec/media_type.hpp"
+#include "transport/http/request_target.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace troupe {
+namespace {
+
+/// An open file, with a tag that changes with its content. The tag is empty unless this is a readable,
+/// regular file.
+struct site_file {
+  explicit site_file(const std::filesystem::path& path)
+    : descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {
+    // The tag has the time of the last change of status, as builds often give all files the same time of
+    // modification.
+    if (::fstat(descriptor.get(), &status) == 0 && S_ISREG(status.st_mode))
+      tag = fmt::format(R"("{:x}-{:x}-{:x}")", status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
+  }
+
+  store::unique_fd descriptor;
+  struct stat status{};
+  std::string tag;
+};
+
+/// Opens the file for each piece. Slow clients would otherwise hold the descriptors that the store needs.
+class site_file_body final : public http_body {
+public:
+  site_file_body(std::filesystem::path path, std::string tag, std::uint64_t first)
+    : path_(std::move(path)), tag_(std::move(tag)), offset_(static_cast<off_t>(first)) {}
+
+  void next(taker take) override {
+    const site_file file{path_};
+    std::string piece(32U << 10U, '\0');
+    const auto size =
+      file.tag == tag_ ? ::pread(file.descriptor.get(), piece.data(), piece.size(), offset_) : -1;
+    if (size <= 0)
+      return take(unexpected(explained{"the file has changed, or cannot be read"}));
+    offset_ += size;
+    piece.resize(static_cast<std::size_t>(size));
+    take(std::move(piece));
+  }
+
+private:
+  std::filesystem::path path_;
+  std::string tag_;
+  off_t offset_;
+};
+
+/// Refuses "..", and hidden files such as .git and .env. An empty segment could turn a redirect into one to
+/// another host.
+bool is_site_path(std::string_view path) {
+  constexpr std::string_view well_known = "/.well-known/";
+  return path.starts_with('/') && path.find("//") == std::string_view::npos &&
+         path.find("/.", path.starts_with(well_known) ? 1 : 0) == std::string_view::npos;
+}
+
+} // namespace
+
+std::optional<std::filesystem::path> path_within(const std::filesystem::path& folder,
+                                                 const std::filesystem::path& path) {
+  std::error_code ignored; // A failure gives an empty path.
+  const auto root = std::filesystem::canonical(folder, ignored);
+  const auto real = std::filesystem::canonical(path, ignored);
+  return !root.empty() &&
+             std::mismatch(root.begin(), root.end(), real.begin(), real.end()).first == root.end()
+           ? std::optional{real}
+           : std::nullopt;
+}
+
+http_response site_response(const std::filesystem::path& folder, const http_request& request) {
+  const auto name = request.path.ends_with('/') ? request.path + "index.html" : request.path;
+  const auto path = request.method == "GET" && is_site_path(name)
+                      ? path_within(folder, folder / name.substr(1))
+                      : std::nullopt;
+  const site_file file{path.value_or("")};
+  if (S_ISDIR(file.status.st_mode) && name == request.path) // Relative links need the slash.
+    return {.status = 307,
+            .headers = {{"Location", transport::target_of({"GET", name + '/', request.query})}}};
+  if (!path || file.tag.empty())
+    return http_error(404, "there is no such page");
+  http_response response{.content_type = media_type_of(name),
+                         .headers = {{"ETag", file.tag}, {"Cache-Control", "no-cache"}}};
+  if (file.status.st_size > 0)
+    response.file = {static_cast<std::uint64_t>(file.status.st_size),
+                     [path = *path, tag = file.tag](std::uint64_t first, std::uint64_t) {
+                       return std::make_shared<site_file_body>(path, tag, first);
+                     }};
+  return response;
+}
+
+} // namespace troupe

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "node/public/token_checker.hpp"
+
+#include "actors/store/posix_file.hpp"
+#include "messages/codec/typed_text.hpp"
+#include "transport/http/http_client.hpp"
+#include "transport/http/request_target.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe {
+namespace {
+
+constexpr std::size_t key_set_bytes_max = 1U << 20U;
+constexpr std::chrono::seconds key_fetch_limit{3};
+constexpr std::chrono::seconds key_fetch_pause{5};
+
+struct key_url {
+  transport::http_address at;
+  http_request request;
+};
+
+expected<key_url, explained> parse_key_url(const std::string& url) {
+  const auto target = transport::parse_target(url);
+  if (!target || !typed::lower_case(url).starts_with("https://"))
+    return unexpected(
+      explained{"a URL must begin with https://, or others could replace the keys on their way"});
+  const auto& host = target->authority;
+  return transport::parse_http_address(
+           host.ends_with(']') || host.find(':') == std::string::npos ? host + ":443" : host)
+    .map([&](auto at) {
+      at.is_tls = true;
+      return key_url{
+        at,
+        {.method = "GET",
+         .path = target->path,
+         .query = target->query,
+         .headers = {{"Accept", "application/json, application/jwk-set+json"}, {"User-Agent", "troupe"}},
+         .raw_path = target->raw_path}};
+    });
+}
+
+expected<std::string, explained> fetch_keys(const key_url& url, const std::stop_token& stop) {
+  const auto answer = transport::http_fetch(url.at, url.request, key_fetch_limit, nullptr,
+                                            [&] { return stop.stop_requested(); });
+  if (!answer) // The advice in the client's other errors is about nodes.
+    return unexpected(explained{answer.error().text.starts_with("TLS")
+                                  ? answer.error().text
+                                  : answer.error().text.substr(0, answer.error().text.find(": "))});
+  if (answer->status != 200 || answer->body.size() > key_set_bytes_max)
+    return unexpected(explained{
+      fmt::format("the answer has the status {}, and {} bytes", answer->status, answer->body.size())});
+  return answer->body;
+}
+
+expected<std::string, explained> key_file_text(const std::string& path) {
+  const auto content = store::read_file(path, key_set_bytes_max);
+  if (!content)
+    return unexpected(explained{fmt::format(
+      "{}: {}{}", path, std::generic_category().message(content.error()),
+      content.error() == ENOENT ? " (for development, the command `token` makes this file)" : "")});
+  return typed::plain_text(as_text(*content));
+}
+
+expected<key_set, explained> keys_in_text(const std::string& source, const std::string& text) {
+  return key_set::parse(text, !is_key_url(source)).map_error([&](const auto& why) {
+    return explained{source + ' ' + why.text};
+  });
+}
+
+std::size_t cached_size_of(const identified_caller& identity) {
+  return 256 + identity.who.claims.size() + 2 * identity.account.size();
+}
+
+} // namespace
+
+expected<key_set, explained> read_key_file(const std::string& path) {
+  return key_file_text(path).and_then(std::bind_front(keys_in_text, path));
+}
+
+expected<void, explained> check_key_source(const std::string& source) {
+  if (source.empty())
+    return {};
+  return is_key_url(source) ? parse_key_url(source).map([](const auto&) {})
+                            : read_key_file(source).map([](const auto&) {});
+}
+
+token_checker::token_checker(std::string source, token_rules rules, node_context context)
+  : source_(std::move(source)), rules_(std::move(rules)), context_(std::move(context)) {
+  read_keys({});
+  reader_ = std::jthread{[this](const std::stop_token& stop) { keep_current(stop); }};
+}
+
+expected<identity_pointer, token_error> token_checker::check(std::string_view token) {
+  constexpr std::size_t verified_bytes_max = 32U << 20U;
+  const auto now_ms = context_.clock->wall_ms();
+  const auto hash = sha256(as_bytes(token));
+  const std::scoped_lock lock{guard_};
+  if (const auto known = verified_.find(hash); known != verified_.end()) {
+    if (now_ms < known->second->expires_ms)
+      return known->second;
+    return unexpected(token_error{"the token has expired"});
+  }
+  if (!keys_)
+    return unexpected(token_error{"the keys of the provider are not known yet", true});
+  return keys_->verify(token, rules_, now_ms).map([&](const valid_token& valid) {
+    while (verified_bytes_ > verified_bytes_max) { // The neighbour of a hash is a random entry.
+      const auto next = verified_.lower_bound(hash);
+      verified_bytes_ -=
+        cached_size_of(*verified_.extract(next != verified_.end() ? next : verified_.begin()).mapped());
+    }
+    const identified_caller identity{
+      {valid.subject, valid.claims}, "subject " + valid.subject, valid.expires_ms};
+    verified_bytes_ += cached_size_of(identity);
+    return verified_[hash] = std::make_shared<const identified_caller>(identity);
+  });
+}
+
+bool token_checker::has_keys() const {
+  const std::scoped_lock lock{guard_};
+  return keys_.has_value();
+}
+
+bool token_checker::refresh(std::function<void()> then) {
+  constexpr std::size_t waiting_max = 1'024;
+  const std::scoped_lock lock{guard_};
+  if (clock::now() < next_refresh_ || waiting_.size() >= waiting_max)
+    return false;
+  waiting_.push_back(std::move(then));
+  wanted_.notify_all();
+  return true;
+}
+
+void token_checker::keep_current(const std::stop_token& stop) {
+  using namespace std::chrono_literals;
+  const bool is_url = is_key_url(source_);
+  for (std::unique_lock lock{guard_}; !stop.stop_requested(); lock.lock()) {
+    wanted_.wait_for(lock, stop,
+                     !is_url            ? 1s
+                     : trouble_.empty() ? 60s
+                                        : key_fetch_pause,
+                     [&] { return !waiting_.empty(); });
+    lock.unlock();
+    if (!stop.stop_requested())
+      read_keys(stop);
+    lock.lock();
+    const auto woken = std::exchange(waiting_, {});
+    if (is_url && !woken.empty())
+      next_refresh_ = clock::now() + key_fetch_pause;
+    lock.unlock();
+    for (const auto& each : woken)
+      each();
+  }
+}
+
+/// After a failure, the known keys stay in use.
+void token_checker::read_keys(const std::stop_token& stop) {
+  const auto text =
+    is_key_url(source_)
+      ? parse_key_url(source_).and_then([&](const auto& url) { return fetch_keys(url, stop); })
+      : key_file_text(source_);
+  if (!text_.empty() && text && *text == text_ && trouble_.empty())
+    return;
+  auto keys = text.and_then(std::bind_front(keys_in_text, source_));
+  const auto earlier = std::exchange(trouble_, keys ? "" : keys.error().text);
+  if (earlier != trouble_ && !stop.stop_requested())
+    context_.line(log_level::warn,
+                  keys ? "the keys for tokens can be read again"
+                       : "the keys for tokens cannot be read, so only known ones work: " + trouble_);
+  if (!keys)
+    return;
+  text_ = *text;
+  const std::scoped_lock lock{guard_};
+  keys_ = *std::move(keys);
+  verified_.clear();
+  verified_bytes_ = 0;
+}
+
+} // namespace troupe

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Turns bearer tokens into callers. A thread of its own keeps the key set current, so a slow provider delays
+// no caller whose key is known. Thread-safe.
+#pragma once
+
+#include "actors/durable/api/caller.hpp"
+#include "actors/runtime/node_context.hpp"
+#include "messages/crypto/sha256.hpp"
+#include "messages/crypto/web_token.hpp"
+
+#include <condition_variable>
+#include <map>
+#include <thread>
+
+namespace troupe {
+
+struct identified_caller {
+  durable::caller who;
+  std::string account; ///< The name under which caller_limits counts this caller.
+  std::uint64_t expires_ms = UINT64_MAX;
+};
+using identity_pointer = std::shared_ptr<const identified_caller>;
+
+inline bool is_key_url(std::string_view source) {
+  return source.find("://") != std::string_view::npos;
+}
+expected<key_set, explained> read_key_file(const std::string& path);
+/// Reads a file, but does not ask a provider, whose absence must not keep a node from starting.
+expected<void, explained> check_key_source(const std::string& source);
+
+class token_checker {
+public:
+  /// `source` is a file or an https URL.
+  token_checker(std::string source, token_rules rules, node_context context);
+
+  expected<identity_pointer, token_error> check(std::string_view token);
+  /// Reads the keys again, and then calls `then` on another thread. Returns false instead if they were read
+  /// just now, as made-up tokens would otherwise flood the provider.
+  bool refresh(std::function<void()> then);
+  /// False until the keys were read once.
+  bool has_keys() const;
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  void keep_current(const std::stop_token& stop);
+  void read_keys(const std::stop_token& stop);
+
+  const std::string source_;
+  const token_rules rules_;
+  const node_context context_;
+  std::string text_;    // That of keys_. Only the reading thread uses it, like trouble_.
+  std::string trouble_; // The last failure, so that the log has it only once.
+
+  mutable std::mutex guard_;
+  std::condition_variable_any wanted_;
+  std::optional<key_set> keys_;
+  // Invariant: keys_ has verified each of these tokens. The map has their hashes, so the time of a search
+  // reveals nothing.
+  std::map<digest, identity_pointer> verified_;
+  std::size_t verified_bytes_ = 0;
+  std::vector<std::function<void()>> waiting_;
+  clock::time_point next_refresh_;
+  std::jthread reader_;
+};
+
+} // namespace troupe

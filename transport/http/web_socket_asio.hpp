@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Runs a WebSocket (RFC 6455) on a connection of the HTTP server, for an answer that has
+// http_response::receive. Lives on the server's thread.
+#pragma once
+
+#include "transport/http/http_core_asio.hpp"
+#include "transport/http/http_socket_asio.hpp"
+
+#include <boost/beast/http/message.hpp>
+
+namespace troupe::transport {
+
+class web_socket {
+public:
+  /// Answers the handshake. Calls `done` once when the WebSocket has ended, unless it is cancelled.
+  static std::shared_ptr<web_socket> start(std::shared_ptr<http_socket> socket,
+                                           std::shared_ptr<http_core> core,
+                                           const boost::beast::http::request_header<>& request,
+                                           http_response response, std::function<void()> done);
+  virtual ~web_socket() = default;
+
+  /// Begins the closing handshake, with the code for a violated policy.
+  virtual void refuse(std::string_view why) = 0;
+  /// The caller must close the socket afterwards.
+  virtual void cancel() = 0;
+};
+
+} // namespace troupe::transport
