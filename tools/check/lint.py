@@ -141,7 +141,7 @@ def tsc(job: Job) -> None:
         "module": "preserve",
         "typeRoots": [f"{modules}/@types"],
         "types": ["node"],
-        "paths": {"*": [f"{modules}/*"]},
+        "paths": {"*": [f"{modules}/*"], "/api/v1/troupe.js": [str(job.root / "node/public/troupe.d.ts")]},
     }
     files = [str(job.root / file) for file in job.files] + [str(PINS / "page.d.ts")]
     with tempfile.NamedTemporaryFile("w", suffix=".json") as project:
