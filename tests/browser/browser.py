@@ -20,8 +20,8 @@ def find_chromium():
 class Browser:
     """One tab. Chromium ends with the `with` block. It can reach `host` and nothing else."""
 
-    def __init__(self, host):
-        self.host = host
+    def __init__(self, host, *flags):
+        self.host, self.flags = host, flags
 
     def __enter__(self):
         self.profile = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
@@ -40,8 +40,8 @@ class Browser:
         environment = dict(os.environ, XDG_CONFIG_HOME=self.profile.name, XDG_CACHE_HOME=self.profile.name)
         self.log = os.path.join(self.profile.name, "stderr.log")
         with open(self.log, "wb") as log:
-            self.process = subprocess.Popen([find_chromium(), *flags, "about:blank"], env=environment, preexec_fn=use_pipes,
-                                            close_fds=False, stdout=subprocess.DEVNULL, stderr=log)
+            self.process = subprocess.Popen([find_chromium(), *flags, *self.flags, "about:blank"], env=environment,
+                                            preexec_fn=use_pipes, close_fds=False, stdout=subprocess.DEVNULL, stderr=log)
         os.close(commands)
         os.close(answers)
         self.buffer, self.number, self.session = b"", 0, None
