@@ -33,13 +33,70 @@ bool trusted(std::string_view host, const std::string& configured) {
          name.find_first_not_of("0123456789.") == std::string::npos;
 }
 
-std::optional<http_response> refusal(const http_request& asked, const api_access& access, api_guard guard) {
+enum class token_scope : std::uint8_t { unknown, reads, calls, full };
+
+token_scope scope_of(const http_request& asked, const api_access& access) {
+  const auto is = [given = bearer_of(asked.header("authorization"))](const std::string& token) {
+    return !token.empty() && same_token(given, token);
+  };
+  if (is(access.token))
+    return token_scope::full;
+  if (is(access.call_token))
+    return token_scope::calls;
+  return is(access.read_token) ? token_scope::reads : token_scope::unknown;
+}
+
+/// The readable routes are listed, because GET alone proves nothing: it may subscribe the node to a topic, or
+/// make it download and pay for a file.
+bool only_reads(const guarded_route& guarded) {
+  // clang-format off
+  static const std::set<std::string_view> below_api{
+    "openapi.json", "peers", "peers/*", "network", "actors", "events", "cluster",
+    "trace", "trace/*", "trace/export", "snapshot", "snapshot/*",
+    "agreement", "agreement/value", "pubsub", "overlay", "overlay/nodes/*", "overlay/closest/*",
+    "blocks", "blocks/debts", "blocks/spent", "blocks/*/status", "chunks", "chunks/files", "chunks/*/status",
+    "feeds", "feeds/pins", "insurance", "insurance/cheats/*",
+    "durable", "durable/*", "durable/*/*", "durable/*/*/_logs/*", "durable/*/*/_maps/*", "durable/*/*/_work",
+    "durable/_flows", "durable/*/*/_flows/*", "durable/*/*/_flows/*/steps", "durable/_paused",
+    "durable/_snapshot", "durable/_snapshot/*", "durable/dead-letters"};
+  // clang-format on
+  constexpr std::string_view api = "/api/v1/";
+  const std::string_view path = guarded.route.path;
+  // A worker adds the cluster's status as an embedder would. What other added routes do is unknown.
+  if (guarded.route.method != "GET" || (guarded.is_embedders && path != "/api/v1/cluster"))
+    return false;
+  return path == "/metrics" || path == "/statusz" ||
+         (path.starts_with(api) && below_api.contains(path.substr(api.size())));
+}
+
+/// The chosen route decides, as the path of a request such as dead-letters/ID/resend looks like a call.
+bool only_calls(const guarded_route& guarded) {
+  const auto& route = guarded.route;
+  if (guarded.is_embedders)
+    return false;
+  if (route.method == "GET")
+    return route.path == "/api/v1/durable/*/*/_flows/*" || route.path == "/api/v1/durable/*/*/_logs/*";
+  return route.method == "POST" && route.path == "/api/v1/durable/*/*/*";
+}
+
+std::optional<http_response> scope_refusal(token_scope scope, const guarded_route& route) {
+  if (route.guard != api_guard::token)
+    return std::nullopt;
+  if (scope == token_scope::reads && !only_reads(route))
+    return http_error(403, "this token only reads the node's state: use the one in node.api_token");
+  if (scope == token_scope::calls && !only_calls(route))
+    return http_error(403, "this token only calls actors: use the one in node.api_token");
+  return std::nullopt;
+}
+
+std::optional<http_response> refusal(const http_request& asked, const api_access& access, api_guard guard,
+                                     bool has_token) {
   if (guard == api_guard::none)
     return std::nullopt;
   const auto host = asked.header("host");
-  const bool has_token =
-    !access.token.empty() && same_token(bearer_of(asked.header("authorization")), access.token);
-  if (!has_token && !trusted(host, access.host)) // a foreign web site does not have the token
+  // A foreign web site does not have the token. With TLS, the browser has checked the name, and has to get
+  // the page under it before it can send a token.
+  if (!has_token && !(access.has_tls && !access.token.empty()) && !trusted(host, access.host))
     return http_error(421,
                       "this name is not known here: use localhost, an IP address or the host of node.api");
   const auto origin = asked.header("origin"); // such as http://127.0.0.1:4080
@@ -126,12 +183,15 @@ public:
       std::ranges::find_if(routes_, [&](const guarded_route& one) { return matches(one.route.path, path); });
     if (first == routes_.end())
       return without_route(asked, path, reply);
-    if (auto refused = refusal(asked, access_, first->guard))
+    const auto scope = scope_of(asked, access_);
+    if (auto refused = refusal(asked, access_, first->guard, scope != token_scope::unknown))
       return reply(std::move(*refused));
     std::string methods;
     for (auto one = first; one != routes_.end() && one->route.path == first->route.path; ++one) {
-      if (one->route.method == asked.method)
-        return serve_route(one->route, asked, path, reply);
+      if (one->route.method == asked.method) {
+        auto refused = scope_refusal(scope, *one);
+        return refused ? reply(*std::move(refused)) : serve_route(one->route, asked, path, reply);
+      }
       methods += one->route.method == "GET" ? "GET, HEAD, " : one->route.method + ", ";
     }
     answer_method(asked, methods + "OPTIONS", reply);

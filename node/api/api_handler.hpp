@@ -22,6 +22,9 @@ struct guarded_route {
 struct api_access {
   std::string host;  ///< the configured one, which requests may name besides localhost and IP addresses
   std::string token; ///< empty: none is needed
+  std::string read_token = {}; ///< empty: there is none
+  std::string call_token = {}; ///< empty: there is none
+  bool has_tls = false;
 };
 
 /// Whether `added` would get requests that `earlier` serves without it.

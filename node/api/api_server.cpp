@@ -10,6 +10,7 @@
 #include "node/api/openapi.hpp"
 #include "node/api/page_routes.hpp"
 #include "node/catalog.hpp"
+#include "node/config/check_config.hpp"
 #include "node/repl/actor_names.hpp"
 #include "node/version.hpp"
 #include "transport/address/interfaces.hpp"
@@ -215,6 +216,23 @@ transport::http_limits limits_for(const node& host) {
   return {.live_streams = allowed - std::min(descriptors_spared, allowed / 4 * 3)};
 }
 
+/// An embedder's options have not passed the check of the settings. Returns null for an API without TLS.
+expected<std::shared_ptr<transport::server_certificate>, explained>
+checked_access(const api_server::options& with, const node_context& context) {
+  node_config config;
+  config.api_token = with.token;
+  config.api_read_token = with.read_token;
+  config.api_call_token = with.call_token;
+  config.api_certificate = with.certificate;
+  config.api_key = with.key;
+  if (const auto mistakes = api_access_mistakes(config); !mistakes.empty())
+    return unexpected(explained{fmt::format("{} {}", mistakes.front().first, mistakes.front().second)});
+  if (with.certificate.empty())
+    return nullptr;
+  return transport::server_certificate::load(
+    with.certificate, with.key, [context](const std::string& line) { context.line(log_level::warn, line); });
+}
+
 } // namespace
 
 struct api_server::impl {
@@ -224,6 +242,15 @@ struct api_server::impl {
 
 api_server::api_server() = default;
 api_server::~api_server() = default;
+
+api_server::options api_server::options_of(const node_config& config) {
+  return {.address = config.api,
+          .token = config.api_token,
+          .read_token = config.api_read_token,
+          .call_token = config.api_call_token,
+          .certificate = config.api_certificate,
+          .key = config.api_key};
+}
 
 expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shared, std::vector<node*> nodes,
                                                                    options with) {
@@ -235,6 +262,10 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
   if (!at->loopback() && with.token.empty())
     return unexpected(
       explained{fmt::format("the API on {} needs a token: set node.api_token", with.address)});
+  const auto certificate = checked_access(with, nodes.front()->links().context.named("api"));
+  if (!certificate)
+    return unexpected(certificate.error());
+  at->is_tls = *certificate != nullptr;
 
   const auto counted = std::make_shared<transport::http_counters>();
   auto sources = sources_of(shared, nodes, counted);
@@ -275,11 +306,12 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
     route.serve = traced(nodes.front()->links().context.named("api"), std::move(route.serve),
                          is_frequent ? std::make_shared<trace_budget>() : nullptr);
   }
-  const auto handler = api_handler(std::move(routes), {at->host, with.token});
+  const auto handler =
+    api_handler(std::move(routes), {at->host, with.token, with.read_token, with.call_token, at->is_tls});
   const auto limits = limits_for(*nodes.front());
-  auto server = http_server::listen(at->host, at->port, handler, limits, counted);
+  auto server = http_server::listen(at->host, at->port, handler, limits, counted, {*certificate});
   if (!server && any)
-    server = http_server::listen(at->host, 0, handler, limits, counted);
+    server = http_server::listen(at->host, 0, handler, limits, counted, {*certificate});
   if (!server)
     return unexpected(server.error());
   at->port = (*server)->port();
@@ -293,7 +325,7 @@ void api_server::finish(duration limit) {
 }
 
 std::string api_server::url() const {
-  return "http://" + impl_->at.text();
+  return (impl_->at.is_tls ? "https://" : "http://") + impl_->at.text();
 }
 
 } // namespace troupe

@@ -18,7 +18,16 @@ public:
     std::string front_page = "/";          ///< the file of the web page that is shown first
     /// If this is not empty, requests that would store files, pins, feeds or policies get 409 with this text.
     std::string cannot_store = {};
+    /// These two tokens open only some routes of the nodes, and need `token` beside them.
+    std::string read_token = {};
+    std::string call_token = {};
+    /// With these two PEM files, the API speaks only TLS. They may be replaced while it runs.
+    std::string certificate = {};
+    std::string key = {};
   };
+
+  /// Returns the address, the tokens and the files for TLS that the settings name.
+  static options options_of(const node_config& config);
 
   /// Begins to serve. At least one node; all must exist for longer than the server. /api/v1/network and
   /// /metrics are about all of them, and what services serve about the first one. The error is one line for
@@ -30,7 +39,7 @@ public:
   /// Takes no more connections, and waits until the requests under way are answered, but at most `limit`.
   void finish(duration limit);
 
-  std::string url() const; ///< "http://127.0.0.1:4080"
+  std::string url() const; ///< "http://127.0.0.1:4080", or with https
 
 private:
   api_server();

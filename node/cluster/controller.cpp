@@ -8,6 +8,7 @@
 #include "node/cluster/cluster_routes.hpp"
 #include "node/cluster/controller_actor.hpp"
 #include "node/cluster/folder_probe.hpp"
+#include "node/config/config_loader.hpp"
 #include "transport/http/http_server.hpp"
 
 #include <fmt/format.h>
@@ -37,6 +38,22 @@ expected<store::unique_fd, explained> lock_cluster(const std::filesystem::path& 
       : fmt::format("{} cannot be locked: {}", path.string(), store::error_text(why))});
 }
 
+/// The controller takes the settings of the workers' API. It ignores node.api_token if that is the only one,
+/// as scripts for earlier releases send it no token.
+expected<node_config, explained> controller_settings(const std::filesystem::path& folder) {
+  config_sources from;
+  if (const auto file = folder / "node.toml"; std::filesystem::exists(file))
+    from.file = file.string();
+  from.variables = environment_variables();
+  auto loaded = load_config(from);
+  if (!loaded)
+    return unexpected(loaded.error().front());
+  auto& config = loaded->config;
+  if (config.api_read_token.empty() && config.api_call_token.empty() && config.api_certificate.empty())
+    config.api_token.clear();
+  return std::move(config);
+}
+
 } // namespace
 
 struct controller::impl {
@@ -48,6 +65,8 @@ struct controller::impl {
   std::uint16_t port = 0;
   http_address api;
   std::unique_ptr<http_server> server;
+
+  expected<void, explained> serve_api(const options& with, const node_context& context);
 
   std::vector<guarded_route> routes() const {
     auto all = page_routes(cluster_page_path);
@@ -61,6 +80,41 @@ struct controller::impl {
     return all;
   }
 };
+
+expected<void, explained> controller::impl::serve_api(const options& with, const node_context& context) {
+  const bool any = with.api == "auto";
+  auto at = any ? expected<http_address, explained>{usual_api} : transport::parse_http_address(with.api);
+  if (!at)
+    return unexpected(at.error());
+  if (!at->loopback())
+    return unexpected(
+      explained{fmt::format("the API of the controller must be on loopback, not {}", with.api)});
+  const auto warn = [context](const std::string& line) { context.line(log_level::warn, line); };
+  const auto settings = controller_settings(with.folder);
+  auto served = routes();
+  if (!settings) { // The unusable settings may have tokens. The workers need their controller all the same.
+    warn("the API only answers probes: " + settings.error().text);
+    std::erase_if(served, [](const auto& route) { return route.guard != api_guard::none; });
+  }
+  const auto config = settings.value_or(node_config{});
+  at->is_tls = !config.api_certificate.empty();
+  const auto certificate =
+    at->is_tls ? transport::server_certificate::load(config.api_certificate, config.api_key, warn) : nullptr;
+  if (!certificate)
+    return unexpected(certificate.error());
+  const auto handler = api_handler(std::move(served), {at->host, config.api_token, config.api_read_token,
+                                                       config.api_call_token, at->is_tls});
+  const auto counted = std::make_shared<transport::http_counters>();
+  auto listening = http_server::listen(at->host, at->port, handler, {}, counted, {*certificate});
+  if (!listening && any)
+    listening = http_server::listen(at->host, 0, handler, {}, counted, {*certificate});
+  if (!listening)
+    return unexpected(listening.error());
+  server = std::move(*listening);
+  api = *at;
+  api.port = server->port();
+  return {};
+}
 
 controller::controller() = default;
 
@@ -104,21 +158,8 @@ expected<std::unique_ptr<controller>, explained> controller::start(runtime& on, 
     return unexpected(port.error());
   parts.port = *port;
 
-  const bool any = with.api == "auto";
-  auto at = any ? expected<http_address, explained>{usual_api} : transport::parse_http_address(with.api);
-  if (!at)
-    return unexpected(at.error());
-  if (!at->loopback())
-    return unexpected(
-      explained{fmt::format("the API of the controller must be on loopback, not {}", with.api)});
-  const auto handler = api_handler(parts.routes(), {at->host, {}});
-  auto server = http_server::listen(at->host, at->port, handler);
-  if (!server && any)
-    server = http_server::listen(at->host, 0, handler);
-  if (!server)
-    return unexpected(server.error());
-  parts.server = std::move(*server);
-  parts.api = {at->host, parts.server->port()};
+  if (const auto serving = parts.serve_api(with, context); !serving)
+    return unexpected(serving.error());
   return made;
 }
 
@@ -134,6 +175,10 @@ std::uint16_t controller::port() const {
 
 std::string controller::api() const {
   return impl_->api.text();
+}
+
+std::string controller::api_url() const {
+  return (impl_->api.is_tls ? "https://" : "http://") + api();
 }
 
 } // namespace troupe::cluster

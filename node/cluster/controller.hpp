@@ -29,6 +29,7 @@ public:
 
   std::uint16_t port() const; ///< for workers and services
   std::string api() const;    ///< host:port
+  std::string api_url() const;
 
 private:
   controller();

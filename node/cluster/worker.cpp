@@ -94,6 +94,10 @@ expected<node_config, explained> config_of(const worker::options& with, const st
     from.file = file.string();
   if (name.empty())
     from.variables = environment_variables();
+  else // A whole node has no API, and would refuse settings whose counterparts are in variables.
+    for (const auto* key :
+         {"node.api_read_token", "node.api_call_token", "node.api_certificate", "node.api_key"})
+      from.flags.insert(from.flags.end(), {key, std::string{}});
   auto loaded = load_config(from);
   if (!loaded)
     return unexpected(loaded.error().front());
@@ -125,7 +129,7 @@ struct worker::impl {
   std::shared_ptr<gateway_link> door; ///< null without a store
   std::string address;                ///< of the gateway
   std::unique_ptr<node> own;
-  std::string api_token;
+  api_server::options api_settings;
   std::optional<durable::cluster_member> member;
   std::unique_ptr<node_host> nodes;
   std::unique_ptr<public_port> port;
@@ -153,7 +157,7 @@ expected<void, explained> worker::impl::start_own_node(runtime& on, const node_c
   auto config = config_of(with, "");
   if (!config)
     return unexpected(config.error());
-  api_token = config->api_token;
+  api_settings = api_server::options_of(*config);
   node::options options{.config = *std::move(config), .log = with.log, .services = {metrics_service()}};
   options.gave_up = [ended = with.ended](const std::string& why) { ended("the worker gave up: " + why); };
   if (!with.store.empty()) {
@@ -311,10 +315,13 @@ expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options 
       parts.watched_until = std::chrono::steady_clock::now() + std::chrono::minutes{1};
       return parts.is_ready() && (!parts.port || parts.port->is_ready());
     };
-    auto api = api_server::start(on, {parts.own.get()},
-                                 {with.api, parts.api_token,
-                                  cluster_routes(parts.own->links().caller, parts.news->worker), answer_probe,
-                                  cluster_page_path, keeps_no_files});
+    auto serving = parts.api_settings;
+    serving.address = with.api;
+    serving.routes = cluster_routes(parts.own->links().caller, parts.news->worker);
+    serving.ready = answer_probe;
+    serving.front_page = cluster_page_path;
+    serving.cannot_store = keeps_no_files;
+    auto api = api_server::start(on, {parts.own.get()}, std::move(serving));
     if (!api)
       return unexpected(api.error());
     parts.api = *std::move(api);
@@ -379,12 +386,14 @@ std::string worker::public_url() const {
 std::string worker::api_url() const {
   if (!impl_->api)
     return {};
-  auto address = transport::parse_http_address(impl_->api->url().substr(std::strlen("http://"))).value();
+  const auto url = impl_->api->url();
+  const auto scheme = url.substr(0, url.rfind('/') + 1);
+  auto address = transport::parse_http_address(url.substr(scheme.size())).value();
   if (is_wildcard(address.host) && !impl_->with.announce.host.empty())
     address.host = impl_->with.announce.host;
   else if (is_wildcard(address.host))
     address.host = impl_->with.address.empty() ? outward_address() : impl_->with.address;
-  return "http://" + address.text();
+  return scheme + address.text();
 }
 
 std::vector<std::string> worker::addresses() const {

@@ -85,6 +85,24 @@ std::vector<listening_place> listening_places(const node_config& config) {
   return places;
 }
 
+std::vector<std::pair<const char*, std::string>> api_access_mistakes(const node_config& config) {
+  std::vector<std::pair<const char*, std::string>> mistakes;
+  for (const auto& [key, token] : {std::pair{"node.api_read_token", config.api_read_token},
+                                   {"node.api_call_token", config.api_call_token}}) {
+    if (!token.empty() && config.api_token.empty())
+      mistakes.emplace_back(key, "needs node.api_token: without it, everybody may do everything");
+    else if (!token.empty() && token == config.api_token)
+      mistakes.emplace_back(key, "must differ from node.api_token");
+  }
+  if (!config.api_call_token.empty() && config.api_call_token == config.api_read_token)
+    mistakes.emplace_back("node.api_call_token", "must differ from node.api_read_token");
+  if (!config.api_certificate.empty() && config.api_key.empty())
+    mistakes.emplace_back("node.api_certificate", "needs node.api_key");
+  if (config.api_certificate.empty() && !config.api_key.empty())
+    mistakes.emplace_back("node.api_key", "needs node.api_certificate");
+  return mistakes;
+}
+
 std::vector<explained> check_config(const loaded_config& loaded) {
   std::vector<explained> problems;
   const auto complain = [&](const char* key, const std::string& what) {
@@ -108,7 +126,11 @@ std::vector<explained> check_config(const loaded_config& loaded) {
              "is above peers.connections_high: peers would be dialled and closed again");
   if (config.network.empty() || config.network.size() > 64)
     complain("node.network", "must have 1 to 64 bytes");
-  if (config.api != "auto" && config.api != "off") {
+  for (const auto& [key, what] : api_access_mistakes(config))
+    complain(key, what);
+  if (config.api.starts_with("https://")) {
+    complain("node.api", "takes only host:port: for TLS, set node.api_certificate and node.api_key");
+  } else if (config.api != "auto" && config.api != "off") {
     if (const auto at = transport::parse_http_address(config.api); !at)
       complain("node.api", at.error().text);
     else if (!at->loopback() && config.api_token.empty())

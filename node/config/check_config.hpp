@@ -33,4 +33,7 @@ std::vector<listening_place> listening_places(const node_config& config);
 /// `node.peers` of settings that have been checked.
 std::vector<multiaddr> peer_addresses(const node_config& config);
 
+/// Returns each token or TLS setting of the API that does not fit the others, as its key and the complaint.
+std::vector<std::pair<const char*, std::string>> api_access_mistakes(const node_config& config);
+
 } // namespace troupe

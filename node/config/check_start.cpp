@@ -7,6 +7,7 @@
 #include "node/config/network_settings.hpp"
 #include "node/config/peer_access.hpp"
 #include "node/tree/node_tree.hpp"
+#include "transport/http/https_context.hpp"
 
 #include <fmt/format.h>
 
@@ -93,6 +94,8 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
     if (service.check)
       note(service.check(section_of(service, config.services)));
   note(check_collector(config));
+  if (config.api != "off" && !config.api_certificate.empty())
+    note(transport::server_certificate::load(config.api_certificate, config.api_key));
   return problems;
 }
 

@@ -92,6 +92,12 @@ struct node_config {
   std::uint64_t relay_circuit_seconds = 0; ///< 0 = no limit
   std::uint64_t relay_circuit_bytes = 0;   ///< 0 = no limit
   bool use_relays = true; ///< peers.use_relays: reserve a place at relays, unless others can dial this node
+
+  // [node]; see docs/reference/http-api.md, "Access"
+  std::string api_read_token = {};
+  std::string api_call_token = {};
+  std::string api_certificate = {}; ///< PEM file; empty = the API has no TLS
+  std::string api_key = {};         ///< PEM file
 };
 
 } // namespace troupe

@@ -14,3 +14,5 @@ if(NOT TROUPE_SANITIZE) # these link nothing of troupe
   durable_test("the build explains mistakes in flows" flow_mistakes_test.py ${CMAKE_COMMAND} ${CMAKE_CXX_COMPILER}
     "$<TARGET_PROPERTY:shop,INCLUDE_DIRECTORIES>")
 endif()
+
+durable_test("the operator's API has TLS and three tokens" operator_access_test.py $<TARGET_FILE_DIR:shop>)

@@ -106,7 +106,7 @@ std::vector<json::object> read_worker_files(const cluster_options& options) {
 }
 
 /// A controller on this machine takes orders without a certificate, as in earlier releases. Nothing if none
-/// answers.
+/// answers, or if it wants TLS or a token.
 std::optional<expected<json::object, explained>> cluster_line::ask_by_http(const std::string& order,
                                                                            const std::string& subject) const {
   const auto at = find_controller(options_);

@@ -2,6 +2,7 @@
 #include "tools/cli/cluster_flags.hpp"
 
 #include "tools/cli/cluster_api.hpp"
+#include "tools/cli/flag_values.hpp"
 #include "tools/cli/snapshot_command.hpp"
 
 #include <CLI/CLI.hpp>
@@ -99,13 +100,11 @@ void add_worker_flags(const cluster_command& to) {
 }
 
 void add_snapshot_flags(const cluster_command& to, std::function<int()>& chosen) {
-  const auto token = std::make_shared<std::string>();
+  const auto access = std::make_shared<api_options>();
   to.first->add_flag("--json", to.second->json, "print JSON only, with all states and messages");
-  to.first->add_option("--token", *token, "that of the workers' API")
-    ->type_name("TOKEN")
-    ->envname("TROUPE_NODE_API_TOKEN");
-  to.first->callback([&chosen, options = to.second, token] {
-    chosen = [options, token] { return run_cluster_snapshot(*options, *token); };
+  add_access_options(*to.first, *access);
+  to.first->callback([&chosen, options = to.second, access] {
+    chosen = [options, access] { return run_cluster_snapshot(*options, *access); };
   });
 }
 

@@ -50,10 +50,11 @@ expected<void, explained> control(const cluster_options& options) {
   const auto dialled = cluster::is_wildcard(listen->host) ? cluster::outward_address() : listen->host;
   const auto join = transport::http_address{dialled, (*running)->port()}.text();
   out->say(fmt::format("[CLUSTER] waits for workers on {}", join));
-  out->say(fmt::format("[API] http://{}", (*running)->api()));
+  out->say("[API] " + (*running)->api_url());
   const auto self = this_process();
   const auto written = write_object(file_of_controller(options), {{"listen", join},
                                                                   {"api", (*running)->api()},
+                                                                  {"api_url", (*running)->api_url()},
                                                                   {"host", cluster::host_name()},
                                                                   {"pid", self.pid},
                                                                   {"started", self.started}});
@@ -109,6 +110,7 @@ public:
       return;
     boost::json::object now{{"listen", addresses.front()},
                             {"api", api.substr(api.rfind('/') + 1)},
+                            {"api_url", api},
                             {"store", store_},
                             {"addresses", boost::json::value_from(addresses)},
                             {"path", fs::absolute(path_).string()}};

@@ -287,8 +287,8 @@ int run_cluster_up(const cluster_options& given) {
   const int code = run_cluster_status(options);
   const auto first =
     read_object(options.store.empty() ? file_of_controller(options) : file_of_worker(options, "worker-1"));
-  if (!options.json && first.contains("api") && !text_in(first, "api").empty())
-    std::cout << fmt::format("\npage: http://{}\n", text_in(first, "api"));
+  if (!options.json && first.contains("api_url") && !text_in(first, "api_url").empty())
+    std::cout << fmt::format("\npage: {}\n", text_in(first, "api_url"));
   return code;
 }
 

@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 namespace troupe::cli {
@@ -80,6 +81,18 @@ flag_reader reader_for(const std::string& type_name) {
   return type_name.find(":{") == std::string::npos ? nullptr : read_choice;
 }
 
+std::string token_in_file(const std::string& path) {
+  constexpr std::size_t token_file_max = 32'768; // A node takes no longer header.
+  const auto text = store::read_text_file(path, token_file_max);
+  if (!text)
+    throw CLI::ValidationError{"--token-file", path + " " + text.error().text};
+  const auto token = typed::trimmed(*text);
+  // A second line would become a header of its own.
+  if (token.empty() || token.find_first_of("\r\n") != std::string_view::npos)
+    throw CLI::ValidationError{"--token-file", path + " must have one line, with the token"};
+  return std::string{token};
+}
+
 } // namespace
 
 void accept_typed_values(CLI::App& command) {
@@ -101,12 +114,32 @@ void accept_typed_values(CLI::App& command) {
 }
 
 void add_api_options(CLI::App& command, api_options& to) {
-  command.add_option("--api", to.api, "address of the node's HTTP API")
+  command.add_option("--api", to.api, "address of the node's HTTP API; with TLS: https://HOST:PORT")
     ->type_name("HOST:PORT")
     ->capture_default_str();
-  command.add_option("--token", to.token, "the node's api_token")
+  add_access_options(command, to);
+}
+
+void add_access_options(CLI::App& command, api_options& to) {
+  command.add_option("--token", to.token, "one of the API's tokens")
     ->type_name("TOKEN")
     ->envname("TROUPE_NODE_API_TOKEN");
+  const auto read_token = [&command, &to](const std::string& path) {
+    // CLI11 gives a variable to all commands, so a missing file would stop `node`, too.
+    if (!command.parsed())
+      return;
+    const auto is_typed = [&](const char* flag) {
+      return std::ranges::count(command.parse_order(), command.get_option(flag)) > 0;
+    };
+    if (is_typed("--token-file") || !is_typed("--token")) // A variable must not override a flag.
+      to.token = token_in_file(path);
+  };
+  command.add_option_function<std::string>("--token-file", read_token, "read the token from this file")
+    ->type_name("FILE")
+    ->envname("TROUPE_TOKEN_FILE");
+  command.add_option("--ca-file", to.ca_file, "for https, trust only the authorities in this PEM file")
+    ->type_name("FILE")
+    ->envname(ca_file_variable);
 }
 
 std::string refuse_path(const std::string& value) {

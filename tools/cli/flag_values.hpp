@@ -16,7 +16,9 @@ namespace troupe::cli {
 void accept_typed_values(CLI::App& command);
 
 struct api_options;
-/// Adds --api and --token.
+/// Adds --token, --token-file and --ca-file.
+void add_access_options(CLI::App& command, api_options& to);
+/// Adds these flags and --api.
 void add_api_options(CLI::App& command, api_options& to);
 /// Checks a name that becomes a part of a path of the API. An empty one, for example from an unset shell
 /// variable, would ask for something else.

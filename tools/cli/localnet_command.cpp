@@ -31,8 +31,10 @@ struct local_node {
   background_process process;
   std::string peer;
   std::string address;
-  std::string api;
+  std::string api; ///< as --api takes it
   bool member;
+
+  std::string url() const { return api.starts_with("https://") ? api : "http://" + api; }
 };
 
 fs::path list_of(const localnet_options& options) {
@@ -124,12 +126,12 @@ expected<void, explained> start_node(const localnet_options& options_of, std::ve
   if (const auto written = write_list(options_of, all); !written) // now, so that none is forgotten
     return written;
   const auto address = logged(log, "[P2P] listening on ", one.process);
-  const auto api = logged(log, "[API] http://", one.process);
+  const auto api = logged(log, "[API] ", one.process);
   if (!address || !api)
     return unexpected(explained{fmt::format(
       "{} does not start: see {} (then remove all with: troupe localnet down)", one.name, log.string())});
   one.address = *address;
-  one.api = *api;
+  one.api = api->starts_with("https://") ? *api : api->substr(api->rfind('/') + 1);
   one.peer = one.address.substr(one.address.rfind('/') + 1);
   return write_list(options_of, all);
 }
@@ -151,10 +153,12 @@ expected<void, explained> prepare(const fs::path& folder) {
 
 expected<void, explained> found_group(const std::vector<local_node>& all) {
   const auto* const token = std::getenv("TROUPE_NODE_API_TOKEN"); // the nodes have inherited it
+  const auto* const ca_file = std::getenv(ca_file_variable);
   for (const auto& one : all)
     for (const auto& founder : all)
       if (const auto done =
-            ask_node({one.api, token ? token : ""}, "POST", "/agreement/trust/" + founder.peer);
+            ask_node({.api = one.api, .token = token ? token : "", .ca_file = ca_file ? ca_file : ""}, "POST",
+                     "/agreement/trust/" + founder.peer);
           !done)
         return unexpected(explained{one.name + " cannot found the group: " + done.error().text});
   return {};
@@ -169,7 +173,7 @@ void print(const std::vector<local_node>& all, bool as_json) {
       list.push_back(to_json(one));
     else
       std::cout << fmt::format("{:<7}{:<8}{:<9}{:<24}{}\n", one.name, one.member ? "yes" : "no",
-                               is_running(one.process) ? "yes" : "no", "http://" + one.api, one.address);
+                               is_running(one.process) ? "yes" : "no", one.url(), one.address);
   if (as_json)
     std::cout << json::serialize(json::object{{"nodes", list}}) << '\n';
 }
@@ -208,8 +212,8 @@ int run_localnet_up(const localnet_options& options) {
   if (!options.json && !options.group_changes.empty())
     std::cout << "all four are in the voting group; the column member is about the list for broadcasts\n";
   if (!options.json)
-    std::cout << fmt::format("logs are in {}; try: curl -d hello http://{}/api/v1/broadcast\n",
-                             options.folder, all.back().api);
+    std::cout << fmt::format("logs are in {}; try: curl -d hello {}/api/v1/broadcast\n", options.folder,
+                             all.back().url());
   return exit_ok;
 }
 

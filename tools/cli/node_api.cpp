@@ -25,6 +25,24 @@ namespace json = boost::json;
 
 } // namespace
 
+expected<transport::http_address, explained> api_address_of(const api_options& options) {
+  constexpr std::string_view secure = "https://";
+  auto text = typed::canonical_host_port(options.api);
+  const bool is_tls = text.starts_with(secure);
+  if (is_tls) {
+    text.erase(0, secure.size());
+    if (text.ends_with('/'))
+      text.pop_back();
+    if (text.find('/') != std::string::npos)
+      return unexpected(explained{"it cannot have a path: write https://HOST:PORT"});
+    if (text.ends_with(']') || text.find(':') == std::string::npos)
+      text += ":443";
+  }
+  return transport::parse_http_address(text).map([&](const auto& at) {
+    return transport::http_address{at.host, at.port, options.token, is_tls, options.ca_file};
+  });
+}
+
 std::string refusal(const http_response& answer) {
   boost::system::error_code failed;
   const auto read = json::parse(answer.body, failed);
@@ -85,7 +103,7 @@ expected<file_place, explained> resolve_place(const api_options& options, const 
 expected<http_response, explained> transfer(const api_options& options, http_request request,
                                             std::chrono::milliseconds within,
                                             const transport::http_sink& take) {
-  const auto at = transport::parse_http_address(options.api);
+  const auto at = api_address_of(options);
   if (!at)
     return unexpected(explained{fmt::format("--api {}: {}", options.api, at.error().text)});
   if (options.max_price > 0 &&
@@ -95,9 +113,10 @@ expected<http_response, explained> transfer(const api_options& options, http_req
   if (request.path.starts_with("/api/v1/files/")) // a name may have "%2F" in it
     for (const char letter : request.path)
       request.raw_path += letter == '/' ? "/" : percent_encoded({&letter, 1});
-  auto answer = transport::http_fetch({at->host, at->port, options.token}, request, within, take);
+  auto answer = transport::http_fetch(*at, request, within, take);
   if (answer && answer->status == 401)
-    return unexpected(explained{"the node wants a token (give its node.api_token with --token)"});
+    return unexpected(
+      explained{"the node wants a token (give its node.api_token with --token-file or --token)"});
   return answer;
 }
 

@@ -21,7 +21,13 @@ struct api_options {
   std::string token;
   bool json = false;
   std::uint64_t max_price = 0; ///< goes with each request for a file of the block store
+  std::string ca_file = {};    ///< the authorities for https; empty: those of the system
 };
+
+constexpr auto ca_file_variable = "TROUPE_CA_FILE";
+
+/// `options.api` is HOST:PORT, http://HOST:PORT, or https://HOST with or without a port.
+expected<transport::http_address, explained> api_address_of(const api_options& options);
 
 constexpr std::chrono::seconds answer_limit{30}; // a large export takes some seconds
 /// How long one request is repeated while the node is busy. A script must not hang for ever.

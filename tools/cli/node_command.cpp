@@ -124,6 +124,24 @@ std::vector<api_route> gateway_routes(const gateway& sites, const node_config& c
            [told](const http_request&, const http_reply& reply) { reply(json_response(told)); }}};
 }
 
+api_server::options api_settings(const node_config& config, const gateway& sites, const public_port* port) {
+  auto with = api_server::options_of(config);
+  with.routes = gateway_routes(sites, config);
+  with.ready = [port] { return port == nullptr || port->is_ready(); };
+  return with;
+}
+
+void say_addresses(const std::vector<multiaddr>& addresses, const node_config& config, console& out) {
+  for (const auto& address : addresses)
+    out.say(fmt::format("[P2P] listening on {}", address.text()));
+  const bool has_key = !config.key.empty() && config.key != node_config{}.key;
+  if (config.data.empty() && addresses.empty())
+    out.say("no --data directory: nothing is stored");
+  else if (config.data.empty())
+    out.say(
+      fmt::format("[P2P] no --data directory: {}nothing is stored", has_key ? "" : "a fresh key, and "));
+}
+
 /// If the database stays away, the start of the node says so.
 void wait_for_database(const node_config& config, const repl::stop_signal& stop, console& out) {
   const auto is_stopped = [&stop] {
@@ -148,16 +166,7 @@ expected<int, explained> run(const config_options& options, const node_config& c
   std::promise<std::string> why_it_gave_up; // outlives the threads that may set it
   auto gave_up = why_it_gave_up.get_future();
   runtime shared;
-  const auto announce = [&](const std::vector<multiaddr>& addresses) {
-    for (const auto& address : addresses)
-      out->say(fmt::format("[P2P] listening on {}", address.text()));
-    const bool has_key = !config.key.empty() && config.key != node_config{}.key;
-    if (config.data.empty() && addresses.empty())
-      out->say("no --data directory: nothing is stored");
-    else if (config.data.empty())
-      out->say(
-        fmt::format("[P2P] no --data directory: {}nothing is stored", has_key ? "" : "a fresh key, and "));
-  };
+  const auto announce = [&](const auto& addresses) { say_addresses(addresses, config, *out); };
   auto started = node::start(shared, {config, out, announce, [&](const std::string& why) {
                                         why_it_gave_up.set_value(why);
                                         stop.raise();
@@ -174,16 +183,13 @@ expected<int, explained> run(const config_options& options, const node_config& c
   auto& port = *opened;
   if (port)
     out->say("[PUBLIC] " + port->url());
-  std::unique_ptr<api_server> api;
-  if (config.api != "off") {
-    auto serving = api_server::start(shared, {&running},
-                                     {config.api, config.api_token, gateway_routes(*sites, config),
-                                      [&port] { return !port || port->is_ready(); }});
-    if (!serving)
-      return unexpected(serving.error());
-    api = std::move(*serving);
-    out->say("[API] " + api->url());
-  }
+  auto api = config.api == "off"
+               ? nullptr
+               : api_server::start(shared, {&running}, api_settings(config, *sites, port.get()));
+  if (!api)
+    return unexpected(api.error());
+  if (*api)
+    out->say("[API] " + (*api)->url());
   const signal_watch dumps{SIGUSR1, [&] {
                              trace::write_dump(running, [out](const expected<std::string, explained>& file) {
                                out->say(file ? "[TRACE] wrote " + *file : "[TRACE] " + file.error().text);
@@ -210,7 +216,7 @@ expected<int, explained> run(const config_options& options, const node_config& c
   *sites = {};
   if (port)
     port->finish(std::chrono::milliseconds{600});
-  api.reset(); // it must not accept messages that the node no longer sends
+  api->reset(); // it must not accept messages that the node no longer sends
   port.reset();
   running.stop();
   if (gave_up.wait_for(std::chrono::seconds{0}) != std::future_status::ready)

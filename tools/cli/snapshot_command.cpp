@@ -121,8 +121,8 @@ expected<int, snapshot_failure> take_and_print_snapshot(const api_options& optio
 }
 
 /// The addresses that this machine can reach, with its own first.
-std::vector<transport::http_address> apis_of_workers(const json::object& status) {
-  std::vector<transport::http_address> apis;
+std::vector<std::string> apis_of_workers(const json::object& status) {
+  std::vector<std::string> apis;
   for (const auto& each : status.at("workers").as_array()) {
     const auto& entry = each.as_object();
     const auto url = entry.contains("api") ? text_in(entry, "api") : "";
@@ -130,7 +130,7 @@ std::vector<transport::http_address> apis_of_workers(const json::object& status)
     if (!address || text_in(entry, "state") == "lost")
       continue;
     if (const bool is_here = text_in(entry, "host") == cluster::host_name(); is_here || !address->loopback())
-      apis.insert(is_here ? apis.begin() : apis.end(), *address);
+      apis.insert(is_here ? apis.begin() : apis.end(), url);
   }
   return apis;
 }
@@ -147,7 +147,7 @@ int run_durable_snapshot(const durable_options& options) {
   return code ? *code : fail("durable snapshot", code.error().text);
 }
 
-int run_cluster_snapshot(const cluster_options& options, const std::string& token) {
+int run_cluster_snapshot(const cluster_options& options, api_options access) {
   const auto status = cluster_line{options}.ask();
   if (!status)
     return cluster_failed(status.error().text);
@@ -155,12 +155,17 @@ int run_cluster_snapshot(const cluster_options& options, const std::string& toke
     return cluster_failed("it has no durable actors (for whole nodes: troupe cluster call NODE snapshot)");
   std::string why = "no worker has an API that this machine can reach (see troupe cluster status)";
   for (const auto& api : apis_of_workers(*status)) {
+    access.api = api;
+    access.json = options.json;
+    const auto probe = [](const auto& at) {
+      return transport::http_fetch(at, {"GET", "/livez"}, worker_probe_max);
+    };
     // A frozen worker still accepts connections, and a snapshot may be silent for long.
-    if (const auto alive = transport::http_fetch(api, {"GET", "/livez"}, worker_probe_max); !alive) {
+    if (const auto alive = api_address_of(access).and_then(probe); !alive) {
       why = alive.error().text;
       continue;
     }
-    const auto code = take_and_print_snapshot({api.text(), token, options.json}, durable_snapshot_path);
+    const auto code = take_and_print_snapshot(access, durable_snapshot_path);
     if (code)
       return *code;
     why = code.error().text;

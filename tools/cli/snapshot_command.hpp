@@ -9,6 +9,6 @@ namespace troupe::cli {
 
 int run_snapshot(const durable_options& options);
 int run_durable_snapshot(const durable_options& options);
-int run_cluster_snapshot(const cluster_options& options, const std::string& token);
+int run_cluster_snapshot(const cluster_options& options, api_options access);
 
 } // namespace troupe::cli
