@@ -91,7 +91,7 @@ class Commands(ShortRun):
         self.bench("cluster", "--samples 1 --kills 2", free="skipped")  # Erlang is optional
 
     def test_durable(self):
-        report = self.bench("durable", "--seconds 0.1 --keys 100", free="trouble collections sleeping")
+        report = self.bench("durable", "--seconds 0.1 --keys 100", free="trouble collections sleeping public")
         self.assertEqual({run["via"] for run in report["runs"]}, {"http", "process", "tls"})
 
 
@@ -177,11 +177,22 @@ class Quick(ShortRun):
 
     def test_flows_end_and_sleeping_flows_survive_a_kill(self):
         words = "bench durable --json --only flows,sleeping --seconds 0.1 --keys 10"
-        [report] = self.reports(TROUPE, *words.split(), free="runs trouble collections")
+        [report] = self.reports(TROUPE, *words.split(), free="runs trouble collections public")
         self.assertEqual([row["callers"] for row in report["flows"] if row["store"] == "embedded"], [1, 64])
         for row in report["flows"]:
             self.assertEqual(list(row), ["system", "store", "callers", "flows_s", "p50_ms"])
         self.assertEqual(report["sleeping"]["flows"], 100)
+
+    def test_the_public_port_answers_over_tls_and_websockets_and_beside_floods(self):
+        words = "bench durable --json --only public --seconds 0.1 --keys 20"
+        # The memory of so few connections can be 0, and so short a flood may stay within its limits.
+        may_be_zero = "idle_https_kib idle_socket_kib https_flood_429_s socket_flood_429_s"
+        [report] = self.reports(TROUPE, *words.split(), free=f"runs trouble collections flows sleeping {may_be_zero}")
+        ways = ("https", "one_socket", "sockets", "https_flood", "socket_flood")
+        rates = [f"{way}_{figure}" for way in ways for figure in ("calls_s", "ratio")]
+        others = f"operator_calls_s calm_calls_s idle_connections {may_be_zero}".split()
+        self.assertCountEqual(report["public"], rates + others)
+        self.assertEqual(report["public"]["idle_connections"], 20)
 
     def test_ratios_tell_met_missed_and_failed_apart(self):
         done, _, plot = run_ratios(SAVED, "--only")

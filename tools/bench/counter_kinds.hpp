@@ -25,6 +25,13 @@ struct stored_counter {
   CountT on(const GetT&, durable::turn&) const { return state; }
 };
 
+/// Each subject may call each of these counters, so that all runs on the public port can have the same keys.
+struct open_counter : stored_counter {
+  static constexpr auto kind = "open";
+  using opens = takes;
+  static bool allows(const durable::caller& who, std::string_view) { return !who.subject.empty(); }
+};
+
 struct memory_counter {
   static constexpr auto kind = "memory-counter";
   using takes = durable::messages<AddT, GetT>;

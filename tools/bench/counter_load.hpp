@@ -16,16 +16,15 @@ namespace troupe::bench {
 using bench_clock = std::chrono::steady_clock;
 
 inline std::vector<durable::kind> node_kinds() {
-  return with_flow_kinds(
-    durable::kinds<stored_counter, memory_counter, troublemaker, indexed_counter, follower, collector>);
+  return with_flow_kinds(durable::kinds<stored_counter, memory_counter, troublemaker, indexed_counter,
+                                        follower, collector, open_counter>);
 }
 
 inline std::unique_ptr<node> start_counters(runtime& shared, const std::string& folder,
                                             const std::string& store = {},
-                                            std::optional<std::uint64_t> task_threads = {}) {
+                                            decltype(node_config::services) settings = {}) {
   node::options options{.kinds = node_kinds()};
-  if (task_threads)
-    options.config.services["durable.task_threads"] = *task_threads;
+  options.config.services = std::move(settings);
   options.config.data = folder + "/troupe";
   options.config.services["durable.store"] = store;
   auto started = node::start(shared, std::move(options));

@@ -5,6 +5,7 @@
 #include "node/api/api_server.hpp"
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/worker.hpp"
+#include "node/public/public_port.hpp"
 #include "tools/bench/collections_bench.hpp"
 #include "tools/bench/counter_load.hpp"
 #include "tools/bench/counter_servers.hpp"
@@ -12,6 +13,7 @@
 #include "tools/bench/http_load.hpp"
 #include "tools/bench/message_pair.hpp"
 #include "tools/bench/pgbench.hpp"
+#include "tools/bench/public_bench.hpp"
 #include "tools/bench/trouble_bench.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/progress_line.hpp"
@@ -265,14 +267,19 @@ int run_bench_durable(const durable_bench_options& options) {
   const auto sleeping = !options.only.empty() && has_part("sleeping")
                           ? bench::measure_sleeping(10 * options.keys, all.lasts())
                           : boost::json::object{};
+  const auto port = !options.only.empty() && has_part("public")
+                      ? bench::measure_public(options.keys, all.lasts())
+                      : boost::json::object{};
   if (options.json) {
-    std::cout << boost::json::object{{"runs", all.runs},           {"sync_ms", sync}, {"trouble", trouble},
-                                     {"collections", collections}, {"flows", flows},  {"sleeping", sleeping}}
+    std::cout << boost::json::object{{"runs", all.runs},   {"sync_ms", sync},
+                                     {"trouble", trouble}, {"collections", collections},
+                                     {"flows", flows},     {"sleeping", sleeping},
+                                     {"public", port}}
               << '\n';
   } else {
     bench::print_durable_runs(all.runs, sync);
     bench::print_flows(flows);
-    for (const auto* figures : {&trouble, &collections, &sleeping})
+    for (const auto* figures : {&trouble, &collections, &sleeping, &port})
       for (const auto& each : *figures)
         std::cout << fmt::format("{:<21}{:>11.2f}\n", each.key_c_str(), each.value().to_number<double>());
   }
@@ -283,12 +290,17 @@ int run_bench_durable(const durable_bench_options& options) {
 
 int run_bench_durable_node(const std::string& folder) {
   runtime shared;
-  const auto host = bench::start_counters(shared, folder);
+  const auto host = bench::start_counters(shared, folder, "", bench::public_settings_of(folder));
   const auto api = api_server::start(shared, {host.get()}, {"127.0.0.1:0", ""});
   if (!api)
     return fail("bench durable-node", api.error().text);
+  const auto port = public_port::start(*host);
+  if (!port)
+    return fail("bench durable-node", port.error().text);
   const auto url = (*api)->url();
   std::cout << "port " << url.substr(url.rfind(':') + 1) << std::endl;
+  if (*port)
+    std::cout << "public " << (*port)->url() << std::endl;
   std::cin.ignore(std::numeric_limits<std::streamsize>::max());
   return exit_ok;
 }

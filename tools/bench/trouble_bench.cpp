@@ -39,7 +39,8 @@ void tell_troublemakers(const durable::actors& actors, std::size_t count, const 
 void measure_blocking(std::size_t keys, duration lasts, boost::json::object& trouble) {
   const temporary_directory data;
   runtime shared;
-  const auto host = start_counters(shared, data.path(), "", hanging_tasks);
+  const auto host =
+    start_counters(shared, data.path(), "", {{"durable.task_threads", std::uint64_t{hanging_tasks}}});
   const durable::actors actors{*host};
   const auto rate = [&] {
     const auto begun = bench_clock::now();

@@ -108,7 +108,8 @@ void add_durable_bench(CLI::App& bench, action& chosen, const benchmarks& run) {
     ->capture_default_str();
   command->add_option("--only", options->only, "measure these parts only, such as postgres,remote")
     ->delimiter(',')
-    ->check(CLI::IsMember({"embedded", "postgres", "remote", "flows", "trouble", "collections", "sleeping"}));
+    ->check(CLI::IsMember(
+      {"embedded", "postgres", "remote", "flows", "trouble", "collections", "sleeping", "public"}));
   command->callback([&chosen, options, run] { chosen = [options, run] { return run.durable(*options); }; });
   auto folder = std::make_shared<std::string>();
   auto* node = bench.add_subcommand("durable-node", "")->group("");
