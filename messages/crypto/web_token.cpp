@@ -22,8 +22,8 @@ using jansson_value = std::unique_ptr<json_t, void (*)(json_t*)>;
 constexpr int base64url = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
 
 /// A name that occurs twice is refused, as another parser might take the other value.
-jansson_value parse_jansson(std::string_view text) {
-  return {json_loadb(text.data(), text.size(), JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, nullptr),
+jansson_value parse_jansson(std::string_view text, json_error_t* error = nullptr) {
+  return {json_loadb(text.data(), text.size(), JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, error),
           json_decref};
 }
 
@@ -67,8 +67,12 @@ jose_cfg_t* silent_jose() {
   return settings.get();
 }
 
-/// Some providers pad their numbers, which José would refuse.
-void remove_padding(json_t* key) {
+/// Some providers pad their numbers, or leave fields empty. José would refuse both.
+void tidy_key(json_t* key) {
+  for (const auto* name : {"alg", "use", "key_ops", "d", "p", "q", "dp", "dq", "qi"})
+    if (const auto* const value = json_object_get(key, name);
+        json_string_length(value) + json_array_size(value) == 0)
+      json_object_del(key, name);
   for (const auto* name : {"n", "e", "x", "y", "k", "d"})
     if (const auto text = jansson_text(key, name); text.ends_with('='))
       json_object_set_new(key, name, json_stringn(text.data(), text.find('=')));
@@ -133,7 +137,7 @@ std::string signature_by(const json_t* key, const std::string& header, const std
 
 std::string serialize_jansson(const json_t* value) {
   std::string text(json_dumpb(value, nullptr, 0, JSON_COMPACT), '\0');
-  json_dumpb(value, text.data(), text.size(), JSON_COMPACT);
+  json_dumpb(value, text.data(), text.size(), JSON_COMPACT | JSON_SORT_KEYS);
   return text;
 }
 
@@ -169,7 +173,11 @@ expected<valid_token, token_error> check_claims(std::string_view text, const tok
 } // namespace
 
 expected<key_set, explained> key_set::parse(std::string_view json, bool is_private) {
-  const auto root = parse_jansson(json);
+  json_error_t error{};
+  const auto root = parse_jansson(json, &error);
+  if (!root) // The text of the error could quote a secret.
+    return unexpected(explained{fmt::format(
+      "is no JSON Web Key Set: its JSON is malformed in line {}, column {}", error.line, error.column)});
   auto* const listed = json_object_get(root.get(), "keys");
   if (!json_is_array(listed) && jansson_text(root.get(), "kty").empty())
     return unexpected(explained{R"(is no JSON Web Key Set, which looks like {"keys": [{"kty": ...}]})"});
@@ -178,7 +186,7 @@ expected<key_set, explained> key_set::parse(std::string_view json, bool is_priva
     return unexpected(explained{fmt::format("has more than {} keys", keys_max)});
   key_set set;
   for (auto* each : given) {
-    remove_padding(each);
+    tidy_key(each);
     const auto algorithm = algorithm_of(each);
     const bool is_exposed = !is_private && (algorithm == "HS256" || json_object_get(each, "d") != nullptr);
     // José takes an object with `keys` for a set, whose keys would have escaped these checks.
@@ -186,10 +194,13 @@ expected<key_set, explained> key_set::parse(std::string_view json, bool is_priva
       set.keys_.push_back(
         {std::string{jansson_text(each, "kid")}, std::string{algorithm}, serialize_jansson(each)});
   }
-  if (set.empty() && (!given.empty() || !is_private))
-    return unexpected(
-      explained{"has no key for EdDSA, ES256, RS256 (from 2048 bits) or, in a file, HS256 (from 32 bytes)"});
+  if (given.empty() && !is_private) // A provider always has a key, so this is a failure, and no revocation.
+    return unexpected(explained{"has no keys"});
   return set;
+}
+
+bool key_set::has(const std::string& signer) const {
+  return std::ranges::count(keys_, signer, &key::json) > 0;
 }
 
 std::string key_set::generate() {
@@ -217,7 +228,11 @@ expected<valid_token, token_error> key_set::verify(std::string_view token, const
     if (each.algorithm == jansson_text(header.get(), "alg") &&
         (id.empty() || each.id.empty() || each.id == id) && has_signed(parse_jansson(each.json).get(), token))
       return check_claims(as_text(base64_bytes(token.substr(dot + 1, token.rfind('.') - dot - 1))), rules,
-                          now_ms);
+                          now_ms)
+        .map([&](valid_token valid) {
+          valid.key = each.json;
+          return valid;
+        });
   return bad_token("is not signed by a known key, with the algorithm of that key", true);
 }
 

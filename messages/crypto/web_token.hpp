@@ -23,6 +23,7 @@ struct valid_token {
   std::string subject;
   std::string claims;
   std::uint64_t expires_ms;
+  std::string key = {}; ///< The key that has signed the token, for key_set::has().
 };
 
 struct token_error {
@@ -34,12 +35,13 @@ class key_set {
 public:
   static constexpr std::size_t keys_max = 100;
 
-  /// Reads a set, or a single key. Keys that cannot be used are left out, but the set must not consist of
-  /// those. Without `is_private`, that includes each secret, as anybody could have read it.
+  /// Reads a set, or a single key. Keys that cannot be used are left out. Without `is_private`, that includes
+  /// each secret, as anybody could have read it.
   static expected<key_set, explained> parse(std::string_view json, bool is_private);
   /// Returns the text of a set with one new secret for HS256.
   static std::string generate();
 
+  bool has(const std::string& signer) const;
   bool empty() const { return keys_.empty(); }
   expected<valid_token, token_error> verify(std::string_view token, const token_rules& rules,
                                             std::uint64_t now_ms) const;

@@ -92,6 +92,7 @@ struct http_response {
   /// that client down. Each piece of `stream` is a text message for the client, and an error closes the
   /// WebSocket.
   std::function<bool(std::string_view message)> receive = nullptr;
+  std::shared_ptr<void> held = nullptr; ///< The server keeps this object until it has sent the whole answer.
 };
 
 /// Must be called at most once, on any thread and at any time.

@@ -13,6 +13,8 @@
 #include "node/config/config_loader.hpp"
 #include "node/program.hpp"
 #include "node/public/public_port.hpp"
+#include "node/public/public_settings.hpp"
+#include "node/services.hpp"
 
 #include <fmt/format.h>
 
@@ -102,6 +104,12 @@ expected<node_config, explained> config_of(const worker::options& with, const st
   if (!loaded)
     return unexpected(loaded.error().front());
   auto config = std::move(loaded->config);
+  if (const auto port = public_settings_in(config, services())) {
+    if (const auto hidden = port->check_hidden({with.folder}); !hidden)
+      return unexpected(hidden.error());
+    if (!name.empty()) // Only the worker itself has the public port.
+      config.services.erase("public.listen");
+  }
   if (loaded->origins.at("node.log") == "default")
     config.log = "warn"; // a worker runs many nodes
   config.data = name.empty() ? "" : (with.folder / "nodes" / name).string();

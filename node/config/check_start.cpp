@@ -6,6 +6,7 @@
 #include "node/config/insurer_mark.hpp"
 #include "node/config/network_settings.hpp"
 #include "node/config/peer_access.hpp"
+#include "node/public/public_settings.hpp"
 #include "node/tree/node_tree.hpp"
 #include "transport/http/https_context.hpp"
 
@@ -94,6 +95,8 @@ std::vector<explained> check_start(const node_config& config, const std::vector<
     if (service.check)
       note(service.check(section_of(service, config.services)));
   note(check_collector(config));
+  if (const auto port = public_settings_in(config, services))
+    note(port->check_hidden({config.data, config.key, config.api_key}));
   if (config.api != "off" && !config.api_certificate.empty())
     note(transport::server_certificate::load(config.api_certificate, config.api_key));
   return problems;

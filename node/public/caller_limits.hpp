@@ -10,50 +10,73 @@
 
 namespace troupe {
 
+/// What one caller uses.
+class caller_account {
+public:
+  explicit caller_account(std::uint64_t calls_s) : interval_(duration{std::chrono::seconds{1}} / calls_s) {}
+
+  bool is_spent(time_point now) const { return paid_until_.load() + interval_ > now + burst; }
+  bool is_rested(time_point now) const { return paid_until_.load() <= now; }
+  /// An account can go into debt, as the cost of an answer is only known afterwards.
+  void charge(std::uint64_t requests, time_point now) {
+    const auto cost = interval_ * static_cast<duration::rep>(requests);
+    for (auto before = paid_until_.load();
+         !paid_until_.compare_exchange_weak(before, std::max(before, now) + cost);)
+      continue;
+  }
+
+  std::atomic<std::uint64_t> calls = 0;
+  std::atomic<std::uint64_t> streams = 0;
+
+private:
+  static constexpr std::chrono::seconds burst{5};
+
+  const duration interval_;
+  std::atomic<time_point> paid_until_; // When the requests so far would have ended at the allowed rate.
+};
+
 class caller_limits {
 public:
-  /// A call or a stream counts until its permit is destroyed, which may be after the caller_limits.
-  using permit = std::shared_ptr<void>;
+  /// So many bytes of a request or of an answer count as one further request.
+  static constexpr std::uint64_t request_bytes = 16U << 10U;
+  /// A new stream counts as so many requests, as its watch stays in a shard for seconds after the reader has
+  /// left. So does a wrong signature, whose check takes long.
+  static constexpr std::uint64_t costly_request = 10;
 
-  explicit caller_limits(const public_settings& with)
-    : interval_(duration{std::chrono::seconds{1}} / with.calls_s), calls_max_(with.open_calls),
-      streams_max_(with.streams) {}
+  explicit caller_limits(const public_settings& with) : with_(with) {}
 
-  /// The error says which limit the caller has reached.
-  expected<permit, explained> admit(const std::string& account, bool is_stream, time_point now) {
-    constexpr std::chrono::seconds burst{5};
+  std::shared_ptr<caller_account> account(const std::string& name, time_point now) {
     const std::scoped_lock lock{guard_};
     if (accounts_.size() >= sweep_at_) {
       std::erase_if(accounts_, [&](const auto& each) {
-        return each.second.use_count() == 1 && each.second->paid_until <= now;
+        return each.second.use_count() == 1 && each.second->is_rested(now);
       });
-      sweep_at_ = 2 * accounts_.size() + 64;
+      sweep_at_ = 2 * accounts_.size() + 1'024;
     }
-    auto& used = accounts_[account];
-    used = used ? used : std::make_shared<usage>();
+    auto& found = accounts_[name];
+    return found = found ? found : std::make_shared<caller_account>(with_.calls_s);
+  }
+
+  /// The call or stream counts as open until the returned pointer is destroyed, which may be after the
+  /// caller_limits. The error says which limit the caller has reached.
+  expected<std::shared_ptr<caller_account>, explained> admit(const std::string& name, bool is_stream,
+                                                             std::uint64_t size, time_point now) {
+    const auto used = account(name, now);
     auto& open = is_stream ? used->streams : used->calls;
-    if (const auto most = is_stream ? streams_max_ : calls_max_; open >= most)
+    const std::shared_ptr<caller_account> permit{used.get(), [used, &open](auto*) { --open; }};
+    if (const auto most = is_stream ? with_.streams : with_.open_calls; ++open > most)
       return unexpected(explained{"this caller has its limit of " + std::to_string(most) +
                                   (is_stream ? " streams" : " open calls")});
-    if (used->paid_until + interval_ > now + burst)
+    if (used->is_spent(now))
       return unexpected(explained{"this caller has made too many requests: slow down"});
-    used->paid_until = std::max(used->paid_until, now) + interval_;
-    ++open;
-    return permit{&open, [used](auto* count) { --*count; }};
+    used->charge(is_stream ? costly_request : 1 + size / request_bytes, now);
+    return permit;
   }
 
 private:
-  struct usage {
-    std::atomic<std::uint64_t> calls = 0;
-    std::atomic<std::uint64_t> streams = 0;
-    time_point paid_until; // When the requests so far would have ended at the allowed rate.
-  };
-
-  const duration interval_;
-  const std::uint64_t calls_max_;
-  const std::uint64_t streams_max_;
+  const public_settings& with_;
   std::mutex guard_;
-  std::map<std::string, std::shared_ptr<usage>> accounts_;
+  std::map<std::string, std::shared_ptr<caller_account>> accounts_;
   std::size_t sweep_at_ = 0;
 };
 

@@ -4,11 +4,13 @@
 #include "actors/durable/api/kinds_interface.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/typed_text.hpp"
+#include "messages/codec/utf8.hpp"
 #include "messages/types/http_effect.hpp"
 #include "node/api/openapi.hpp"
 #include "node/public/site_folder.hpp"
 #include "node/public/socket_session.hpp"
 #include "public_module.hpp"
+#include "transport/http/http_client.hpp"
 
 #include <fmt/format.h>
 
@@ -18,6 +20,7 @@ namespace troupe {
 namespace {
 
 constexpr std::string_view socket_path = "/api/v1/socket";
+constexpr auto token_ended_text = "the token has expired, or its key was removed";
 
 http_response turned_down(unsigned status, std::string_view why) {
   auto response = with_effect(http_error(status, why), false);
@@ -34,19 +37,37 @@ bool is_stream_request(const http_request& request) {
            typed::lower_case(request.header("accept")).find("text/event-stream") != std::string::npos));
 }
 
-/// Errors need the headers of CORS, too, or a page could not tell an expired token from a broken network.
-http_reply with_public_headers(std::string allowed_origin, http_reply reply) {
-  return [origin = std::move(allowed_origin), reply = std::move(reply)](http_response response) {
-    auto& headers = response.headers;
-    headers.insert(headers.end(), {{"Vary", "Origin"}, {"X-Content-Type-Options", "nosniff"}});
-    if (!origin.empty())
-      headers.insert(headers.end(),
-                     {{"Access-Control-Allow-Origin", origin},
-                      {"Access-Control-Expose-Headers", "Location, Retry-After, WWW-Authenticate"}});
-    if (response.status == 401)
-      headers.emplace_back("WWW-Authenticate", "Bearer");
-    reply(std::move(response));
-  };
+/// Ends a stream instead of passing on a piece that its caller may no longer get. The server's timer alone
+/// would miss a revoked key, and a jump of the wall clock.
+class guarded_stream final : public http_body {
+public:
+  guarded_stream(std::shared_ptr<http_body> inner, identity_pointer identity,
+                 std::shared_ptr<const node_clock> clock)
+    : inner_(std::move(inner)), identity_(std::move(identity)), clock_(std::move(clock)) {}
+
+  void next(taker take) override {
+    inner_->next([take = std::move(take), identity = identity_,
+                  clock = clock_](expected<std::string, explained> piece) {
+      take(identity->is_valid(clock->wall_ms()) ? std::move(piece) : unexpected(explained{token_ended_text}));
+    });
+  }
+
+private:
+  std::shared_ptr<http_body> inner_;
+  identity_pointer identity_;
+  std::shared_ptr<const node_clock> clock_;
+};
+
+void hide_failure(const node_context& context, std::string_view path, http_response& response) {
+  if (response.status < 500)
+    return;
+  // The text of an exception or of the store may have secrets, or the data of other users.
+  context.line(response.status == 500 ? log_level::error : log_level::debug,
+               fmt::format("the public request {} has failed: {}", printable(path, 300), response.body));
+  response.body =
+    with_effect(http_error(response.status, durable::public_failure_text(response.status == 500)),
+                !typed::trimmed(response.body).ends_with(R"("may_have_happened": false})"))
+      .body;
 }
 
 http_response preflight_response(const http_request& request) {
@@ -81,25 +102,45 @@ public_handler::public_handler(const service_host& host, public_settings with,
 }
 
 void public_handler::serve(const http_request& request, http_reply reply) {
-  const bool is_allowed = allows_origin(request);
-  reply = with_public_headers(std::string{is_allowed ? request.header("origin") : ""}, std::move(reply));
   if (request.raw_path.starts_with(durable::actors_path) || request.raw_path == socket_path) {
     // A browser sends a form or opens a WebSocket without a preflight, so leaving out the headers would not
     // do.
-    if (!is_allowed)
+    if (!allows_origin(request))
       return reply(turned_down(403, "pages of this origin may not call: add it to public.origins"));
     return request.method == "OPTIONS" ? reply(preflight_response(request))
                                        : identify(request, std::move(reply), true);
   }
   for (const auto& each : hooks_)
     if (request.method == "POST" && request.path == "/hooks/" + each.name) {
-      if (auto admitted = admit({{}, request.path + ' ' + address_of(request)}, request, std::move(reply)))
-        actors_.serve(each, request, std::move(admitted));
+      const identified_caller sender{{}, request.path + ' ' + address_of(request)};
+      if (auto admitted = admit(std::make_shared<const identified_caller>(sender), request, std::move(reply)))
+        actors_.serve(each, request, admitted);
       return;
     }
   const auto document = documents_.find(request.path);
   reply(document != documents_.end() && request.method == "GET" ? document->second
                                                                 : site_response(with_.site, request));
+}
+
+/// Errors need the headers of CORS, too, or a page could not tell an expired token from a broken network.
+void public_handler::amend(const http_request& request, http_response& response) {
+  auto& headers = response.headers;
+  headers.insert(headers.end(), {{"Vary", "Origin"}, {"X-Content-Type-Options", "nosniff"}});
+  if (const auto origin = request.header("origin"); !origin.empty() && allows_origin(request))
+    headers.insert(headers.end(),
+                   {{"Access-Control-Allow-Origin", std::string{origin}},
+                    {"Access-Control-Expose-Headers", "Location, Retry-After, WWW-Authenticate"}});
+  if (response.status == 401)
+    headers.emplace_back("WWW-Authenticate", "Bearer");
+  // Otherwise only the sender would learn of a wrong secret. Anybody can cause this line, so it comes once a
+  // second at most.
+  if (response.status / 100 == 4 && request.path.starts_with("/hooks/") &&
+      context_.clock->now() >= next_hook_warning_) {
+    next_hook_warning_ = context_.clock->now() + std::chrono::seconds{1};
+    context_.line(log_level::warn, fmt::format("{} has answered {}: {}", printable(request.raw_path),
+                                               response.status, response.body));
+  }
+  hide_failure(context_, request.raw_path, response);
 }
 
 bool public_handler::allows_origin(const http_request& request) const {
@@ -118,6 +159,9 @@ std::string public_handler::address_of(const http_request& request) const {
     if (with_.behind_proxy &&
         name == "x-forwarded-for") // The client may have made up all but the last address.
       address = typed::trimmed(value.substr(value.rfind(',') + 1, 64));
+  // Some proxies add the port, which would give each connection limits of its own.
+  address =
+    transport::parse_http_address(address).map([](const auto& at) { return at.host; }).value_or(address);
   in6_addr six{};
   return ::inet_pton(AF_INET6, address.c_str(), &six) == 1 && !IN6_IS_ADDR_V4MAPPED(&six)
            ? to_hex(byte_view{six.s6_addr}.first(8))
@@ -137,56 +181,71 @@ void public_handler::identify(const http_request& request, http_reply reply, boo
   if (token.empty() || !tokens_)
     return reply(turned_down(401, tokens_ ? "send a token, as `Authorization: Bearer TOKEN`"
                                           : "this port cannot check tokens, as public.keys is not set"));
-  const auto identity = tokens_->check(token);
-  if (identity)
-    return serve_caller(*identity, request, std::move(reply));
-  if (!may_refresh || !identity.error().lacks_key ||
-      !tokens_->refresh([this, request, reply] { identify(request, reply, false); }))
-    reply(turned_down(has_keys() ? 401 : 503, identity.error().text));
+  if (const auto identity = tokens_->known(token))
+    return serve_caller(identity, request, std::move(reply));
+  verify(token, request, std::move(reply), may_refresh);
 }
 
-/// Returns a reply that holds the caller's permit until the answer, or until the end of a stream. Returns
-/// null after a refusal.
-http_reply public_handler::admit(const identified_caller& identity, const http_request& request,
+void public_handler::verify(std::string_view token, const http_request& request, http_reply reply,
+                            bool may_refresh) {
+  const auto now = context_.clock->now();
+  const auto failures = limits_.account("failures " + address_of(request), now);
+  if (may_refresh && failures->is_spent(now))
+    return reply(turned_down(429, "too many bad tokens have come from this address"));
+  const auto identity = tokens_->verify(token);
+  if (identity)
+    return serve_caller(*identity, request, std::move(reply));
+  const bool needs_refresh = may_refresh && identity.error().lacks_key && has_keys();
+  failures->charge(needs_refresh ? caller_limits::costly_request : 1, now);
+  if (!needs_refresh || !tokens_->refresh([this, request, reply] { identify(request, reply, false); }))
+    reply(turned_down(has_keys() && !needs_refresh ? 401 : 503, identity.error().text));
+}
+
+/// Returns a reply that counts the request as open until its answer is sent. Returns null after a refusal.
+http_reply public_handler::admit(const identity_pointer& identity, const http_request& request,
                                  http_reply reply) {
-  auto permit = limits_.admit(identity.account, is_stream_request(request), context_.clock->now());
-  if (!permit || (request.body && request.body->known_size().value_or(0) > with_.body_bytes)) {
+  // A body in chunks counts as the largest one.
+  const auto size =
+    !request.body ? 0 : typed::parse_number(request.header("content-length")).value_or(with_.body_bytes);
+  auto permit = limits_.admit(identity->account, is_stream_request(request), std::min(size, with_.body_bytes),
+                              context_.clock->now());
+  if (!permit || size > with_.body_bytes) {
     reply(permit ? turned_down(413, fmt::format("a body has at most {} bytes", with_.body_bytes))
                  : turned_down(429, permit.error().text));
     return nullptr;
   }
   struct open_request {
-    caller_limits::permit permit;
+    std::shared_ptr<caller_account> permit;
     http_reply reply;
-    std::uint64_t lasts_ms;
+    identity_pointer identity;
+    std::shared_ptr<const node_clock> clock;
   };
-  const auto lasts_ms = identity.expires_ms - std::min(identity.expires_ms, context_.clock->wall_ms());
-  return [open = std::make_shared<open_request>(
-            open_request{*std::move(permit), std::move(reply), lasts_ms})](http_response response) {
-    if (auto* const stream = response.stream.get()) {
-      response.stream = {std::make_shared<std::array<std::shared_ptr<void>, 2>>(
-                           std::array<std::shared_ptr<void>, 2>{open->permit, response.stream}),
-                         stream};
-      response.ends_after = std::chrono::milliseconds{std::min<std::uint64_t>(open->lasts_ms, INT64_MAX)};
+  // Routes copy their reply, and a copy that outlives the answer must not keep the permit.
+  return [open = std::make_shared<open_request>(open_request{*std::move(permit), std::move(reply), identity,
+                                                             context_.clock})](http_response response) {
+    if (const auto end_ms = open->identity->expires_ms; response.stream && end_ms != UINT64_MAX) {
+      response.stream =
+        std::make_shared<guarded_stream>(std::move(response.stream), open->identity, open->clock);
+      response.ends_after = std::chrono::milliseconds{end_ms - std::min(end_ms, open->clock->wall_ms())};
     }
-    open->permit = nullptr; // The caller's next request may come before this function is destroyed.
+    open->permit->charge(response.body.size() / caller_limits::request_bytes, open->clock->now());
+    response.held = std::move(open->permit);
     open->reply(std::move(response));
   };
 }
 
 void public_handler::serve_caller(const identity_pointer& identity, const http_request& request,
                                   http_reply reply) {
-  // The timer of a WebSocket would miss a jump of the wall clock.
-  if (context_.clock->wall_ms() >= identity->expires_ms)
-    return reply(turned_down(401, "the token has expired"));
-  reply = admit(*identity, request, std::move(reply));
+  if (!identity->is_valid(context_.clock->wall_ms()))
+    return reply(turned_down(401, token_ended_text));
+  reply = admit(identity, request, std::move(reply));
   if (!reply)
     return;
-  if (request.method == "PING")
+  if (request.method == "PING" && request.peer.empty()) // Only the requests of a WebSocket have no peer.
     return reply(json_response("{}"));
   if (request.raw_path == socket_path)
     return open_socket(identity, request, reply);
-  actors_.serve({identity, &identity->who}, request, std::move(reply));
+  actors_.serve({identity, &identity->who}, request, reply);
 }
 
 void public_handler::open_socket(const identity_pointer& identity, const http_request& request,
@@ -198,7 +257,14 @@ void public_handler::open_socket(const identity_pointer& identity, const http_re
     return reply(std::move(response));
   }
   const auto session =
-    std::make_shared<socket_session>(std::bind_front(&public_handler::serve_caller, this, identity));
+    std::make_shared<socket_session>([this, identity](const http_request& inner, http_reply answer) {
+      serve_caller(
+        identity, inner,
+        [context = context_, path = inner.raw_path, answer = std::move(answer)](http_response response) {
+          hide_failure(context, path, response);
+          answer(std::move(response));
+        });
+    });
   reply({.status = 101,
          .stream = session,
          .is_live = true,

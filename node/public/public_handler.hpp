@@ -15,14 +15,17 @@ public:
   public_handler(const service_host& host, public_settings with, std::vector<durable::webhook> hooks);
 
   void serve(const http_request& request, http_reply reply);
+  /// Implements listener_options::amend.
+  void amend(const http_request& request, http_response& response);
   bool has_keys() const { return !tokens_ || tokens_->has_keys(); }
 
 private:
   bool allows_origin(const http_request& request) const;
   void identify(const http_request& request, http_reply reply, bool may_refresh);
+  void verify(std::string_view token, const http_request& request, http_reply reply, bool may_refresh);
   void serve_caller(const identity_pointer& identity, const http_request& request, http_reply reply);
   void open_socket(const identity_pointer& identity, const http_request& request, const http_reply& reply);
-  http_reply admit(const identified_caller& identity, const http_request& request, http_reply reply);
+  http_reply admit(const identity_pointer& identity, const http_request& request, http_reply reply);
   std::string address_of(const http_request& request) const;
 
   const public_settings with_;
@@ -31,6 +34,7 @@ private:
   const durable::public_routes actors_;
   std::map<std::string, http_response> documents_;
   caller_limits limits_;
+  time_point next_hook_warning_;        // Only the server's thread uses it.
   std::optional<token_checker> tokens_; // Its thread uses the other members, so it has to end first.
 };
 

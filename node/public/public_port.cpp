@@ -28,7 +28,8 @@ transport::http_limits public_limits(const public_settings& with) {
           .stalled_time = 1s,
           .live_streams = own / 8 * 7,
           .descriptors = own,
-          .refusal_delay = 250ms};
+          .refusal_delay = 250ms,
+          .has_slow_links = true};
 }
 
 } // namespace
@@ -69,9 +70,9 @@ expected<std::unique_ptr<public_port>, explained> public_port::start(const servi
 
   std::unique_ptr<public_port> port{new public_port};
   auto& handler = port->impl_->handler.emplace(node, *with, std::move(hooks));
-  auto server =
-    transport::http_server::listen(at.host, at.port, std::bind_front(&public_handler::serve, &handler),
-                                   public_limits(*with), with->counters, {*certificate, with->shares_port});
+  auto server = transport::http_server::listen(
+    at.host, at.port, std::bind_front(&public_handler::serve, &handler), public_limits(*with), with->counters,
+    {*certificate, with->shares_port, std::bind_front(&public_handler::amend, &handler)});
   if (!server)
     return failed(server.error().text);
   at.port = (*server)->port();

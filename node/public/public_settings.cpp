@@ -7,6 +7,7 @@
 #include "node/api/metrics_text.hpp"
 #include "node/public/site_folder.hpp"
 #include "node/public/token_checker.hpp"
+#include "node/tree/node_tree.hpp"
 #include "transport/http/http_client.hpp"
 #include "transport/http/https_context.hpp"
 
@@ -27,12 +28,7 @@ std::string canonical_origin(std::string_view given) {
 expected<void, explained> check_site(const public_settings& with) {
   if (std::error_code ignored; !std::filesystem::is_directory(with.site, ignored))
     return unexpected(explained{fmt::format("public.site: {} is no folder", with.site)});
-  for (const auto& secret : {with.key, with.keys, std::string{"."}})
-    if (path_within(with.site, secret))
-      return unexpected(
-        explained{fmt::format("public.site would publish {}: give the site a folder of its own",
-                              secret == "." ? "the current folder" : secret)});
-  return {};
+  return with.check_hidden({with.key, with.keys, "."});
 }
 
 expected<void, explained> check_public_section(const section_values& values) {
@@ -46,14 +42,17 @@ expected<void, explained> check_public_section(const section_values& values) {
     return wrong("certificate and public.key are needed together");
   if (!with.key.empty())
     if (const auto loaded = transport::server_certificate::load(with.certificate, with.key); !loaded)
-      return wrong("certificate: " + loaded.error().text);
+      return wrong("certificate or public.key: " + loaded.error().text);
   for (const auto& each : with.origins)
     if (const auto host = each.find("://");
         each != "*" &&
         (host == std::string::npos || each.find_first_of("/*?#, ", host + 3) != std::string::npos))
       return wrong(fmt::format("origins: '{}' is no origin, such as https://shop.example", each));
   if (with.keys.empty() != with.tokens.issuer.empty() || with.keys.empty() != with.tokens.audience.empty())
-    return wrong("keys, public.issuer and public.audience are needed together");
+    return wrong(fmt::format("{} is missing: tokens need keys, issuer and audience",
+                             with.keys.empty()            ? "keys"
+                             : with.tokens.issuer.empty() ? "issuer"
+                                                          : "audience"));
   if (const auto usable = check_key_source(with.keys); !usable)
     return wrong("keys: " + usable.error().text);
   return with.site.empty() ? expected<void, explained>{} : check_site(with);
@@ -69,6 +68,15 @@ public_settings::public_settings(const section_values& values)
     calls_s(values.number("calls_s")), open_calls(values.number("open_calls")),
     streams(values.number("streams")), body_bytes(values.number("body_bytes")) {
   std::ranges::transform(values.list("origins"), std::back_inserter(origins), canonical_origin);
+}
+
+expected<void, explained> public_settings::check_hidden(std::initializer_list<std::string> paths) const {
+  for (const auto& each : paths)
+    if (is_on() && path_within(site, each))
+      return unexpected(
+        explained{fmt::format("public.site would publish {}: give the site a folder of its own",
+                              each == "." ? "the current folder" : each)});
+  return {};
 }
 
 void add_public_section(std::vector<service>& to) {
@@ -91,7 +99,7 @@ void add_public_section(std::vector<service>& to) {
     setting{"behind_proxy", "tell callers without a token apart by the last address in X-Forwarded-For",
             false},
     setting{"shares_port", "let several workers of one machine listen on this port", false},
-    setting{"calls_s", "requests a second of one subject, who may use those of 5 s at once", number{200}}
+    setting{"calls_s", "requests a second of one subject; a burst may have 5 times as many", number{200}}
       .range(1, 1'000'000'000),
     setting{"open_calls", "requests of one subject that wait for their answers", number{128}}.range(
       1, 1'000'000),
@@ -108,12 +116,13 @@ void add_public_section(std::vector<service>& to) {
     {.name = public_section, .settings = std::move(table), .make = make, .check = check_public_section});
 }
 
-const service* public_section_in(const std::vector<service>& all) {
+std::optional<public_settings> public_settings_in(const node_config& config,
+                                                  const std::vector<service>& all) {
   for (const auto& each : all)
     if (const auto* const check = each.check.target<decltype(&check_public_section)>();
         check != nullptr && *check == check_public_section)
-      return &each;
-  return nullptr;
+      return public_settings{section_of(each, config.services)};
+  return std::nullopt;
 }
 
 } // namespace troupe

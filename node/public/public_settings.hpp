@@ -4,6 +4,7 @@
 
 #include "actors/runtime/service_interface.hpp"
 #include "messages/crypto/web_token.hpp"
+#include "node/config/node_config.hpp"
 #include "transport/http/http_server.hpp"
 
 namespace troupe {
@@ -14,6 +15,8 @@ struct public_settings {
   explicit public_settings(const section_values& values);
 
   bool is_on() const { return !listen.empty() && listen != "off"; }
+  /// Fails if one of these private files or folders lies within the site.
+  expected<void, explained> check_hidden(std::initializer_list<std::string> paths) const;
 
   std::string listen;
   std::string certificate;
@@ -36,7 +39,7 @@ struct public_settings {
 /// Adds the service that has these settings, unless the program has a section of that name already. The
 /// service has no actors. Its handles are the public_settings.
 void add_public_section(std::vector<service>& to);
-/// Returns that service, or null.
-const service* public_section_in(const std::vector<service>& all);
+/// Returns nullopt unless that service is among `all`.
+std::optional<public_settings> public_settings_in(const node_config& config, const std::vector<service>& all);
 
 } // namespace troupe

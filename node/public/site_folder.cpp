@@ -19,10 +19,10 @@ namespace {
 struct site_file {
   explicit site_file(const std::filesystem::path& path)
     : descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {
-    // The tag has the time of the last change of status, as builds often give all files the same time of
-    // modification.
+    // The tag has the inode, as builds often give all files the same time.
     if (::fstat(descriptor.get(), &status) == 0 && S_ISREG(status.st_mode))
-      tag = fmt::format(R"("{:x}-{:x}-{:x}")", status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
+      tag = fmt::format("{:x}-{:x}-{:x}-{:x}", status.st_ino, status.st_size, status.st_mtim.tv_sec,
+                        status.st_mtim.tv_nsec);
   }
 
   store::unique_fd descriptor;
@@ -68,7 +68,7 @@ std::optional<std::filesystem::path> path_within(const std::filesystem::path& fo
                                                  const std::filesystem::path& path) {
   std::error_code ignored; // A failure gives an empty path.
   const auto root = std::filesystem::canonical(folder, ignored);
-  const auto real = std::filesystem::canonical(path, ignored);
+  const auto real = std::filesystem::weakly_canonical(path, ignored);
   return !root.empty() &&
              std::mismatch(root.begin(), root.end(), real.begin(), real.end()).first == root.end()
            ? std::optional{real}
@@ -86,8 +86,12 @@ http_response site_response(const std::filesystem::path& folder, const http_requ
             .headers = {{"Location", transport::target_of({"GET", name + '/', request.query})}}};
   if (!path || file.tag.empty())
     return http_error(404, "there is no such page");
+  // A later file may get the same inode. Unlike the tag of a running download, this one may change
+  // needlessly.
+  const auto entity_tag =
+    fmt::format(R"("{}-{:x}-{:x}")", file.tag, file.status.st_ctim.tv_sec, file.status.st_ctim.tv_nsec);
   http_response response{.content_type = media_type_of(name),
-                         .headers = {{"ETag", file.tag}, {"Cache-Control", "no-cache"}}};
+                         .headers = {{"ETag", entity_tag}, {"Cache-Control", "no-cache"}}};
   if (file.status.st_size > 0)
     response.file = {static_cast<std::uint64_t>(file.status.st_size),
                      [path = *path, tag = file.tag](std::uint64_t first, std::uint64_t) {

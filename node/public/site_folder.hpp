@@ -9,7 +9,7 @@
 
 namespace troupe {
 
-/// Returns the path with its links resolved, if it exists and then lies within the folder.
+/// Returns the path with its links resolved, if it then lies within the folder.
 std::optional<std::filesystem::path> path_within(const std::filesystem::path& folder,
                                                  const std::filesystem::path& path);
 

@@ -30,6 +30,7 @@ std::optional<http_request> socket_request(std::string_view method, std::string_
                        .query = std::move(target->query),
                        .body = body.empty() ? nullptr : whole_body(std::string{body}),
                        .raw_path = std::move(target->raw_path)};
+  request.headers.emplace_back("content-length", std::to_string(body.size()));
   if (method == "FOLLOW")
     request.headers.emplace_back("accept", "text/event-stream");
   if (method == "BEGIN")
@@ -43,7 +44,8 @@ std::optional<http_request> socket_request(std::string_view method, std::string_
 
 bool socket_session::receive(std::string_view message) {
   constexpr std::size_t line_max = 4'096;
-  auto line = typed::trimmed(take_part(message, "\n"));
+  const auto head = take_part(message, "\n");
+  auto line = typed::trimmed(head);
   const auto digits = take_part(line, " ");
   const auto method = take_part(line, " ");
   std::uint64_t id = 0;
@@ -54,13 +56,13 @@ bool socket_session::receive(std::string_view message) {
   lock held{guard_};
   if (violation_ != nullptr)
     return false;
-  if (method == "STOP") // No limit counts this message, so a needless one slows the client down.
+  if (method == "STOP") // STOP has no rate limit, so reading pauses if it has stopped nothing.
     return open_.contains(id) && open_.at(id) && open_.erase(id) > 0;
   const bool is_new = open_.try_emplace(id).second;
   held.unlock();
   if (!is_new)
     return fail("the number of this request is still in use");
-  const auto request = line.size() <= line_max ? socket_request(method, line, message) : std::nullopt;
+  const auto request = head.size() <= line_max ? socket_request(method, line, message) : std::nullopt;
   if (!request) {
     take_response(id, http_error(400, "the target is malformed or too long"));
     return false;
@@ -77,9 +79,11 @@ void socket_session::take_response(std::uint64_t id, http_response response) {
   lock held{guard_};
   if (!response.stream) {
     end_request(id, response.status, response.body);
+    held_.push_back(std::move(response.held));
     return flush(std::move(held));
   }
-  const auto log = open_[id] = std::make_shared<followed_log>(followed_log{id, std::move(response.stream)});
+  const auto log = open_[id] =
+    std::make_shared<followed_log>(followed_log{id, std::move(response.stream), std::move(response.held)});
   held.unlock();
   read_log(log);
 }
@@ -135,13 +139,12 @@ void socket_session::take_events(const std::shared_ptr<followed_log>& log, const
 
 void socket_session::next(taker take) {
   lock held{guard_};
+  held_for_sent_.clear();
   const auto resumed = std::exchange(paused_, {});
-  held.unlock();
-  for (const auto& each : resumed)
-    read_log(each);
-  held.lock();
   wanted_ = std::move(take);
   flush(std::move(held));
+  for (const auto& each : resumed)
+    read_log(each);
 }
 
 bool socket_session::fail(const char* why) {
@@ -154,6 +157,7 @@ bool socket_session::fail(const char* why) {
 void socket_session::flush(lock held) {
   if (!wanted_ || (lines_.empty() && violation_ == nullptr))
     return;
+  held_.swap(held_for_sent_);
   const auto take = std::exchange(wanted_, nullptr);
   auto message = violation_ != nullptr ? unexpected(explained{violation_})
                                        : expected<std::string, explained>{std::exchange(lines_, {})};

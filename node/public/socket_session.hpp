@@ -28,6 +28,7 @@ private:
   struct followed_log {
     std::uint64_t id;
     std::shared_ptr<http_body> events;
+    std::shared_ptr<void> held;
     std::string partial = {}; ///< The start of an event whose end is in a later piece.
   };
 
@@ -43,6 +44,9 @@ private:
   std::map<std::uint64_t, std::shared_ptr<followed_log>> open_; // Null for a request that follows no log.
   std::vector<std::weak_ptr<followed_log>> paused_;
   std::string lines_;
+  // The objects from http_response::held: for lines_, and for the message that the server writes.
+  std::vector<std::shared_ptr<void>> held_;
+  std::vector<std::shared_ptr<void>> held_for_sent_;
   const char* violation_ = nullptr;
   bool is_over_limit_ = false;
   taker wanted_;

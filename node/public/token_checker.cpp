@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/public/token_checker.hpp"
 
+#include "actors/runtime/shell/caller.hpp"
 #include "actors/store/posix_file.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "transport/http/http_client.hpp"
@@ -12,8 +13,8 @@ namespace troupe {
 namespace {
 
 constexpr std::size_t key_set_bytes_max = 1U << 20U;
-constexpr std::chrono::seconds key_fetch_limit{3};
-constexpr std::chrono::seconds key_fetch_pause{5};
+constexpr auto no_usable_key =
+  " has no key for EdDSA, ES256, RS256 (from 2048 bits) or, in a file, HS256 (from 32 bytes)";
 
 struct key_url {
   transport::http_address at;
@@ -40,9 +41,10 @@ expected<key_url, explained> parse_key_url(const std::string& url) {
     });
 }
 
-expected<std::string, explained> fetch_keys(const key_url& url, const std::stop_token& stop) {
-  const auto answer = transport::http_fetch(url.at, url.request, key_fetch_limit, nullptr,
-                                            [&] { return stop.stop_requested(); });
+/// A start or a caller may wait for a first try, so only a repeat gives a slow provider much time.
+expected<std::string, explained> fetch_keys(const key_url& url, bool is_repeat, const std::stop_token& stop) {
+  const auto answer = transport::http_fetch(url.at, url.request, std::chrono::seconds{is_repeat ? 30 : 4},
+                                            nullptr, [&] { return stop.stop_requested(); });
   if (!answer) // The advice in the client's other errors is about nodes.
     return unexpected(explained{answer.error().text.starts_with("TLS")
                                   ? answer.error().text
@@ -75,7 +77,8 @@ std::size_t cached_size_of(const identified_caller& identity) {
 } // namespace
 
 expected<key_set, explained> read_key_file(const std::string& path) {
-  return key_file_text(path).and_then(std::bind_front(keys_in_text, path));
+  auto keys = key_file_text(path).and_then(std::bind_front(keys_in_text, path));
+  return keys && keys->empty() ? unexpected(explained{path + no_usable_key}) : keys;
 }
 
 expected<void, explained> check_key_source(const std::string& source) {
@@ -91,27 +94,31 @@ token_checker::token_checker(std::string source, token_rules rules, node_context
   reader_ = std::jthread{[this](const std::stop_token& stop) { keep_current(stop); }};
 }
 
-expected<identity_pointer, token_error> token_checker::check(std::string_view token) {
+identity_pointer token_checker::known(std::string_view token) const {
+  const auto hash = sha256(as_bytes(token));
+  const std::scoped_lock lock{guard_};
+  const auto found = verified_.find(hash);
+  return found != verified_.end() ? found->second : nullptr;
+}
+
+expected<identity_pointer, token_error> token_checker::verify(std::string_view token) {
   constexpr std::size_t verified_bytes_max = 32U << 20U;
   const auto now_ms = context_.clock->wall_ms();
   const auto hash = sha256(as_bytes(token));
   const std::scoped_lock lock{guard_};
-  if (const auto known = verified_.find(hash); known != verified_.end()) {
-    if (now_ms < known->second->expires_ms)
-      return known->second;
-    return unexpected(token_error{"the token has expired"});
-  }
   if (!keys_)
     return unexpected(token_error{"the keys of the provider are not known yet", true});
   return keys_->verify(token, rules_, now_ms).map([&](const valid_token& valid) {
-    while (verified_bytes_ > verified_bytes_max) { // The neighbour of a hash is a random entry.
+    while (verified_bytes_ > verified_bytes_max) { // The entry behind this hash is a random one to evict.
       const auto next = verified_.lower_bound(hash);
       verified_bytes_ -=
         cached_size_of(*verified_.extract(next != verified_.end() ? next : verified_.begin()).mapped());
     }
+    auto& is_revoked = revocations_[valid.key];
+    is_revoked = is_revoked ? is_revoked : std::make_shared<std::atomic<bool>>();
     const identified_caller identity{
-      {valid.subject, valid.claims}, "subject " + valid.subject, valid.expires_ms};
-    verified_bytes_ += cached_size_of(identity);
+      {valid.subject, valid.claims}, "subject " + valid.subject, valid.expires_ms, is_revoked};
+    verified_bytes_ += verified_.contains(hash) ? 0 : cached_size_of(identity);
     return verified_[hash] = std::make_shared<const identified_caller>(identity);
   });
 }
@@ -124,7 +131,7 @@ bool token_checker::has_keys() const {
 bool token_checker::refresh(std::function<void()> then) {
   constexpr std::size_t waiting_max = 1'024;
   const std::scoped_lock lock{guard_};
-  if (clock::now() < next_refresh_ || waiting_.size() >= waiting_max)
+  if (is_provider_away_ || waiting_.size() >= waiting_max)
     return false;
   waiting_.push_back(std::move(then));
   wanted_.notify_all();
@@ -134,46 +141,53 @@ bool token_checker::refresh(std::function<void()> then) {
 void token_checker::keep_current(const std::stop_token& stop) {
   using namespace std::chrono_literals;
   const bool is_url = is_key_url(source_);
-  for (std::unique_lock lock{guard_}; !stop.stop_requested(); lock.lock()) {
-    wanted_.wait_for(lock, stop,
-                     !is_url            ? 1s
-                     : trouble_.empty() ? 60s
-                                        : key_fetch_pause,
-                     [&] { return !waiting_.empty(); });
-    lock.unlock();
-    if (!stop.stop_requested())
-      read_keys(stop);
-    lock.lock();
+  for (std::unique_lock lock{guard_};; lock.lock()) {
+    // Without this pause, made-up tokens would flood the provider.
+    wanted_.wait_for(lock, stop, is_url ? 2s : 0s, [] { return false; });
+    wanted_.wait_for(lock, stop, is_url && trouble_.empty() ? 58s : 1s, [&] { return !waiting_.empty(); });
+    if (stop.stop_requested())
+      return;
     const auto woken = std::exchange(waiting_, {});
-    if (is_url && !woken.empty())
-      next_refresh_ = clock::now() + key_fetch_pause;
     lock.unlock();
+    read_keys(stop);
     for (const auto& each : woken)
-      each();
+      run_guarded(context_, each);
   }
 }
 
 /// After a failure, the known keys stay in use.
 void token_checker::read_keys(const std::stop_token& stop) {
-  const auto text =
-    is_key_url(source_)
-      ? parse_key_url(source_).and_then([&](const auto& url) { return fetch_keys(url, stop); })
-      : key_file_text(source_);
+  const auto text = is_key_url(source_) ? parse_key_url(source_).and_then([&](const auto& url) {
+    return fetch_keys(url, is_provider_away_, stop);
+  })
+                                        : key_file_text(source_);
+  is_provider_away_ = !text && is_key_url(source_);
   if (!text_.empty() && text && *text == text_ && trouble_.empty())
     return;
   auto keys = text.and_then(std::bind_front(keys_in_text, source_));
-  const auto earlier = std::exchange(trouble_, keys ? "" : keys.error().text);
+  const auto earlier = std::exchange(trouble_, !keys           ? keys.error().text
+                                               : keys->empty() ? source_ + no_usable_key
+                                                               : "");
   if (earlier != trouble_ && !stop.stop_requested())
     context_.line(log_level::warn,
-                  keys ? "the keys for tokens can be read again"
-                       : "the keys for tokens cannot be read, so only known ones work: " + trouble_);
+                  trouble_.empty()
+                    ? "the keys for tokens can be read again"
+                    : fmt::format("{}: {}",
+                                  !keys && has_keys()
+                                    ? "the keys for tokens cannot be read, so only known ones work"
+                                    : "no token can be accepted",
+                                  trouble_));
   if (!keys)
     return;
   text_ = *text;
   const std::scoped_lock lock{guard_};
   keys_ = *std::move(keys);
-  verified_.clear();
-  verified_bytes_ = 0;
+  for (const auto& [key, is_revoked] : revocations_)
+    *is_revoked = !keys_->has(key);
+  if (std::erase_if(revocations_, [](const auto& each) { return each.second->load(); }) > 0) {
+    verified_.clear();
+    verified_bytes_ = 0;
+  }
 }
 
 } // namespace troupe

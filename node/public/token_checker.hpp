@@ -18,6 +18,10 @@ struct identified_caller {
   durable::caller who;
   std::string account; ///< The name under which caller_limits counts this caller.
   std::uint64_t expires_ms = UINT64_MAX;
+  std::shared_ptr<const std::atomic<bool>> is_revoked =
+    nullptr; ///< Set once the token's key has left the key set.
+
+  bool is_valid(std::uint64_t now_ms) const { return now_ms < expires_ms && !(is_revoked && *is_revoked); }
 };
 using identity_pointer = std::shared_ptr<const identified_caller>;
 
@@ -33,16 +37,17 @@ public:
   /// `source` is a file or an https URL.
   token_checker(std::string source, token_rules rules, node_context context);
 
-  expected<identity_pointer, token_error> check(std::string_view token);
-  /// Reads the keys again, and then calls `then` on another thread. Returns false instead if they were read
-  /// just now, as made-up tokens would otherwise flood the provider.
+  /// Returns the caller of a token that verify() has accepted before, or null. That token may have expired
+  /// since.
+  identity_pointer known(std::string_view token) const;
+  expected<identity_pointer, token_error> verify(std::string_view token);
+  /// Reads the keys again, and then calls `then` on another thread. Returns false instead if too many wait
+  /// for that, or if the provider is away.
   bool refresh(std::function<void()> then);
   /// False until the keys were read once.
   bool has_keys() const;
 
 private:
-  using clock = std::chrono::steady_clock;
-
   void keep_current(const std::stop_token& stop);
   void read_keys(const std::stop_token& stop);
 
@@ -51,6 +56,7 @@ private:
   const node_context context_;
   std::string text_;    // That of keys_. Only the reading thread uses it, like trouble_.
   std::string trouble_; // The last failure, so that the log has it only once.
+  std::atomic<bool> is_provider_away_ = false;
 
   mutable std::mutex guard_;
   std::condition_variable_any wanted_;
@@ -60,7 +66,7 @@ private:
   std::map<digest, identity_pointer> verified_;
   std::size_t verified_bytes_ = 0;
   std::vector<std::function<void()>> waiting_;
-  clock::time_point next_refresh_;
+  std::map<std::string, std::shared_ptr<std::atomic<bool>>> revocations_; // By valid_token::key.
   std::jthread reader_;
 };
 

@@ -54,15 +54,19 @@ function claimsOf(token) {
 /** One WebSocket, and the requests that wait for an answer on it. */
 class Link {
   openedAt = 0;
+  patience; // how many times pingMs the answer to a ping may take
   #socket;
   #hooks;
   #sent = new Map(); // by id
   #lastId = 0;
+  #pingId = 0;
+  #pingedAt = 0;
   #largestBytes = 0;
   #timer;
 
   constructor(url, hooks) {
     this.#hooks = hooks;
+    this.patience = hooks.patience;
     this.#socket = new WebSocket(url);
     this.#socket.onopen = () => {
       this.openedAt = Date.now();
@@ -70,6 +74,7 @@ class Link {
       hooks.onOpen();
     };
     this.#socket.onmessage = ({data}) => {
+      if (data === `${this.#pingId} 200 {}\n` && Date.now() - this.#pingedAt < 1000) this.patience = 1;
       this.#watch();
       try {
         for (const line of data.split("\n")) if (line) this.#receive(line);
@@ -134,8 +139,14 @@ class Link {
   #watch() {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
-      if (this.isOpen) this.#socket.send(`${++this.#lastId} PING`);
-      this.#timer = setTimeout(() => this.close(), this.#hooks.pingMs);
+      this.#pingId = ++this.#lastId;
+      this.#pingedAt = Date.now();
+      if (this.isOpen) this.#socket.send(`${this.#pingId} PING`);
+      this.#timer = setTimeout(() => {
+        // A large message on a slow network looks like silence. With the same patience, no link would get past it.
+        if (this.isOpen) this.patience = Math.min(4 * this.patience, 64);
+        this.close();
+      }, this.#hooks.pingMs * (this.isOpen ? this.patience : 1));
     }, this.#hooks.pingMs);
   }
 }
@@ -294,7 +305,8 @@ class Actor {
       throw new TroupeError(400, "an idempotency key has 1 to 256 printable ASCII characters");
     // For these characters, JSON quotes as RFC 8941 does. Without quotes, a comma would make two keys.
     const head = `${options.onFlow ? "BEGIN" : "POST"} ${this.#path}/${segment(message)} ${JSON.stringify(idempotencyKey)}`;
-    const json = JSON.stringify(body, (_, value) => (typeof value === "bigint" ? String(value) : value));
+    // slice() can cut an emoji in half, which the server would refuse.
+    const json = JSON.stringify(body, (_, value) => (typeof value === "bigint" ? String(value) : value?.toWellFormed?.() ?? value));
     return this.#ask({text: `${head}\n${json}`, idempotencyKey}, options);
   }
 
@@ -422,6 +434,7 @@ class Client {
     return new Promise((resolve) => {
       this.#link = new Link(this.#url.replace(/^http/, "ws") + query({access_token: token}), {
         pingMs: this.#options.pingMs,
+        patience: this.#link?.patience ?? 1,
         onClose: () => resolve(this.#link),
         onOpen: () => {
           this.#enter("open");

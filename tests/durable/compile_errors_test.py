@@ -69,6 +69,12 @@ check_each_mistake(
         "auto a = made<twice>;": "troupe: a message is both in",
         "struct deaf : account { using internal = troupe::messages<bank::AccountT>; };"
         "auto b = made<deaf>;": "troupe: a message in the kind's `internal` has no handler",
+        "struct wide : account { using opens = takes; }; auto o = made<wide>;": "must say to whom",
+        'struct loud : account { static constexpr troupe::stored_log<bank::PayT> l{"l", {.is_open = true}};'
+        "using keeps = troupe::collections<l>; }; auto p = made<loud>;": "must say to whom",
+        "struct leaky : teller { using opens = internal;"
+        "static bool allows(const troupe::caller&, std::string_view); };"
+        "auto q = made<leaky>;": "must be in its `takes`, too",
         "struct odd : account { static void migrate(bank::AccountT&, bank::PayT, unsigned); };"
         "auto c = made<odd>;": "troupe: write `static void migrate(",
         "struct both : account { static void migrate(bank::AccountT&, unsigned);"

@@ -7,7 +7,7 @@ if(TROUPE_FUZZ)
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer,address,undefined)
-    if(name MATCHES "^(mplex|noise|quic|relay)_fuzz$") # these build much sooner without the upper layers
+    if(name MATCHES "^(mplex|noise|quic|relay|socket_session|web_token)_fuzz$") # these build much sooner without the upper layers
       target_link_libraries(${name} PRIVATE troupe_peers)
     else()
       target_link_libraries(${name} PRIVATE troupe_tools)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/cli/cluster_flags.hpp"
 
+#include "messages/codec/typed_text.hpp"
 #include "tools/cli/cluster_api.hpp"
 #include "tools/cli/flag_values.hpp"
 #include "tools/cli/snapshot_command.hpp"
@@ -23,7 +24,10 @@ void add_workers(const cluster_command& to, const char* help) {
 }
 
 void add_store(const cluster_command& to, const char* help) {
-  to.first->add_option("--store", to.second->store, help)->type_name("URL")->envname(store_variable);
+  to.first->add_option("--store", to.second->store, help)
+    ->type_name("URL")
+    ->envname(store_variable)
+    ->transform([](const std::string& url) { return std::string{typed::trimmed(url)}; });
 }
 
 void add_listen(const cluster_command& to) {

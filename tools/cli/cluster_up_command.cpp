@@ -5,6 +5,7 @@
 #include "node/cluster/cluster_file.hpp"
 #include "node/cluster/folder_probe.hpp"
 #include "node/cluster/worker.hpp"
+#include "node/config/config_loader.hpp"
 #include "node/program.hpp"
 #include "node/public/public_settings.hpp"
 #include "node/services.hpp"
@@ -80,7 +81,7 @@ expected<void, explained> start_part(const cluster_options& options, const std::
     words.emplace_back("--new-store");
   const auto log = (fs::path{options.folder} / (name + ".log")).string();
   process_options how{.environment = {{store_variable, options.store}}, .directory = {}};
-  if (public_section_in(services()) != nullptr) // All these workers read the same address.
+  if (public_settings_in({}, services())) // All these workers read the same address.
     how.environment["TROUPE_PUBLIC_SHARES_PORT"] = "true";
   const auto started = start_in_background(words, how, log);
   if (started.pid <= 0)
@@ -143,6 +144,24 @@ expected<void, explained> start_with_controller(const cluster_options& options,
   return ready;
 }
 
+/// The workers share their public port. So they would also share it with another cluster, which would get
+/// some of their calls.
+expected<void, explained> check_public_port_is_free(const cluster_options& options) {
+  config_sources from;
+  if (const auto file = fs::path{options.folder} / "node.toml"; fs::exists(file))
+    from.file = file.string();
+  from.variables = environment_variables();
+  const auto loaded = load_config(from); // The workers report mistakes in the settings.
+  const auto port = loaded ? public_settings_in(loaded->config, services()) : std::nullopt;
+  const auto at = transport::parse_http_address(port && !port->shares_port ? port->listen : "");
+  if (!at)
+    return {};
+  const auto decline = [](const http_request&, const http_reply& reply) {
+    reply(http_error(503, "the cluster is starting"));
+  };
+  return transport::http_server::listen(at->host, at->port, decline).map([](const auto&) {});
+}
+
 /// The first worker gets the given addresses, and the others free ports of the same hosts.
 expected<void, explained> start_equals(const cluster_options& options, std::vector<started_process>& all) {
   const auto any_port = [](const std::string& address) {
@@ -150,7 +169,7 @@ expected<void, explained> start_equals(const cluster_options& options, std::vect
              ? address
              : (address == "auto" ? "127.0.0.1" : address.substr(0, address.rfind(':'))) + ":0";
   };
-  expected<void, explained> ready;
+  auto ready = check_public_port_is_free(options);
   for (std::size_t i = 1; ready && i <= options.workers; ++i) {
     const auto name = fmt::format("worker-{}", i);
     ready = start_part(

@@ -4,6 +4,7 @@
 #include "node/deprecated/names.hpp"
 #include "node/peer_layer.hpp"
 #include "node/program.hpp"
+#include "node/public/public_settings.hpp"
 #include "node/services.hpp"
 #include "node/tree/node_tree.hpp"
 #include "tools/cli/commands.hpp"
@@ -60,6 +61,9 @@ expected<loaded_config, std::vector<explained>> load_settings(const config_optio
   if (loaded)
     if (auto problems = check_start(loaded->config, services()); !problems.empty())
       return unexpected(std::move(problems));
+  if (const auto port = loaded ? public_settings_in(loaded->config, services()) : std::nullopt)
+    if (const auto hidden = port->check_hidden({options.sources.file}); !hidden)
+      return unexpected(std::vector{hidden.error()});
   return loaded;
 }
 

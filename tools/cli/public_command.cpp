@@ -7,7 +7,6 @@
 #include "node/public/public_settings.hpp"
 #include "node/public/token_checker.hpp"
 #include "node/services.hpp"
-#include "node/tree/node_tree.hpp"
 #include "tools/cli/node_api.hpp"
 
 #include <boost/json.hpp>
@@ -18,12 +17,6 @@
 
 namespace troupe::cli {
 namespace {
-
-std::optional<public_settings> public_settings_in(const node_config& config) {
-  const auto* const section = public_section_in(services());
-  return section == nullptr ? std::nullopt
-                            : std::optional{public_settings{section_of(*section, config.services)}};
-}
 
 /// The file gets its name only when it is whole, and never replaces one that another command has made
 /// meanwhile.
@@ -50,7 +43,7 @@ int run_token(const token_options& options) {
   const auto loaded = read_settings(options);
   if (!loaded)
     return refuse(loaded.error());
-  const auto with = public_settings_in(loaded->config);
+  const auto with = public_settings_in(loaded->config, services());
   if (!with)
     return refuse({{"token: only a program with durable actors has a public port"}});
   if (with->keys.empty() || is_key_url(with->keys) || with->tokens.issuer.empty() ||
@@ -87,10 +80,13 @@ int run_token(const token_options& options) {
 }
 
 boost::json::object public_summary(const node_config& config) {
-  const auto with = public_settings_in(config);
+  const auto with = public_settings_in(config, services());
   auto routes = open_routes(this_program().kinds, this_program().webhooks);
   if (!with || (routes.empty() && !with->is_on()))
     return {};
+  if (with->is_on() && !with->key.empty())
+    std::ignore = transport::server_certificate::load(
+      with->certificate, with->key, [](const std::string& line) { complain("warning: " + line); });
   routes.emplace_back("GET /api/v1/socket", "callers, for the routes above");
   routes.emplace_back("GET /api/v1/{openapi.json,troupe.js,troupe.d.ts}", "anybody");
   if (!with->site.empty())

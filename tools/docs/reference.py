@@ -44,6 +44,7 @@ SETTING_SECTIONS = {
     "chunks": "Files that the nodes of the overlay store together. They need `overlay.enabled`.",
     "trace": "What a node records of its messages, and where the records go.",
     "durable": "Durable actors. Only a program that has kinds has this section.",
+    "public": "The [port for end users](../guides/public-port.md). Only a program that has kinds has this section.",
 }
 
 # Metrics by the word behind `troupe_`. All other metrics are about connections and peers.
@@ -52,6 +53,7 @@ METRIC_SECTIONS = {
     "cluster": "Workers of a cluster",
     "actor": "Supervision",
     "http": "HTTP API",
+    "public": "The public port",
     "trace": "Traces",
     "snapshot": "Snapshots",
     "agreement": "Voting group",
@@ -221,7 +223,9 @@ def ask_all(troupe: Path, bank: Path, work: Path) -> list[Answers]:
             TROUPE_TRACE_OTLP=f"http://127.0.0.1:{collector.getsockname()[1]}",
             TROUPE_BROADCAST_MEMBERS="voting",
         )
-    with_kinds = ask([bank, "node", "--data", work / "bank"], work, "troupe_durable_shards")
+    with_kinds = ask(
+        [bank, "node", "--data", work / "bank"], work, "troupe_durable_shards", TROUPE_PUBLIC_LISTEN=FREE_PORT
+    )
     folder: list[str | Path] = ["--folder", work / "cluster"]
     output(bank, "cluster", "init", *folder)
     flags = ["--name", "worker-1", "--store", "embedded", "--listen", FREE_PORT, "--address", "127.0.0.1"]

@@ -55,7 +55,7 @@ std::string explain_bind_error(int error) {
   if (error == EADDRINUSE)
     return text + " (choose another port, or stop what uses it)";
   if (error == EACCES)
-    return text + " (choose a port above 1023)";
+    return text + " (choose a port above 1023, or give the program CAP_NET_BIND_SERVICE)";
   if (error == EADDRNOTAVAIL)
     return text + " (choose an address of this machine)";
   return text;

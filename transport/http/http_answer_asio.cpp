@@ -128,7 +128,7 @@ void http_answer::write(std::string head, std::string body, std::string_view tai
 void http_answer::write_rest() {
   // The limit is for each part that the client takes, so a slow network can get a large answer.
   const auto& limits = core_->limits;
-  unacknowledged_ = is_live_ ? unacknowledged_in(*socket_) : 0;
+  unacknowledged_ = is_live_ || limits.has_slow_links ? unacknowledged_in(*socket_) : 0;
   wait(events_ ? limits.event_reader_time
        : left_ ? limits.file_time
                : limits.request_time,

@@ -124,11 +124,14 @@ private:
       if (piece->empty())
         break;
     }
+    if (failed == asio::error::timed_out) // This has closed the socket, so no answer can come.
+      return unexpected(why(failed));
     return {};
   }
 
   expected<http_response, explained> receive(const http_request& asked, const http_sink& take) {
     http::response_parser<http::buffer_body> parser;
+    parser.header_limit(received_at_once);
     parser.body_limit(boost::none);
     parser.skip(asked.method == "HEAD");
     boost::beast::flat_buffer buffer;

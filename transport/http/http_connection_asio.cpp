@@ -92,8 +92,8 @@ void http_connection::start() {
   static_cast<void>(::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes_max,
                                  sizeof unsent_bytes_max));
   peer_ = socket_.remote_endpoint(ignored).address().to_string();
-  if (core_->certificate)
-    socket_.use_tls(core_->certificate->current());
+  if (const auto& certificate = core_->listener.certificate)
+    socket_.use_tls(certificate->current());
   next_request();
   if (socket_.is_tls()) // An unfinished handshake takes much memory.
     step(phase::idle, core_->limits.request_time);
@@ -121,6 +121,8 @@ void http_connection::stop() {
   // respond() writes a short answer at once, so it goes out although the connection does not wait for that.
   if (phase_ == phase::answering && asked_.method != "GET")
     respond(unanswered(503, "the server is stopping"), false);
+  if (web_socket_)
+    web_socket_->close(web_socket::going_away, "the server is stopping");
   close();
 }
 
@@ -156,9 +158,9 @@ void http_connection::late() {
     return respond(std::move(*refusal), true);
   if (phase_ == phase::sending) { // The time of http_response::ends_after is over.
     step(phase::lingering, linger_time);
-    return web_socket_ ? web_socket_->refuse("the token has expired") : std::shared_ptr {
-      answer_
-    } -> end_stream();
+    if (const auto events = answer_)
+      return events->end_stream();
+    return web_socket_->close(web_socket::policy_violation, "the token has expired");
   }
   if (phase_ != phase::answering)
     return close();
@@ -391,7 +393,11 @@ void http_connection::take_reply(http_response response) {
     return respond(std::move(response), true);
   ++number_;
   delayed_ = std::make_unique<http_response>(std::move(response));
-  step(phase::sending, core_->limits.refusal_delay);
+  // Refusals also leave one after the other, or a client could make up for the delay with more connections.
+  const auto now = std::chrono::steady_clock::now();
+  const auto least = core_->limits.refusal_delay;
+  core_->last_refusal = std::clamp(core_->last_refusal + least / 100, now + least, now + 20 * least);
+  step(phase::sending, core_->last_refusal - now);
 }
 
 void http_connection::respond(http_response response, bool keep) {
@@ -404,10 +410,18 @@ void http_connection::respond(http_response response, bool keep) {
                                  " open streams: try again later");
     response.headers.emplace_back("Retry-After", "1");
   }
-  if (response.is_live && !std::exchange(is_live_, true))
+  if (response.is_live && !std::exchange(is_live_, true)) {
     ++core_->live_streams;
+    // Otherwise the stream of a client that has vanished would stay open for a quarter of an hour.
+    const auto patience_ms = static_cast<unsigned>(2 * core_->limits.event_reader_time.count());
+    static_cast<void>(
+      ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &patience_ms, sizeof patience_ms));
+  }
+  held_ = std::move(response.held);
   if (keep)
     response = requested_part(asked_, std::move(response), !head_);
+  if (core_->listener.amend)
+    core_->listener.amend(asked_, response);
   ++core_->counters->answers[std::min<std::size_t>(response.status, core_->counters->answers.size() - 1)];
   const auto& request = parser_->get();
   const bool keeps = keep && request.keep_alive() && rest_is_small() && !core_->is_finishing;
@@ -416,8 +430,8 @@ void http_connection::respond(http_response response, bool keep) {
   if (response.receive) {
     buffer_.clear();
     buffer_.shrink_to_fit();
-    web_socket_ =
-      web_socket::start(std::move(socket), core_, request, std::move(response), [this] { linger(); });
+    web_socket_ = web_socket::start(std::move(socket), core_, request, std::move(response),
+                                    [this] { answered(http_answer::after::close); });
     return;
   }
   answer_ = std::make_shared<http_answer>(std::move(socket), core_);
@@ -427,6 +441,7 @@ void http_connection::respond(http_response response, bool keep) {
 
 void http_connection::answered(http_answer::after then) {
   answer_ = nullptr;
+  held_ = nullptr;
   if (then == http_answer::after::abort) {
     error_code ignored; // without this option, the client would see a regular end
     socket_.set_option(boost::asio::socket_base::linger{true, 0}, ignored);

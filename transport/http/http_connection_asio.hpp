@@ -106,6 +106,7 @@ private:
   std::chrono::steady_clock::duration body_time_left_{}; ///< for the client to send the rest of the body
   std::chrono::steady_clock::duration piece_time_{};     ///< for each piece, and for the answer after it
   std::shared_ptr<http_answer> answer_;                  ///< being sent
+  std::shared_ptr<void> held_;                           ///< See http_response::held.
   std::shared_ptr<web_socket> web_socket_;
   std::unique_ptr<http_response> delayed_; ///< See http_limits::refusal_delay.
 };

@@ -45,7 +45,8 @@ struct http_core {
   std::map<std::uint64_t, std::shared_ptr<http_connection>> open;
   std::size_t live_streams = 0; ///< So many of those connections have had a live stream as their answer.
   std::uint64_t steps = 0;
-  std::shared_ptr<server_certificate> certificate; ///< Null without TLS.
+  listener_options listener;
+  std::chrono::steady_clock::time_point last_refusal; ///< When the latest delayed answer is due.
   bool is_finishing = false; ///< no connection is kept after its answer
 
 private:

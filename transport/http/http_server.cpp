@@ -88,7 +88,7 @@ http_server::listen(const std::string& host, std::uint16_t port, http_handler ha
   server->impl_ =
     std::make_unique<impl>(std::make_shared<http_core>(std::move(handler), limits, std::move(counters)));
   auto& made = *server->impl_;
-  made.core->certificate = std::move(how.certificate);
+  made.core->listener = std::move(how);
   boost::system::error_code failed;
   auto address = boost::asio::ip::make_address(host == "localhost" ? "127.0.0.1" : host, failed);
   if (failed) {
@@ -98,7 +98,7 @@ http_server::listen(const std::string& host, std::uint16_t port, http_handler ha
         fmt::format("cannot listen on {}: {} (give an IP address of this machine)", host, failed.message())});
     address = found.begin()->endpoint().address();
   }
-  const auto bound = made.door.open({address, port}, {.reuse_port = how.shares_port});
+  const auto bound = made.door.open({address, port}, {.reuse_port = made.core->listener.shares_port});
   if (!bound)
     return unexpected(explained{fmt::format("cannot listen on {}:{}: {}", host, port, bound.error().text)});
   made.port = bound->port();

@@ -41,14 +41,18 @@ struct http_limits {
   /// other. A further stream gets 503.
   std::size_t live_streams = 256;
   std::size_t descriptors = SIZE_MAX; ///< Limits the connections and the live streams together.
-  /// An answer with 401 or 429 waits so long. Otherwise a client that keeps asking could use up the server's
-  /// thread.
+  /// An answer with 401 or 429 waits at least so long. Otherwise a client that keeps asking could use up the
+  /// server's thread.
   std::chrono::milliseconds refusal_delay{0};
+  /// A client gets more time for any answer while it still acknowledges bytes, as it does for live streams.
+  bool has_slow_links = false;
 };
 
 struct listener_options {
   std::shared_ptr<server_certificate> certificate = nullptr; ///< Without one, the server speaks plain HTTP.
   bool shares_port = false; ///< Other processes of the same user may listen on the same port.
+  /// May change each answer before it is sent, including the errors of the server itself.
+  std::function<void(const http_request&, http_response&)> amend = nullptr;
 };
 
 /// Written by the server's thread, read by any.

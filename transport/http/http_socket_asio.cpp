@@ -121,6 +121,7 @@ http_socket::error_code http_socket::error_of(int result) {
   }
   if ((SSL_get_shutdown(tls_.get()) & SSL_RECEIVED_SHUTDOWN) != 0)
     return boost::asio::error::eof;
+  SSL_set_quiet_shutdown(tls_.get(), 1); // No alert may follow a fatal error.
   return boost::asio::error::connection_reset;
 }
 

@@ -75,7 +75,11 @@ server_certificate::load(std::string chain_file, std::string key_file,
 /// The contents are compared, as the time of a file can stay the same when a link or a mount replaces it.
 expected<void, explained> server_certificate::read_if_changed() {
   read_at_ = std::chrono::steady_clock::now();
-  const auto hash = std::hash<std::string>{}(start_of_pem(chain_file_) + start_of_pem(key_file_));
+  constexpr std::time_t day = 86'400;
+  auto soon = std::time(nullptr) + 2 * day;
+  // The day counts as a change, so that the warnings come again.
+  const auto hash = std::hash<std::string>{}(start_of_pem(chain_file_) + start_of_pem(key_file_) +
+                                             std::to_string(soon / day));
   if (std::exchange(content_hash_, hash) == hash && context_)
     return {};
   auto context = new_https_context(TLS_server_method());
@@ -84,8 +88,9 @@ expected<void, explained> server_certificate::read_if_changed() {
   if (SSL_CTX_use_PrivateKey_file(context.get(), key_file_.c_str(), SSL_FILETYPE_PEM) != 1 ||
       SSL_CTX_check_private_key(context.get()) != 1)
     return unusable_pem(key_file_, "the certificate's key, without a password,");
-  if (warn_ && X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(context.get()))) < 0)
-    warn_(fmt::format("the certificate in {} has expired, so clients will refuse it", chain_file_));
+  if (warn_ && X509_cmp_time(X509_get0_notAfter(SSL_CTX_get0_certificate(context.get())), &soon) < 0)
+    warn_(
+      fmt::format("the certificate in {} has expired, or does so within two days: renew it", chain_file_));
   context_ = std::move(context);
   return {};
 }

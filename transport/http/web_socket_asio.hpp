@@ -19,8 +19,9 @@ public:
                                            http_response response, std::function<void()> done);
   virtual ~web_socket() = default;
 
-  /// Begins the closing handshake, with the code for a violated policy.
-  virtual void refuse(std::string_view why) = 0;
+  enum close_code : std::uint16_t { going_away = 1'001, policy_violation = 1'008, internal_error = 1'011 };
+  /// Begins the closing handshake.
+  virtual void close(close_code code, std::string_view why) = 0;
   /// The caller must close the socket afterwards.
   virtual void cancel() = 0;
 };

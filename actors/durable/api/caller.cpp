@@ -14,7 +14,11 @@ bool is_letter_or_digit(char each) {
 
 boost::json::value value_at(std::string_view json, std::string_view name) {
   boost::system::error_code failed;
-  const auto whole = boost::json::parse(json, failed);
+  boost::json::parse_options deep;
+  deep.max_depth = 256;
+  const auto whole = boost::json::parse(json, failed, {}, deep);
+  if (failed) // If all fields seemed to be missing, a webhook would confirm an event that it has dropped.
+    throw std::runtime_error{"the JSON cannot be read: " + failed.message()};
   const auto* const found = name.starts_with('/') ? whole.find_pointer(name, failed)
                             : whole.is_object()   ? whole.get_object().if_contains(name)
                                                   : nullptr;
@@ -52,11 +56,11 @@ std::string json_field(std::string_view json, std::string_view name) {
 }
 
 std::string caller::claim(std::string_view name) const {
-  return json_field(claims, name);
+  return json_field(is_public() ? claims : "{}", name);
 }
 
 bool caller::has(std::string_view name, std::string_view value) const {
-  const auto found = value_at(claims, name);
+  const auto found = value_at(is_public() ? claims : "{}", name);
   if (found.is_array())
     return std::ranges::count(found.get_array(), boost::json::value(value)) > 0;
   // Other claims are not split, or the group "former admin" would count as "admin".

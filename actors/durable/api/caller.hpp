@@ -31,7 +31,7 @@ struct caller {
   static const caller& none();
 };
 
-/// Implements caller::claim() for any JSON text.
+/// Implements caller::claim() for any text. Throws if that text is no JSON.
 std::string json_field(std::string_view json, std::string_view name);
 
 } // namespace troupe::durable

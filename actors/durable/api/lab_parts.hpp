@@ -56,10 +56,11 @@ public:
   std::uint32_t keys() const { return keys_; }
 
   /// Returns a user whose calls count as those of this caller on the public port, as in `user.as({"ada"})`. A
-  /// call that the port would turn down reaches no actor, and ends with `refused`.
+  /// call that the port would turn down reaches no actor, and ends with `refused`. A continuation gets a user
+  /// with the same caller.
   user as(durable::caller who) const {
     auto other = *this;
-    other.by_ = std::make_shared<const durable::caller>(std::move(who));
+    other.by_ = who.is_public() ? std::make_shared<const durable::caller>(std::move(who)) : nullptr;
     return other;
   }
 

@@ -14,7 +14,7 @@ std::string webhook_request::parameter(std::string_view name) const {
   return std::string{http_request{"", "", query}.parameter(name)};
 }
 
-bool is_signed(std::string_view content, std::string_view secret, std::string_view signature) {
+bool has_signature(std::string_view content, std::string_view secret, std::string_view signature) {
   constexpr std::string_view label = "sha256=";
   return !secret.empty() &&
          is_hmac_of(content, secret, signature.substr(signature.starts_with(label) ? label.size() : 0));

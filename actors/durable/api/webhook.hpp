@@ -17,7 +17,8 @@ struct webhook_request {
   // These three return "" for what is missing.
   std::string header(std::string_view name) const;
   std::string parameter(std::string_view name) const;
-  /// Reads a body in JSON like caller::claim(), as in `field("/data/object/id")`.
+  /// Reads a body in JSON like caller::claim(), as in `field("/data/object/id")`. Throws if the body is no
+  /// JSON.
   std::string field(std::string_view name) const { return json_field(body, name); }
 
   /// Like turn::context().
@@ -30,20 +31,23 @@ struct webhook_request {
 /// Whether `signature` is the HMAC-SHA256 of `content`, in hexadecimal or base64, with or without `sha256=`
 /// before it. The comparison takes constant time. An empty secret signs nothing, so a forgotten setting opens
 /// no webhook.
-bool is_signed(std::string_view content, std::string_view secret, std::string_view signature);
+bool has_signature(std::string_view content, std::string_view secret, std::string_view signature);
 
 /// What a webhook returns. With `{}`, the request is confirmed, and no actor gets a message.
 using webhook_call = std::optional<call_request>;
 
 /// Senders repeat their requests, so pass the id of their event as the idempotency key.
 template <class Kind, class Message>
-webhook_call webhook_to(std::string key, const Message& message, std::string idempotency_key) {
+webhook_call webhook_to(std::string key, const Message& message,
+                        std::optional<std::string> idempotency_key = std::nullopt) {
+  if (idempotency_key == "") // It would count as no key, and each repeat would take effect.
+    throw std::invalid_argument{"the idempotency key of the webhook is empty: does the event have an id?"};
   require_message<Kind, Message>();
   return call_request{{letter_role::message,
                        {Kind::kind, std::move(key)},
                        std::string{codec<Message>::table},
                        codec<Message>::pack(message)},
-                      std::move(idempotency_key)};
+                      idempotency_key.value_or("")};
 }
 
 struct webhook {

@@ -200,7 +200,7 @@ void serve_own_flow(const std::string& subject, const worker_pointer& service, c
   const auto take_open = [=](const actor_store::result<listing>& found) {
     if (!found)
       reply(failed_read({call_errc::unavailable, describe(found.error())}));
-    else if (found->records.empty())
+    else if (found->records.empty()) // The flow has ended meanwhile.
       service->client->call(flow->read(), http_call_timeout, serve_if_own);
     else
       serve_if_own(found->records.front().value);
@@ -208,7 +208,11 @@ void serve_own_flow(const std::string& subject, const worker_pointer& service, c
   const shard_range keys{
     shard_of(flow->actor, service->statuses.size()),
     {flow_key(flow->actor, flow->id), flow_key(flow->actor, flow->id, 1), listing_bytes_max}};
-  post(service->addresses.store, listing_order{{{keys}, 1}, {service->settings.links.caller, take_open}});
+  service->client->call(flow->read(), http_call_timeout, [=](const call_outcome& ended) {
+    if (ended || ended.error().code != call_errc::running)
+      return serve_if_own(ended);
+    post(service->addresses.store, listing_order{{{keys}, 1}, {service->settings.links.caller, take_open}});
+  });
 }
 
 std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What end users may do with durable actors (docs/guides/public-port.md). These routes are a list of their
 // own, so a new route for operators is never open by mistake. node/public checks tokens and limits before it
-// gets here. Thread-safe.
+// gets here, and hides the texts of failures afterwards. Thread-safe.
 #pragma once
 
 #include "actors/durable/api/webhook.hpp"
@@ -13,14 +13,21 @@ struct worker_state;
 
 constexpr std::string_view actors_path = "/api/v1/durable/";
 
+/// What end users read in place of the reason for a failure.
+inline const char* public_failure_text(bool is_final) {
+  return is_final ? "the request has failed, and the server's log says why"
+                  : "the service is not available now";
+}
+
 class public_routes {
 public:
   /// The node must run durable actors.
   explicit public_routes(const service_host& host);
 
   /// The raw path of the request must begin with actors_path.
-  void serve(const std::shared_ptr<const caller>& who, const http_request& request, http_reply reply) const;
-  void serve(const webhook& hook, const http_request& request, http_reply reply) const;
+  void serve(const std::shared_ptr<const caller>& who, const http_request& request,
+             const http_reply& reply) const;
+  void serve(const webhook& hook, const http_request& request, const http_reply& reply) const;
 
 private:
   std::shared_ptr<worker_state> service_;

@@ -6,7 +6,6 @@
 #include "actors/durable/http/routes_interface.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 #include "messages/codec/hex.hpp"
-#include "messages/codec/utf8.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "messages/types/http_effect.hpp"
 
@@ -14,21 +13,6 @@
 
 namespace troupe::durable {
 namespace {
-
-/// The text of an exception or of the store may have secrets, or the data of other users.
-http_reply without_details(const worker_pointer& service, const http_request& request, http_reply reply) {
-  return [service, path = request.raw_path, reply = std::move(reply)](http_response response) {
-    if (response.status >= 500) {
-      service->settings.links.context.line(
-        response.status == 500 ? log_level::error : log_level::debug,
-        fmt::format("the public request {} has failed: {}", printable(path, printed_max), response.body));
-      response.body = with_effect(http_error(response.status, public_failure_text(response.status == 500)),
-                                  json_field(response.body, "may_have_happened") != "false")
-                        .body;
-    }
-    reply(std::move(response));
-  };
-}
 
 enum class public_route : std::uint8_t { none, call, log, flow };
 
@@ -77,7 +61,7 @@ public_routes::public_routes(const service_host& host)
 /// The routes below read the path with the same segments_of(), so no encoding can name one actor here and
 /// another there.
 void public_routes::serve(const std::shared_ptr<const caller>& who, const http_request& request,
-                          http_reply reply) const {
+                          const http_reply& reply) const {
   const auto segments = segments_of(request);
   const auto* const of = find_kind(service_->settings.kinds, segments.at(0));
   const auto route = of == nullptr ? public_route::none : open_route_of(*of, request.method, segments);
@@ -90,7 +74,6 @@ void public_routes::serve(const std::shared_ptr<const caller>& who, const http_r
   if (std::ranges::count(request.headers, "if-match", &http_fields::value_type::first) > 0 ||
       request.has_parameter("force"))
     return reply(rejection(400, "If-Match and force are only for operators"));
-  reply = without_details(service_, request, std::move(reply));
   try {
     if (!of->allows(*who, segments[1]))
       throw refused{forbidden_text};
@@ -111,11 +94,10 @@ void public_routes::serve(const std::shared_ptr<const caller>& who, const http_r
     serve_own_flow(who->subject, service_, request, reply);
 }
 
-void public_routes::serve(const webhook& hook, const http_request& request, http_reply reply) const {
+void public_routes::serve(const webhook& hook, const http_request& request, const http_reply& reply) const {
   auto take_body = [service = service_, hook,
                     raw = webhook_request{"", request.headers, request.query, &service_->settings.around},
-                    reply = without_details(service_, request, std::move(reply))](
-                     expected<std::string, http_response> body) mutable {
+                    reply](expected<std::string, http_response> body) mutable {
     if (!body)
       return reply(with_effect(body.error(), false));
     raw.body = *std::move(body);

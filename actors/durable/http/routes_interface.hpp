@@ -46,10 +46,6 @@ void serve_log_to(bool is_public, const worker_pointer& service, const http_requ
 /// Serves GET and DELETE for a flow. The flow of another subject looks like one that does not exist.
 void serve_own_flow(const std::string& subject, const worker_pointer& service, const http_request& request,
                     const http_reply& reply);
-inline const char* public_failure_text(bool is_final) {
-  return is_final ? "the request has failed, and the server's log says why"
-                  : "the service is not available now";
-}
 
 // ---- requests
 

@@ -32,7 +32,8 @@ std::string answers_key(const attempt& call) {
   const auto& key = call.request->idempotency_key;
   if (key.empty())
     return serial_key(answers_prefix, call.session);
-  // Without the subject, one user could get the answer of another. The 0 is the length of no operator's key.
+  // Without the subject, one user could get the answer of another. An operator's key is never empty, so the
+  // length 0 keeps the two sorts of hashes apart.
   if (const auto& by = call.request->message.by)
     return answers_prefix + hash_of({as_bytes(big_endian(0)), sha256(as_bytes(by->subject)),
                                      sha256(as_bytes(key)), as_bytes(actor_key(call.request->message.to))});

@@ -45,7 +45,7 @@ std::vector<durable::call_record> call_source::step(random_stream& rng) {
 
 std::vector<durable::call_record> call_source::follow(durable::call_record& ended, random_stream& rng) {
   std::vector<durable::call_record> calls;
-  durable::user user{rng, keys_, calls};
+  auto user = durable::user{rng, keys_, calls}.as(ended.message.who());
   if (const auto then = std::exchange(ended.then, nullptr))
     then(user, ended.outcome);
   follow_ups_ += calls.size();
