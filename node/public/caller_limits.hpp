@@ -15,11 +15,11 @@ class caller_account {
 public:
   explicit caller_account(std::uint64_t calls_s) : interval_(duration{std::chrono::seconds{1}} / calls_s) {}
 
-  bool is_spent(time_point now) const { return paid_until_.load() + interval_ > now + burst; }
+  bool is_spent(time_point now) const { return paid_until_.load() >= now + burst; }
   bool is_rested(time_point now) const { return paid_until_.load() <= now; }
   /// An account can go into debt, as the cost of an answer is only known afterwards.
-  void charge(std::uint64_t requests, time_point now) {
-    const auto cost = interval_ * static_cast<duration::rep>(requests);
+  void charge(std::uint64_t requests, std::uint64_t size, time_point now) {
+    const auto cost = interval_ * static_cast<duration::rep>(requests * request_bytes + size) / request_bytes;
     for (auto before = paid_until_.load();
          !paid_until_.compare_exchange_weak(before, std::max(before, now) + cost);)
       continue;
@@ -30,6 +30,7 @@ public:
 
 private:
   static constexpr std::chrono::seconds burst{5};
+  static constexpr int request_bytes = 16 << 10; // So many bytes count as one request.
 
   const duration interval_;
   std::atomic<time_point> paid_until_; // When the requests so far would have ended at the allowed rate.
@@ -37,8 +38,6 @@ private:
 
 class caller_limits {
 public:
-  /// So many bytes of a request or of an answer count as one further request.
-  static constexpr std::uint64_t request_bytes = 16U << 10U;
   /// A new stream counts as so many requests, as its watch stays in a shard for seconds after the reader has
   /// left. So does a wrong signature, whose check takes long.
   static constexpr std::uint64_t costly_request = 10;
@@ -69,7 +68,7 @@ public:
                                   (is_stream ? " streams" : " open calls")});
     if (used->is_spent(now))
       return unexpected(explained{"this caller has made too many requests: slow down"});
-    used->charge(is_stream ? costly_request : 1 + size / request_bytes, now);
+    used->charge(is_stream ? costly_request : 1, size, now);
     return permit;
   }
 

@@ -37,25 +37,31 @@ bool is_stream_request(const http_request& request) {
            typed::lower_case(request.header("accept")).find("text/event-stream") != std::string::npos));
 }
 
-/// Ends a stream instead of passing on a piece that its caller may no longer get. The server's timer alone
-/// would miss a revoked key, and a jump of the wall clock.
+struct admitted_request {
+  std::shared_ptr<caller_account> permit;
+  identity_pointer identity;
+  std::shared_ptr<const node_clock> clock;
+};
+
+/// Charges the caller for each piece of a stream, and ends the stream once the token is no longer valid. The
+/// server's timer alone would miss a revoked key, and a jump of the wall clock.
 class guarded_stream final : public http_body {
 public:
-  guarded_stream(std::shared_ptr<http_body> inner, identity_pointer identity,
-                 std::shared_ptr<const node_clock> clock)
-    : inner_(std::move(inner)), identity_(std::move(identity)), clock_(std::move(clock)) {}
+  guarded_stream(std::shared_ptr<http_body> inner, admitted_request request)
+    : inner_(std::move(inner)), request_(std::move(request)) {}
 
   void next(taker take) override {
-    inner_->next([take = std::move(take), identity = identity_,
-                  clock = clock_](expected<std::string, explained> piece) {
-      take(identity->is_valid(clock->wall_ms()) ? std::move(piece) : unexpected(explained{token_ended_text}));
+    inner_->next([take = std::move(take), of = request_](expected<std::string, explained> piece) {
+      if (piece && of.permit)
+        of.permit->charge(0, piece->size(), of.clock->now());
+      take(of.identity->is_valid(of.clock->wall_ms()) ? std::move(piece)
+                                                      : unexpected(explained{token_ended_text}));
     });
   }
 
 private:
   std::shared_ptr<http_body> inner_;
-  identity_pointer identity_;
-  std::shared_ptr<const node_clock> clock_;
+  admitted_request request_;
 };
 
 void hide_failure(const node_context& context, std::string_view path, http_response& response) {
@@ -196,7 +202,7 @@ void public_handler::verify(std::string_view token, const http_request& request,
   if (identity)
     return serve_caller(*identity, request, std::move(reply));
   const bool needs_refresh = may_refresh && identity.error().lacks_key && has_keys();
-  failures->charge(needs_refresh ? caller_limits::costly_request : 1, now);
+  failures->charge(needs_refresh ? caller_limits::costly_request : 1, 0, now);
   if (!needs_refresh || !tokens_->refresh([this, request, reply] { identify(request, reply, false); }))
     reply(turned_down(has_keys() && !needs_refresh ? 401 : 503, identity.error().text));
 }
@@ -214,23 +220,21 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
                  : turned_down(429, permit.error().text));
     return nullptr;
   }
-  struct open_request {
-    std::shared_ptr<caller_account> permit;
-    http_reply reply;
-    identity_pointer identity;
-    std::shared_ptr<const node_clock> clock;
-  };
   // Routes copy their reply, and a copy that outlives the answer must not keep the permit.
-  return [open = std::make_shared<open_request>(open_request{*std::move(permit), std::move(reply), identity,
-                                                             context_.clock})](http_response response) {
-    if (const auto end_ms = open->identity->expires_ms; response.stream && end_ms != UINT64_MAX) {
-      response.stream =
-        std::make_shared<guarded_stream>(std::move(response.stream), open->identity, open->clock);
-      response.ends_after = std::chrono::milliseconds{end_ms - std::min(end_ms, open->clock->wall_ms())};
+  const auto open = std::make_shared<std::pair<admitted_request, http_reply>>(
+    admitted_request{*std::move(permit), identity, context_.clock}, std::move(reply));
+  return [open](http_response response) {
+    auto admitted = std::move(open->first);
+    admitted.permit->charge(0, response.body.size(), admitted.clock->now());
+    response.held = admitted.permit;
+    if (!response.stream || response.receive) // The requests within a WebSocket pay for their own answers.
+      admitted.permit = nullptr;
+    if (response.stream) {
+      const auto end_ms = admitted.identity->expires_ms;
+      response.ends_after = std::chrono::milliseconds{end_ms - std::min(end_ms, admitted.clock->wall_ms())};
+      response.stream = std::make_shared<guarded_stream>(std::move(response.stream), std::move(admitted));
     }
-    open->permit->charge(response.body.size() / caller_limits::request_bytes, open->clock->now());
-    response.held = std::move(open->permit);
-    open->reply(std::move(response));
+    open->second(std::move(response));
   };
 }
 

@@ -143,7 +143,7 @@ void token_checker::keep_current(const std::stop_token& stop) {
   const bool is_url = is_key_url(source_);
   for (std::unique_lock lock{guard_};; lock.lock()) {
     // Without this pause, made-up tokens would flood the provider.
-    wanted_.wait_for(lock, stop, is_url ? 2s : 0s, [] { return false; });
+    wanted_.wait_for(lock, stop, is_url ? 2s : 0s, [&] { return stop.stop_requested(); });
     wanted_.wait_for(lock, stop, is_url && trouble_.empty() ? 58s : 1s, [&] { return !waiting_.empty(); });
     if (stop.stop_requested())
       return;

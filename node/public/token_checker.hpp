@@ -17,7 +17,7 @@ namespace troupe {
 struct identified_caller {
   durable::caller who;
   std::string account; ///< The name under which caller_limits counts this caller.
-  std::uint64_t expires_ms = UINT64_MAX;
+  std::uint64_t expires_ms = INT64_MAX;
   std::shared_ptr<const std::atomic<bool>> is_revoked =
     nullptr; ///< Set once the token's key has left the key set.
 

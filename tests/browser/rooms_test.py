@@ -268,7 +268,7 @@ class ModuleTest(unittest.TestCase):
             return taken;"""))
 
     def test_calls_beyond_the_limits_of_the_server_wait(self):
-        node = stage.node("rooms", origins=rooms.url, open_calls=2, calls_s=2)
+        node = stage.node("rooms", origins=rooms.url, open_calls=2, calls_s=3)
         self.assertEqual([list(range(1, 13)), True], self.play("""
             const room = await join(), said = await Promise.all(Array.from({length: 12}, () => say(room, "a")));
             return [said.map(({number}) => number).sort((a, b) => a - b), sent.length > 13];""", url=node.url))

@@ -445,7 +445,7 @@ class Limits(PublicCase):
         for token, proxied in ((ADA, "192.0.2.{}"), (None, "{0}, 192.0.2.1:{0}"), (None, "2001:db8::{}"), (BOB, "")):
             statuses = [
                 self.ask(token, "POST", "desk/common/Show", None, {"X-Forwarded-For": proxied.format(n)})[0]
-                for n in range(10)
+                for n in range(12)
             ]
             expect((statuses[:5], 429 in statuses), ([200] * 5, True))
         eventually(lambda: expect(self.show(ADA)[0], 200))
@@ -474,6 +474,12 @@ class Limits(PublicCase):
         expect([self.ask(BOB, "GET", "desk/bob/_logs/news")[0] for _ in "12"], [200, 429])
         known, forged = self.key.token("eve"), Key("EdDSA", "first").token()
         expect([self.show(each)[0] for each in (known, forged, forged, known)], [200, 401, 429, 200])
+
+    def test_a_followed_log_counts_by_its_size(self):
+        self.restart(calls_s=4)
+        self.node.call("desk/common/Receipt", {"id": "a" * 900_000})
+        self.events(ADA).read(900_000)
+        self.assert_error(self.show(ADA), 429)
 
     def test_an_unread_answer_counts_as_open(self):
         self.restart(open_calls=1)
