@@ -204,7 +204,7 @@ def ask(words: Sequence[str | Path], work: Path, awaited: str, typed: str = "", 
         process.stdin.flush()
         deadline = time.monotonic() + PATIENCE_S
         while process.poll() is None and time.monotonic() < deadline:
-            api = re.search(r"http://(127\.0\.0\.1:\d+)\D", log.read_text())
+            api = re.search(r"\[API\] http://(127\.0\.0\.1:\d+)\D", log.read_text())
             if api and fetch(api[1], "/readyz") and awaited in (metrics := fetch(api[1], "/metrics")):
                 return Answers(metrics, json.loads(fetch(api[1], "/api/v1/openapi.json")))
             time.sleep(0.05)
