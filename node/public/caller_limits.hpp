@@ -62,7 +62,7 @@ public:
                                                              std::uint64_t size, time_point now) {
     const auto used = account(name, now);
     auto& open = is_stream ? used->streams : used->calls;
-    const std::shared_ptr<caller_account> permit{used.get(), [used, &open](auto*) { --open; }};
+    std::shared_ptr<caller_account> permit{used.get(), [used, &open](auto*) { --open; }};
     if (const auto most = is_stream ? with_.streams : with_.open_calls; ++open > most)
       return unexpected(explained{"this caller has its limit of " + std::to_string(most) +
                                   (is_stream ? " streams" : " open calls")});

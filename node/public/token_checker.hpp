@@ -8,8 +8,11 @@
 #include "messages/crypto/sha256.hpp"
 #include "messages/crypto/web_token.hpp"
 
+#include <atomic>
 #include <condition_variable>
+#include <functional>
 #include <map>
+#include <optional>
 #include <thread>
 
 namespace troupe {

@@ -24,7 +24,7 @@ import jwt
 import websocket
 from cluster_test import LOOPBACK, free_port
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from durable_node import PATIENCE_S, Case, eventually, expect, run
+from durable_node import Case, eventually, expect, run
 from public_client import ACTORS, Key, PublicCase, key_set, make_certificate
 from workers import Server, Worker, make_folder, wait_until_even
 

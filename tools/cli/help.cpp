@@ -47,7 +47,7 @@ constexpr command_example command_examples[] = {
   {"node", "troupe node --data state"},
   {"testbed", "troupe testbed --explain --hold"},
   {"config", "troupe config show"},
-  {"token", "troupe token --config \"$FILE\" --subject ada  # a file with the section [public]"},
+  {"token", "troupe token --config public.toml --subject ada"},
   {"config show", "troupe config show --log debug"},
   {"config check", "troupe config check --data state"},
   {"completion", "source <(troupe completion bash)"},
