@@ -45,7 +45,7 @@ public:
   bool empty() const { return keys_.empty(); }
   expected<valid_token, token_error> verify(std::string_view token, const token_rules& rules,
                                             std::uint64_t now_ms) const;
-  /// Makes a token with the first key that has a private part.
+  /// Signs a token with the first secret or private key of the set.
   expected<std::string, explained> sign(std::string_view claims) const;
 
 private:

@@ -313,7 +313,7 @@ expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options 
       return unexpected(running.error());
   parts.start_actors(on, context);
   if (parts.member) {
-    auto port = public_port::start(*parts.own, this_program().webhooks);
+    auto port = public_port::start(*parts.own, this_program().webhooks, with.folder);
     if (!port)
       return unexpected(port.error());
     parts.port = *std::move(port);

@@ -10,30 +10,46 @@
 
 namespace troupe {
 
-/// What one caller uses.
-class caller_account {
+/// A token bucket that holds `capacity` units, and fills within `period`.
+class usage_budget {
 public:
-  explicit caller_account(std::uint64_t calls_s) : interval_(duration{std::chrono::seconds{1}} / calls_s) {}
+  usage_budget(std::uint64_t capacity, duration period)
+    : period_(period), unit_(static_cast<double>(period.count()) / static_cast<double>(capacity)) {}
 
-  bool is_spent(time_point now) const { return paid_until_.load() >= now + burst; }
-  bool is_rested(time_point now) const { return paid_until_.load() <= now; }
-  /// An account can go into debt, as the cost of an answer is only known afterwards.
-  void charge(std::uint64_t requests, std::uint64_t size, time_point now) {
-    const auto cost = interval_ * static_cast<duration::rep>(requests * request_bytes + size) / request_bytes;
-    for (auto before = paid_until_.load();
-         !paid_until_.compare_exchange_weak(before, std::max(before, now) + cost);)
+  bool is_spent(time_point now) const { return full_at_.load() >= now + period_; }
+  bool is_full(time_point now) const { return full_at_.load() <= now; }
+  /// A budget can go into debt, as the cost of an answer is only known afterwards.
+  void charge(std::uint64_t units, time_point now) {
+    const duration cost{static_cast<duration::rep>(unit_ * static_cast<double>(units))};
+    for (auto before = full_at_.load();
+         !full_at_.compare_exchange_weak(before, std::max(before, now) + cost);)
       continue;
   }
 
+private:
+  const duration period_;
+  const double unit_; // The time in which one unit comes back.
+  std::atomic<time_point> full_at_;
+};
+
+/// What one caller uses.
+struct caller_account {
+  static constexpr std::uint64_t burst_s = 5;
+  static constexpr std::uint64_t request_bytes = 16U << 10U; ///< So many bytes count as one request.
+
+  caller_account(std::uint64_t requests_s, std::uint64_t daily_mb)
+    : traffic(burst_s * requests_s * request_bytes, std::chrono::seconds{burst_s}),
+      messages(daily_mb << 20U, std::chrono::days{1}) {}
+
+  bool is_spent(time_point now) const { return traffic.is_spent(now); }
+  void charge(std::uint64_t requests, std::uint64_t size, time_point now) {
+    traffic.charge(requests * request_bytes + size, now);
+  }
+
+  usage_budget traffic;
+  usage_budget messages; ///< Limits the bytes that the caller gives to actors, which may store them.
   std::atomic<std::uint64_t> calls = 0;
   std::atomic<std::uint64_t> streams = 0;
-
-private:
-  static constexpr std::chrono::seconds burst{5};
-  static constexpr int request_bytes = 16 << 10; // So many bytes count as one request.
-
-  const duration interval_;
-  std::atomic<time_point> paid_until_; // When the requests so far would have ended at the allowed rate.
 };
 
 class caller_limits {
@@ -42,25 +58,40 @@ public:
   /// left. So does a wrong signature, whose check takes long.
   static constexpr std::uint64_t costly_request = 10;
 
+  enum class request_sort : std::uint8_t { message, stream, other };
+
   explicit caller_limits(const public_settings& with) : with_(with) {}
 
-  std::shared_ptr<caller_account> account(const std::string& name, time_point now) {
+  /// One name must always come with the same rate.
+  std::shared_ptr<caller_account> account(const std::string& name, std::uint64_t requests_s, time_point now) {
     const std::scoped_lock lock{guard_};
     if (accounts_.size() >= sweep_at_) {
       std::erase_if(accounts_, [&](const auto& each) {
-        return each.second.use_count() == 1 && each.second->is_rested(now);
+        return each.second.use_count() == 1 && each.second->traffic.is_full(now) &&
+               each.second->messages.is_full(now);
       });
       sweep_at_ = 2 * accounts_.size() + 1'024;
     }
     auto& found = accounts_[name];
-    return found = found ? found : std::make_shared<caller_account>(with_.calls_s);
+    return found = found ? found : std::make_shared<caller_account>(requests_s, with_.daily_mb);
   }
 
-  /// The call or stream counts as open until the returned pointer is destroyed, which may be after the
+  /// Charges one request to the account, and returns that account. Returns null if it is spent.
+  std::shared_ptr<caller_account> count(const std::string& name, std::uint64_t requests_s, time_point now) {
+    auto used = account(name, requests_s, now);
+    if (used->is_spent(now))
+      return nullptr;
+    used->charge(1, 0, now);
+    return used;
+  }
+
+  /// The request counts as open until the returned pointer is destroyed, which may be after the
   /// caller_limits. The error says which limit the caller has reached.
-  expected<std::shared_ptr<caller_account>, explained> admit(const std::string& name, bool is_stream,
+  expected<std::shared_ptr<caller_account>, explained> admit(const std::string& name, request_sort sort,
                                                              std::uint64_t size, time_point now) {
-    const auto used = account(name, now);
+    constexpr std::uint64_t record_bytes = 256; // Even an empty message can leave an actor and an answer.
+    const bool is_stream = sort == request_sort::stream;
+    const auto used = account(name, with_.calls_s, now);
     auto& open = is_stream ? used->streams : used->calls;
     std::shared_ptr<caller_account> permit{used.get(), [used, &open](auto*) { --open; }};
     if (const auto most = is_stream ? with_.streams : with_.open_calls; ++open > most)
@@ -68,6 +99,11 @@ public:
                                   (is_stream ? " streams" : " open calls")});
     if (used->is_spent(now))
       return unexpected(explained{"this caller has made too many requests: slow down"});
+    if (sort == request_sort::message && used->messages.is_spent(now))
+      return unexpected(
+        explained{"this caller has sent its limit of " + std::to_string(with_.daily_mb) + " MiB a day"});
+    if (sort == request_sort::message)
+      used->messages.charge(record_bytes + size, now);
     used->charge(is_stream ? costly_request : 1, size, now);
     return permit;
   }

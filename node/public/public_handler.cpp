@@ -29,6 +29,18 @@ http_response turned_down(unsigned status, std::string_view why) {
   return response;
 }
 
+/// One customer has a whole /64 of IPv6, so only that part of an address counts.
+std::string network_of(const std::string& address) {
+  in6_addr six{};
+  return ::inet_pton(AF_INET6, address.c_str(), &six) == 1 && !IN6_IS_ADDR_V4MAPPED(&six)
+           ? to_hex(byte_view{six.s6_addr}.first(8))
+           : address;
+}
+
+bool is_api_request(const http_request& request) {
+  return request.raw_path.starts_with(durable::actors_path) || request.raw_path == socket_path;
+}
+
 bool is_stream_request(const http_request& request) {
   // The path has an encoded slash as %2F, so its last two segments are those that the routes see.
   return request.method == "GET" &&
@@ -95,7 +107,7 @@ http_response fixed_document(const char* type, const std::string& text) {
 } // namespace
 
 public_handler::public_handler(const service_host& host, public_settings with,
-                               std::vector<durable::webhook> hooks)
+                               std::vector<durable::webhook> hooks, const std::string& state_folder)
   : with_(std::move(with)), context_(host.links().context.named(public_section)), hooks_(std::move(hooks)),
     actors_(host), limits_(with_) {
   documents_ = {{"/api/v1/openapi.json",
@@ -104,18 +116,18 @@ public_handler::public_handler(const service_host& host, public_settings with,
                 {"/api/v1/troupe.js", fixed_document("text/javascript; charset=utf-8", public_module)},
                 {"/api/v1/troupe.d.ts", fixed_document("text/plain; charset=utf-8", public_module_types)}};
   if (!with_.keys.empty())
-    tokens_.emplace(with_.keys, with_.tokens, context_);
+    tokens_.emplace(with_.keys, with_.tokens, context_, state_folder);
+}
+
+/// Behind a proxy, all connections come from that proxy.
+bool public_handler::admits_connection(const std::string& peer) {
+  return with_.behind_proxy ||
+         limits_.count("connections " + network_of(peer), with_.connections_s, context_.clock->now());
 }
 
 void public_handler::serve(const http_request& request, http_reply reply) {
-  if (request.raw_path.starts_with(durable::actors_path) || request.raw_path == socket_path) {
-    // A browser sends a form or opens a WebSocket without a preflight, so leaving out the headers would not
-    // do.
-    if (!allows_origin(request))
-      return reply(turned_down(403, "pages of this origin may not call: add it to public.origins"));
-    return request.method == "OPTIONS" ? reply(preflight_response(request))
-                                       : identify(request, std::move(reply), true);
-  }
+  if (is_api_request(request) && request.method != "OPTIONS" && allows_origin(request))
+    return identify(request, std::move(reply), true);
   for (const auto& each : hooks_)
     if (request.method == "POST" && request.path == "/hooks/" + each.name) {
       const identified_caller sender{{}, request.path + ' ' + address_of(request)};
@@ -123,9 +135,33 @@ void public_handler::serve(const http_request& request, http_reply reply) {
         actors_.serve(each, request, admitted);
       return;
     }
+  reply(page_for(request));
+}
+
+/// Answers a request that has no caller, and charges it to its address.
+http_response public_handler::page_for(const http_request& request) {
+  // Without this limit, one large download would lock its address out of the site for minutes.
+  static constexpr std::uint64_t charged_bytes_max = 1U << 20U;
+  const auto used = limits_.count("pages " + address_of(request), with_.pages_s, context_.clock->now());
+  if (!used)
+    return turned_down(429, "too many requests have come from this address: slow down");
+  // A browser sends a form or opens a WebSocket without a preflight, so it is not enough to leave out the
+  // headers of CORS.
+  if (is_api_request(request))
+    return allows_origin(request)
+             ? preflight_response(request)
+             : turned_down(403, "pages of this origin may not call: add it to public.origins");
   const auto document = documents_.find(request.path);
-  reply(document != documents_.end() && request.method == "GET" ? document->second
-                                                                : site_response(with_.site, request));
+  auto page = document != documents_.end() && request.method == "GET" ? document->second
+                                                                      : site_response(with_.site, request);
+  used->charge(0, page.body.size(), context_.clock->now());
+  if (page.file)
+    page.file->open = [used, clock = context_.clock, open = page.file->open](std::uint64_t first,
+                                                                             std::uint64_t size) {
+      used->charge(0, std::min(size, charged_bytes_max), clock->now());
+      return open(first, size);
+    };
+  return page;
 }
 
 /// Errors need the headers of CORS, too, or a page could not tell an expired token from a broken network.
@@ -158,7 +194,6 @@ bool public_handler::allows_origin(const http_request& request) const {
          std::ranges::any_of(with_.origins, [&](const auto& each) { return each == "*" || each == origin; });
 }
 
-/// One customer has a whole /64 of IPv6, so only that part counts.
 std::string public_handler::address_of(const http_request& request) const {
   auto address = request.peer;
   for (const auto& [name, value] : request.headers)
@@ -166,12 +201,8 @@ std::string public_handler::address_of(const http_request& request) const {
         name == "x-forwarded-for") // The client may have made up all but the last address.
       address = typed::trimmed(value.substr(value.rfind(',') + 1, 64));
   // Some proxies add the port, which would give each connection limits of its own.
-  address =
-    transport::parse_http_address(address).map([](const auto& at) { return at.host; }).value_or(address);
-  in6_addr six{};
-  return ::inet_pton(AF_INET6, address.c_str(), &six) == 1 && !IN6_IS_ADDR_V4MAPPED(&six)
-           ? to_hex(byte_view{six.s6_addr}.first(8))
-           : address;
+  return network_of(
+    transport::parse_http_address(address).map([](const auto& at) { return at.host; }).value_or(address));
 }
 
 void public_handler::identify(const http_request& request, http_reply reply, bool may_refresh) {
@@ -195,7 +226,7 @@ void public_handler::identify(const http_request& request, http_reply reply, boo
 void public_handler::verify(std::string_view token, const http_request& request, http_reply reply,
                             bool may_refresh) {
   const auto now = context_.clock->now();
-  const auto failures = limits_.account("failures " + address_of(request), now);
+  const auto failures = limits_.account("failures " + address_of(request), with_.calls_s, now);
   if (may_refresh && failures->is_spent(now))
     return reply(turned_down(429, "too many bad tokens have come from this address"));
   const auto identity = tokens_->verify(token);
@@ -213,8 +244,12 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
   // A body in chunks counts as the largest one.
   const auto size =
     !request.body ? 0 : typed::parse_number(request.header("content-length")).value_or(with_.body_bytes);
-  auto permit = limits_.admit(identity->account, is_stream_request(request), std::min(size, with_.body_bytes),
-                              context_.clock->now());
+  using enum caller_limits::request_sort;
+  const auto sort = is_stream_request(request)                            ? stream
+                    : request.method == "POST" && is_api_request(request) ? message
+                                                                          : other;
+  auto permit =
+    limits_.admit(identity->account, sort, std::min(size, with_.body_bytes), context_.clock->now());
   if (!permit || size > with_.body_bytes) {
     reply(permit ? turned_down(413, fmt::format("a body has at most {} bytes", with_.body_bytes))
                  : turned_down(429, permit.error().text));

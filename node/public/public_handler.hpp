@@ -12,14 +12,18 @@ namespace troupe {
 /// The handler must outlive its server. Answers that come later do not use the handler.
 class public_handler {
 public:
-  public_handler(const service_host& host, public_settings with, std::vector<durable::webhook> hooks);
+  public_handler(const service_host& host, public_settings with, std::vector<durable::webhook> hooks,
+                 const std::string& state_folder);
 
+  /// Implements listener_options::admits.
+  bool admits_connection(const std::string& peer);
   void serve(const http_request& request, http_reply reply);
   /// Implements listener_options::amend.
   void amend(const http_request& request, http_response& response);
   bool has_keys() const { return !tokens_ || tokens_->has_keys(); }
 
 private:
+  http_response page_for(const http_request& request);
   bool allows_origin(const http_request& request) const;
   void identify(const http_request& request, http_reply reply, bool may_refresh);
   void verify(std::string_view token, const http_request& request, http_reply reply, bool may_refresh);

@@ -44,7 +44,8 @@ public_port::public_port() : impl_(std::make_unique<impl>()) {}
 public_port::~public_port() = default;
 
 expected<std::unique_ptr<public_port>, explained> public_port::start(const service_host& node,
-                                                                     std::vector<durable::webhook> hooks) {
+                                                                     std::vector<durable::webhook> hooks,
+                                                                     const std::string& state_folder) {
   const auto* const with = std::any_cast<public_settings>(node.handles_of(public_section));
   if (with == nullptr)
     return nullptr;
@@ -69,10 +70,11 @@ expected<std::unique_ptr<public_port>, explained> public_port::start(const servi
     warn("no actor can be called on the public port, as no kind has `opens`");
 
   std::unique_ptr<public_port> port{new public_port};
-  auto& handler = port->impl_->handler.emplace(node, *with, std::move(hooks));
+  auto& handler = port->impl_->handler.emplace(node, *with, std::move(hooks), state_folder);
   auto server = transport::http_server::listen(
     at.host, at.port, std::bind_front(&public_handler::serve, &handler), public_limits(*with), with->counters,
-    {*certificate, with->shares_port, std::bind_front(&public_handler::amend, &handler)});
+    {*certificate, with->shares_port, std::bind_front(&public_handler::amend, &handler),
+     std::bind_front(&public_handler::admits_connection, &handler)});
   if (!server)
     return failed(server.error().text);
   at.port = (*server)->port();

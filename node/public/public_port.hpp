@@ -11,8 +11,11 @@ namespace troupe {
 class public_port {
 public:
   /// Serves the section [public] of the node's settings. Returns null if that section opens no port.
+  /// With a `state_folder`, the port keeps a copy of the provider's keys there, for a start while that
+  /// provider is away.
   static expected<std::unique_ptr<public_port>, explained> start(const service_host& node,
-                                                                 std::vector<durable::webhook> hooks = {});
+                                                                 std::vector<durable::webhook> hooks = {},
+                                                                 const std::string& state_folder = {});
   ~public_port();
 
   /// Takes no more connections, and waits until the requests under way are answered, but at most `limit`.

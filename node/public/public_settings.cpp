@@ -65,8 +65,10 @@ public_settings::public_settings(const section_values& values)
     key(values.text("key")), tokens{values.text("issuer"), values.text("audience")},
     keys(values.text("keys")), site(values.text("site")), anonymous(values.flag("anonymous")),
     behind_proxy(values.flag("behind_proxy")), shares_port(values.flag("shares_port")),
-    calls_s(values.number("calls_s")), open_calls(values.number("open_calls")),
-    streams(values.number("streams")), body_bytes(values.number("body_bytes")) {
+    calls_s(values.number("calls_s")), connections_s(values.number("connections_s")),
+    pages_s(values.number("pages_s")), daily_mb(values.number("daily_mb")),
+    open_calls(values.number("open_calls")), streams(values.number("streams")),
+    body_bytes(values.number("body_bytes")) {
   std::ranges::transform(values.list("origins"), std::back_inserter(origins), canonical_origin);
 }
 
@@ -101,6 +103,12 @@ void add_public_section(std::vector<service>& to) {
     setting{"shares_port", "let several workers of one machine listen on this port", false},
     setting{"calls_s", "requests a second of one subject; a burst may have 5 times as many", number{200}}
       .range(1, 1'000'000'000),
+    setting{"connections_s", "new connections a second from one address, with bursts likewise", number{200}}
+      .range(1, 1'000'000'000),
+    setting{"pages_s", "requests a second for the site from one address, with bursts likewise", number{2'000}}
+      .range(1, 1'000'000'000),
+    setting{"daily_mb", "MiB of messages that one subject may send in a day", number{1'024}}.range(
+      1, 1'000'000'000),
     setting{"open_calls", "requests of one subject that wait for their answers", number{128}}.range(
       1, 1'000'000),
     setting{"streams", "WebSockets and followed logs of one subject", number{64}}.range(1, 1'000'000),

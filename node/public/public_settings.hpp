@@ -29,6 +29,9 @@ struct public_settings {
   bool behind_proxy;
   bool shares_port;
   std::uint64_t calls_s;
+  std::uint64_t connections_s;
+  std::uint64_t pages_s;
+  std::uint64_t daily_mb;
   std::uint64_t open_calls;
   std::uint64_t streams;
   std::uint64_t body_bytes;

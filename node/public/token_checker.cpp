@@ -3,11 +3,14 @@
 
 #include "actors/runtime/shell/caller.hpp"
 #include "actors/store/posix_file.hpp"
+#include "messages/codec/hex.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "transport/http/http_client.hpp"
 #include "transport/http/request_target.hpp"
 
 #include <fmt/format.h>
+
+#include <random>
 
 namespace troupe {
 namespace {
@@ -70,6 +73,11 @@ expected<key_set, explained> keys_in_text(const std::string& source, const std::
   });
 }
 
+/// The checksum in the first line covers the URL, so that the keys of a former provider never count.
+std::string copy_of_keys(const std::string& url, std::string_view text) {
+  return fmt::format("{}\n{}", to_hex(sha256({as_bytes(url), as_bytes(text)})), text);
+}
+
 std::size_t cached_size_of(const identified_caller& identity) {
   return 256 + identity.who.claims.size() + 2 * identity.account.size();
 }
@@ -88,8 +96,11 @@ expected<void, explained> check_key_source(const std::string& source) {
                             : read_key_file(source).map([](const auto&) {});
 }
 
-token_checker::token_checker(std::string source, token_rules rules, node_context context)
-  : source_(std::move(source)), rules_(std::move(rules)), context_(std::move(context)) {
+token_checker::token_checker(std::string source, token_rules rules, node_context context,
+                             const std::string& state_folder)
+  : source_(std::move(source)), rules_(std::move(rules)), context_(std::move(context)),
+    copy_path_(state_folder.empty() || !is_key_url(source_) ? "" : state_folder + "/provider-keys") {
+  load_copy();
   read_keys({});
   reader_ = std::jthread{[this](const std::stop_token& stop) { keep_current(stop); }};
 }
@@ -179,7 +190,8 @@ void token_checker::read_keys(const std::stop_token& stop) {
                                   trouble_));
   if (!keys)
     return;
-  text_ = *text;
+  if (std::exchange(text_, *text) != *text && !copy_path_.empty())
+    store_copy();
   const std::scoped_lock lock{guard_};
   keys_ = *std::move(keys);
   for (const auto& [key, is_revoked] : revocations_)
@@ -188,6 +200,30 @@ void token_checker::read_keys(const std::stop_token& stop) {
     verified_.clear();
     verified_bytes_ = 0;
   }
+}
+
+void token_checker::load_copy() {
+  const auto stored = store::read_file(copy_path_, 2 * key_set_bytes_max).value_or(bytes{});
+  const std::string text{as_text(stored).substr(as_text(stored).find('\n') + 1)};
+  if (auto keys = keys_in_text(source_, text); keys && as_text(stored) == copy_of_keys(source_, text)) {
+    keys_ = *std::move(keys);
+    text_ = text;
+  }
+}
+
+/// The old copy goes first, as it would bring a revoked key back if the disk has no room for the new one.
+/// Several workers may share the folder, so each writes under a name of its own.
+void token_checker::store_copy() const {
+  std::error_code failed;
+  std::filesystem::remove(copy_path_, failed);
+  const auto draft = fmt::format("{}.{:x}", copy_path_, std::random_device{}());
+  failed = {store::create_whole(draft, as_bytes(copy_of_keys(source_, text_))), std::generic_category()};
+  if (!failed)
+    std::filesystem::rename(draft, copy_path_, failed);
+  if (failed)
+    context_.line(log_level::warn,
+                  fmt::format("cannot write {} ({}), so the next start needs the provider of keys",
+                              copy_path_, failed.message()));
 }
 
 } // namespace troupe

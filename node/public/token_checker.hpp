@@ -37,8 +37,10 @@ expected<void, explained> check_key_source(const std::string& source);
 
 class token_checker {
 public:
-  /// `source` is a file or an https URL.
-  token_checker(std::string source, token_rules rules, node_context context);
+  /// `source` is a file or an https URL. The keys of a URL are copied into `state_folder`, unless that is
+  /// empty.
+  token_checker(std::string source, token_rules rules, node_context context,
+                const std::string& state_folder = {});
 
   /// Returns the caller of a token that verify() has accepted before, or null. That token may have expired
   /// since.
@@ -53,12 +55,15 @@ public:
 private:
   void keep_current(const std::stop_token& stop);
   void read_keys(const std::stop_token& stop);
+  void load_copy();
+  void store_copy() const;
 
   const std::string source_;
   const token_rules rules_;
   const node_context context_;
-  std::string text_;    // That of keys_. Only the reading thread uses it, like trouble_.
-  std::string trouble_; // The last failure, so that the log has it only once.
+  const std::string copy_path_; // Empty if no copy is kept.
+  std::string text_;            // The text of keys_. Only the reading thread uses it, like trouble_.
+  std::string trouble_;         // The last failure, so that the log has it only once.
   std::atomic<bool> is_provider_away_ = false;
 
   mutable std::mutex guard_;

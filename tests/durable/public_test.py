@@ -156,6 +156,16 @@ class Provider(PublicCase):
         self.node.wait_for_line("(only known ones work: .* has not answered)")
         self.assert_error(self.show(secret.token()), 503)
 
+        provider.server_close()
+        self.restart(keys=url)
+        expect([self.show(second.token())[0], self.show(ADA)[0]], [200, 503])
+        self.restart(keys=url + "&another")
+        self.assert_error(self.show(second.token()), 503)
+        with (self.folder / "data/provider-keys").open("a") as copy:
+            copy.write(" ")
+        self.restart(keys=url)
+        self.assert_error(self.show(second.token()), 503)
+
 
 class Settings(PublicCase):
     def test_check_lists_what_is_open_and_refuses_mistakes(self):
@@ -474,6 +484,49 @@ class Limits(PublicCase):
         expect([self.ask(BOB, "GET", "desk/bob/_logs/news")[0] for _ in "12"], [200, 429])
         known, forged = self.key.token("eve"), Key("EdDSA", "first").token()
         expect([self.show(each)[0] for each in (known, forged, forged, known)], [200, 401, 429, 200])
+
+    def test_an_address_has_a_rate_of_connections(self):
+        self.restart(connections_s=1)
+        line = self.socket(ADA)
+        self.assertRaises(OSError, lambda: [self.raw() for _ in range(30)])
+        expect(line.ask("PING")[0], 200)
+        with socket.create_connection(("127.0.0.1", self.port), 30, ("127.0.0.2", 0)) as neighbour:
+            self.tls.wrap_socket(neighbour, server_hostname="127.0.0.1").close()
+        self.restart(connections_s=1, behind_proxy=True)
+        expect({self.show(ADA)[0] for _ in range(30)}, {200})
+
+    def test_an_address_has_a_rate_of_pages(self):
+        (self.folder / "www").mkdir()
+        (self.folder / "www/large").write_bytes(bytes(500_000))
+        self.restart(pages_s=1, behind_proxy=True, site=self.folder / "www")
+        expect([self.response("/large").status, self.response("/").status, self.show(ADA)[0]], [200, 429, 200])
+        statuses = [self.response(ACTORS, {"X-Forwarded-For": "192.0.2.1"}, "OPTIONS").status for _ in range(12)]
+        expect((statuses[:5], 429 in statuses), ([204] * 5, True))
+
+    def test_a_subject_has_a_daily_budget_but_can_still_read(self):
+        self.restart(daily_mb=1)
+        expect({self.ask(ADA, "POST", "desk/ada/Receipt", {"id": "a" * 250_000})[0] for _ in range(5)}, {200})
+        self.assert_error(self.show(ADA), 429, "1 MiB a day")
+        expect([self.ask(ADA, "GET", "desk/ada/_logs/news")[0], self.show(BOB)[0]], [200, 200])
+
+    def test_a_subject_cannot_take_all_flows_of_a_shared_actor(self):
+        line = self.socket(ADA)
+        expect({line.ask("BEGIN desk/ada/Buy")[0] for _ in range(101)}, {202})
+        flows = [line.ask("BEGIN desk/common/Buy")[1]["flow"] for _ in range(100)]
+        self.restart()
+        line = self.socket(ADA)
+        self.assert_error(line.ask("BEGIN desk/common/Buy"), 429, "100 open flows")
+        expect(self.socket(BOB).ask("BEGIN desk/common/Buy")[0], 202)
+        expect([line.ask(f"DELETE desk/common/_flows/{flows[0]}")[0], line.ask("BEGIN desk/common/Buy")[0]], [200, 202])
+
+    def test_users_who_wait_for_flows_leave_room_for_the_operator(self):
+        self.restart(open_calls=2000, calls_s=2000)
+        line = self.socket(ADA)
+        for number in range(1025):
+            line.send(f"{number} POST desk/ada%2F{number}/Buy")
+        self.assertRegex(line.line(), "^1024 202 ")
+        threading.Timer(0.5, self.node.call, ["desk/bob/Approve"]).start()
+        self.assertNotIn("flow", self.node.call("desk/bob/Buy"))
 
     def test_a_followed_log_counts_by_its_size(self):
         self.restart(calls_s=4)

@@ -208,7 +208,7 @@ void http_callers::post(const path_source& next_path, const answer_taker& answer
     } else if (plan_.style == post_style::flood) {
       is_flood_over = true;
     } else if (plan_.socket_callers == 0) {
-      // The server may close this connection while other callers still wait, and that is no failure.
+      // This connection has all its answers, so the run must not fail if the server closes it as idle.
       watch(index, EPOLL_CTL_DEL);
     }
   };

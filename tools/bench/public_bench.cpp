@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t public_callers = 64;
 constexpr std::size_t public_rounds = 5;
-/// With few subjects, their limits would decide the rate instead of the server.
+/// Each subject has a rate limit. With fewer subjects, the benchmark would measure that limit.
 constexpr std::size_t public_subjects = 1'000;
 
 std::string open_path(const connection_plan& plan, const std::string& key, const char* message) {
@@ -243,6 +243,7 @@ decltype(node_config::services) public_settings_of(const std::string& folder) {
     {"public.certificate", folder + "/cluster/certificates/worker-1.pem"},
     {"public.key", folder + "/cluster/certificates/worker-1.key"},
     {"public.issuer", std::string{"bench"}},
+    {"public.connections_s", std::uint64_t{1'000'000}}, // All users have one address here.
     {"public.audience", std::string{"bench"}},
     {"public.keys", folder + "/keys.json"}};
   if (std::uint64_t calls_s = 0; std::ifstream{folder + "/calls_s"} >> calls_s)

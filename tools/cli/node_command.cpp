@@ -177,7 +177,7 @@ expected<int, explained> run(const config_options& options, const node_config& c
   auto sites = start_gateway(running, config, *out);
   if (!sites)
     return unexpected(sites.error());
-  auto opened = public_port::start(running, this_program().webhooks);
+  auto opened = public_port::start(running, this_program().webhooks, config.data);
   if (!opened)
     return unexpected(opened.error());
   auto& port = *opened;
@@ -216,7 +216,7 @@ expected<int, explained> run(const config_options& options, const node_config& c
   *sites = {};
   if (port)
     port->finish(std::chrono::milliseconds{600});
-  api->reset(); // it must not accept messages that the node no longer sends
+  api->reset(); // The API would otherwise accept messages that the stopping node never sends.
   port.reset();
   running.stop();
   if (gave_up.wait_for(std::chrono::seconds{0}) != std::future_status::ready)

@@ -32,6 +32,12 @@ struct http_server::impl {
 
 void http_server::impl::accepted(tcp::socket socket) const {
   ++core->counters->connections;
+  if (boost::system::error_code ignored;
+      core->listener.admits &&
+      !core->listener.admits(socket.remote_endpoint(ignored).address().to_string())) {
+    ++core->counters->displaced;
+    return;
+  }
   if (core->open.size() - core->live_streams >= core->limits.connections ||
       core->open.size() >= core->limits.descriptors) {
     ++core->counters->displaced;

@@ -53,6 +53,8 @@ struct listener_options {
   bool shares_port = false; ///< Other processes of the same user may listen on the same port.
   /// May change each answer before it is sent, including the errors of the server itself.
   std::function<void(const http_request&, http_response&)> amend = nullptr;
+  /// Gets the IP address of each new connection. False closes that connection before its handshake.
+  std::function<bool(const std::string&)> admits = nullptr;
 };
 
 /// Written by the server's thread, read by any.

@@ -20,7 +20,8 @@ https_context new_https_context(const SSL_METHOD* method) {
     throw std::bad_alloc{};
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   SSL_CTX_set_cipher_list(context.get(), "ECDHE+AESGCM:ECDHE+CHACHA20");
-  // HTTP marks the end of each message itself, and many peers close without an alert.
+  // Many peers close without TLS's close_notify. That is safe, as HTTP's lengths reveal a message that was
+  // cut off.
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
   // Without RELEASE_BUFFERS, each idle connection would keep 34 KB.
   SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |

@@ -27,7 +27,7 @@ struct caller {
   /// spaces.
   bool has(std::string_view name, std::string_view value) const;
 
-  /// Returns what a handler sees for a message that has not come through the public port.
+  /// Returns the caller without a subject or claims, for which is_public() is false.
   static const caller& none();
 };
 

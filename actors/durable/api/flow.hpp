@@ -139,7 +139,8 @@ public:
   const std::string& key() const { return frame_.self.key; }
   /// Returns the actor that has begun the flow. Its kind and key are empty for a call from outside.
   const actor_name& sender() const { return frame_.sender; }
-  /// Like turn::caller(). The caller is stored with the flow, and outlasts its token.
+  /// Returns who has begun the flow. The flow stores that caller, so it stays the same after the token
+  /// expires.
   const durable::caller& caller() const { return frame_.by ? *frame_.by : durable::caller::none(); }
   /// Returns the id by which callers and operators know the flow.
   std::string id() const { return flow_id_text(frame_.id); }

@@ -46,6 +46,9 @@ constexpr std::size_t journal_bytes_max = 4U << 20U;
 constexpr std::size_t actor_flows_max = 10'000;
 /// The most of those that have an open condition. Each turn that may change the state checks them all.
 constexpr std::size_t watching_flows_max = 1'000;
+/// The most open flows of one end user on an actor that they do not own. One user could otherwise reach the
+/// two limits above, and lock all others out.
+constexpr std::size_t guest_flows_max = 100;
 
 /// The most lines that one turn may log, and the most bytes of a line. What is beyond that is left out.
 constexpr std::size_t turn_log_lines_max = 100;

@@ -88,6 +88,8 @@ public:
                   const open_calls::callback& done);
   /// Each HTTP request that waits for a flow holds a copy of this pointer, which thereby counts them.
   const std::shared_ptr<void> flow_waiters = std::make_shared<char>();
+  /// End users are counted apart, so that they never keep an operator from waiting.
+  const std::shared_ptr<void> public_flow_waiters = std::make_shared<char>();
   log_feeds& feeds() { return feeds_; }
   /// Runs the code of a user where it may block.
   void call_back(open_calls::callback done, call_outcome outcome) const;

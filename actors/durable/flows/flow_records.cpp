@@ -58,6 +58,12 @@ std::string ended_flow_key(const actor_name& actor, std::uint64_t id) {
   return serial_key(answers_prefix, id) += as_text(sha256({as_bytes(actor_key(actor))})).substr(0, hash_size);
 }
 
+std::uint32_t guest_of(const letter& message) {
+  if (!message.by || message.by->owns(message.to.key))
+    return 0;
+  return static_cast<std::uint32_t>(serial_in(as_text(sha256(as_bytes(message.by->subject))))) | 1U;
+}
+
 std::string flow_id_text(std::uint64_t id) {
   return fmt::format("{:016x}", id);
 }

@@ -27,6 +27,10 @@ std::uint64_t flow_id_in(std::string_view text);
 /// The outcome of a call whose flow has not ended.
 unexpected<call_error> still_running(std::uint64_t id);
 
+/// Returns a hash of the subject if an end user sends this message to an actor that they do not own, and
+/// otherwise 0.
+std::uint32_t guest_of(const letter& message);
+
 /// These stand in place of a step's number when something else wakes a flow. They are stored.
 enum flow_command : std::uint64_t {
   cancel_flow = UINT64_MAX - 3,

@@ -413,6 +413,19 @@ std::shared_ptr<flow_work> flow_work::of(const state_record& actor, const turn_j
   return work;
 }
 
+expected<void, call_error> check_flow_count(const state_record& actor, const letter& message) {
+  if (actor.flows.size() >= actor_flows_max)
+    return unexpected(
+      call_error{call_errc::overloaded,
+                 fmt::format("the actor has {} open flows, which is the limit", actor_flows_max)});
+  const auto is_own = [guest = guest_of(message)](const auto& each) { return each.second == guest; };
+  if (std::cmp_greater_equal(std::ranges::count_if(actor.flow_guests, is_own), guest_flows_max))
+    return unexpected(
+      call_error{call_errc::overloaded,
+                 fmt::format("this caller has its limit of {} open flows on this actor", guest_flows_max)});
+  return {};
+}
+
 void run_with_flows(turn_job& job, turn_draft& draft, bool is_strict) {
   flow_turns{job, draft, is_strict}.run();
 }

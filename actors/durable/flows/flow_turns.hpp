@@ -57,6 +57,9 @@ struct flow_work {
   std::optional<call_outcome> outcome = std::nullopt;
 };
 
+/// Fails with `overloaded` if the actor has no room for the flow that this message would begin.
+expected<void, call_error> check_flow_count(const state_record& actor, const letter& message);
+
 /// Passes on the exceptions of the job's handler, and those of a flow's first turn. Later ones make their
 /// flow stuck. With `is_strict`, each flow is replayed before it runs, and must repeat even the contents of
 /// its steps.

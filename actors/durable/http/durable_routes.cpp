@@ -247,7 +247,8 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
     return;
   wanted->message.by = by;
   wanted->message.table = handler->table;
-  const auto permit = handler->begin_flow != nullptr ? permit_to_wait(*service, request) : nullptr;
+  const auto permit =
+    handler->begin_flow != nullptr ? permit_to_wait(*service, request, by != nullptr) : nullptr;
   wanted->is_detached = handler->begin_flow != nullptr && !permit;
   const bool can_repeat = is_repeatable(*of, *wanted);
   auto ask = [=, call = *std::move(wanted)](const expected<std::string, http_response>& text) mutable {

@@ -43,11 +43,12 @@ http_response failed_read(call_error error) {
   return response_to(error, true);
 }
 
-void serve_result(const worker_pointer& service, const http_request& request, const http_reply& reply) {
+void serve_result(bool is_public, const worker_pointer& service, const http_request& request,
+                  const http_reply& reply) {
   const auto flow = flow_for(*service, request, reply);
   if (!flow)
     return;
-  const auto permit = permit_to_wait(*service, request);
+  const auto permit = permit_to_wait(*service, request, is_public);
   const auto answer = [=, held = permit](const call_outcome& awaited) {
     const auto ended = awaited ? decode<flow_record>(*awaited) : std::nullopt;
     auto response =
@@ -191,7 +192,7 @@ void serve_own_flow(const std::string& subject, const worker_pointer& service, c
         !record || record->start.who().subject != subject)
       return reply(rejection(404, "this caller has no such flow, or the flow's result has expired"));
     if (request.method == "GET")
-      return serve_result(service, request, reply);
+      return serve_result(true, service, request, reply);
     // The answer for operators would show the flow's steps and exceptions.
     serve_command(service, request, [reply](const http_response& full) {
       reply(full.status == 200 ? json_response("{}") : full);
@@ -215,13 +216,14 @@ void serve_own_flow(const std::string& subject, const worker_pointer& service, c
   });
 }
 
-std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request) {
+std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request,
+                                     bool is_public) {
   constexpr long waiters_max = 1'024;
   const bool prefers_async = std::ranges::any_of(request.headers, [](const auto& header) {
     return typed::lower_case(header.first) == "prefer" &&
            typed::lower_case(header.second).find("respond-async") != std::string::npos;
   });
-  const auto& counter = service.client->flow_waiters;
+  const auto& counter = is_public ? service.client->public_flow_waiters : service.client->flow_waiters;
   return prefers_async || counter.use_count() > waiters_max
            ? nullptr
            : std::make_shared<std::shared_ptr<void>>(counter);
@@ -244,11 +246,12 @@ http_response response_of_flow(const actor_name& actor, std::string_view answer_
 }
 
 std::vector<api_route> flow_routes(const worker_pointer& service) {
-  return {route_of(service, "GET", "/_flows", serve_flows, {"kind", "key", "stuck", "after", "limit"}),
-          route_of(service, "GET", "/*/*/_flows/*", serve_result),
-          route_of(service, "DELETE", "/*/*/_flows/*", serve_command, {"force"}),
-          route_of(service, "GET", "/*/*/_flows/*/steps", serve_steps),
-          route_of(service, "POST", "/*/*/_flows/*/retry", serve_command)};
+  return {
+    route_of(service, "GET", "/_flows", serve_flows, {"kind", "key", "stuck", "after", "limit"}),
+    route_of(service, "GET", "/*/*/_flows/*", [](const auto&... given) { serve_result(false, given...); }),
+    route_of(service, "DELETE", "/*/*/_flows/*", serve_command, {"force"}),
+    route_of(service, "GET", "/*/*/_flows/*/steps", serve_steps),
+    route_of(service, "POST", "/*/*/_flows/*/retry", serve_command)};
 }
 
 } // namespace troupe::durable

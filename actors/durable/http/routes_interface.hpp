@@ -25,7 +25,8 @@ std::vector<api_route> flow_routes(const worker_pointer& service);
 /// Returns what the request has to hold while it waits for a flow. It is null if the request has `Prefer:
 /// respond-async`, or if so many wait that further ones would leave the server no connection for their
 /// signals.
-std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request);
+std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request,
+                                     bool is_public);
 /// Returns the response for the outcome of a flow, which is 202 while the flow goes on.
 http_response response_of_flow(const actor_name& actor, std::string_view answer_table,
                                const call_outcome& outcome, bool can_repeat);

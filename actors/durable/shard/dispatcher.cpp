@@ -111,9 +111,9 @@ expected<void, call_error> dispatcher::begin_turn(shard_data& data, shared_lette
     return call_failed(
       call_errc::failed,
       fmt::format("its state has version {}, but this program only knows {}", actor.version, of.version));
-  if ((*handler)->begin_flow != nullptr && actor.flows.size() >= actor_flows_max)
-    return call_failed(call_errc::overloaded,
-                       fmt::format("the actor has {} open flows, which is the limit", actor_flows_max));
+  if ((*handler)->begin_flow != nullptr)
+    if (auto fits = check_flow_count(actor, *message); !fits)
+      return fits;
   entry->used = now;
   entry->pins += of.is_stored() ? 1U : 0U;
   ++actor.turns;

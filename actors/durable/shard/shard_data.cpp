@@ -224,6 +224,10 @@ void shard_data::change_flows(const std::string& key, actor_entry& entry, flow_w
     head.flows -= record.outcome && head.flows > 0 ? 1U : 0U;
     head.stuck_flows =
       std::min(head.flows, head.stuck_flows + (record.is_stuck() ? 1U : 0U) - (was_stuck ? 1U : 0U));
+    if (record.outcome)
+      entry.record.flow_guests.erase(record.id);
+    else if (const auto guest = is_new ? guest_of(record.start) : 0; guest != 0)
+      entry.record.flow_guests[record.id] = guest;
     if (record.outcome ? open.erase(record.id) > 0 : std::exchange(open[record.id], mode) != mode || is_new)
       actors_.mark_changed(key, entry);
   }

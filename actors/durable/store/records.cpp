@@ -156,7 +156,8 @@ std::string encode(const state_record& record) {
   const auto indexed = out.add(record.indexed);
   std::vector<wire::DurableOpenFlow> flows;
   for (const auto& [id, mode] : record.flows)
-    flows.emplace_back(id, static_cast<std::uint8_t>(mode));
+    flows.emplace_back(id, static_cast<std::uint8_t>(mode),
+                       record.flow_guests.contains(id) ? record.flow_guests.at(id) : 0);
   const auto listed_flows = flows.empty() ? 0 : out.CreateVectorOfStructs(flows);
   return out.finish(wire::CreateDurableActor(out, state, record.version, listed_timers, out.add(collections),
                                              indexed, listed_flows));
@@ -176,8 +177,11 @@ std::optional<state_record> decode(const std::string& value) {
     each_of(each.terms(), [&](const auto& start) { kept.terms.push_back({start.number(), start.term()}); });
   });
   record.indexed = strings_of(root->indexed());
-  each_of(root->flows(),
-          [&](const auto& open) { record.flows[open.id()] = static_cast<flow_mode>(open.mode()); });
+  each_of(root->flows(), [&](const auto& open) {
+    record.flows[open.id()] = static_cast<flow_mode>(open.mode());
+    if (open.guest() != 0)
+      record.flow_guests[open.id()] = open.guest();
+  });
   return record;
 }
 

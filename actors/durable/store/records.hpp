@@ -82,6 +82,7 @@ struct state_record {
   /// changed could not work them out in order to erase them.
   std::vector<std::string> indexed = {};
   open_flows flows = {};
+  std::map<std::uint64_t, std::uint32_t> flow_guests = {}; ///< guest_of() each open flow, unless that is 0.
 
   bool empty() const { return state.empty() && timers.empty() && collections.empty() && flows.empty(); }
 };
