@@ -89,7 +89,7 @@ struct http_response {
   /// The server ends a live stream after this time.
   std::optional<std::chrono::milliseconds> ends_after = {};
   /// Makes the answer a WebSocket. This function gets each message of the client, and returns false to slow
-  /// that client down. Each piece of `stream` is a text message for the client, and an error closes the
+  /// that client down. Each piece of `stream` has lines of text for the client, and an error closes the
   /// WebSocket.
   std::function<bool(std::string_view message)> receive = nullptr;
   std::shared_ptr<void> held = nullptr; ///< The server keeps this object until it has sent the whole answer.

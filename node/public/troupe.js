@@ -62,6 +62,7 @@ class Link {
   #pingId = 0;
   #pingedAt = 0;
   #largestBytes = 0;
+  #unfinishedLine = "";
   #timer;
 
   constructor(url, hooks) {
@@ -77,7 +78,10 @@ class Link {
       if (data === `${this.#pingId} 200 {}\n` && Date.now() - this.#pingedAt < 1000) this.patience = 1;
       this.#watch();
       try {
-        for (const line of data.split("\n")) if (line) this.#receive(line);
+        const lines = data.split("\n");
+        lines[0] = this.#unfinishedLine + lines[0];
+        this.#unfinishedLine = lines.pop();
+        for (const line of lines) this.#receive(line);
       } catch {
         this.close(); // going on behind an unreadable line would leave a gap in a log
       }
@@ -143,7 +147,7 @@ class Link {
       this.#pingedAt = Date.now();
       if (this.isOpen) this.#socket.send(`${this.#pingId} PING`);
       this.#timer = setTimeout(() => {
-        // A large message on a slow network looks like silence. With the same patience, no link would get past it.
+        // On a slow network, the ping may wait behind a large call. With the same patience, no link would get past it.
         if (this.isOpen) this.patience = Math.min(4 * this.patience, 64);
         this.close();
       }, this.#hooks.pingMs * (this.isOpen ? this.patience : 1));

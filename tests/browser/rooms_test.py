@@ -231,6 +231,13 @@ class ModuleTest(unittest.TestCase):
             tamper = (text, socket) => socket !== silent && text;
             return say(room, "a");"""))
 
+    def test_an_entry_may_span_several_messages(self):
+        self.assertEqual(["\1" * 3000, "b"], self.play(r"""
+            const room = await join();
+            await say(room, "\u0001".repeat(3000));
+            await say(room, "b");
+            return texts(room);"""))
+
     def test_errors_have_their_status(self):
         self.assertEqual([[status, False] for status in (409, 404, 400, 422, 400, 404)], self.play(r"""
             const room = await join(), idempotencyKey = 'a, "b" \\';

@@ -53,17 +53,19 @@ def make_certificate(stem):
 
 class Socket:
     def __init__(self, connection):
-        self.connection, self.lines = connection, []
+        self.connection, self.text = connection, ""
         self.send = connection.send
 
     def line(self):
         """Returns the next line, or the code with which the server has closed."""
-        if not self.lines:
+        while "\n" not in self.text:
             opcode, data = self.connection.recv_data()
             if opcode == websocket.ABNF.OPCODE_CLOSE:
                 return int.from_bytes(data[:2], "big")
-            self.lines = data.decode().split("\n")[:-1]
-        return self.lines.pop(0)
+            assert len(data) <= 16_384
+            self.text += data.decode()
+        line, self.text = self.text.split("\n", 1)
+        return line
 
     def ask(self, request):
         self.send(f"0 {request}")

@@ -320,7 +320,7 @@ class Access(PublicCase):
 
 class Sockets(PublicCase):
     def test_one_socket_carries_calls_and_logs(self):
-        line, texts = self.socket(ADA), ["é\n\n7 200 {}" * size for size in (1, 10_000, 2)]
+        line, texts = self.socket(ADA), ["é€€€€€\n\n7 200 {}" * size for size in (1, 10_000, 2)]
         line.send("1 FOLLOW desk/ada/_logs/news")
         line.send("2 POST desk/ada/Buy")
         for text in texts:

@@ -163,7 +163,23 @@ private:
     if (!message)
       return close(policy_violation, message.error().text);
     sent_ = *std::move(message);
-    stream_.async_write(boost::asio::buffer(sent_), then(&beast_web_socket::written));
+    unsent_ = sent_;
+    write_part();
+  }
+
+  /// A browser only shows whole messages to a script. On a slow link, a large one would look like a dead
+  /// connection.
+  void write_part() {
+    constexpr std::size_t part_max = 16U << 10U;
+    if (unsent_.empty() || !outgoing_)
+      return written();
+    auto size = std::min(unsent_.size(), part_max);
+    if (const auto line_end = unsent_.rfind('\n', size - 1); line_end != std::string_view::npos)
+      size = line_end + 1;
+    while (size > 1 && size < unsent_.size() && (static_cast<unsigned char>(unsent_[size]) & 0xc0U) == 0x80U)
+      --size; // Each message must be valid UTF-8 by itself.
+    stream_.async_write(boost::asio::buffer(unsent_.data(), size), then(&beast_web_socket::write_part));
+    unsent_.remove_prefix(size);
   }
 
   void written() {
@@ -186,7 +202,8 @@ private:
   std::shared_ptr<http_body> outgoing_; // Null once the WebSocket closes, like receive_.
   std::function<bool(std::string_view)> receive_;
   std::function<void()> done_;
-  std::string sent_; // The message that is being written.
+  std::string sent_; // The piece that is being written.
+  std::string_view unsent_;
   bool is_reading_ = false;
 };
 
