@@ -9,6 +9,7 @@
 #include "actors/durable/leases/cluster_interface.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
 #include "actors/durable/shard/shared_status.hpp"
+#include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/embedded_store.hpp"
 #include "actors/durable/store/guarded_store.hpp"
 #include "actors/durable/store/memory_store.hpp"
@@ -112,18 +113,35 @@ expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, 
   return cluster.expects ? cluster.expects->settle(records, owner, context) : store_identity{};
 }
 
+constexpr std::size_t http_threads_max = 64;
+
+/// The cores that this process may use. Those of the machine can be far more, as in a container.
+std::size_t usable_cores() {
+  cpu_set_t cores;
+  return static_cast<std::size_t>(::sched_getaffinity(0, sizeof cores, &cores) == 0 ? CPU_COUNT(&cores)
+                                                                                    : CPU_SETSIZE);
+}
+
+/// Returns a setting, in which 0 stands for half of the cores.
+std::size_t or_half_of_cores(std::size_t given) {
+  constexpr std::size_t most = 8; // Otherwise a few large workers would use up the connections of PostgreSQL.
+  return given != 0 ? given : std::clamp<std::size_t>(usable_cores() / 2, 2, most);
+}
+
 service_parts parts_of(const worker_pointer& service) {
   service_parts parts;
   // When an actor restarts, so do those behind it. A new store's actor has lost the jobs that the shards wait
   // for, and new shards need the leases that a new keeper claims.
   parts.supervision.plan = strategy::rest_for_one;
   parts.children = {
-    make_store(service), make_shards(service), make_keeper(service),
+    make_store(service, 0), make_shards(service), make_keeper(service),
     make_child({"router"}, service->addresses.router, [service](auto& system, const auto& context) {
       return spawn_router(system, context, service);
     })};
   if (service->addresses.queries) // New shards take back the queries that this actor has lost.
     parts.children.insert(parts.children.begin() + 1, make_queries(service));
+  for (auto writer = service->addresses.writers.size() - 1; writer > 0; --writer)
+    parts.children.insert(parts.children.begin() + 1, make_store(service, writer));
   parts.save = save_json([] { return "{}"; }); // Untrusted peers get an empty snapshot.
   parts.save_for_observers = save_gauges([service] { return metrics_of(*service); });
   parts.metrics = [service] { return metrics_of(*service); };
@@ -183,25 +201,30 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
                               simulated ? simulated->loaded_max : with.number("loaded_max") / shards,
                               std::chrono::seconds{with.number("idle_s")},
                               std::chrono::seconds{with.number("idempotency_s")}};
-  const auto service =
-    std::make_shared<worker_state>(worker_settings{.links = links,
-                                                   .kinds = kinds,
-                                                   .simulated = simulated,
-                                                   .self = cluster.self,
-                                                   .owner = owner,
-                                                   .for_shards = options,
-                                                   .handler_threads = with.number("handler_threads"),
-                                                   .task_threads = with.number("task_threads"),
-                                                   .around = *std::move(around),
-                                                   .link = cluster.link,
-                                                   .changed = cluster.changed,
-                                                   .identity = *identity,
-                                                   .new_fields = *new_fields},
-                                   *std::move(records));
+  const auto service = std::make_shared<worker_state>(
+    worker_settings{.links = links,
+                    .kinds = kinds,
+                    .simulated = simulated,
+                    .self = cluster.self,
+                    .owner = owner,
+                    .for_shards = options,
+                    .handler_threads = with.number("handler_threads"),
+                    .task_threads = with.number("task_threads"),
+                    .http_threads = or_half_of_cores(with.number("http_threads")),
+                    .store_writers = or_half_of_cores(with.number("store_connections")),
+                    .around = *std::move(around),
+                    .link = cluster.link,
+                    .changed = cluster.changed,
+                    .identity = *identity,
+                    .new_fields = *new_fields},
+    *std::move(records));
   const auto address = [&]<class Handle>(Handle& of, const std::string& name) {
     of = spawn_proxy<Handle>(*links.system, links.context.named("durable-" + name + "-address"));
   };
   address(service->addresses.store, "store");
+  auto& writers = service->addresses.writers = {service->addresses.store};
+  for (std::size_t i = 0; i < service->store->further.size(); ++i)
+    address(writers.emplace_back(), fmt::format("writer-{}", i + 2));
   if (std::ranges::any_of(kinds, [](const kind& each) { return !each.indexes.empty(); }))
     address(service->addresses.queries, "queries");
   address(service->addresses.keeper, "leases");
@@ -222,12 +245,8 @@ std::unique_ptr<handler_pool> start_handlers(const worker_settings& settings,
                                              const std::shared_ptr<user_code>& code) {
   if (settings.simulated)
     return nullptr;
-  // The cores that this process may use. Those of the machine can be far more, as in a container.
-  cpu_set_t cores;
-  const auto usable = ::sched_getaffinity(0, sizeof cores, &cores) == 0 ? CPU_COUNT(&cores) : CPU_SETSIZE;
   auto pool = std::make_unique<handler_pool>(handler_pool::options{
-    settings.handler_threads != 0 ? settings.handler_threads
-                                  : std::min(static_cast<std::size_t>(usable), shard_count),
+    settings.handler_threads != 0 ? settings.handler_threads : std::min(usable_cores(), shard_count),
     [context = settings.links.context](const std::string& why) {
       context.line(log_level::error, "a callback has failed: " + why);
     },
@@ -242,7 +261,8 @@ std::unique_ptr<handler_pool> start_handlers(const worker_settings& settings,
 worker_state::worker_state(worker_settings fixed, std::shared_ptr<actor_store> records)
   : settings(std::move(fixed)), statuses(settings.for_shards.shards),
     code(std::make_shared<user_code>(settings.kinds, settings.for_shards.shards, settings.around)),
-    handlers(start_handlers(settings, code)), store(std::make_unique<guarded_store>(std::move(records))),
+    handlers(start_handlers(settings, code)),
+    store(std::make_unique<guarded_store>(std::move(records), settings.store_writers)),
     cluster(std::make_unique<shared_membership>(
       [this](const membership& before, const membership& now) { announce(*this, before, now); })),
     client(std::make_unique<call_client>(*this)) {}
@@ -289,6 +309,14 @@ service clustered_service(std::vector<kind> kinds, cluster_options cluster,
              "tasks that run at the same time; each kind also gets its share of them while others hang",
              number{16}}
        .range(1, 1'024),
+     setting{"http_threads",
+             "threads of the HTTP API, and of the public port; 0: half of the cores, from 2 to 8", number{0}}
+       .range(0, http_threads_max),
+     setting{
+       "store_connections",
+       "connections to PostgreSQL that commit at the same time under load; 0: half of the cores, from 2 to 8",
+       number{0}}
+       .range(0, bookmarks::writers_max),
      setting{"break_flows",
              "start even if this program cannot replay some open flows, which then become stuck", false}},
     [kinds, cluster, simulated](const service_links& links, const section_values& with,

@@ -9,6 +9,7 @@
 #include "actors/durable/http/json/unknown_fields.hpp"
 #include "actors/durable/leases/keeper_messages.hpp"
 #include "actors/durable/shard/shard_messages.hpp"
+#include "actors/durable/store/job_queue.hpp"
 #include "actors/durable/store/listing.hpp"
 #include "actors/durable/store_identity.hpp"
 #include "actors/runtime/shell/promise.hpp"
@@ -26,10 +27,8 @@ class worker_link;       // calls/link_interface.hpp
 template <class T>
 using store_promise = reply_promise<actor_store::result<T>>;
 
-struct job_order {
-  store_job job;
-  /// Runs on the store's thread. Like a store_promise, it must report a lost job if it is dropped unused.
-  std::function<void(actor_store::result<job_result>)> done;
+struct jobs_waiting {
+  job_group group;
 };
 struct lease_order {
   lease_job job;
@@ -39,7 +38,7 @@ struct listing_order {
   listing_request request;
   store_promise<listing> done;
 };
-using store_handle = handle<takes<job_order>, takes<lease_order>, takes<listing_order>>;
+using store_handle = handle<takes<job_order>, takes<jobs_waiting>, takes<lease_order>, takes<listing_order>>;
 
 /// A call with the action `find`, which its shard passes on.
 struct query_order {
@@ -83,6 +82,8 @@ struct worker_settings {
   shard_options for_shards;
   std::size_t handler_threads = 0; ///< 0 stands for the number of cores.
   std::size_t task_threads = 0;
+  std::size_t http_threads = 1;
+  std::size_t store_writers = 1;
   surroundings around = {};
   /// The way to other processes. Null if the node runs alone.
   std::shared_ptr<worker_link> link = nullptr;
@@ -103,7 +104,8 @@ struct worker_settings {
 /// without a lock afterwards.
 struct worker_addresses {
   store_handle store = {};
-  queries_handle queries = {}; ///< Null if no kind has an index.
+  std::vector<store_handle> writers = {}; ///< The first one is `store`.
+  queries_handle queries = {};            ///< Null if no kind has an index.
   std::vector<shard_handle> shards = {};
   keeper_handle keeper = {};
   router_handle router = {};
@@ -134,7 +136,7 @@ struct worker_state : std::enable_shared_from_this<worker_state> {
 constexpr std::chrono::milliseconds stop_patience{400};
 using worker_pointer = std::shared_ptr<worker_state>;
 
-child make_store(const worker_pointer& service);
+child make_store(const worker_pointer& service, std::size_t writer);
 child make_queries(const worker_pointer& service);
 child make_shards(const worker_pointer& service);
 child make_keeper(const worker_pointer& service);

@@ -26,6 +26,10 @@ public:
   void next(std::function<void(expected<std::string, explained>)> take) override {
     take(std::exchange(text_, {}));
   }
+  /// Returns nullopt, and keeps the text, if it is larger.
+  std::optional<std::string> take_up_to(std::size_t size) {
+    return text_.size() <= size ? std::optional{std::exchange(text_, {})} : std::nullopt;
+  }
 
 private:
   std::string text_;
@@ -74,6 +78,9 @@ void read_whole(const http_request& asked, std::function<void(expected<std::stri
                 std::size_t bytes_max) {
   if (!asked.body)
     return done({});
+  if (auto* const whole = dynamic_cast<one_piece*>(asked.body.get()))
+    if (auto text = whole->take_up_to(bytes_max))
+      return done(*std::move(text));
   read_on(std::make_shared<reading>(reading{asked.body, std::move(done), bytes_max}));
 }
 

@@ -88,9 +88,9 @@ struct http_response {
   bool is_live = false;
   /// The server ends a live stream after this time.
   std::optional<std::chrono::milliseconds> ends_after = {};
-  /// Makes the answer a WebSocket. This function gets each message of the client, and returns false to slow
-  /// that client down. Each piece of `stream` has lines of text for the client, and an error closes the
-  /// WebSocket.
+  /// Makes the answer a WebSocket, whose code must be thread-safe. This function gets each message of the
+  /// client, and returns false to slow that client down. Each piece of `stream` has lines of text for the
+  /// client, and an error closes the WebSocket.
   std::function<bool(std::string_view message)> receive = nullptr;
   std::shared_ptr<void> held = nullptr; ///< The server keeps this object until it has sent the whole answer.
 };

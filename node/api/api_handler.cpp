@@ -171,16 +171,18 @@ public:
     : routes_(std::move(routes)), access_(std::move(access)) {
     // `*` sorts before everything else that a path may contain, so it comes last now.
     std::ranges::stable_sort(routes_, std::greater{}, [](const auto& one) { return one.route.path; });
-    for (const auto& guarded : routes_)
+    for (const auto& guarded : routes_) {
       parameters_.insert(guarded.route.parameters.begin(), guarded.route.parameters.end());
+      depths_.push_back(guarded.route.path.ends_with("/**") ? 0
+                                                            : std::ranges::count(guarded.route.path, '/'));
+    }
   }
 
   void serve(const http_request& asked, const http_reply& reply) const {
     std::string_view path = asked.path;
     while (path.size() > 1 && path.ends_with('/')) // so that probes do not fail
       path.remove_suffix(1);
-    const auto first =
-      std::ranges::find_if(routes_, [&](const guarded_route& one) { return matches(one.route.path, path); });
+    const auto first = route_for(path);
     if (first == routes_.end())
       return without_route(asked, path, reply);
     const auto scope = scope_of(asked, access_);
@@ -198,18 +200,30 @@ public:
   }
 
 private:
-  void serve_route(const api_route& route, http_request request, std::string_view path,
+  std::vector<guarded_route>::const_iterator route_for(std::string_view path) const {
+    const auto depth = std::ranges::count(path, '/');
+    auto route = routes_.begin();
+    for (auto own = depths_.begin(); own != depths_.end(); ++own, ++route)
+      if ((*own == depth || *own == 0) && matches(route->route.path, path))
+        break;
+    return route;
+  }
+
+  void serve_route(const api_route& route, const http_request& asked, std::string_view path,
                    const http_reply& reply) const {
-    if (!route.takes_any_bytes && request.raw_path.find("%00") != std::string::npos)
+    if (!route.takes_any_bytes && asked.raw_path.find("%00") != std::string::npos)
       return reply(http_error(400, "malformed target"));
-    auto query = checked_query(std::move(request.query), route, parameters_);
-    if (!query)
-      return reply(http_error(400, query.error().text));
-    request.query = *std::move(query);
-    request.path = path;
+    std::optional<http_request> tidied;
+    if (!asked.query.empty() || path != asked.path) {
+      auto query = checked_query(asked.query, route, parameters_);
+      if (!query)
+        return reply(http_error(400, query.error().text));
+      tidied.emplace(asked).query = *std::move(query);
+      tidied->path = path;
+    }
     // A route may pass its reply to an actor that is down. If it throws, the server answers first.
     const auto once = std::make_shared<sure_answer<std::optional<http_response>>>(
-      [reply](std::optional<http_response> answer) {
+      [reply = reply](std::optional<http_response> answer) {
         reply(answer
                 ? *std::move(answer)
                 : with_effect(
@@ -218,7 +232,7 @@ private:
                     true));
       },
       std::nullopt);
-    route.serve(request, [once](http_response answer) { once->end(std::move(answer)); });
+    route.serve(tidied ? *tidied : asked, [once](http_response answer) { once->end(std::move(answer)); });
   }
 
   static void answer_method(const http_request& asked, const std::string& allowed, const http_reply& reply) {
@@ -240,6 +254,7 @@ private:
   }
 
   std::vector<guarded_route> routes_;
+  std::vector<std::ptrdiff_t> depths_; // The number of segments of each route, or 0 for any number.
   std::set<std::string> parameters_; // of all routes
   const api_access access_;
 };

@@ -136,21 +136,21 @@ private:
   trace_context to_;
 };
 
-/// Lets only so many requests in a second begin a trace. Only for the server's thread.
+/// Lets only so many requests in a second begin a trace. Thread-safe.
 class trace_budget {
 public:
   bool take(time_point now) {
-    if (now >= renewed_at_ + std::chrono::seconds{1}) {
+    if (now >= renewed_at_.load() + std::chrono::seconds{1}) {
       renewed_at_ = now;
       taken_ = 0;
     }
-    return ++taken_ <= per_second;
+    return taken_ < per_second && ++taken_ <= per_second;
   }
 
 private:
   static constexpr std::size_t per_second = 100;
-  time_point renewed_at_{};
-  std::size_t taken_ = 0;
+  std::atomic<time_point> renewed_at_{};
+  std::atomic<std::size_t> taken_ = 0;
 };
 
 /// What a request with a `traceparent` header causes becomes part of the client's trace. Other requests that
@@ -203,6 +203,20 @@ void serve_cuts_as_snapshots(std::vector<guarded_route>& routes) {
       if (cut.route.path.starts_with(prefix) && usual.route.method == cut.route.method &&
           usual.route.path == "/api/v1/snapshot" + cut.route.path.substr(prefix.size()))
         usual.route.serve = cut.route.serve;
+}
+
+/// Whether this is `POST /api/v1/durable/KIND/KEY/MESSAGE`. Other routes may rely on a single thread.
+bool is_durable_call(const http_request& request) {
+  return request.method == "POST" && request.path.starts_with("/api/v1/durable/") &&
+         std::ranges::count(request.path, '/') == 6 && !request.path.ends_with('/');
+}
+
+/// False if the route of an embedder could get a request that looks like a call.
+bool has_own_calls(const node& host, const std::vector<guarded_route>& routes) {
+  return !durable::kinds_running_on(host).empty() &&
+         std::ranges::none_of(routes, [](const guarded_route& each) {
+           return each.is_embedders && each.route.path.starts_with("/api/v1/durable/");
+         });
 }
 
 /// The readers of logs must leave descriptors for the store, the peers and other connections.
@@ -306,12 +320,16 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
     route.serve = traced(nodes.front()->links().context.named("api"), std::move(route.serve),
                          is_frequent ? std::make_shared<trace_budget>() : nullptr);
   }
+  const transport::listener_options how{.certificate = *certificate,
+                                        .threads = durable::http_threads_of(*nodes.front()),
+                                        .is_thread_safe =
+                                          has_own_calls(*nodes.front(), routes) ? is_durable_call : nullptr};
   const auto handler =
     api_handler(std::move(routes), {at->host, with.token, with.read_token, with.call_token, at->is_tls});
   const auto limits = limits_for(*nodes.front());
-  auto server = http_server::listen(at->host, at->port, handler, limits, counted, {*certificate});
+  auto server = http_server::listen(at->host, at->port, handler, limits, counted, how);
   if (!server && any)
-    server = http_server::listen(at->host, 0, handler, limits, counted, {*certificate});
+    server = http_server::listen(at->host, 0, handler, limits, counted, how);
   if (!server)
     return unexpected(server.error());
   at->port = (*server)->port();

@@ -177,7 +177,7 @@ void public_handler::amend(const http_request& request, http_response& response)
   // Otherwise only the sender would learn of a wrong secret. Anybody can cause this line, so it comes once a
   // second at most.
   if (response.status / 100 == 4 && request.path.starts_with("/hooks/") &&
-      context_.clock->now() >= next_hook_warning_) {
+      context_.clock->now() >= next_hook_warning_.load()) {
     next_hook_warning_ = context_.clock->now() + std::chrono::seconds{1};
     context_.line(log_level::warn, fmt::format("{} has answered {}: {}", printable(request.raw_path),
                                                response.status, response.body));

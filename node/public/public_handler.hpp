@@ -9,7 +9,7 @@
 
 namespace troupe {
 
-/// The handler must outlive its server. Answers that come later do not use the handler.
+/// The handler must outlive its server. Answers that come later do not use the handler. Thread-safe.
 class public_handler {
 public:
   public_handler(const service_host& host, public_settings with, std::vector<durable::webhook> hooks,
@@ -38,7 +38,7 @@ private:
   const durable::public_routes actors_;
   std::map<std::string, http_response> documents_;
   caller_limits limits_;
-  time_point next_hook_warning_;        // Only the server's thread uses it.
+  std::atomic<time_point> next_hook_warning_;
   std::optional<token_checker> tokens_; // Its thread uses the other members, so it has to end first.
 };
 

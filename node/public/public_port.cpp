@@ -74,7 +74,8 @@ expected<std::unique_ptr<public_port>, explained> public_port::start(const servi
   auto server = transport::http_server::listen(
     at.host, at.port, std::bind_front(&public_handler::serve, &handler), public_limits(*with), with->counters,
     {*certificate, with->shares_port, std::bind_front(&public_handler::amend, &handler),
-     std::bind_front(&public_handler::admits_connection, &handler)});
+     std::bind_front(&public_handler::admits_connection, &handler), durable::http_threads_of(node),
+     [](const http_request&) { return true; }});
   if (!server)
     return failed(server.error().text);
   at.port = (*server)->port();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The port on which end users call durable actors (docs/guides/public-port.md). It has a thread of its own,
+// The port on which end users call durable actors (docs/guides/public-port.md). It has threads of its own,
 // so its load never keeps an operator from the API. Destroy it before its node.
 #pragma once
 

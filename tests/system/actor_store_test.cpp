@@ -134,6 +134,28 @@ TEST_CASE("postgres store: one that has gone back ends all epochs, also those th
   CHECK(now.commit(again, {{"k", "later"}}) == commit_outcome::done);
 }
 
+TEST_CASE("postgres store: each writer notices the lost commit of another one", "[system][durable]") {
+  store_scene now{"postgres"};
+  auto admin = now.server->connect();
+  const auto second = now.store->open_writer(1), third = now.store->open_writer(2);
+  const auto commit = [](const auto& by, std::uint64_t epoch, const char* value) {
+    REQUIRE(by->connect());
+    return by->commit(std::array{shard_commit{1, epoch, {{"k", value}}}}).at(0);
+  };
+  const auto epoch = now.claim("a").epoch;
+  REQUIRE(commit(third, epoch, "kept") == commit_outcome::done);
+  REQUIRE(admin.run_script("CREATE TABLE saved AS TABLE troupe_leases"));
+  REQUIRE(commit(second, epoch, "lost") == commit_outcome::done);
+  REQUIRE(admin.run_script("TRUNCATE troupe_leases; INSERT INTO troupe_leases TABLE saved; "
+                           "UPDATE troupe_records SET value = 'kept'"));
+
+  CHECK(commit(third, epoch, "late") == commit_outcome::unknown);
+  CHECK(now.commit(epoch, {{"k", "late"}}) == commit_outcome::unknown);
+  CHECK(commit(second, epoch, "late") == commit_outcome::fenced);
+  CHECK(now.load("k") == "kept");
+  CHECK(commit(third, now.claim("a").epoch, "later") == commit_outcome::done);
+}
+
 TEST_CASE("shared store: processes fence each other, also after the table has grown", "[system][durable]") {
   store_scene now{"embedded"};
   CHECK(now.commit(now.claim("alone").epoch, {{"k", "in the log"}}) == commit_outcome::done);
@@ -158,8 +180,7 @@ TEST_CASE("shared store: processes fence each other, also after the table has gr
   CHECK(now.load("k") == "of b");
 }
 
-TEST_CASE("postgres store: a large group is fenced shard by shard, with one connection or two",
-          "[system][durable]") {
+TEST_CASE("postgres store: a large group is fenced shard by shard, by any writer", "[system][durable]") {
   store_scene now{"postgres"};
   const bool has_room = GENERATE(true, false);
   std::vector<shard_commit> commits;
@@ -168,7 +189,9 @@ TEST_CASE("postgres store: a large group is fenced shard by shard, with one conn
   if (!has_room) // only the first connection was made while it took writes
     REQUIRE(
       now.server->connect().run_script("ALTER DATABASE postgres SET default_transaction_read_only = on"));
-  const auto outcomes = now.store->commit(commits);
+  const auto further = now.store->open_writer(1);
+  REQUIRE(further->connect() == has_room);
+  const auto outcomes = (has_room ? *further : *now.store).commit(commits);
   for (shard_id shard = 0; shard < 200; ++shard) {
     CHECK(outcomes.at(shard) == (shard % 90 == 0 ? commit_outcome::fenced : commit_outcome::done));
     CHECK(now.load("k", shard).has_value() == (shard % 90 != 0));

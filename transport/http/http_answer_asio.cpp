@@ -35,9 +35,13 @@ const std::string& current_date() {
 
 std::string first_lines(unsigned status, bool keep) {
   const auto reason = boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(status));
-  return fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nConnection: {}\r\n", status,
-                     std::string_view{reason.data(), reason.size()}, current_date(),
-                     keep ? "keep-alive" : "close"); // HTTP/1.0 clients expect "keep-alive"
+  std::string lines;
+  lines.reserve(256);
+  lines.append("HTTP/1.1 ").append(std::to_string(status)).append(" ").append(reason.data(), reason.size());
+  lines.append("\r\nDate: ").append(current_date());
+  lines.append(keep ? "\r\nConnection: keep-alive\r\n"
+                    : "\r\nConnection: close\r\n"); // HTTP/1.0 clients expect "keep-alive"
+  return lines;
 }
 
 int unacknowledged_in(boost::asio::ip::tcp::socket& socket) {
@@ -59,17 +63,20 @@ void http_answer::start(http_response what, options how, std::function<void(afte
   after_ = how.keep && !events_ && (chunked_ || !streamed) ? after::keep : after::close;
   auto head = first_lines(what.status, after_ == after::keep);
   if (streamed || sized || (!what.body.empty() && !empty))
-    head += fmt::format("Content-Type: {}\r\n", one_line(what.content_type));
+    head.append("Content-Type: ").append(one_line(std::move(what.content_type))).append("\r\n");
   if (chunked_)
     head += "Transfer-Encoding: chunked\r\n";
   else if (!streamed && !empty)
-    head += fmt::format("Content-Length: {}\r\n", sized ? what.file->size : what.body.size());
+    head.append("Content-Length: ")
+      .append(std::to_string(sized ? what.file->size : what.body.size()))
+      .append("\r\n");
   for (const auto& [name, value] : what.headers)
     head += fmt::format("{}: {}\r\n", one_line(name), one_line(value));
   head += "\r\n";
   if ((!streamed && !sized) || how.bare)
     return write(std::move(head), empty || how.bare ? "" : std::move(what.body), {}, &http_answer::finish);
   if (sized) {
+    const auto turn = core_->server->take_turn(how_.is_thread_safe);
     head_ = std::move(head);
     left_ = what.file->size;
     stream_ = what.file->open(what.file->first, what.file->size);
@@ -82,6 +89,7 @@ void http_answer::start(http_response what, options how, std::function<void(afte
 }
 
 void http_answer::cancel() {
+  const auto turn = core_->server->take_turn(how_.is_thread_safe || !stream_);
   done_ = nullptr;
   stream_ = nullptr;
   timer_.cancel();
@@ -159,6 +167,7 @@ void http_answer::too_slow() {
 
 void http_answer::ask() {
   await_piece();
+  const auto turn = core_->server->take_turn(how_.is_thread_safe);
   stream_->next([core = core_, weak = weak_from_this()](expected<std::string, explained> piece) {
     core->post([weak, piece = std::move(piece)]() mutable {
       if (const auto self = weak.lock(); self && self->done_)

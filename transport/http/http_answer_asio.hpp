@@ -30,6 +30,7 @@ public:
     bool chunks; ///< the client understands chunked streams
     bool bare;   ///< without the body, as for HEAD
     bool keep;   ///< the connection, if the answer allows it
+    bool is_thread_safe; ///< see listener_options
   };
 
   http_answer(std::shared_ptr<http_socket> socket, std::shared_ptr<http_core> core)

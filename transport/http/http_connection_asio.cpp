@@ -39,8 +39,8 @@ std::string_view view(beast::string_view text) {
 class request_body final : public http_body {
 public:
   request_body(std::shared_ptr<http_core> core, std::weak_ptr<http_connection> from, std::uint64_t number,
-               const http_request& asked)
-    : core_(std::move(core)), from_(std::move(from)), number_(number) {
+               const http_request& asked, bool is_thread_safe)
+    : core_(std::move(core)), from_(std::move(from)), number_(number), is_thread_safe_(is_thread_safe) {
     // Clients that send a file in chunks can announce its size in the second one.
     for (const auto* field : {"content-length", "x-expected-entity-length"}) {
       const auto text = asked.header(field);
@@ -53,10 +53,12 @@ public:
   std::optional<std::uint64_t> known_size() const override { return size_; }
   void next(http_connection::take_piece take) override {
     const auto gone = unexpected(explained{"the connection was closed"});
-    const auto posted = core_->post([from = from_, number = number_, take, gone] {
-      const auto connection = from.lock();
-      connection ? connection->read_piece(number, take) : take(gone);
-    });
+    const auto posted = core_->post(
+      [&server = *core_->server, from = from_, number = number_, is_safe = is_thread_safe_, take, gone] {
+        const auto turn = server.take_turn(is_safe);
+        const auto connection = from.lock();
+        connection ? connection->read_piece(number, take) : take(gone);
+      });
     if (!posted)
       take(gone);
   }
@@ -71,6 +73,7 @@ private:
   const std::shared_ptr<http_core> core_;
   const std::weak_ptr<http_connection> from_;
   const std::uint64_t number_;
+  const bool is_thread_safe_;
   std::optional<std::uint64_t> size_;
 };
 
@@ -80,7 +83,9 @@ http_connection::http_connection(tcp::socket socket, std::shared_ptr<http_core> 
   : socket_(std::move(socket)), timer_(core->io), core_(std::move(core)),
     buffer_(core_->limits.header_bytes + piece_bytes) {}
 
-void http_connection::start() {
+void http_connection::start(const https_context& tls) {
+  place_ = core_->open.insert(core_->open.end(), shared_from_this());
+  ++core_->load;
   ++core_->counters->connections_open;
   error_code ignored;
   socket_.non_blocking(true, ignored);
@@ -92,8 +97,8 @@ void http_connection::start() {
   static_cast<void>(::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes_max,
                                  sizeof unsent_bytes_max));
   peer_ = socket_.remote_endpoint(ignored).address().to_string();
-  if (const auto& certificate = core_->listener.certificate)
-    socket_.use_tls(certificate->current());
+  if (tls)
+    socket_.use_tls(tls);
   next_request();
   if (socket_.is_tls()) // An unfinished handshake takes much memory.
     step(phase::idle, core_->limits.request_time);
@@ -103,8 +108,10 @@ void http_connection::close() {
   if (!socket_.is_open())
     return;
   const auto self = shared_from_this(); // `open` may have the last reference
-  core_->open.erase(step_);
-  core_->live_streams -= is_live_ ? 1U : 0U;
+  core_->open.erase(place_);
+  --core_->load;
+  --core_->server->open;
+  core_->server->live_streams -= is_live_ ? 1U : 0U;
   --core_->counters->connections_open;
   error_code ignored;
   socket_.close(ignored);
@@ -128,14 +135,9 @@ void http_connection::stop() {
 
 void http_connection::step(phase next, std::chrono::steady_clock::duration limit) {
   phase_ = next;
-  auto place = core_->open.extract(step_);
-  step_ = ++core_->steps;
-  if (place) {
-    place.key() = step_;
-    core_->open.insert(core_->open.end(), std::move(place));
-  } else {
-    core_->open.emplace(step_, shared_from_this());
-  }
+  if (!socket_.is_open())
+    return;
+  core_->open.splice(core_->open.end(), core_->open, place_);
   deadline_ = std::chrono::steady_clock::now() + limit;
   if (!is_timer_set_ || deadline_ < timer_.expiry())
     watch_deadline();
@@ -205,6 +207,11 @@ void http_connection::read_header() {
   parser_->on_chunk_header(parser_->get().body());
   asked_ = {};
   head_ = expects_ = false;
+  // Most headers arrive whole, and need no further turn of the loop.
+  error_code unparsed;
+  buffer_.consume(parser_->put(buffer_.cdata(), unparsed));
+  if (unparsed != http::error::need_more)
+    return unparsed ? complain(unparsed) : header_read();
   http::async_read_header(socket_, buffer_, *parser_, done([this](error_code failed, std::size_t) {
                             failed ? complain(failed) : header_read();
                           }));
@@ -229,6 +236,7 @@ void http_connection::header_read() {
   asked_.peer = peer_;
   asked_.name = std::move(target->name);
   asked_.raw_path = std::move(target->raw_path);
+  asked_.headers.reserve(8);
   for (const auto& field : request) {
     std::string name{view(field.name_string())};
     std::ranges::transform(name, name.begin(), [](char each) {
@@ -240,19 +248,34 @@ void http_connection::header_read() {
   }
   expects_ = !parser_->is_done() && request.version() == 11 &&
              beast::iequals(request[http::field::expect], "100-continue");
-  call_handler(!parser_->is_done());
+  call_handler();
 }
 
-void http_connection::call_handler(bool with_body) {
+/// A small body that has come with its header is passed on whole, which saves its request three turns of the
+/// loop.
+std::shared_ptr<http_body> http_connection::body_of_request() {
+  if (parser_->is_done())
+    return nullptr;
+  const auto size = parser_->content_length().value_or(UINT64_MAX);
+  if (!is_thread_safe_ || expects_ || size > std::min<std::uint64_t>(buffer_.size(), body_left_))
+    return std::make_shared<request_body>(core_, weak_from_this(), number_, asked_, is_thread_safe_);
+  std::string text(size, '\0');
+  parser_->get().body().room = boost::asio::buffer(text);
+  error_code ignored; // The parser only copies these bytes.
+  buffer_.consume(parser_->put(buffer_.cdata(), ignored));
+  return whole_body(std::move(text));
+}
+
+void http_connection::call_handler() {
   step(phase::answering, core_->limits.request_time);
   body_time_left_ = core_->limits.body_time;
   body_left_ = core_->limits.body_bytes;
   piece_time_ = core_->limits.request_time;
   const auto number = ++number_;
-  auto asked = asked_;
-  if (with_body)
-    asked.body = std::make_shared<request_body>(core_, weak_from_this(), number, asked);
-  const auto reply = [core = core_, weak = weak_from_this(), number](http_response response) {
+  auto& server = *core_->server;
+  is_thread_safe_ = server.listener.is_thread_safe && server.listener.is_thread_safe(asked_);
+  asked_.body = body_of_request();
+  auto reply = [core = core_, weak = weak_from_this(), number](http_response response) {
     core->post([weak, number, response = std::move(response)]() mutable {
       // The answer is dropped if the time is up or the connection is closed.
       if (const auto self = weak.lock(); self && self->number_ == number)
@@ -260,7 +283,8 @@ void http_connection::call_handler(bool with_body) {
     });
   };
   try {
-    core_->handler(asked, reply);
+    const auto turn = server.take_turn(is_thread_safe_);
+    server.handler(asked_, std::move(reply));
   } catch (const std::exception& failed) {
     respond(unanswered(500, failed.what()), false);
   }
@@ -361,7 +385,7 @@ void http_connection::give_piece(expected<std::string, explained> piece) {
   const auto take = std::exchange(take_, nullptr);
   const auto number = number_;
   try {
-    if (take)
+    if (const auto turn = core_->server->take_turn(is_thread_safe_ || !take); take)
       take(std::move(piece));
   } catch (const std::exception& failed) {
     if (number == number_ && phase_ == phase::answering && socket_.is_open())
@@ -396,7 +420,9 @@ void http_connection::take_reply(http_response response) {
   // Refusals also leave one after the other, or a client could make up for the delay with more connections.
   const auto now = std::chrono::steady_clock::now();
   const auto least = core_->limits.refusal_delay;
-  core_->last_refusal = std::clamp(core_->last_refusal + least / 100, now + least, now + 20 * least);
+  core_->last_refusal =
+    std::clamp(core_->last_refusal + least / 100 * static_cast<int>(core_->server->listener.threads),
+               now + least, now + 20 * least);
   step(phase::sending, core_->last_refusal - now);
 }
 
@@ -405,13 +431,13 @@ void http_connection::respond(http_response response, bool keep) {
   // The answer has time limits of its own.
   step(phase::sending, std::min<std::chrono::milliseconds>(response.ends_after.value_or(any_time), any_time));
   give_piece(unexpected(explained{"the request has been answered already"}));
-  if (response.is_live && core_->live_streams >= core_->limits.live_streams) {
+  if (response.is_live && !is_live_ && ++core_->server->live_streams > core_->limits.live_streams) {
+    --core_->server->live_streams;
     response = http_error(503, "this node has its limit of " + std::to_string(core_->limits.live_streams) +
                                  " open streams: try again later");
     response.headers.emplace_back("Retry-After", "1");
   }
   if (response.is_live && !std::exchange(is_live_, true)) {
-    ++core_->live_streams;
     // Otherwise the stream of a client that has vanished would stay open for a quarter of an hour.
     const auto patience_ms = static_cast<unsigned>(2 * core_->limits.event_reader_time.count());
     static_cast<void>(
@@ -420,11 +446,11 @@ void http_connection::respond(http_response response, bool keep) {
   held_ = std::move(response.held);
   if (keep)
     response = requested_part(asked_, std::move(response), !head_);
-  if (core_->listener.amend)
-    core_->listener.amend(asked_, response);
+  if (const auto& amend = core_->server->listener.amend)
+    amend(asked_, response);
   ++core_->counters->answers[std::min<std::size_t>(response.status, core_->counters->answers.size() - 1)];
   const auto& request = parser_->get();
-  const bool keeps = keep && request.keep_alive() && rest_is_small() && !core_->is_finishing;
+  const bool keeps = keep && request.keep_alive() && rest_is_small() && !core_->server->is_finishing;
   // This pointer to the socket keeps the whole connection.
   std::shared_ptr<http_socket> socket{shared_from_this(), &socket_};
   if (response.receive) {
@@ -435,7 +461,7 @@ void http_connection::respond(http_response response, bool keep) {
     return;
   }
   answer_ = std::make_shared<http_answer>(std::move(socket), core_);
-  answer_->start(std::move(response), {request.version() == 11, head_, keeps},
+  answer_->start(std::move(response), {request.version() == 11, head_, keeps, is_thread_safe_},
                  [this](http_answer::after then) { answered(then); });
 }
 

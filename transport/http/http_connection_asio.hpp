@@ -29,7 +29,8 @@ public:
 
   http_connection(tcp::socket socket, std::shared_ptr<http_core> core);
 
-  void start();
+  /// http_shared::open must count the connection already. `tls` is null for plain HTTP.
+  void start(const https_context& tls);
   void close();
   /// Closes because the server ends. A client whose request may have had an effect is told so first.
   void stop();
@@ -63,7 +64,8 @@ private:
   void next_request();
   void read_header();
   void header_read();
-  void call_handler(bool with_body);
+  void call_handler();
+  std::shared_ptr<http_body> body_of_request();
   /// Keeps the first `filled` bytes of the piece.
   void read_some(std::size_t filled = 0);
   void piece_read(error_code failed);
@@ -87,10 +89,11 @@ private:
   boost::asio::steady_timer timer_;
   const std::shared_ptr<http_core> core_;
   phase phase_ = phase::idle;
-  std::uint64_t step_ = 0;
+  std::list<std::shared_ptr<http_connection>>::iterator place_; ///< in http_core::open
   std::chrono::steady_clock::time_point deadline_; ///< of the step
   bool is_timer_set_ = false;
   bool is_live_ = false;
+  bool is_thread_safe_ = false; ///< of the request
 
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<placed_body>> parser_;

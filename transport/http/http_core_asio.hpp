@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the connections of one HTTP server share. Handlers that answer late may keep it for longer than the
-// server. Only post() may be called from other threads than the server's.
+// What the connections on one thread of an HTTP server share. Handlers that answer late may keep it for
+// longer than the server. Other threads may only use post() and `load`.
 #pragma once
 
 #include "transport/http/http_server.hpp"
@@ -8,7 +8,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 
-#include <map>
+#include <list>
 #include <mutex>
 
 namespace troupe::transport {
@@ -18,12 +18,27 @@ class http_connection;
 /// A connection frees a larger buffer between two requests.
 constexpr std::size_t idle_buffer_bytes = 4'096;
 
-struct http_core {
-  http_core(http_handler handle, http_limits bounds, std::shared_ptr<http_counters> counts)
-    : handler(std::move(handle)), limits(bounds), counters(std::move(counts)) {}
+/// What all threads of a server share.
+struct http_shared {
+  http_handler handler;
+  const listener_options listener;
+  std::atomic<std::size_t> open = 0;         ///< The connections of all threads.
+  std::atomic<std::size_t> live_streams = 0; ///< So many of those have had a live stream as their answer.
+  std::atomic<bool> is_finishing = false;    ///< No connection is kept after its answer.
+  std::recursive_mutex turn = {};
 
-  /// Runs `what` on the server's thread. Returns false if the server has ended.
-  bool post(std::function<void()> what) {
+  /// Hold the result while the code of a route runs. See listener_options::is_thread_safe.
+  std::unique_lock<std::recursive_mutex> take_turn(bool is_thread_safe) {
+    return is_thread_safe ? std::unique_lock{turn, std::defer_lock} : std::unique_lock{turn};
+  }
+};
+
+struct http_core {
+  http_core(std::shared_ptr<http_shared> of, http_limits bounds, std::shared_ptr<http_counters> counts)
+    : server(std::move(of)), limits(bounds), counters(std::move(counts)) {}
+
+  /// Runs `what` on this core's thread. Returns false if the server has ended.
+  bool post(auto what) {
     const std::lock_guard hold{guard_};
     if (!ended_)
       boost::asio::post(io, std::move(what));
@@ -31,23 +46,20 @@ struct http_core {
   }
   /// Runs `last`. From then on, post() returns false.
   void end(std::function<void()> last) {
-    post(std::move(last));
     const std::lock_guard hold{guard_};
+    boost::asio::post(io, std::move(last));
     ended_ = true;
   }
 
   /// Without the hint that one thread runs it. With that, posts of other threads could overtake its own.
   boost::asio::io_context io;
-  http_handler handler;
+  const std::shared_ptr<http_shared> server;
   const http_limits limits;
   const std::shared_ptr<http_counters> counters;
-  /// Open connections by their last step, the one without a step for longest first.
-  std::map<std::uint64_t, std::shared_ptr<http_connection>> open;
-  std::size_t live_streams = 0; ///< So many of those connections have had a live stream as their answer.
-  std::uint64_t steps = 0;
-  listener_options listener;
+  /// Open connections, the one without a step for longest first.
+  std::list<std::shared_ptr<http_connection>> open;
+  std::atomic<std::size_t> load = 0; ///< Those connections, and the ones on their way to this thread.
   std::chrono::steady_clock::time_point last_refusal; ///< When the latest delayed answer is due.
-  bool is_finishing = false; ///< no connection is kept after its answer
 
 private:
   std::mutex guard_;

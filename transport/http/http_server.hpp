@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A small HTTP/1.1 server (RFC 9110, 9112) for the API of a node, built on Beast. It has a thread of its own,
+// A small HTTP/1.1 server (RFC 9110, 9112) for the API of a node, built on Beast. It has threads of its own,
 // so that slow clients never delay the I/O thread of the peer network. Every connection has limits of size
 // and time.
 #pragma once
@@ -55,9 +55,15 @@ struct listener_options {
   std::function<void(const http_request&, http_response&)> amend = nullptr;
   /// Gets the IP address of each new connection. False closes that connection before its handshake.
   std::function<bool(const std::string&)> admits = nullptr;
+  /// Each connection stays on one of so many threads. With more than one, `amend` must be thread-safe.
+  std::size_t threads = 1;
+  /// Says whether the code for this request may run on several threads at once, and may get its body from
+  /// within http_body::next(). The handlers, bodies and streams of all other requests take turns, as on a
+  /// single thread.
+  std::function<bool(const http_request&)> is_thread_safe = nullptr;
 };
 
-/// Written by the server's thread, read by any.
+/// Written by the server's threads, read by any.
 struct http_counters {
   std::atomic<std::uint64_t> connections{0};
   std::atomic<std::uint64_t> connections_open{0};
@@ -70,13 +76,13 @@ struct http_counters {
 
 class http_server {
 public:
-  /// Binds the address and starts the thread. A name is looked up. Port 0 chooses a free port. The handler is
-  /// called on the server's thread.
+  /// Binds the address and starts the threads. A name is looked up. Port 0 chooses a free port. The handler
+  /// is called on a thread of the server.
   static expected<std::unique_ptr<http_server>, explained>
   listen(const std::string& host, std::uint16_t port, http_handler handler, http_limits limits = {},
          std::shared_ptr<http_counters> counters = std::make_shared<http_counters>(),
          listener_options how = {});
-  ~http_server(); ///< closes all connections, joins the thread and destroys the handler
+  ~http_server(); ///< closes all connections, joins the threads and destroys the handler
   /// Stops listening, and closes each connection after its next answer. Returns when no request is under way,
   /// or after `limit`. Clients that keep a connection get a moment for one more request.
   void finish(std::chrono::nanoseconds limit);

@@ -20,6 +20,8 @@ std::optional<char> escaped(std::string_view text, std::size_t at) {
 
 /// `slash` is what %2F becomes.
 std::optional<std::string> decoded_path(std::string_view text, std::string_view slash) {
+  if (text.find('%') == text.npos)
+    return std::string{text};
   std::string path;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '%') {

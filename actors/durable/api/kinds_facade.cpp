@@ -34,4 +34,9 @@ bool can_answer_calls(const service_host& host) {
          service.settings.links.context.clock->now() < place.lease_until;
 }
 
+std::size_t http_threads_of(const service_host& host) {
+  const auto* const running = std::any_cast<worker_pointer>(host.handles_of(service_name));
+  return running == nullptr ? 1 : (*running)->settings.http_threads;
+}
+
 } // namespace troupe::durable

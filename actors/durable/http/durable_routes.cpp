@@ -44,10 +44,12 @@ std::vector<const kind::handler*> callable_handlers(const kind& of) {
 /// Returns the handler that HTTP clients call by this name. If there is none, it replies with 404 and returns
 /// null, and the caller must not reply again.
 const kind::handler* callable_handler(const kind& of, const std::string& name, const http_reply& reply) {
+  for (const auto& each : of.handlers)
+    if (each.is_callable() && short_name_of(each.table) == name)
+      return &each;
   std::vector<std::string_view> names;
   for (const auto* handler : callable_handlers(of))
-    if (names.emplace_back(short_name_of(handler->table)) == name)
-      return handler;
+    names.push_back(short_name_of(handler->table));
   const bool is_internal = std::ranges::any_of(
     of.handlers, [&](const auto& each) { return each.is_internal && short_name_of(each.table) == name; });
   reply(rejection(404, fmt::format("{} takes no message {}{}{}{}", of.name, printable(name, printed_max),
@@ -251,14 +253,16 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
     handler->begin_flow != nullptr ? permit_to_wait(*service, request, by != nullptr) : nullptr;
   wanted->is_detached = handler->begin_flow != nullptr && !permit;
   const bool can_repeat = is_repeatable(*of, *wanted);
-  auto ask = [=, call = *std::move(wanted)](const expected<std::string, http_response>& text) mutable {
+  auto ask = [=, reply = reply,
+              call = *std::move(wanted)](const expected<std::string, http_response>& text) mutable {
     if (!text)
       return reply(with_effect(text.error(), false));
     auto body = table_from_text(*find_table(handler->table), *text);
     if (!body)
       return reply(rejection(400, body.error().text));
     call.message.body = *std::move(body);
-    auto answer = [=, actor = call.message.to, held = permit](const call_outcome& outcome) {
+    auto answer = [=, reply = std::move(reply), actor = call.message.to,
+                   held = permit](const call_outcome& outcome) {
       // During an upgrade, the handler may only be a flow on the worker that has the actor.
       if (handler->begin_flow != nullptr || (!outcome && outcome.error().code == call_errc::running))
         return reply(response_of_flow(actor, handler->answer_table, outcome, can_repeat));

@@ -49,6 +49,7 @@ http_response response_to(const call_error& error, bool can_repeat) {
 std::vector<std::string> segments_of(const http_request& request) {
   constexpr std::size_t skipped = 3;
   std::vector<std::string> segments;
+  segments.reserve(3); // as a call has
   std::string_view rest = request.raw_path.empty() ? request.path : request.raw_path;
   for (std::size_t count = 0; !rest.empty(); ++count) {
     const auto segment = rest.substr(1, rest.find('/', 1) - 1);

@@ -9,6 +9,7 @@
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/shard/shard.hpp"
 #include "actors/durable/shard/shared_status.hpp"
+#include "actors/durable/store/guarded_store.hpp"
 #include "actors/durable/threads/turn_loop.hpp"
 #include "actors/runtime/shell/shell.hpp"
 #include "actors/runtime/shell/supervisor_interface.hpp"
@@ -185,8 +186,12 @@ public:
   }
   void operator()(job_sent sent) {
     const trace_scope none{{}};
-    post(service_->addresses.store,
-         job_order{std::move(sent.job), service_->handlers ? to_loop(sent.number) : to_actor(sent.number)});
+    if (!service_->handlers)
+      return post(service_->addresses.store, job_order{std::move(sent.job), to_actor(sent.number)});
+    service_->store->jobs.add({std::move(sent.job), to_loop(sent.number)},
+                              [this](std::size_t writer, const job_group& group) {
+                                post(service_->addresses.writers[writer], jobs_waiting{group});
+                              });
   }
 
   void operator()(const handler_blocked& blocked) const {
@@ -209,7 +214,7 @@ private:
   /// The end of a job goes straight to the loop, which then also runs the callbacks of the answers. The way
   /// through the actor would cost each call another change of thread.
   std::function<void(job_outcome)> to_loop(std::uint64_t number) const {
-    const auto leave = [service = service_, id = id_, run = run_, number](job_outcome result) {
+    auto leave = [service = service_, id = id_, run = run_, number](job_outcome result) {
       auto& shared = service->statuses[id];
       {
         const std::scoped_lock lock{shared.guard};
@@ -218,8 +223,8 @@ private:
       shared.has_ended_jobs = true;
       service->code->loops[id].wake();
     };
-    const auto once = std::make_shared<sure_answer<job_outcome>>(leave, lost<store::store_errc>());
-    return [once](job_outcome result) { once->end(std::move(result)); };
+    auto once = std::make_shared<sure_answer<job_outcome>>(std::move(leave), lost<store::store_errc>());
+    return [once = std::move(once)](job_outcome result) { once->end(std::move(result)); };
   }
   std::function<void(job_outcome)> to_actor(std::uint64_t number) {
     const auto ended = [this, number](job_outcome result) {

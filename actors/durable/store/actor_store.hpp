@@ -187,6 +187,13 @@ public:
   /// its queries take turns with its commits.
   virtual std::unique_ptr<frozen_store> open_reader() { return nullptr; }
 
+  /// Returns a store with the same records and epochs, whose commit() and read() another thread may use at
+  /// the same time. Each needs its own number, from 1 and below bookmarks::writers_max. Returns null if the
+  /// store has only one writer.
+  virtual std::unique_ptr<actor_store> open_writer(std::size_t /*number*/) { return nullptr; }
+  /// Returns false if a store from open_writer() cannot be used now, as when the server has no room for it.
+  virtual bool connect() { return true; }
+
   /// Locks out the release 0.3.0, which would drop the collections and indexes of each actor that it writes.
   virtual result<> raise_format() { return {}; }
 

@@ -37,7 +37,7 @@ constexpr std::uint64_t generation_of(std::uint64_t epoch) {
 class bookmarks {
 public:
   /// Connections that write at the same time need a writer each, or they would wait for each other's row.
-  static constexpr std::size_t writers_max = 2;
+  static constexpr std::size_t writers_max = 16;
 
   struct of_generation {
     std::uint64_t generation = 0;

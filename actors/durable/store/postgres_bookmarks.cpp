@@ -2,7 +2,6 @@
 #include "actors/durable/store/postgres_bookmarks.hpp"
 
 #include "actors/durable/store/records.hpp"
-#include "messages/crypto/random.hpp"
 
 #include <fmt/format.h>
 
@@ -98,43 +97,40 @@ void postgres_bookmarks::tidy_up(postgres_connection& connection) {
     static_cast<void>(connection.run(sql));
 }
 
-postgres_bookmarks::postgres_bookmarks(time_point now)
-  : history_(random_stream{seed_from_system()}), begun_(now) {}
-
 std::vector<std::string> postgres_bookmarks::add_required(std::vector<std::string> parameters) const {
   return with_bookmarks(std::move(parameters), history_.required());
 }
 
 postgres_bookmarks::marked_write postgres_bookmarks::mark(std::vector<std::string> parameters,
-                                                          std::size_t connection, time_point now) {
+                                                          time_point now) {
   const auto checked = history_.required();
-  const auto written = history_.next(connection);
-  const auto& last = rows_.at(connection);
-  const auto row = !last.empty() && now < full_until_ ? last : row_name(written);
+  const auto written = history_.next(writer_);
+  if (!row_.starts_with(writer_name(written.writer))) // A new generation has begun.
+    row_.clear();
+  const auto row = !row_.empty() && now < full_until_ ? row_ : row_name(written);
   parameters = with_bookmarks(std::move(parameters), checked);
-  parameters.insert(parameters.end(), {row, big_endian(written.number), row == last ? "" : last});
-  return {std::move(parameters), checked, written, connection, row};
+  parameters.insert(parameters.end(), {row, big_endian(written.number), row == row_ ? "" : row_});
+  return {std::move(parameters), checked, written, row};
 }
 
 void postgres_bookmarks::confirm(const marked_write& done) {
   history_.confirm(done.written, done.checked);
-  rows_.at(done.connection) = done.row;
+  row_ = done.row;
 }
 
 void postgres_bookmarks::note_full_disk(postgres_connection& connection) {
   full_until_ = connection.now() + std::chrono::minutes{1};
-  if (!rows_.front().empty())
+  if (!row_.empty())
     return;
-  const auto row = row_name(history_.next(0));
+  const auto row = row_name(history_.next(writer_));
   if (const auto taken = connection.run(take_spare_row_sql, std::array{row}); taken && !taken->empty())
-    rows_.front() = row;
+    row_ = row;
 }
 
 std::string postgres_bookmarks::begin_generation(const marked_write& refused,
                                                  postgres_connection& connection) {
   static const auto* const sql = new std::string{fmt::format(last_write_sql, lacking(1))};
   history_.begin_generation();
-  rows_ = {};
   const auto age = static_cast<std::uint64_t>((connection.now() - begun_) / std::chrono::seconds{1});
   const auto last = connection.run(sql->c_str(), with_bookmarks({big_endian(age)}, refused.checked));
   return last ? last->at(0).at(0) : "";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The bookmarks of one process as rows of troupe_leases, and the SQL that checks and leaves them
+// The bookmarks of one connection as rows of troupe_leases, and the SQL that checks and leaves them
 // (docs/protocols/durable.md, "A store that goes back in time"). The PostgreSQL store owns this object, and
 // uses it on its thread.
 #pragma once
@@ -16,7 +16,6 @@ public:
     std::vector<std::string> parameters;
     std::vector<bookmark> checked;
     bookmark written;
-    std::size_t connection;
     std::string row;
   };
 
@@ -32,16 +31,18 @@ public:
   /// ignored, as the next process tries again.
   static void tidy_up(postgres_connection& connection);
 
-  explicit postgres_bookmarks(time_point now);
+  /// All writers of a process share `history`, which must outlive them.
+  postgres_bookmarks(bookmarks& history, std::size_t writer, time_point now)
+    : history_(history), writer_(writer), begun_(now) {}
 
   bookmarks& history() { return history_; }
   const bookmarks& history() const { return history_; }
 
   std::vector<std::string> add_required(std::vector<std::string> parameters) const;
-  marked_write mark(std::vector<std::string> parameters, std::size_t connection, time_point now);
+  marked_write mark(std::vector<std::string> parameters, time_point now);
   /// The statement has returned rows.
   void confirm(const marked_write& done);
-  /// For a while, each writer stays in its row, as an update needs no further room. If the first writer has
+  /// For a while, the writer stays in its row, as an update needs no further room. If the writer has
   /// no row yet, it takes a spare one.
   void note_full_disk(postgres_connection& connection);
   /// Begins a new generation after means_loss(). Returns the time in UTC after which commits may be lost, or
@@ -49,8 +50,9 @@ public:
   std::string begin_generation(const marked_write& refused, postgres_connection& connection);
 
 private:
-  bookmarks history_;
-  std::array<std::string, bookmarks::writers_max> rows_; // Where each writer has left its last bookmark.
+  bookmarks& history_;
+  const std::size_t writer_;
+  std::string row_; // Where the writer has left its last bookmark.
   time_point begun_;
   time_point full_until_{};
 };

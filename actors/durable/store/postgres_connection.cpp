@@ -232,13 +232,8 @@ expected<void, sql_error> postgres_connection::run_script(const char* sql) {
 
 expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
                                                        std::span<const std::string> parameters) {
-  return send(sql, parameters).and_then([this] { return receive(); });
-}
-
-expected<void, sql_error> postgres_connection::send(const char* sql,
-                                                    std::span<const std::string> parameters) {
   if (const auto connected = connect(); !connected)
-    return connected;
+    return unexpected(connected.error());
   const auto place = std::ranges::find(prepared_, sql) - prepared_.begin();
   const auto statement = fmt::format("troupe_{}", place);
   if (place == std::ssize(prepared_)) {
@@ -256,7 +251,7 @@ expected<void, sql_error> postgres_connection::send(const char* sql,
   const std::vector<int> binary(parameters.size(), 1);
   const int is_sent = ::PQsendQueryPrepared(link_.get(), statement.c_str(), static_cast<int>(values.size()),
                                             values.data(), sizes.data(), binary.data(), 1);
-  return is_sent != 0 ? flush() : finish(is_sent).map([](const auto&) {});
+  return finish(is_sent);
 }
 
 expected<void, sql_error> postgres_connection::flush() {

@@ -69,6 +69,7 @@ public:
   /// it returns the same error for a growing time, so that a server which refuses is not asked in a tight
   /// loop.
   expected<void, sql_error> connect();
+  void close() { link_.reset(); }
   /// Returns another connection to the same database, which is not open yet.
   postgres_connection twin() const {
     postgres_connection made{url_, name_, clock_};
@@ -82,10 +83,6 @@ public:
   /// Runs one statement, and returns its rows. The statement is prepared once for each connection and
   /// recognised by its address, so `sql` must be a constant.
   expected<sql_rows, sql_error> run(const char* sql, std::span<const std::string> parameters = {});
-  /// send() and receive() are the two halves of run(), so that one thread can keep two connections busy. Each
-  /// successful send() must be followed by one receive().
-  expected<void, sql_error> send(const char* sql, std::span<const std::string> parameters);
-  expected<sql_rows, sql_error> receive() { return finish(1); }
   /// Runs several statements without parameters in one transaction.
   expected<void, sql_error> run_script(const char* sql);
 

@@ -7,6 +7,7 @@
 #include "actors/durable/store/postgres_statements.hpp"
 #include "actors/durable/store/postgres_tables.hpp"
 #include "actors/durable/store/records.hpp"
+#include "messages/crypto/random.hpp"
 
 #include <fmt/format.h>
 
@@ -14,6 +15,7 @@
 #include <array>
 #include <atomic>
 #include <set>
+#include <shared_mutex>
 
 namespace troupe::durable {
 namespace {
@@ -50,10 +52,21 @@ std::size_t index_in(const std::vector<std::string>& row) {
   return static_cast<std::size_t>(sql_number(row.front()) - 1);
 }
 
+struct shared_by_writers {
+  bookmarks history{random_stream{seed_from_system()}};
+  /// Only the first writer begins a generation, and never during the commit of another writer. That commit
+  /// could otherwise have the epochs of the old generation, without the bookmarks that reveal their loss.
+  std::shared_mutex generation_guard;
+  std::atomic<std::uint64_t> failures = 0; ///< The further writers connect again when this count changes.
+};
+
 class postgres_store final : public actor_store {
 public:
-  postgres_store(postgres_connection connection, std::function<void(const std::string&)> warn)
-    : connection_(std::move(connection)), warn_(std::move(warn)) {}
+  postgres_store(postgres_connection connection, std::function<void(const std::string&)> warn,
+                 std::shared_ptr<shared_by_writers> shared = std::make_shared<shared_by_writers>(),
+                 std::size_t writer = 0)
+    : connection_(std::move(connection)), warn_(std::move(warn)), shared_(std::move(shared)),
+      writer_(writer) {}
 
   result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
                                           duration term) override {
@@ -151,6 +164,8 @@ public:
   }
 
   std::vector<commit_outcome> commit(std::span<const shard_commit> commits) override {
+    const auto same_generation =
+      writer_ == 0 ? std::shared_lock<std::shared_mutex>{} : std::shared_lock{shared_->generation_guard};
     std::vector<commit_outcome> outcomes;
     // One statement cannot change a row twice. So the group is cut wherever a shard appears for the second
     // time.
@@ -166,6 +181,14 @@ public:
 
   expected<std::unique_ptr<frozen_store>, explained> freeze() override;
   std::unique_ptr<frozen_store> open_reader() override;
+  std::unique_ptr<actor_store> open_writer(std::size_t number) override {
+    return std::make_unique<postgres_store>(connection_.twin(), warn_, shared_, number);
+  }
+  bool connect() override {
+    if (const auto failures = shared_->failures.load(); std::exchange(seen_failures_, failures) != failures)
+      connection_.close();
+    return connection_.connect().has_value();
+  }
   result<> raise_format() override {
     return judge(raise_postgres_format(connection_)).map([](const sql_rows&) {});
   }
@@ -174,23 +197,22 @@ public:
 private:
   /// After a failover, the other connections may still lead to the former primary.
   void drop_other_connections() {
-    second_.reset();
+    ++shared_->failures;
     *is_reader_lost_ = true;
   }
 
   /// Runs a statement from postgres_bookmarks::marking().
   result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters) {
-    const auto sent = marks_.mark(std::move(parameters), 0, connection_.now());
-    return end_write(sent, connection_.run(sql.c_str(), sent.parameters));
-  }
-
-  result<sql_rows> end_write(const postgres_bookmarks::marked_write& sent,
-                             expected<sql_rows, sql_error> rows) {
+    const auto sent = marks_.mark(std::move(parameters), connection_.now());
+    auto rows = connection_.run(sql.c_str(), sent.parameters);
     if (rows && !rows->empty())
       marks_.confirm(sent);
     if (rows || !postgres_bookmarks::means_loss(rows.error()))
       return judge(std::move(rows));
     drop_other_connections();
+    if (writer_ != 0) // The shards now claim new epochs, and so the first writer finds the loss, too.
+      return unexpected(store::store_errc::io_failed);
+    const std::scoped_lock lock{shared_->generation_guard};
     const auto time = marks_.begin_generation(sent, connection_);
     warn_(fmt::format("PostgreSQL at {} has gone back in time, as after a failover or a restore: the commits "
                       "{} may be lost, and this process loads its actors again",
@@ -221,13 +243,12 @@ private:
     constexpr std::string_view disk_full = "53100";
     constexpr std::string_view lock_not_available = "55P03";
     constexpr std::string_view no_such_table = "42P01";
-    has_failed_ = !rows;
     if (rows) {
       if (const auto warning = connection_.take_warning(); !warning.empty())
         complain("warnings", warning);
       return *std::move(rows);
     }
-    // Whatever has broken one connection may have broken the second, too, which would fail a later commit.
+    // Whatever has broken one connection may have broken the others, too, which would fail a later commit.
     drop_other_connections();
     const auto& state = rows.error().state;
     const auto text =
@@ -242,46 +263,11 @@ private:
     return unexpected(state == disk_full ? store::store_errc::no_space : store::store_errc::io_failed);
   }
 
-  /// Commits a group in which no shard appears twice. One connection is served by one process of the server,
-  /// which writes about 100,000 rows in a second. So a large group is split between two connections that work
-  /// at the same time. That is safe because only the commit of each shard has to be atomic.
+  /// Commits a group in which no shard appears twice.
   std::vector<commit_outcome> commit_together(std::span<const shard_commit> commits) {
-    constexpr std::size_t split_from = 128;
-    std::size_t changes = 0;
-    for (const auto& each : commits)
-      changes += each.changes.size();
-    if (changes < split_from || commits.size() < 2 || !has_second_connection())
-      return outcomes_of(commits, changes > 0 ? write(sql_for().commit, commit_parameters(commits))
-                                              : check_epochs_of(commits));
-    const auto first = commits.first(commits.size() / 2);
-    const auto rest = commits.subspan(first.size());
-    const auto* const sql = sql_for().commit.c_str();
-    const std::array sent{marks_.mark(commit_parameters(first), 0, connection_.now()),
-                          marks_.mark(commit_parameters(rest), 1, connection_.now())};
-    const auto is_sent = second_->send(sql, sent[1].parameters);
-    auto first_rows = connection_.run(sql, sent[0].parameters);
-    auto rest_rows = is_sent.and_then([this] { return second_->receive(); });
-    const auto generation = marks_.history().generation();
-    auto outcomes = outcomes_of(first, end_write(sent[0], std::move(first_rows)));
-    // The second connection may still lead to the former primary.
-    const auto of_rest = generation == marks_.history().generation()
-                           ? end_write(sent[1], std::move(rest_rows))
-                           : unexpected(store::store_errc::io_failed);
-    std::ranges::copy(outcomes_of(rest, of_rest), std::back_inserter(outcomes));
-    return outcomes;
-  }
-
-  /// Returns whether the second connection is open, and now and then tries to open it. The server may have no
-  /// room for another connection, and trying for every group would then slow all commits down.
-  bool has_second_connection() {
-    constexpr std::size_t groups_between_tries = 1'000;
-    if (!second_ && !has_failed_ && groups_without_second_++ % groups_between_tries == 0) {
-      if (auto twin = connection_.twin(); twin.connect()) {
-        second_ = std::move(twin);
-        groups_without_second_ = 0;
-      }
-    }
-    return second_.has_value();
+    const bool only_checks = std::ranges::all_of(commits, &record_changes::empty, &shard_commit::changes);
+    return outcomes_of(commits, only_checks ? check_epochs_of(commits)
+                                            : write(sql_for().commit, commit_parameters(commits)));
   }
 
   result<sql_rows> check_epochs_of(std::span<const shard_commit> commits) {
@@ -371,13 +357,13 @@ private:
   }
 
   postgres_connection connection_;
-  std::optional<postgres_connection> second_;
-  std::shared_ptr<std::atomic<bool>> is_reader_lost_ = std::make_shared<std::atomic<bool>>();
-  std::size_t groups_without_second_ = 0;
   std::function<void(const std::string&)> warn_;
-  bool has_failed_ = false; // Whether the last statement has failed.
+  const std::shared_ptr<shared_by_writers> shared_;
+  const std::size_t writer_;
+  std::uint64_t seen_failures_ = 0;
+  std::shared_ptr<std::atomic<bool>> is_reader_lost_ = std::make_shared<std::atomic<bool>>();
   std::map<std::string, time_point> quiet_until_;
-  postgres_bookmarks marks_{connection_.now()};
+  postgres_bookmarks marks_{shared_->history, writer_, connection_.now()};
 };
 
 /// A view for a snapshot: one REPEATABLE READ transaction, in which all scans see the same moment. It has a

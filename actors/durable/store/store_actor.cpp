@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actor through which the shards and the keeper of the leases use the store. It puts all jobs that wait
-// into one commit, so that many shards share one sync. The service's supervisor owns the actor.
+// into one commit, so that many shards share one sync. The service's supervisor owns the actor. With
+// PostgreSQL, further writers are actors of the same type, which only get groups of jobs (see job_queue.hpp).
 //
 // Calls of the store block, so the actor has a thread of its own, except in a simulation.
 #include "actors/durable/worker_interface.hpp"
@@ -13,6 +14,7 @@
 #include "actors/durable/threads/handler_pool.hpp"
 
 #include <fmt/format.h>
+#include <pthread.h>
 
 namespace troupe::durable {
 namespace {
@@ -28,6 +30,9 @@ constexpr std::size_t part_loads_max = 256;
 constexpr std::chrono::seconds trouble_reported_for{15};
 constexpr unsigned reported_failures = 5;
 
+/// After a failure, a further writer leaves all groups to the first one, which reports and handles trouble.
+constexpr std::chrono::seconds failed_writer_pause{10};
+
 using store_inside = store_handle::extend<takes<resume>>;
 
 class group_committer {
@@ -36,29 +41,44 @@ public:
   group_committer() = default;
   group_committer(const group_committer&) = delete;
   group_committer& operator=(const group_committer&) = delete;
-  /// This actor is the last of the service to stop, and the only one that may block. Without the wait, the
-  /// callbacks of the calls that have just been ended could run after node::stop() has returned.
+  /// The first writer is the last of the service to stop, and the only one that may block. Without the wait,
+  /// the callbacks of the calls that have just been ended could run after node::stop() has returned.
   ~group_committer() {
-    if (service_ && service_->handlers)
+    if (service_ && service_->handlers && writer_ == 0)
       service_->handlers->wait_until_idle(stop_patience);
   }
 
-  void start(store_inside::pointer self, node_context context, worker_pointer service) {
+  void start(store_inside::pointer self, node_context context, worker_pointer service, std::size_t writer) {
     self_ = self;
     context_ = std::move(context);
     service_ = std::move(service);
+    writer_ = writer;
+    if (service_->handlers)
+      ::pthread_setname_np(::pthread_self(), "troupe-writer");
+    if (writer != 0)
+      service_->store->jobs.set_idle(writer);
   }
 
+  /// Takes a job that has not come through the job_queue. Such jobs keep their order.
   void add(job_order order) {
-    for (const auto& [key, value] : order.job.commit.changes)
-      waiting_bytes_ += key.size() + (value ? value->size() : 0);
-    waiting_.push_back(std::move(order));
-    if (waiting_bytes_ >= group_bytes_max)
-      commit();
-    else if (waiting_.size() == 1)
-      // The first job of a group schedules the commit with a message to this actor. That message queues
-      // behind the jobs that are in the mailbox now, so they all join the group.
+    gather(std::move(order));
+    // The first job of a group schedules the commit with a message to this actor. That message queues
+    // behind the jobs that are in the mailbox now, so they all join the group.
+    if (waiting_.size() == 1)
       after_delay(true, [this] { commit(); });
+  }
+
+  void serve(const job_group& group) {
+    auto& jobs = service_->store->jobs;
+    has_failed_ = writer_ != 0 && !connect();
+    if (!has_failed_)
+      for (auto& each : jobs.take(group))
+        gather(std::move(each));
+    commit();
+    if (writer_ != 0 && has_failed_)
+      send_after(self_, asker{self_}, failed_writer_pause, resume{[this, &jobs] { jobs.set_idle(writer_); }});
+    else if (writer_ != 0)
+      jobs.set_idle(writer_);
   }
 
   void serve(lease_order order) {
@@ -76,6 +96,26 @@ public:
   }
 
 private:
+  std::mutex& guard() const {
+    return writer_ == 0 ? service_->store->guard : service_->store->further[writer_ - 1].guard;
+  }
+  actor_store& own_store() const {
+    return writer_ == 0 ? *service_->store->records : *service_->store->further[writer_ - 1].records;
+  }
+
+  bool connect() const {
+    const std::scoped_lock lock{guard()};
+    return own_store().connect();
+  }
+
+  void gather(job_order order) {
+    for (const auto& [key, value] : order.job.commit.changes)
+      waiting_bytes_ += key.size() + (value ? value->size() : 0);
+    waiting_.push_back(std::move(order));
+    if (waiting_bytes_ >= group_bytes_max)
+      commit();
+  }
+
   /// Runs `work` after a random delay in a simulation, to imitate the way to a remote store. Otherwise `work`
   /// runs at once or, with `as_message`, after the messages that are in the mailbox now.
   void after_delay(bool as_message, std::function<void()> work) {
@@ -172,9 +212,10 @@ private:
     for (auto& order : orders)
       changes +=
         commits.emplace_back(std::exchange(order.job.commit, {order.job.commit.shard})).changes.size();
-    const std::scoped_lock lock{service_->store->guard};
+    const std::scoped_lock lock{guard()};
     const auto begun = context_->clock->now();
-    const auto outcomes = service_->store->records->commit(commits);
+    const auto outcomes = own_store().commit(commits);
+    has_failed_ |= std::ranges::count(outcomes, commit_outcome::done) < std::ssize(outcomes);
     if (changes > 0) {
       count_commit(outcomes, changes, context_->clock->now() - begun);
       note_trouble(outcomes, begun);
@@ -200,7 +241,7 @@ private:
       reads.push_back({job.commit.shard, job.loads, job.scans, job_load_bytes_max});
       loads += job.loads.size() + job.scans.size();
     }
-    auto found = service_->store->records->read(reads);
+    auto found = own_store().read(reads);
     for (std::size_t i = 0; i < reads.size(); ++i) {
       if (!found[i] && found[i].error() == store::store_errc::record_damaged)
         found[i] = read_around_damage(reads[i]);
@@ -213,7 +254,7 @@ private:
   /// Makes the reads one by one, so that damage among actors, entries, indexes or flows does not stop the
   /// whole shard.
   actor_store::result<read_records> read_around_damage(const shard_reads& wanted) const {
-    auto& records = *service_->store->records;
+    auto& records = own_store();
     const auto stops_shard = [](const auto& read, const std::string& key) {
       return !read && (read.error() != store::store_errc::record_damaged ||
                        (key.front() != entry_prefix && key.front() != actor_prefix &&
@@ -289,6 +330,8 @@ private:
   store_inside::pointer self_ = nullptr;
   std::optional<node_context> context_;
   worker_pointer service_;
+  std::size_t writer_ = 0;
+  bool has_failed_ = false;        // The last group has met a failure.
   std::vector<job_order> waiting_; // A shard has one job at a time, which bounds this queue.
   std::size_t waiting_bytes_ = 0;
   struct renewal {
@@ -306,11 +349,12 @@ private:
 };
 
 store_inside::behavior_type durable_store_actor(self_ptr<store_inside, group_committer> self,
-                                                node_context context, const worker_pointer& service) {
+                                                node_context context, const worker_pointer& service,
+                                                std::size_t writer) {
   auto& state = self->state;
-  state.start(self, std::move(context), service);
-  self->attach_functor([service](const caf::error& reason) {
-    if (reason != caf::exit_reason::user_shutdown)
+  state.start(self, std::move(context), service, writer);
+  self->attach_functor([service, writer](const caf::error& reason) {
+    if (reason != caf::exit_reason::user_shutdown || writer != 0)
       return;
     // On a clean stop, release the leases so that the next owner need not wait for them. The shards have
     // stopped already, so they need no more commits. If the release fails, the leases expire.
@@ -319,18 +363,20 @@ store_inside::behavior_type durable_store_actor(self_ptr<store_inside, group_com
       service->settings.owner, lease_names(service->settings.self.name, service->addresses.shards.size())));
   });
   return {[&state](job_order& order) { state.add(std::move(order)); },
+          [&state](const jobs_waiting& jobs) { state.serve(jobs.group); },
           [&state](lease_order& order) { state.serve(std::move(order)); },
           [&state](const listing_order& order) { state.serve(order); }, resumes};
 }
 
 } // namespace
 
-child make_store(const worker_pointer& service) {
+child make_store(const worker_pointer& service, std::size_t writer) {
   return make_child(
-    {"store"}, service->addresses.store, [service](caf::actor_system& system, const node_context& context) {
+    {writer == 0 ? "store" : fmt::format("writer-{}", writer + 1)}, service->addresses.writers[writer],
+    [service, writer](caf::actor_system& system, const node_context& context) {
       return service->settings.simulated
-               ? spawn(system, context, durable_store_actor, service)
-               : spawn_at<caf::detached>(system, nullptr, context, durable_store_actor, service);
+               ? spawn(system, context, durable_store_actor, service, writer)
+               : spawn_at<caf::detached>(system, nullptr, context, durable_store_actor, service, writer);
     });
 }
 
