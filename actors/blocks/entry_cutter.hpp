@@ -5,6 +5,7 @@
 
 #include "messages/codec/manifest.hpp"
 #include "messages/coding/block_tree.hpp"
+#include "messages/crypto/sha256_pair.hpp"
 
 #include <functional>
 #include <utility>
@@ -41,8 +42,17 @@ public:
   digest finish() {
     if (file_.size % block_size != 0)
       end_block(file_.size % block_size);
-    const auto& file = batch_.files.emplace_back(std::exchange(file_, {}));
-    return id_of({block_tree{file.leaves}.root(), file.size}).hash;
+    return end_file();
+  }
+  /// Does add() and finish() for files that are shorter than a block, and hashes them side by side.
+  std::vector<digest> add_small(std::span<const byte_view> contents) {
+    auto hashes = sha256_padded(contents, block_size);
+    for (std::size_t i = 0; i < contents.size(); ++i) {
+      add(contents[i]);
+      end_block(contents[i].size(), hashes[i]);
+      hashes[i] = end_file();
+    }
+    return hashes;
   }
   /// Passes on the last batch.
   void flush() { take_(std::exchange(batch_, {})); }
@@ -51,9 +61,13 @@ private:
   static constexpr std::size_t batch_bytes = 1U << 20U;
   static constexpr std::size_t batch_blocks = 1'024;
 
-  void end_block(std::size_t size) {
-    batch_.blocks.emplace_back(file_.leaves.emplace_back(hash_block(byte_view{batch_.content}.last(size))),
-                               size);
+  digest end_file() {
+    const auto& file = batch_.files.emplace_back(std::exchange(file_, {}));
+    return id_of({block_tree{file.leaves}.root(), file.size}).hash;
+  }
+  void end_block(std::size_t size) { end_block(size, hash_block(byte_view{batch_.content}.last(size))); }
+  void end_block(std::size_t size, const digest& hash) {
+    batch_.blocks.emplace_back(file_.leaves.emplace_back(hash), size);
     if (batch_.content.size() >= batch_bytes || batch_.blocks.size() == batch_blocks)
       flush();
   }

@@ -28,9 +28,10 @@ private:
 
   entry_cutter entries_{
     [this](new_entries next) { order<&library::add_entries>({ticket_, std::move(next)}); }};
-  folders::folder_cutter folder_{
-    folders::store_kind::blocks,
-    {[this](byte_view content) { entries_.add(content); }, [this] { return entries_.finish(); }}};
+  folders::folder_cutter folder_{folders::store_kind::blocks,
+                                 {[this](byte_view content) { entries_.add(content); },
+                                  [this] { return entries_.finish(); },
+                                  [this](auto contents) { return entries_.add_small(contents); }}};
 };
 
 /// Downloads whole files, some at a time, until one fails.

@@ -2,6 +2,7 @@
 #include "messages/codec/folder_pack.hpp"
 
 #include "messages/codec/utf8.hpp"
+#include "messages/crypto/sha256_pair.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -64,22 +65,51 @@ std::string pack_reader::path() const {
 
 // ---- folder_cutter
 
-pack_result folder_cutter::begin(const entry& next, std::uint64_t) {
-  if (next.is_folder())
-    open_.push_back({next.name});
-  return {};
+pack_result folder_cutter::begin(const entry& next, std::uint64_t skipped) {
+  if (files_.add_small && !next.is_folder() && skipped == 0 && next.size > 0 &&
+      next.size <= file_cutter::small_max) {
+    small_.emplace_back(next, "");
+    return {};
+  }
+  return pass_small_on().map([&] {
+    if (next.is_folder())
+      open_.push_back({next.name});
+  });
 }
 
 pack_result folder_cutter::content(std::string_view piece) {
-  files_.add(as_bytes(piece));
+  if (small_.empty())
+    files_.add(as_bytes(piece));
+  else
+    small_.back().second += piece;
   return {};
 }
 
 pack_result folder_cutter::end_file(const entry& file) {
+  if (!small_.empty())
+    return small_.size() < sha256_lanes ? pack_result{} : pass_small_on();
   return list({file.kind, file.size, file.size > 0 ? files_.finish() : digest{}, file.name});
 }
 
+/// Must come before any other entry is cut, or the listing would lose its order.
+pack_result folder_cutter::pass_small_on() {
+  if (small_.empty())
+    return {};
+  const auto files = std::exchange(small_, {});
+  std::vector<byte_view> contents;
+  contents.reserve(files.size());
+  for (const auto& [file, content] : files)
+    contents.push_back(as_bytes(content));
+  const auto hashes = files_.add_small(contents);
+  pack_result listed;
+  for (std::size_t i = 0; listed && i < files.size(); ++i)
+    listed = list({files[i].first.kind, files[i].first.size, hashes.at(i), files[i].first.name});
+  return listed;
+}
+
 pack_result folder_cutter::end_folder() {
+  if (auto listed = pass_small_on(); !listed)
+    return listed;
   const auto folder = std::move(open_.back());
   open_.pop_back();
   files_.add(as_bytes(folder.listing));

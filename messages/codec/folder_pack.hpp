@@ -57,6 +57,9 @@ private:
 struct file_cutter {
   std::function<void(byte_view content)> add;
   std::function<digest()> finish; ///< returns the hash of its address
+  /// If this is set, it takes runs of small files in place of the two above, and returns their hashes.
+  std::function<std::vector<digest>(std::span<const byte_view> contents)> add_small = nullptr;
+  static constexpr std::size_t small_max = 32'768; ///< bytes
 };
 
 /// Makes the listings of a pack, and passes them and the files to a cutter. Addresses in the pack are
@@ -79,9 +82,12 @@ private:
   pack_result end_file(const entry& file) override;
   pack_result end_folder() override;
   pack_result list(const entry& stored);
+  pack_result pass_small_on();
 
   file_cutter files_;
   std::vector<open_folder> open_{1};
+  std::vector<std::pair<entry, std::string>>
+    small_; // The files for the next add_small(), with their contents.
   digest root_{};
 };
 

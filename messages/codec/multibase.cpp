@@ -43,7 +43,10 @@ bytes change_base(byte_view number, std::uint64_t from, auto to) {
 std::string number_encode(byte_view data, std::string_view alphabet) {
   const auto first = std::ranges::find_if(data, [](std::uint8_t byte) { return byte != 0; });
   std::string text(static_cast<std::size_t>(first - data.begin()), alphabet[0]);
-  const auto digits = change_base({first, data.end()}, 256, alphabet.size());
+  // A division by a constant is several times as fast.
+  const auto digits = alphabet.size() == 58
+                        ? change_base({first, data.end()}, 256, std::integral_constant<std::uint64_t, 58>{})
+                        : change_base({first, data.end()}, 256, alphabet.size());
   for (auto digit = digits.rbegin(); digit != digits.rend(); ++digit)
     text.push_back(alphabet[*digit]);
   return text;

@@ -5,6 +5,7 @@
 #include <cpuid.h>
 #include <immintrin.h>
 
+#include <algorithm>
 #include <cstring>
 #endif
 
@@ -97,6 +98,89 @@ bool has_sha_instructions() {
          (features & bit_SHA) != 0;
 }
 
+// ---- one message in each lane of a vector
+
+using sha_lanes [[gnu::vector_size(4 * sha256_lanes)]] = std::uint32_t;
+struct alignas(64) sha_words {
+  sha_lanes all;
+};
+
+[[gnu::target("avx512f"), gnu::always_inline]] inline sha_lanes turned(sha_lanes words, unsigned bits) {
+  return words >> bits | words << (32 - bits);
+}
+
+/// A block of zeros needs no `words`. Its schedule is all zeros, too, which saves a third of the work.
+template <bool IsZeros>
+[[gnu::target("avx512f")]] void compress_lanes(std::array<sha_words, 8>& state,
+                                               const std::array<sha_words, 64>& words) {
+  auto a = state[0].all, b = state[1].all, c = state[2].all, d = state[3].all;
+  auto e = state[4].all, f = state[5].all, g = state[6].all, h = state[7].all;
+#pragma GCC unroll 64
+  for (std::size_t round = 0; round < 64; ++round) {
+    auto first =
+      h + sha_constants[round] + (g ^ (e & (f ^ g))) + (turned(e, 6) ^ turned(e, 11) ^ turned(e, 25));
+    if constexpr (!IsZeros)
+      first += words[round].all;
+    const auto second = (turned(a, 2) ^ turned(a, 13) ^ turned(a, 22)) + ((a & b) | (c & (a | b)));
+    h = g, g = f, f = e, e = d + first, d = c, c = b, b = a, a = first + second;
+  }
+  state[0].all += a, state[1].all += b, state[2].all += c, state[3].all += d;
+  state[4].all += e, state[5].all += f, state[6].all += g, state[7].all += h;
+}
+
+[[gnu::target("avx512f"), gnu::always_inline]] inline void extend_schedule(std::array<sha_words, 64>& words) {
+  for (std::size_t i = 16; i < words.size(); ++i) {
+    const auto early = words[i - 15].all;
+    const auto late = words[i - 2].all;
+    words[i].all = words[i - 16].all + words[i - 7].all +
+                   (turned(early, 7) ^ turned(early, 18) ^ early >> 3U) +
+                   (turned(late, 17) ^ turned(late, 19) ^ late >> 10U);
+  }
+}
+
+/// Returns the block at this offset of a message that is filled up to `size`. The one behind the zeros has
+/// the length.
+std::array<std::uint32_t, 16> padded_block(byte_view message, std::size_t size, std::size_t offset) {
+  std::array<std::uint32_t, 16> block{};
+  if (offset == size) {
+    const std::uint64_t bits = __builtin_bswap64(std::uint64_t{8} * size);
+    block[0] = 0x80;
+    std::memcpy(&block[14], &bits, sizeof bits);
+  } else if (offset + sha_block_size <= message.size()) {
+    std::memcpy(block.data(), &message[offset], sha_block_size);
+  } else if (offset < message.size()) {
+    std::memcpy(block.data(), &message[offset], message.size() - offset);
+  }
+  return block;
+}
+
+/// Only AVX-512 rotates a vector in one instruction.
+[[gnu::target("avx512f")]] void hash_lanes(std::span<const byte_view> messages, std::size_t size,
+                                           std::vector<digest>& hashes) {
+  constexpr std::array<std::size_t, 8> place_in_start{3, 2, 7, 6, 1, 0, 5, 4};
+  std::array<sha_words, 8> state{};
+  std::array<sha_words, 64> words{};
+  for (std::size_t i = 0; i < state.size(); ++i)
+    state[i].all += sha_start[place_in_start[i]];
+  const auto longest = std::ranges::max(messages, {}, [](byte_view each) { return each.size(); }).size();
+  for (std::size_t offset = 0; offset <= size; offset += sha_block_size) {
+    if (offset >= longest && offset < size) {
+      compress_lanes<true>(state, words);
+      continue;
+    }
+    for (std::size_t lane = 0; lane < messages.size(); ++lane)
+      for (std::size_t i = 0; const auto word : padded_block(messages[lane], size, offset))
+        words[i++].all[lane] = __builtin_bswap32(word);
+    extend_schedule(words);
+    compress_lanes<false>(state, words);
+  }
+  for (std::size_t lane = 0; lane < messages.size(); ++lane) {
+    auto& hash = hashes.emplace_back();
+    for (std::size_t i = 0; i < hash.size(); ++i)
+      hash[i] = static_cast<std::uint8_t>(state[i / 4].all[lane] >> (24 - i % 4 * 8));
+  }
+}
+
 } // namespace
 // NOLINTEND(portability-simd-intrinsics)
 #endif
@@ -113,6 +197,26 @@ std::array<digest, 2> sha256_pair(byte_view first, byte_view second) {
   }
 #endif
   return {sha256(first), sha256(second)};
+}
+
+std::vector<digest> sha256_padded(std::span<const byte_view> messages, std::size_t size) {
+  std::vector<digest> hashes;
+#ifdef __x86_64__
+  while (messages.size() - hashes.size() >= sha256_lanes / 3 && __builtin_cpu_supports("avx512f"))
+    hash_lanes(messages.subspan(hashes.size(), std::min(sha256_lanes, messages.size() - hashes.size())), size,
+               hashes);
+#endif
+  const auto padded = [&](std::size_t index) {
+    auto whole = to_bytes(messages[index]);
+    whole.resize(size);
+    return whole;
+  };
+  while (hashes.size() + 1 < messages.size())
+    for (const auto& hash : sha256_pair(padded(hashes.size()), padded(hashes.size() + 1)))
+      hashes.push_back(hash);
+  if (hashes.size() < messages.size())
+    hashes.push_back(sha256(padded(hashes.size())));
+  return hashes;
 }
 
 } // namespace troupe

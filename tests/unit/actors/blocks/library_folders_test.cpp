@@ -62,9 +62,15 @@ struct place {
       done = done.and_then([&] { return files->add_entries(upload, next); });
     }};
     folders::folder_cutter pack{blocks_store,
-                                {[&](byte_view more) { cut.add(more); }, [&] { return cut.finish(); }}};
+                                {[&](byte_view more) { cut.add(more); }, [&] { return cut.finish(); },
+                                 [&](auto contents) { return cut.add_small(contents); }}};
     REQUIRE(pack.add(entries + "end\n"));
     cut.flush();
+    entry_cutter single{[](const new_entries&) {}};
+    folders::folder_cutter one_by_one{
+      blocks_store, {[&](byte_view more) { single.add(more); }, [&] { return single.finish(); }}};
+    REQUIRE(one_by_one.add(entries + "end\n"));
+    CHECK(one_by_one.finish().value() == pack.finish().value());
     auto id = done.and_then([&] { return files->finish_upload(upload, "", ""); });
     files->settle();
     CHECK((!id || id->hash == pack.finish().value()));

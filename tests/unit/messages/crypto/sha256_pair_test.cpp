@@ -24,4 +24,20 @@ TEST_CASE("sha256 pair: both hashes are those of single messages, at any size an
     }
 }
 
+TEST_CASE("sha256 padded: each hash is that of its message and the zeros", "[unit][messages]") {
+  const std::size_t size = GENERATE(64U, 192U, 65'536U);
+  random_stream rng{size};
+  bytes content(size + 40);
+  rng.fill(content);
+  std::vector<byte_view> messages;
+  std::vector<digest> expected;
+  for (std::size_t i = 0; i < 40; ++i) {
+    CHECK(sha256_padded(messages, size) == expected);
+    const auto next = messages.emplace_back(byte_view{content}.subspan(i, i == 0    ? 0
+                                                                          : i == 20 ? size
+                                                                                    : rng.below(size)));
+    expected.push_back(sha256({next, bytes(size - next.size())}));
+  }
+}
+
 } // namespace sha256_pair_test
