@@ -35,17 +35,38 @@ public:
     auto waiting = up_.get_future();
     return waiting.wait_for(patience) == std::future_status::ready ? waiting.get() : nullptr;
   }
+  /// Does what Connect() and ClosePeer() do in go-libp2p: it dials, waits for identify, and closes.
+  bool dial_and_close() {
+    up_ = {};
+    is_identified_ = false;
+    const auto identified = (identified_ = {}).get_future();
+    const auto down = (down_ = {}).get_future();
+    dial();
+    const auto link = await_link();
+    if (!link || identified.wait_for(patience) != std::future_status::ready)
+      return false;
+    link->close(transport::transport_errc::closed_locally);
+    return down.wait_for(patience) == std::future_status::ready;
+  }
   transport::socket_network& network() { return *network_; }
 
   void link_up(const transport::link_ptr& up, std::optional<dial_id>) override { up_.set_value(up); }
-  void link_identified(const transport::link_ptr&, const transport::identity&) override {}
-  void link_down(const transport::link_ptr&, transport::transport_errc) override {}
+  void link_identified(const transport::link_ptr&, const transport::identity&) override {
+    if (!std::exchange(is_identified_, true))
+      identified_.set_value();
+  }
+  void link_down(const transport::link_ptr&, transport::transport_errc) override {
+    std::exchange(down_, {}).set_value();
+  }
   void dial_failed(dial_id, const transport::transport_error&) override { up_.set_value(nullptr); }
 
 private:
   multiaddr to_;
   std::unique_ptr<transport::socket_network> network_;
   std::promise<transport::link_ptr> up_;
+  std::promise<void> identified_;
+  std::promise<void> down_;
+  bool is_identified_ = false;
 };
 
 std::vector<std::unique_ptr<dialler>> make_diallers(const listener& to, std::size_t count) {
@@ -63,18 +84,18 @@ std::vector<std::unique_ptr<dialler>> make_diallers(const listener& to, std::siz
 
 handshake_figures measure_handshakes(listener& to, std::size_t count, std::size_t at_once) {
   // Keys and certificates are made before the time is measured.
-  const auto diallers = make_diallers(to, count);
+  const auto diallers = make_diallers(to, at_once == 1 ? 1 : count);
   for (const auto& each : diallers)
     if (!each->usable())
       return {};
   const auto cpu_before = cpu_microseconds() + to.cpu_used();
   const auto begun = clock::now();
-  for (std::size_t i = 0; i < std::min(at_once, count); ++i)
+  for (std::size_t i = 0; at_once > 1 && i < std::min(at_once, count); ++i)
     diallers[i]->dial();
   for (std::size_t i = 0; i < count; ++i) {
-    if (!diallers[i]->await_link())
+    if (at_once == 1 ? !diallers.front()->dial_and_close() : !diallers[i]->await_link())
       return {};
-    if (i + at_once < count)
+    if (at_once > 1 && i + at_once < count)
       diallers[i + at_once]->dial();
   }
   const std::chrono::duration<double> took = clock::now() - begun;

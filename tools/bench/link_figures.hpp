@@ -28,6 +28,7 @@ public:
   };
   loaded loaded_pings(std::uint64_t total);
   /// Handshakes (connect, security, muxer) with `at_once` under way, each from a peer with its own key.
+  /// With 1, a single peer dials, waits for identify and closes again and again, as the rivals do.
   handshake_figures handshakes(std::size_t count, std::size_t at_once);
   /// The listener's memory per identified connection, after an echo of 60 kB on each.
   double idle_connection_bytes(std::size_t count);

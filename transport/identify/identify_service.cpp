@@ -35,6 +35,12 @@ public:
   /// Discards what the peer sends, without returning credit, so it cannot exceed the window.
   void commit(std::size_t) override {}
 
+  /// A peer that has closed its half is ready for the end, and would otherwise wait for answer_end_delay.
+  void finished() override {
+    if (const auto lane = push_ ? nullptr : lane_)
+      lane->finish();
+  }
+
   void closed(transport_errc) override {
     lane_.reset();
     const auto service = service_.lock();
