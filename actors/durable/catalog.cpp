@@ -42,8 +42,7 @@ unexpected<catalog_error> catalog_unusable(std::string_view why, bool is_refusal
 }
 
 /// Returns the stored layout of each kind. That of a new kind is empty.
-expected<std::vector<kind_record>, catalog_error> stored_layouts(const std::vector<kind>& kinds,
-                                                                 actor_store& store) {
+expected<catalog_records, catalog_error> stored_records(const std::vector<kind>& kinds, actor_store& store) {
   std::vector<std::string> keys;
   for (const auto& each : kinds)
     keys.emplace_back(each.name);
@@ -53,15 +52,25 @@ expected<std::vector<kind_record>, catalog_error> stored_layouts(const std::vect
     return catalog_unusable(describe(values.error()));
   if (values->back())
     return unexpected(catalog_error{{unfinished_copy_text}});
+  return *values;
+}
+
+expected<std::vector<kind_record>, catalog_error> layouts_in(const std::vector<kind>& kinds,
+                                                             const catalog_records& values) {
   std::vector<kind_record> layouts;
   for (std::size_t i = 0; i < kinds.size(); ++i) {
-    const auto& value = (*values)[i];
+    const auto& value = values[i];
     auto layout = value ? decode<kind_record>(*value) : kind_record{};
     if (!layout)
       return catalog_unusable("their record is damaged (restore a backup)", true);
     layouts.push_back(*std::move(layout));
   }
   return layouts;
+}
+
+expected<std::vector<kind_record>, catalog_error> stored_layouts(const std::vector<kind>& kinds,
+                                                                 actor_store& store) {
+  return stored_records(kinds, store).and_then([&](const auto& values) { return layouts_in(kinds, values); });
 }
 
 /// Returns the records that the catalog needs in order to describe these kinds. The result is empty if the
@@ -89,9 +98,17 @@ std::string build_of(const std::vector<kind>& kinds) {
   return build;
 }
 
-expected<record_changes, catalog_error> catalog_changes(const std::vector<kind>& kinds, actor_store& store) {
+expected<record_changes, catalog_error> catalog_changes(const std::vector<kind>& kinds, actor_store& store,
+                                                        catalog_records* fitting = nullptr) {
+  const auto values = stored_records(kinds, store);
+  if (!values)
+    return unexpected(values.error());
   auto changes =
-    stored_layouts(kinds, store).and_then([&](const auto& stored) { return changes_of(kinds, stored); });
+    fitting != nullptr && *fitting == *values
+      ? record_changes{}
+      : layouts_in(kinds, *values).and_then([&](const auto& stored) { return changes_of(kinds, stored); });
+  if (fitting != nullptr && changes && changes->empty())
+    *fitting = *values;
   if (changes && std::ranges::any_of(kinds, &kind::has_flows) && is_new_build(kinds, store).value_or(true))
     (*changes)[last_build_key] = build_of(kinds);
   return changes;
@@ -269,10 +286,10 @@ expected<commit_outcome, catalog_error> change_catalog(actor_store& store, const
 }
 
 expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
-                                          const std::string& owner) {
+                                          const std::string& owner, catalog_records* fitting) {
   // Usually the catalog has these kinds already. The process then starts without taking the catalog's lease,
   // for which it might have to wait.
-  const auto changes = catalog_changes(kinds, store);
+  const auto changes = catalog_changes(kinds, store, fitting);
   if (changes && std::ranges::any_of(kinds, [](const kind& each) {
         return !each.collections.empty() || !each.indexes.empty() || each.has_flows();
       }))

@@ -35,10 +35,13 @@ struct catalog_error : explained {
 /// It also fails if a kind has dropped a message or a task of which letters wait. To know that, it reads all
 /// waiting letters after such a change, so call it at the start, and never while leases have to be renewed.
 expected<void, catalog_error> fit_kinds(const std::vector<kind>& kinds, actor_store& store);
+using catalog_records = std::vector<std::optional<std::string>>;
 /// Checks like fit_kinds(), but reads no letters. Then writes the versions and schemas to the catalog, which
 /// from then on refuses older programs. `owner` names this process in the catalog's lease.
+/// `fitting` remembers the records that fit these same kinds, so that a later call need not compare their
+/// schemas again.
 expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_store& store,
-                                          const std::string& owner);
+                                          const std::string& owner, catalog_records* fitting = nullptr);
 
 /// Returns false if this very build has last called enter_kinds(), or if no program on this store has had
 /// flows.

@@ -14,6 +14,7 @@ import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import patch
 
 from cluster_test import LOOPBACK, ClusterCase, free_port, published_port
 from durable_node import PATIENCE_S, Case, DurableNode, eventually, expect, run
@@ -120,6 +121,50 @@ class Rollbacks(DatabaseCase):
             self.server.start()
             wait_for_payments()
         expect([worker.metric("store_rollbacks_total") for worker in workers], [0, 0, 0])
+
+
+class Writers(DatabaseCase):
+    """Slow commits let the jobs of 200 callers pile up, so that the further writers get groups."""
+
+    def setUp(self):
+        super().setUp()
+        self.server = self.start_server("-c", "commit_delay=100000", "-c", "commit_siblings=0")
+        self.server.sql("CREATE ROLE bank LOGIN; CREATE SCHEMA AUTHORIZATION bank")
+        self.enterContext(patch.dict(os.environ, TROUPE_DURABLE_STORE_CONNECTIONS="3", TROUPE_DURABLE_HTTP_THREADS="4"))
+        self.worker = self.lone_worker(self.server.url.replace("//postgres", "//bank"))
+        wait_until_even([self.worker.start(self.bank).wait_until_ready()])
+        self.rounds = 0
+
+    def deposit_to_all(self, meanwhile=lambda: None):
+        """Returns the number of the worker's connections."""
+        self.rounds += 1
+        with contextlib.ExitStack() as stack:
+            callers = [stack.enter_context(contextlib.closing(self.worker.connect())) for _ in range(200)]
+            for key, caller in enumerate(callers):
+                caller.request("POST", f"/api/v1/durable/account/{key}/Deposit", '{"amount": 1}')
+            meanwhile()
+            expect({caller.getresponse().read() for caller in callers}, {b'{"total":%d}\n' % self.rounds})
+        return self.connections()
+
+    def connections(self):
+        return int(self.server.sql("SELECT count(*) FROM pg_stat_activity WHERE usename = 'bank'"))
+
+    def test_each_call_happens_once_although_all_connections_break(self):
+        self.assertIn(3, (self.deposit_to_all() for _ in range(30)))
+        expect(self.deposit_to_all(), 3)
+        cut = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'bank'"
+        self.deposit_to_all(lambda: self.server.sql(cut))
+        self.worker.kill()
+        wait_until_even([self.worker.start(self.bank).wait_until_ready()])
+        self.deposit_to_all()
+
+    def test_idle_connections_close_and_one_is_enough(self):
+        self.assertTrue(any(self.deposit_to_all() > 1 for _ in range(30)))
+        eventually(lambda: expect(self.connections(), 1))
+        self.server.sql("ALTER ROLE bank CONNECTION LIMIT 1")
+        log = self.server.folder.with_suffix(".log")
+        self.assertTrue(any(self.deposit_to_all() and "too many connections" in log.read_text() for _ in range(30)))
+        expect(self.worker.metric("failed_commits_total"), 0)
 
 
 class Identity(DatabaseCase):

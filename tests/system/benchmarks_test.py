@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -105,6 +106,12 @@ class Scripts(ShortRun):
 
     def test_folders(self):
         self.assertIn("lost_share", self.script("folders", "--files 20 --mb 3 --samples 1")[-1])
+
+    @unittest.skipUnless(shutil.which("wrk"), "wrk is not installed")
+    def test_calls(self):
+        flags = ["--only", "embedded", "pgbench", "idempotent", "--seconds=1", "--samples=1", "--keys=100"]
+        rows = self.reports(sys.executable, "-B", SCRIPTS / "calls.py", Path(TROUPE).with_name("bank"), *flags)
+        self.assertEqual(["ratio" in row for row in rows], [False, False, True])
 
     def test_growth(self):
         runs = self.script("growth", "--percent 2 --json", free="bytes")

@@ -10,6 +10,7 @@ import http.client
 import json
 import os
 import re
+import resource
 import subprocess
 import tempfile
 import time
@@ -47,6 +48,24 @@ class Scene:
         self.pids.append(started.pid)
         return started
 
+    def example(self, name: str) -> str:
+        """Starts the example that was built beside troupe, and returns the address of its API."""
+        words = [str(self.troupe.with_name(name)), "node", f"--data={self.work}", "--no-repl", "--api=127.0.0.1:0"]
+        server = self.stack.enter_context(subprocess.Popen([*words, "--log=off"], stdout=subprocess.PIPE, text=True))
+        self.stack.callback(server.terminate)
+        self.pids.append(server.pid)
+        assert server.stdout
+        return str(next(line for line in server.stdout if "[API]" in line)).split("//")[1].strip()
+
+    def get(self, api: str, path: str, accept: str = "*/*") -> http.client.HTTPResponse:
+        """The connection stays open until the scene ends."""
+        connection = self.stack.enter_context(closing(http.client.HTTPConnection(api, timeout=PATIENCE_S)))
+        connection.request("GET", path, headers={"Accept": accept})
+        response = self.stack.enter_context(connection.getresponse())
+        if response.status != http.client.OK:
+            raise SystemExit(f"GET {path}: {response.status}")
+        return response
+
     def cost(self) -> tuple[float, int]:
         """Returns seconds of CPU time and bytes. The clock is the one that clock_getcpuclockid() names."""
         seconds = sum(time.clock_gettime(~pid << 3 | 2) for pid in self.pids)
@@ -78,10 +97,10 @@ def post_each(api: str, path: str, body: Callable[[int], bytes], items: range) -
     def post_share(caller: int) -> None:
         with closing(http.client.HTTPConnection(api, timeout=PATIENCE_S)) as connection:
             for item in items[caller::CALLERS]:
-                connection.request("POST", f"/api/v1/{path.format(item)}", body(item))
+                connection.request("POST", f"/api/v1/{path.format(item)}", body(item), {"Prefer": "respond-async"})
                 response = connection.getresponse()
                 answer = response.read()
-                if response.status != http.client.OK:
+                if response.status not in (http.client.OK, http.client.ACCEPTED):
                     raise SystemExit(f"POST {path.format(item)}: {response.status} {answer!r}")
 
     with ThreadPoolExecutor(CALLERS) as pool:
@@ -147,6 +166,42 @@ def actors(scene: Scene) -> Grow:
     return partial(post_each, f"127.0.0.1:{port}", "durable/counter/k{}/Add", lambda _: b"")
 
 
+def open_room(scene: Scene) -> tuple[str, Grow]:
+    api = scene.example("rooms")
+    post_each(api, "durable/room/a/Join", lambda _: b'{"name":"ada"}', range(1))
+    return api, partial(post_each, api, "durable/room/a/Say", lambda item: b'{"name":"ada","text":"line %d"}' % item)
+
+
+def readers(scene: Scene) -> Grow:
+    api, say = open_room(scene)
+    streams: list[http.client.HTTPResponse] = []
+
+    def grow(items: range) -> None:
+        streams.extend(scene.get(api, "/api/v1/durable/room/a/_logs/lines", "text/event-stream") for _ in items)
+        say(items[:1])
+        if not all(any(b'"line %d"' % items[0] in line for line in stream) for stream in streams):
+            raise SystemExit("a reader has not got the new line")
+
+    return grow
+
+
+def flows(scene: Scene) -> Grow:
+    api = scene.example("shop")
+    post_each(api, "durable/stock/tea/Restock", lambda _: b'{"count":1000000}', range(1))
+    order = b'{"item":"tea","count":1,"approve_within_ms":86400000}'
+    return partial(post_each, api, "durable/order/k{}/Buy", lambda _: order)
+
+
+def connections(scene: Scene) -> Grow:
+    api = scene.example("bank")
+
+    def grow(items: range) -> None:
+        for _ in items:
+            scene.get(api, "/livez").read()
+
+    return grow
+
+
 def overlay(scene: Scene) -> Grow:
     nodes = [scene.stored_node(0)]
 
@@ -158,7 +213,8 @@ def overlay(scene: Scene) -> Grow:
     return grow
 
 
-# With the usual size. Ten times as much is within the default limits of 96 peers and 1,000 topics.
+# With the usual size. Ten times as much is within the default limits of 96 peers, 1,000 topics and
+# 2,048 connections.
 SERVICES: dict[str, tuple[Callable[[Scene], Grow], int]] = {
     "peers": (peers, 9),
     "topics": (topics, 99),
@@ -168,6 +224,10 @@ SERVICES: dict[str, tuple[Callable[[Scene], Grow], int]] = {
     "elements": (elements, 5_000),
     "actors": (actors, 10_000),
     "overlay": (overlay, 8),
+    "entries": (lambda scene: open_room(scene)[1], 10_000),
+    "readers": (readers, 1_000),
+    "flows": (flows, 10_000),
+    "connections": (connections, 200),
 }
 
 
@@ -199,6 +259,7 @@ def main() -> None:
     options = parser.parse_args()
     if not (options.troupe.is_file() and os.access(options.troupe, os.X_OK)):
         parser.error(f"{options.troupe} is no program")
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most := resource.getrlimit(resource.RLIMIT_NOFILE)[1], most))
     columns = "{:<11}{:>7}{:>9} |{:>9}{:>9}{:>7} |{:>10}{:>10}{:>7}"
     if not options.json:
         print(columns.format("service", "items", "tenfold", "CPU us", "tenfold", "ratio", "bytes", "tenfold", "ratio"))

@@ -275,8 +275,11 @@ void http_connection::call_handler() {
   auto& server = *core_->server;
   is_thread_safe_ = server.listener.is_thread_safe && server.listener.is_thread_safe(asked_);
   asked_.body = body_of_request();
-  auto reply = [core = core_, weak = weak_from_this(), number](http_response response) {
-    core->post([weak, number, response = std::move(response)]() mutable {
+  auto reply = [core = core_, weak = weak_from_this(), number,
+                is_safe = is_thread_safe_](http_response given) {
+    core->post([&shared = *core->server, weak, number, is_safe, given = std::move(given)]() mutable {
+      const auto turn = shared.take_turn(is_safe);
+      auto response = std::move(given); // An unused stream must be destroyed within the turn, too.
       // The answer is dropped if the time is up or the connection is closed.
       if (const auto self = weak.lock(); self && self->number_ == number)
         self->take_reply(std::move(response));

@@ -64,12 +64,14 @@ job_step change_leases(const lease_job& job, actor_store& store, const std::stri
 /// the shards count as not claimed, since a newer program may have written them. The round goes on, or its
 /// renewals would be lost, too.
 void check_claimed_shards(const lease_job& job, actor_store& store, const std::string& owner,
-                          const std::vector<kind>& kinds, lease_job_result& result) {
+                          const std::vector<kind>& kinds, catalog_records* fitting,
+                          lease_job_result& result) {
   std::vector<claim_result*> shards;
   for (std::size_t i = 0; i < job.claim.size(); ++i)
     if (result.claimed[i].epoch != 0 && shard_with_lease(job.claim[i]))
       shards.push_back(&result.claimed[i]);
-  const auto entered = shards.empty() ? expected<void, catalog_error>{} : enter_kinds(kinds, store, owner);
+  const auto entered =
+    shards.empty() ? expected<void, catalog_error>{} : enter_kinds(kinds, store, owner, fitting);
   if (!entered && entered.error().is_refusal)
     result.refusal = entered.error().text;
   else if (!entered)
@@ -141,14 +143,15 @@ actor_store::result<cluster_plan> read_plan(actor_store& store) {
 
 actor_store::result<lease_job_result> run_lease_job(const lease_job& job, actor_store& store,
                                                     const std::string& owner, const std::vector<kind>& kinds,
-                                                    const std::function<void()>& after_step) {
+                                                    const std::function<void()>& after_step,
+                                                    catalog_records* fitting) {
   lease_job_result result{.generation = store.history() != nullptr ? store.history()->generation() : 0};
   if (result.generation != job.generation)
     return result;
   return change_leases(job, store, owner, result, after_step)
     .map(after_step)
     .and_then([&] {
-      check_claimed_shards(job, store, owner, kinds, result);
+      check_claimed_shards(job, store, owner, kinds, fitting, result);
       return exchange_plans(job, store, result);
     })
     .map(after_step)

@@ -4,6 +4,7 @@
 // store's actor calls them.
 #pragma once
 
+#include "actors/durable/catalog.hpp"
 #include "actors/durable/leases/plan.hpp"
 
 #include <functional>
@@ -70,10 +71,10 @@ struct lease_job_result {
   std::string store_trouble = {}; ///< The store's actor fills this in. See member::store_trouble.
 };
 
-/// Calls `after_step` between the steps that follow the renewals.
+/// Calls `after_step` between the steps that follow the renewals. `fitting` is for enter_kinds().
 actor_store::result<lease_job_result> run_lease_job(
   const lease_job& job, actor_store& store, const std::string& owner, const std::vector<kind>& kinds,
-  const std::function<void()>& after_step = [] {});
+  const std::function<void()>& after_step = [] {}, catalog_records* fitting = nullptr);
 
 /// Returns an empty plan if there is none, or if it is damaged.
 actor_store::result<cluster_plan> read_plan(actor_store& store);

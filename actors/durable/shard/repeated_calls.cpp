@@ -29,6 +29,8 @@ std::string fingerprint_of(const letter& message, const kind::handler* handler, 
 /// answers. It also includes the key's length, so that different pairs of key and actor never give the same
 /// bytes.
 std::string answers_key(const attempt& call) {
+  if (!call.answers_key.empty())
+    return call.answers_key;
   const auto& key = call.request->idempotency_key;
   if (key.empty())
     return serial_key(answers_prefix, call.session);

@@ -61,6 +61,7 @@ struct attempt {
     std::size_t misses;
   };
   std::shared_ptr<first_run> missed = nullptr;
+  std::string answers_key = {}; ///< The shard keeps answers_key() here, as it needs that hash many times.
 };
 struct attempt_ended {
   std::uint64_t entry;

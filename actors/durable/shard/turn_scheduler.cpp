@@ -58,6 +58,8 @@ void let_out(output_gate& out, const attempt& call, dispatcher::call_result resu
 
 void turn_scheduler::add(attempt call, const dispatcher& rules) {
   const auto& request = *call.request;
+  if (!request.idempotency_key.empty())
+    call.answers_key = answers_key(call);
   calls_
     .in(request.asks != call_request::action::handle ? waiting_calls::for_operators
         : rules.is_in_memory(request.message.to)     ? waiting_calls::in_memory

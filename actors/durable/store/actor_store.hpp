@@ -193,6 +193,7 @@ public:
   virtual std::unique_ptr<actor_store> open_writer(std::size_t /*number*/) { return nullptr; }
   /// Returns false if a store from open_writer() cannot be used now, as when the server has no room for it.
   virtual bool connect() { return true; }
+  virtual void disconnect() {}
 
   /// Locks out the release 0.3.0, which would drop the collections and indexes of each actor that it writes.
   virtual result<> raise_format() { return {}; }

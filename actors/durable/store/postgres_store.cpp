@@ -189,6 +189,7 @@ public:
       connection_.close();
     return connection_.connect().has_value();
   }
+  void disconnect() override { connection_.close(); }
   result<> raise_format() override {
     return judge(raise_postgres_format(connection_)).map([](const sql_rows&) {});
   }

@@ -30,8 +30,9 @@ constexpr std::size_t part_loads_max = 256;
 constexpr std::chrono::seconds trouble_reported_for{15};
 constexpr unsigned reported_failures = 5;
 
-/// After a failure, a further writer leaves all groups to the first one, which reports and handles trouble.
-constexpr std::chrono::seconds failed_writer_pause{10};
+/// After a failure, a further writer leaves all groups to the first one for at least so long. That one
+/// reports the trouble.
+constexpr std::chrono::seconds further_writer_rest{5};
 
 using store_inside = store_handle::extend<takes<resume>>;
 
@@ -69,16 +70,17 @@ public:
   }
 
   void serve(const job_group& group) {
-    auto& jobs = service_->store->jobs;
     has_failed_ = writer_ != 0 && !connect();
     if (!has_failed_)
-      for (auto& each : jobs.take(group))
+      for (auto& each : service_->store->jobs.take(group))
         gather(std::move(each));
     commit();
-    if (writer_ != 0 && has_failed_)
-      send_after(self_, asker{self_}, failed_writer_pause, resume{[this, &jobs] { jobs.set_idle(writer_); }});
-    else if (writer_ != 0)
-      jobs.set_idle(writer_);
+    if (writer_ == 0)
+      return;
+    if (!has_failed_)
+      service_->store->jobs.set_idle(writer_);
+    if (groups_++ == 0)
+      rest_later();
   }
 
   void serve(lease_order order) {
@@ -106,6 +108,19 @@ private:
   bool connect() const {
     const std::scoped_lock lock{guard()};
     return own_store().connect();
+  }
+
+  /// A further writer gives its connection back once it has had no group for a while. On a server with few
+  /// connections, it could otherwise lock out the first writer, or another worker.
+  void rest_later() {
+    send_after(self_, asker{self_}, further_writer_rest, resume{[this, before = groups_] {
+                 if (groups_ != before)
+                   return rest_later();
+                 const std::scoped_lock lock{guard()};
+                 own_store().disconnect();
+                 groups_ = 0;
+                 service_->store->jobs.set_idle(writer_);
+               }});
   }
 
   void gather(job_order order) {
@@ -151,8 +166,9 @@ private:
     if (!job.renew.empty())
       renewed_.leases.clear();
     std::ranges::for_each(job.renew, watch);
-    auto result = run_lease_job(job, *service_->store->records, service_->settings.owner,
-                                service_->settings.kinds, [this] { extend_if_late(); });
+    auto result = run_lease_job(
+      job, *service_->store->records, service_->settings.owner, service_->settings.kinds,
+      [this] { extend_if_late(); }, &fitting_catalog_);
     for (std::size_t i = 0; result && i < result->claimed.size(); ++i)
       watch({job.claim[i], result->claimed[i].epoch});
     if (result && result->generation != job.generation && !is_same_store())
@@ -331,6 +347,7 @@ private:
   std::optional<node_context> context_;
   worker_pointer service_;
   std::size_t writer_ = 0;
+  std::uint64_t groups_ = 0;       // Those that a further writer was offered since it last disconnected.
   bool has_failed_ = false;        // The last group has met a failure.
   std::vector<job_order> waiting_; // A shard has one job at a time, which bounds this queue.
   std::size_t waiting_bytes_ = 0;
@@ -341,6 +358,7 @@ private:
     std::uint64_t generation;
   };
   renewal renewed_{}; // The keeper's last renewal, and its claims since then.
+  catalog_records fitting_catalog_;
   std::string trouble_;
   time_point trouble_until_{};
   unsigned failures_ = 0;     // How many commits in a row have failed.

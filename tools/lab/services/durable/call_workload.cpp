@@ -175,9 +175,12 @@ private:
     options_.plan->at(now() + calls_pursued_every, [this] { pursue_again(); });
   }
   void pursue() {
-    for (const auto& [index, due] : std::map{open_})
-      if (due <= now())
-        database_->calls[index].is_repeated ? try_call(index) : close_call(index);
+    std::vector<std::size_t> overdue;
+    for (const auto moment = now(); const auto& [index, due] : open_)
+      if (due <= moment)
+        overdue.push_back(index);
+    for (const auto index : overdue)
+      database_->calls[index].is_repeated ? try_call(index) : close_call(index);
     follow_up();
     move_readers();
     if (thrown_)
