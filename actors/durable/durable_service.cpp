@@ -114,6 +114,8 @@ expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, 
 }
 
 constexpr std::size_t http_threads_max = 64;
+/// With a larger default, a dozen workers could use up the 100 connections that PostgreSQL usually allows.
+constexpr std::size_t usual_writers_max = 4;
 
 /// The cores that this process may use. Those of the machine can be far more, as in a container.
 std::size_t usable_cores() {
@@ -123,9 +125,25 @@ std::size_t usable_cores() {
 }
 
 /// Returns a setting, in which 0 stands for half of the cores.
-std::size_t or_half_of_cores(std::size_t given) {
-  constexpr std::size_t most = 8; // Otherwise a few large workers would use up the connections of PostgreSQL.
+std::size_t or_half_of_cores(std::size_t given, std::size_t most) {
   return given != 0 ? given : std::clamp<std::size_t>(usable_cores() / 2, 2, most);
+}
+
+void make_addresses(worker_state& service) {
+  const auto& links = service.settings.links;
+  const auto address = [&]<class Handle>(Handle& of, const std::string& name) {
+    of = spawn_proxy<Handle>(*links.system, links.context.named("durable-" + name + "-address"));
+  };
+  address(service.addresses.store, "store");
+  auto& writers = service.addresses.writers = {service.addresses.store};
+  for (std::size_t i = 0; i < service.store->further.size(); ++i)
+    address(writers.emplace_back(), fmt::format("writer-{}", i + 2));
+  if (std::ranges::any_of(service.settings.kinds, [](const kind& each) { return !each.indexes.empty(); }))
+    address(service.addresses.queries, "queries");
+  address(service.addresses.keeper, "leases");
+  address(service.addresses.router, "router");
+  for (std::size_t id = 0; id < service.statuses.size(); ++id)
+    address(service.addresses.shards.emplace_back(), fmt::format("shard-{}", id));
 }
 
 service_parts parts_of(const worker_pointer& service) {
@@ -210,27 +228,15 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
                     .for_shards = options,
                     .handler_threads = with.number("handler_threads"),
                     .task_threads = with.number("task_threads"),
-                    .http_threads = or_half_of_cores(with.number("http_threads")),
-                    .store_writers = or_half_of_cores(with.number("store_connections")),
+                    .http_threads = or_half_of_cores(with.number("http_threads"), 8),
+                    .store_writers = or_half_of_cores(with.number("store_connections"), usual_writers_max),
                     .around = *std::move(around),
                     .link = cluster.link,
                     .changed = cluster.changed,
                     .identity = *identity,
                     .new_fields = *new_fields},
     *std::move(records));
-  const auto address = [&]<class Handle>(Handle& of, const std::string& name) {
-    of = spawn_proxy<Handle>(*links.system, links.context.named("durable-" + name + "-address"));
-  };
-  address(service->addresses.store, "store");
-  auto& writers = service->addresses.writers = {service->addresses.store};
-  for (std::size_t i = 0; i < service->store->further.size(); ++i)
-    address(writers.emplace_back(), fmt::format("writer-{}", i + 2));
-  if (std::ranges::any_of(kinds, [](const kind& each) { return !each.indexes.empty(); }))
-    address(service->addresses.queries, "queries");
-  address(service->addresses.keeper, "leases");
-  address(service->addresses.router, "router");
-  for (std::size_t id = 0; id < shards; ++id)
-    address(service->addresses.shards.emplace_back(), fmt::format("shard-{}", id));
+  make_addresses(*service);
   if (simulated)
     watch_for_crashes();
   else
@@ -314,7 +320,7 @@ service clustered_service(std::vector<kind> kinds, cluster_options cluster,
        .range(0, http_threads_max),
      setting{
        "store_connections",
-       "connections to PostgreSQL that commit at the same time under load; 0: half of the cores, from 2 to 8",
+       "connections to PostgreSQL that commit at the same time under load; 0: half of the cores, from 2 to 4",
        number{0}}
        .range(0, bookmarks::writers_max),
      setting{"break_flows",

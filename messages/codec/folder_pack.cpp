@@ -121,9 +121,14 @@ pack_result folder_cutter::end_folder() {
 }
 
 pack_result folder_cutter::list(const entry& stored) {
-  if (open_.back().listing.append(line_of(stored, store())).size() > listing_size_max)
-    return unexpected(explained{
-      path() + ": its folder has too many entries for a listing of 4 MiB (move some into subfolders)"});
+  if (open_.back().listing.append(line_of(stored, store())).size() > listing_size_max) {
+    std::string folders; // The reader may have gone on to a later entry, so path() would not do.
+    for (const auto& each : std::span{open_}.subspan(1))
+      folders += each.name + '/';
+    return unexpected(
+      explained{folders + stored.name +
+                ": its folder has too many entries for a listing of 4 MiB (move some into subfolders)"});
+  }
   auto on_path = open_.back().below;
   for (const auto& folder : open_)
     on_path += folder.listing.size();

@@ -138,8 +138,8 @@ template <bool IsZeros>
   }
 }
 
-/// Returns the block at this offset of a message that is filled up to `size`. The one behind the zeros has
-/// the length.
+/// Returns the block at this offset of a message that is filled up to `size`. At the offset `size`, that is
+/// SHA-256's own padding.
 std::array<std::uint32_t, 16> padded_block(byte_view message, std::size_t size, std::size_t offset) {
   std::array<std::uint32_t, 16> block{};
   if (offset == size) {

@@ -211,12 +211,15 @@ bool is_durable_call(const http_request& request) {
          std::ranges::count(request.path, '/') == 6 && !request.path.ends_with('/');
 }
 
-/// False if the route of an embedder could get a request that looks like a call.
-bool has_own_calls(const node& host, const std::vector<guarded_route>& routes) {
-  return !durable::kinds_running_on(host).empty() &&
-         std::ranges::none_of(routes, [](const guarded_route& each) {
-           return each.is_embedders && each.route.path.starts_with("/api/v1/durable/");
-         });
+/// A server with the routes of an embedder has one thread, as those routes may keep something in that thread.
+/// A worker adds the routes of its cluster as an embedder would.
+transport::listener_options threads_for(const node& host, const std::vector<guarded_route>& routes) {
+  const auto is_foreign = [](const guarded_route& each) {
+    return each.is_embedders && !each.route.path.starts_with("/api/v1/cluster");
+  };
+  if (durable::kinds_running_on(host).empty() || std::ranges::any_of(routes, is_foreign))
+    return {};
+  return {.threads = durable::http_threads_of(host), .is_thread_safe = is_durable_call};
 }
 
 /// The readers of logs must leave descriptors for the store, the peers and other connections.
@@ -320,10 +323,8 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
     route.serve = traced(nodes.front()->links().context.named("api"), std::move(route.serve),
                          is_frequent ? std::make_shared<trace_budget>() : nullptr);
   }
-  const transport::listener_options how{.certificate = *certificate,
-                                        .threads = durable::http_threads_of(*nodes.front()),
-                                        .is_thread_safe =
-                                          has_own_calls(*nodes.front(), routes) ? is_durable_call : nullptr};
+  auto how = threads_for(*nodes.front(), routes);
+  how.certificate = *certificate;
   const auto handler =
     api_handler(std::move(routes), {at->host, with.token, with.read_token, with.call_token, at->is_tls});
   const auto limits = limits_for(*nodes.front());

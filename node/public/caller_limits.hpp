@@ -89,7 +89,6 @@ public:
   /// caller_limits. The error says which limit the caller has reached.
   expected<std::shared_ptr<caller_account>, explained> admit(const std::string& name, request_sort sort,
                                                              std::uint64_t size, time_point now) {
-    constexpr std::uint64_t record_bytes = 256; // Even an empty message can leave an actor and an answer.
     const bool is_stream = sort == request_sort::stream;
     const auto used = account(name, with_.calls_s, now);
     auto& open = is_stream ? used->streams : used->calls;
@@ -102,8 +101,6 @@ public:
     if (sort == request_sort::message && used->messages.is_spent(now))
       return unexpected(
         explained{"this caller has sent its limit of " + std::to_string(with_.daily_mb) + " MiB a day"});
-    if (sort == request_sort::message)
-      used->messages.charge(record_bytes + size, now);
     used->charge(is_stream ? costly_request : 1, size, now);
     return permit;
   }

@@ -76,6 +76,25 @@ private:
   admitted_request request_;
 };
 
+/// Charges a body in chunks to the daily budget as it arrives, as its size is not known before.
+class charged_body final : public http_body {
+public:
+  charged_body(std::shared_ptr<http_body> inner, std::shared_ptr<caller_account> to, time_point now)
+    : inner_(std::move(inner)), to_(std::move(to)), now_(now) {}
+
+  void next(taker take) override {
+    inner_->next([take = std::move(take), to = to_, now = now_](expected<std::string, explained> piece) {
+      to->messages.charge(piece ? piece->size() : 0, now);
+      take(std::move(piece));
+    });
+  }
+
+private:
+  std::shared_ptr<http_body> inner_;
+  std::shared_ptr<caller_account> to_;
+  time_point now_;
+};
+
 void hide_failure(const node_context& context, std::string_view path, http_response& response) {
   if (response.status < 500)
     return;
@@ -241,9 +260,9 @@ void public_handler::verify(std::string_view token, const http_request& request,
 /// Returns a reply that counts the request as open until its answer is sent. Returns null after a refusal.
 http_reply public_handler::admit(const identity_pointer& identity, const http_request& request,
                                  http_reply reply) {
-  // A body in chunks counts as the largest one.
-  const auto size =
-    !request.body ? 0 : typed::parse_number(request.header("content-length")).value_or(with_.body_bytes);
+  // For the rate, a body in chunks counts as the largest one.
+  const auto announced = typed::parse_number(request.header("content-length"));
+  const auto size = !request.body ? 0 : announced.value_or(with_.body_bytes);
   using enum caller_limits::request_sort;
   const auto sort = is_stream_request(request)                            ? stream
                     : request.method == "POST" && is_api_request(request) ? message
@@ -255,6 +274,9 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
                  : turned_down(429, permit.error().text));
     return nullptr;
   }
+  constexpr std::uint64_t record_bytes = 256; // Even an empty message can leave an actor and an answer.
+  if (sort == message)
+    (*permit)->messages.charge(record_bytes + announced.value_or(0), context_.clock->now());
   // Routes copy their reply, and a copy that outlives the answer must not keep the permit.
   const auto open = std::make_shared<std::pair<admitted_request, http_reply>>(
     admitted_request{*std::move(permit), identity, context_.clock}, std::move(reply));
@@ -284,7 +306,13 @@ void public_handler::serve_caller(const identity_pointer& identity, const http_r
     return reply(json_response("{}"));
   if (request.raw_path == socket_path)
     return open_socket(identity, request, reply);
-  actors_.serve({identity, &identity->who}, request, reply);
+  std::optional<http_request> chunked;
+  if (request.body && request.header("content-length").empty()) {
+    const auto now = context_.clock->now();
+    chunked.emplace(request).body = std::make_shared<charged_body>(
+      request.body, limits_.account(identity->account, with_.calls_s, now), now);
+  }
+  actors_.serve({identity, &identity->who}, chunked ? *chunked : request, reply);
 }
 
 void public_handler::open_socket(const identity_pointer& identity, const http_request& request,

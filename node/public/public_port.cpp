@@ -73,9 +73,12 @@ expected<std::unique_ptr<public_port>, explained> public_port::start(const servi
   auto& handler = port->impl_->handler.emplace(node, *with, std::move(hooks), state_folder);
   auto server = transport::http_server::listen(
     at.host, at.port, std::bind_front(&public_handler::serve, &handler), public_limits(*with), with->counters,
-    {*certificate, with->shares_port, std::bind_front(&public_handler::amend, &handler),
-     std::bind_front(&public_handler::admits_connection, &handler), durable::http_threads_of(node),
-     [](const http_request&) { return true; }});
+    {.certificate = *certificate,
+     .shares_port = with->shares_port,
+     .amend = std::bind_front(&public_handler::amend, &handler),
+     .admits = std::bind_front(&public_handler::admits_connection, &handler),
+     .threads = durable::http_threads_of(node),
+     .is_thread_safe = [](const http_request&) { return true; }});
   if (!server)
     return failed(server.error().text);
   at.port = (*server)->port();

@@ -103,9 +103,11 @@ void add_public_section(std::vector<service>& to) {
     setting{"shares_port", "let several workers of one machine listen on this port", false},
     setting{"calls_s", "requests a second of one subject; a burst may have 5 times as many", number{200}}
       .range(1, 1'000'000'000),
-    setting{"connections_s", "new connections a second from one address, with bursts likewise", number{200}}
+    setting{"connections_s", "new connections a second from one address; a burst may have 5 times as many",
+            number{200}}
       .range(1, 1'000'000'000),
-    setting{"pages_s", "requests a second for the site from one address, with bursts likewise", number{2'000}}
+    setting{"pages_s", "requests a second for the site from one address; a burst may have 5 times as many",
+            number{2'000}}
       .range(1, 1'000'000'000),
     setting{"daily_mb", "MiB of messages that one subject may send in a day", number{1'024}}.range(
       1, 1'000'000'000),

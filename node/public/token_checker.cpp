@@ -10,8 +10,6 @@
 
 #include <fmt/format.h>
 
-#include <random>
-
 namespace troupe {
 namespace {
 
@@ -116,10 +114,16 @@ expected<identity_pointer, token_error> token_checker::verify(std::string_view t
   constexpr std::size_t verified_bytes_max = 32U << 20U;
   const auto now_ms = context_.clock->wall_ms();
   const auto hash = sha256(as_bytes(token));
-  const std::scoped_lock lock{guard_};
+  std::unique_lock lock{guard_};
   if (!keys_)
     return unexpected(token_error{"the keys of the provider are not known yet", true});
-  return keys_->verify(token, rules_, now_ms).map([&](const valid_token& valid) {
+  const auto keys = *keys_;
+  lock.unlock(); // The check of a signature would otherwise hold up the known tokens of other threads.
+  const auto checked = keys.verify(token, rules_, now_ms);
+  lock.lock();
+  if (checked && !keys_->has(checked->key))
+    return unexpected(token_error{"the key of the token was removed"});
+  return checked.map([&](const valid_token& valid) {
     while (verified_bytes_ > verified_bytes_max) { // The entry behind this hash is a random one to evict.
       const auto next = verified_.lower_bound(hash);
       verified_bytes_ -=
@@ -174,7 +178,7 @@ void token_checker::read_keys(const std::stop_token& stop) {
                                         : key_file_text(source_);
   is_provider_away_ = !text && is_key_url(source_);
   if (!text_.empty() && text && *text == text_ && trouble_.empty())
-    return;
+    return context_.clock->now() >= next_copy_ ? store_copy() : void();
   auto keys = text.and_then(std::bind_front(keys_in_text, source_));
   const auto earlier = std::exchange(trouble_, !keys           ? keys.error().text
                                                : keys->empty() ? source_ + no_usable_key
@@ -190,7 +194,7 @@ void token_checker::read_keys(const std::stop_token& stop) {
                                   trouble_));
   if (!keys)
     return;
-  if (std::exchange(text_, *text) != *text && !copy_path_.empty())
+  if (std::exchange(text_, *text) != *text)
     store_copy();
   const std::scoped_lock lock{guard_};
   keys_ = *std::move(keys);
@@ -202,7 +206,12 @@ void token_checker::read_keys(const std::stop_token& stop) {
   }
 }
 
+/// An old copy, as from a backup, may have keys that were revoked long ago.
 void token_checker::load_copy() {
+  std::error_code missing;
+  if (std::filesystem::last_write_time(copy_path_, missing) <
+      std::chrono::file_clock::now() - std::chrono::days{7})
+    return;
   const auto stored = store::read_file(copy_path_, 2 * key_set_bytes_max).value_or(bytes{});
   const std::string text{as_text(stored).substr(as_text(stored).find('\n') + 1)};
   if (auto keys = keys_in_text(source_, text); keys && as_text(stored) == copy_of_keys(source_, text)) {
@@ -213,10 +222,13 @@ void token_checker::load_copy() {
 
 /// The old copy goes first, as it would bring a revoked key back if the disk has no room for the new one.
 /// Several workers may share the folder, so each writes under a name of its own.
-void token_checker::store_copy() const {
+void token_checker::store_copy() {
+  next_copy_ = context_.clock->now() + std::chrono::hours{1};
+  if (copy_path_.empty())
+    return;
   std::error_code failed;
   std::filesystem::remove(copy_path_, failed);
-  const auto draft = fmt::format("{}.{:x}", copy_path_, std::random_device{}());
+  const auto draft = fmt::format("{}.{:x}", copy_path_, context_.rng.split("draft").next());
   failed = {store::create_whole(draft, as_bytes(copy_of_keys(source_, text_))), std::generic_category()};
   if (!failed)
     std::filesystem::rename(draft, copy_path_, failed);

@@ -56,7 +56,7 @@ private:
   void keep_current(const std::stop_token& stop);
   void read_keys(const std::stop_token& stop);
   void load_copy();
-  void store_copy() const;
+  void store_copy();
 
   const std::string source_;
   const token_rules rules_;
@@ -64,6 +64,7 @@ private:
   const std::string copy_path_; // Empty if no copy is kept.
   std::string text_;            // The text of keys_. Only the reading thread uses it, like trouble_.
   std::string trouble_;         // The last failure, so that the log has it only once.
+  time_point next_copy_; // Even unchanged keys are copied again then, so that the age of the file is theirs.
   std::atomic<bool> is_provider_away_ = false;
 
   mutable std::mutex guard_;

@@ -161,6 +161,9 @@ class Provider(PublicCase):
         expect([self.show(second.token())[0], self.show(ADA)[0]], [200, 503])
         self.restart(keys=url + "&another")
         self.assert_error(self.show(second.token()), 503)
+        os.utime(self.folder / "data/provider-keys", (0, time.time() - 8 * 86_400))
+        self.restart(keys=url)
+        self.assert_error(self.show(second.token()), 503)
         with (self.folder / "data/provider-keys").open("a") as copy:
             copy.write(" ")
         self.restart(keys=url)
@@ -508,6 +511,13 @@ class Limits(PublicCase):
         expect({self.ask(ADA, "POST", "desk/ada/Receipt", {"id": "a" * 250_000})[0] for _ in range(5)}, {200})
         self.assert_error(self.show(ADA), 429, "1 MiB a day")
         expect([self.ask(ADA, "GET", "desk/ada/_logs/news")[0], self.show(BOB)[0]], [200, 200])
+
+    def test_a_body_in_chunks_counts_by_its_size_for_the_daily_budget(self):
+        self.restart(daily_mb=1)
+        head, statuses = post_head("Show", "Transfer-Encoding: chunked"), []
+        for size in [2] * 10 + [250_000] * 5 + [2]:
+            statuses.append(self.raw(f"{head}{size:x}\r\n{'{}'.ljust(size)}\r\n0\r\n\r\n").recv(12)[-3:])
+        expect(statuses, [b"200"] * 15 + [b"429"])
 
     def test_a_subject_cannot_take_all_flows_of_a_shared_actor(self):
         line = self.socket(ADA)

@@ -76,7 +76,7 @@ void http_answer::start(http_response what, options how, std::function<void(afte
   if ((!streamed && !sized) || how.bare)
     return write(std::move(head), empty || how.bare ? "" : std::move(what.body), {}, &http_answer::finish);
   if (sized) {
-    const auto turn = core_->server->take_turn(how_.is_thread_safe);
+    const auto lock = core_->server->lock_routes(how_.is_thread_safe);
     head_ = std::move(head);
     left_ = what.file->size;
     stream_ = what.file->open(what.file->first, what.file->size);
@@ -89,7 +89,7 @@ void http_answer::start(http_response what, options how, std::function<void(afte
 }
 
 void http_answer::cancel() {
-  const auto turn = core_->server->take_turn(how_.is_thread_safe || !stream_);
+  const auto lock = core_->server->lock_routes(how_.is_thread_safe || !stream_);
   done_ = nullptr;
   stream_ = nullptr;
   timer_.cancel();
@@ -167,7 +167,7 @@ void http_answer::too_slow() {
 
 void http_answer::ask() {
   await_piece();
-  const auto turn = core_->server->take_turn(how_.is_thread_safe);
+  const auto lock = core_->server->lock_routes(how_.is_thread_safe);
   stream_->next([core = core_, weak = weak_from_this()](expected<std::string, explained> piece) {
     core->post([weak, piece = std::move(piece)]() mutable {
       if (const auto self = weak.lock(); self && self->done_)

@@ -53,12 +53,13 @@ public:
   std::optional<std::uint64_t> known_size() const override { return size_; }
   void next(http_connection::take_piece take) override {
     const auto gone = unexpected(explained{"the connection was closed"});
-    const auto posted = core_->post(
-      [&server = *core_->server, from = from_, number = number_, is_safe = is_thread_safe_, take, gone] {
-        const auto turn = server.take_turn(is_safe);
-        const auto connection = from.lock();
-        connection ? connection->read_piece(number, take) : take(gone);
-      });
+    const auto posted = core_->post([&server = *core_->server, from = from_, number = number_,
+                                     is_safe = is_thread_safe_, take, gone]() mutable {
+      const auto lock = server.lock_routes(is_safe);
+      const auto connection = from.lock();
+      connection ? connection->read_piece(number, take) : take(gone);
+      take = nullptr; // It may own the state of its route.
+    });
     if (!posted)
       take(gone);
   }
@@ -278,15 +279,15 @@ void http_connection::call_handler() {
   auto reply = [core = core_, weak = weak_from_this(), number,
                 is_safe = is_thread_safe_](http_response given) {
     core->post([&shared = *core->server, weak, number, is_safe, given = std::move(given)]() mutable {
-      const auto turn = shared.take_turn(is_safe);
-      auto response = std::move(given); // An unused stream must be destroyed within the turn, too.
+      const auto lock = shared.lock_routes(is_safe);
+      auto response = std::move(given); // An unused stream must be destroyed under the lock, too.
       // The answer is dropped if the time is up or the connection is closed.
       if (const auto self = weak.lock(); self && self->number_ == number)
         self->take_reply(std::move(response));
     });
   };
   try {
-    const auto turn = server.take_turn(is_thread_safe_);
+    const auto lock = server.lock_routes(is_thread_safe_);
     server.handler(asked_, std::move(reply));
   } catch (const std::exception& failed) {
     respond(unanswered(500, failed.what()), false);
@@ -385,11 +386,13 @@ void http_connection::receive_in_place() {
 }
 
 void http_connection::give_piece(expected<std::string, explained> piece) {
+  if (!take_)
+    return;
+  const auto lock = core_->server->lock_routes(is_thread_safe_);
   const auto take = std::exchange(take_, nullptr);
   const auto number = number_;
   try {
-    if (const auto turn = core_->server->take_turn(is_thread_safe_ || !take); take)
-      take(std::move(piece));
+    take(std::move(piece));
   } catch (const std::exception& failed) {
     if (number == number_ && phase_ == phase::answering && socket_.is_open())
       respond(unanswered(500, failed.what()), false);

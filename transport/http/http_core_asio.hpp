@@ -25,11 +25,11 @@ struct http_shared {
   std::atomic<std::size_t> open = 0;         ///< The connections of all threads.
   std::atomic<std::size_t> live_streams = 0; ///< So many of those have had a live stream as their answer.
   std::atomic<bool> is_finishing = false;    ///< No connection is kept after its answer.
-  std::recursive_mutex turn = {};
+  std::recursive_mutex routes_guard = {};
 
   /// Hold the result while the code of a route runs. See listener_options::is_thread_safe.
-  std::unique_lock<std::recursive_mutex> take_turn(bool is_thread_safe) {
-    return is_thread_safe ? std::unique_lock{turn, std::defer_lock} : std::unique_lock{turn};
+  std::unique_lock<std::recursive_mutex> lock_routes(bool is_thread_safe) {
+    return is_thread_safe ? std::unique_lock{routes_guard, std::defer_lock} : std::unique_lock{routes_guard};
   }
 };
 

@@ -20,7 +20,7 @@ using moment = std::chrono::steady_clock::time_point;
 
 /// Closes one connection of this thread if it can. Idle ones go first. One whose request is being worked on
 /// stays, unless its client is silent.
-bool make_room(http_core& core) {
+bool make_room(http_core& core, bool only_idle) {
   using phase = http_connection::phase;
   const auto cost = [](const auto& one) {
     const auto doing = one->doing();
@@ -29,7 +29,7 @@ bool make_room(http_core& core) {
     return doing <= phase::lingering ? 0 : doing < phase::answering || one->is_stalled() ? 1 : 2;
   };
   auto cheapest = std::ranges::find(core.open, 0, cost); // This spares a look at all connections.
-  if (cheapest == core.open.end())
+  if (cheapest == core.open.end() && !only_idle)
     cheapest = std::ranges::min_element(core.open, {}, cost);
   if (cheapest == core.open.end() || cost(*cheapest) == 2)
     return false;
@@ -105,8 +105,8 @@ void http_server::impl::hand_over(tcp::socket socket, https_context tls, std::si
   });
 }
 
-/// At the limit, a connection goes from thread to thread until one can make room for it. Otherwise it is
-/// closed.
+/// At the limit, a connection goes from thread to thread until one can make room for it. The first lap only
+/// looks for an idle connection. After the second, the new one is closed.
 void http_server::impl::adopt(tcp::socket socket, https_context tls, std::size_t thread,
                               std::size_t tries) const {
   auto& core = *cores[thread];
@@ -114,10 +114,10 @@ void http_server::impl::adopt(tcp::socket socket, https_context tls, std::size_t
   const bool is_full =
     others >= core.limits.connections + core.server->live_streams || others >= core.limits.descriptors;
   core.counters->displaced += is_full && tries == 1 ? 1U : 0U;
-  if (!is_full || make_room(core))
+  if (!is_full || make_room(core, cores.size() > 1 && tries <= cores.size()))
     return std::make_shared<http_connection>(std::move(socket), cores[thread])->start(tls);
   --core.server->open;
-  if (tries < cores.size())
+  if (cores.size() > 1 && tries < 2 * cores.size())
     hand_over(std::move(socket), std::move(tls), (thread + 1) % cores.size(), tries + 1);
 }
 
@@ -174,10 +174,8 @@ http_server::~http_server() {
   impl_->cores.front()->post([this] { impl_->door.close(); });
   for (const auto& core : impl_->cores)
     core->end([own = core.get()] {
-      while (!own->open.empty())
-        std::shared_ptr {
-          own->open.front()
-        } -> stop();
+      for (const auto& each : std::list{own->open})
+        each->stop();
     });
   impl_->keep_running.clear();
   for (auto& each : impl_->threads)

@@ -57,9 +57,9 @@ struct listener_options {
   std::function<bool(const std::string&)> admits = nullptr;
   /// Each connection stays on one of so many threads. With more than one, `amend` must be thread-safe.
   std::size_t threads = 1;
-  /// Says whether the code for this request may run on several threads at once, and may get its body from
-  /// within http_body::next(). The handlers, bodies and streams of all other requests take turns, as on a
-  /// single thread.
+  /// Says whether the code for this request may run on several threads at once. Its body's next() may then
+  /// call back before it returns. The handlers, bodies and streams of all other requests share a lock, so
+  /// they run one at a time.
   std::function<bool(const http_request&)> is_thread_safe = nullptr;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The routes below /api/v1/durable, which call actors, and show and delete them
 // (docs/reference/http-api.md, "Durable actors"). The node's HTTP server owns the routes, and runs their
-// handlers on its thread. A handler never waits for the store: it passes the request on, and a callback
+// handlers on its threads. A handler never waits for the store: it passes the request on, and a callback
 // replies later from another thread.
 #include "actors/durable/http/routes_interface.hpp"
 
@@ -82,8 +82,8 @@ bool is_repeatable(const kind& of, const call_request& call) {
 }
 
 bool is_trace_due(time_point now) {
-  thread_local time_point next;
-  if (now < next)
+  static std::atomic<time_point> next;
+  if (now < next.load())
     return false;
   next = now + std::chrono::milliseconds{10};
   return true;

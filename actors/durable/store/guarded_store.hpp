@@ -14,6 +14,7 @@ struct guarded_store {
   struct further_writer {
     std::mutex guard;
     std::unique_ptr<actor_store> records;
+    std::timed_mutex has_group; ///< Held from taking a group until the end of its commit.
   };
 
   guarded_store(std::shared_ptr<actor_store> opened, std::size_t writers) : records(std::move(opened)) {

@@ -120,7 +120,7 @@ void postgres_bookmarks::confirm(const marked_write& done) {
 
 void postgres_bookmarks::note_full_disk(postgres_connection& connection) {
   full_until_ = connection.now() + std::chrono::minutes{1};
-  if (!row_.empty())
+  if (writer_ != 0 || !row_.empty()) // The few spare rows are for the claims of new processes.
     return;
   const auto row = row_name(history_.next(writer_));
   if (const auto taken = connection.run(take_spare_row_sql, std::array{row}); taken && !taken->empty())

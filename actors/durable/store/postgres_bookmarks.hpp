@@ -42,7 +42,7 @@ public:
   marked_write mark(std::vector<std::string> parameters, time_point now);
   /// The statement has returned rows.
   void confirm(const marked_write& done);
-  /// For a while, the writer stays in its row, as an update needs no further room. If the writer has
+  /// For a while, the writer stays in its row, as an update needs no further room. If the first writer has
   /// no row yet, it takes a spare one.
   void note_full_disk(postgres_connection& connection);
   /// Begins a new generation after means_loss(). Returns the time in UTC after which commits may be lost, or

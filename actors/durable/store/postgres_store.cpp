@@ -58,6 +58,7 @@ struct shared_by_writers {
   /// could otherwise have the epochs of the old generation, without the bookmarks that reveal their loss.
   std::shared_mutex generation_guard;
   std::atomic<std::uint64_t> failures = 0; ///< The further writers connect again when this count changes.
+  std::atomic<bool> is_reader_lost = false;
 };
 
 class postgres_store final : public actor_store {
@@ -211,8 +212,10 @@ private:
     if (rows || !postgres_bookmarks::means_loss(rows.error()))
       return judge(std::move(rows));
     drop_other_connections();
-    if (writer_ != 0) // The shards now claim new epochs, and so the first writer finds the loss, too.
+    if (writer_ != 0) { // The shards now claim new epochs, which makes the first writer check its server.
+      complain("loss", "a further connection has reached a server that lacks commits of this process");
       return unexpected(store::store_errc::io_failed);
+    }
     const std::scoped_lock lock{shared_->generation_guard};
     const auto time = marks_.begin_generation(sent, connection_);
     warn_(fmt::format("PostgreSQL at {} has gone back in time, as after a failover or a restore: the commits "
@@ -362,7 +365,7 @@ private:
   const std::shared_ptr<shared_by_writers> shared_;
   const std::size_t writer_;
   std::uint64_t seen_failures_ = 0;
-  std::shared_ptr<std::atomic<bool>> is_reader_lost_ = std::make_shared<std::atomic<bool>>();
+  std::shared_ptr<std::atomic<bool>> is_reader_lost_{shared_, &shared_->is_reader_lost};
   std::map<std::string, time_point> quiet_until_;
   postgres_bookmarks marks_{shared_->history, writer_, connection_.now()};
 };

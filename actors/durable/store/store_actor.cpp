@@ -30,8 +30,8 @@ constexpr std::size_t part_loads_max = 256;
 constexpr std::chrono::seconds trouble_reported_for{15};
 constexpr unsigned reported_failures = 5;
 
-/// After a failure, a further writer leaves all groups to the first one for at least so long. That one
-/// reports the trouble.
+/// After a failure, a further writer leaves all groups to the first one for at least so long. Only the first
+/// writer reports trouble.
 constexpr std::chrono::seconds further_writer_rest{5};
 
 using store_inside = store_handle::extend<takes<resume>>;
@@ -42,7 +42,7 @@ public:
   group_committer() = default;
   group_committer(const group_committer&) = delete;
   group_committer& operator=(const group_committer&) = delete;
-  /// The first writer is the last of the service to stop, and the only one that may block. Without the wait,
+  /// The first writer is the last of the service to stop, and has a thread that may block. Without the wait,
   /// the callbacks of the calls that have just been ended could run after node::stop() has returned.
   ~group_committer() {
     if (service_ && service_->handlers && writer_ == 0)
@@ -70,13 +70,11 @@ public:
   }
 
   void serve(const job_group& group) {
-    has_failed_ = writer_ != 0 && !connect();
-    if (!has_failed_)
-      for (auto& each : service_->store->jobs.take(group))
-        gather(std::move(each));
-    commit();
     if (writer_ == 0)
-      return;
+      return commit(group);
+    has_failed_ = !connect();
+    if (const std::scoped_lock lock{service_->store->further[writer_ - 1].has_group}; !has_failed_)
+      commit(group);
     if (!has_failed_)
       service_->store->jobs.set_idle(writer_);
     if (groups_++ == 0)
@@ -86,8 +84,10 @@ public:
   void serve(lease_order order) {
     after_delay(false, [this, order = std::move(order)] {
       // Commit the waiting jobs before their leases are released, or the store would refuse them as fenced.
-      if (!order.job.release.empty())
+      if (!order.job.release.empty()) {
         commit();
+        await_further_writers();
+      }
       answer(order.done, change_leases(order.job));
     });
   }
@@ -121,6 +121,20 @@ private:
                  groups_ = 0;
                  service_->store->jobs.set_idle(writer_);
                }});
+  }
+
+  /// The wait is short, as a writer that hangs must not keep the leases from being renewed.
+  void await_further_writers() const {
+    const auto until = std::chrono::sys_days{} + std::chrono::milliseconds{context_->clock->wall_ms() + 200};
+    for (auto& each : service_->store->further)
+      if (each.has_group.try_lock_until(until))
+        each.has_group.unlock();
+  }
+
+  void commit(const job_group& group) {
+    for (auto& each : service_->store->jobs.take(group))
+      gather(std::move(each));
+    commit();
   }
 
   void gather(job_order order) {
