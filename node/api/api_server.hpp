@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The HTTP API (docs/reference/http-api.md) of one node, or of several in one process. Runs on a thread of
+// The HTTP API (docs/reference/http-api.md) of one node, or of several in one process. Runs on threads of
 // its own.
 #pragma once
 

@@ -46,6 +46,16 @@ struct caller_account {
     traffic.charge(requests * request_bytes + size, now);
   }
 
+  /// Returns true once a day for a caller who has used half of its daily budget. Such a caller could
+  /// otherwise fill the store over many days, and the operator would not learn who it is.
+  bool is_report_due(time_point now) {
+    const bool is_due = !messages.is_full(now + std::chrono::hours{12}) && now >= next_report.load();
+    if (is_due)
+      next_report = now + std::chrono::days{1};
+    return is_due;
+  }
+
+  std::atomic<time_point> next_report;
   usage_budget traffic;
   usage_budget messages; ///< Limits the bytes that the caller gives to actors, which may store them.
   std::atomic<std::uint64_t> calls = 0;

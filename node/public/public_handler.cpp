@@ -37,6 +37,13 @@ std::string network_of(const std::string& address) {
            : address;
 }
 
+/// The claim lets shards and handlers tell such callers apart. One of them could otherwise use up the limits
+/// of all.
+identity_pointer anonymous_caller(const std::string& address) {
+  const auto claims = fmt::format(R"({{"address_hash":"{:.16}"}})", to_hex(sha256(as_bytes(address))));
+  return std::make_shared<const identified_caller>(identified_caller{{"", claims}, "address " + address});
+}
+
 bool is_api_request(const http_request& request) {
   return request.raw_path.starts_with(durable::actors_path) || request.raw_path == socket_path;
 }
@@ -230,9 +237,7 @@ void public_handler::identify(const http_request& request, http_reply reply, boo
   if (is_in_url && (!header.empty() || !is_stream_request(request)))
     return reply(turned_down(401, "only a stream without the header Authorization takes access_token"));
   if (header.empty() && !is_in_url && with_.anonymous)
-    return serve_caller(
-      std::make_shared<const identified_caller>(identified_caller{{}, "address " + address_of(request)}),
-      request, std::move(reply));
+    return serve_caller(anonymous_caller(address_of(request)), request, std::move(reply));
   const auto token = is_in_url ? request.parameter("access_token") : bearer_of(header);
   if (token.empty() || !tokens_)
     return reply(turned_down(401, tokens_ ? "send a token, as `Authorization: Bearer TOKEN`"
@@ -277,6 +282,9 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
   constexpr std::uint64_t record_bytes = 256; // Even an empty message can leave an actor and an answer.
   if (sort == message)
     (*permit)->messages.charge(record_bytes + announced.value_or(0), context_.clock->now());
+  if (sort == message && (*permit)->is_report_due(context_.clock->now()))
+    context_.line(log_level::warn,
+                  fmt::format("{} has sent more than half of public.daily_mb", printable(identity->account)));
   // Routes copy their reply, and a copy that outlives the answer must not keep the permit.
   const auto open = std::make_shared<std::pair<admitted_request, http_reply>>(
     admitted_request{*std::move(permit), identity, context_.clock}, std::move(reply));
@@ -302,6 +310,9 @@ void public_handler::serve_caller(const identity_pointer& identity, const http_r
   reply = admit(identity, request, std::move(reply));
   if (!reply)
     return;
+  if (const std::string_view name = identity->account;
+      with_.blocked.contains(name.substr(name.find(' ') + 1)))
+    return reply(turned_down(403, "the operator has blocked this caller"));
   if (request.method == "PING" && request.peer.empty()) // Only the requests of a WebSocket have no peer.
     return reply(json_response("{}"));
   if (request.raw_path == socket_path)

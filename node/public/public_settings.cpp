@@ -69,6 +69,7 @@ public_settings::public_settings(const section_values& values)
     pages_s(values.number("pages_s")), daily_mb(values.number("daily_mb")),
     open_calls(values.number("open_calls")), streams(values.number("streams")),
     body_bytes(values.number("body_bytes")) {
+  std::ranges::copy(values.list("blocked"), std::inserter(blocked, blocked.end()));
   std::ranges::transform(values.list("origins"), std::back_inserter(origins), canonical_origin);
 }
 
@@ -98,6 +99,9 @@ void add_public_section(std::vector<service>& to) {
     setting{"keys", "file or https URL of the JSON Web Key Set that verifies tokens", none}.as_path(),
     setting{"site", "folder of static files, served at /", none}.as_path(),
     setting{"anonymous", "pass calls without a token on to the kind's `allows`", false},
+    setting{"blocked", "subjects that get 403, and addresses whose callers without a token do",
+            std::vector<std::string>{}}
+      .as_path(),
     setting{"behind_proxy", "tell callers without a token apart by the last address in X-Forwarded-For",
             false},
     setting{"shares_port", "let several workers of one machine listen on this port", false},

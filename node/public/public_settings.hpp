@@ -7,6 +7,8 @@
 #include "node/config/node_config.hpp"
 #include "transport/http/http_server.hpp"
 
+#include <set>
+
 namespace troupe {
 
 constexpr auto public_section = "public";
@@ -25,6 +27,7 @@ struct public_settings {
   token_rules tokens;
   std::string keys;
   std::string site;
+  std::set<std::string, std::less<>> blocked;
   bool anonymous;
   bool behind_proxy;
   bool shares_port;

@@ -19,7 +19,7 @@ namespace troupe {
 
 struct identified_caller {
   durable::caller who;
-  std::string account; ///< The name under which caller_limits counts this caller.
+  std::string account; ///< The name for caller_limits, such as "subject ada" or "address 192.0.2.1".
   std::uint64_t expires_ms = INT64_MAX;
   std::shared_ptr<const std::atomic<bool>> is_revoked =
     nullptr; ///< Set once the token's key has left the key set.

@@ -512,6 +512,19 @@ class Limits(PublicCase):
         self.assert_error(self.show(ADA), 429, "1 MiB a day")
         expect([self.ask(ADA, "GET", "desk/ada/_logs/news")[0], self.show(BOB)[0]], [200, 200])
 
+    def test_a_heavy_caller_is_named_and_can_be_blocked(self):
+        self.restart(daily_mb=1)
+        for token in (BOB, ADA, ADA, ADA):
+            self.ask(token, "POST", "desk/common/Receipt", {"id": "a" * 250_000})
+        expect(self.node.wait_for_line(r"subject (\w+) has sent more than half"), "ada")
+        self.restart(blocked=["ada", "127.0.0.1"], anonymous=True)
+        expect([self.show(each)[0] for each in (ADA, None, BOB)] + [self.events(ADA).status], [403, 403, 200, 403])
+
+    def test_callers_without_a_token_have_their_flows_by_address(self):
+        self.restart(anonymous=True, behind_proxy=True)
+        senders = [AT_ONCE | {"X-Forwarded-For": f"192.0.2.{last}"} for last in [1] * 101 + [2]]
+        expect([self.ask(None, "POST", "desk/common/Buy", None, each)[0] for each in senders], [202] * 100 + [429, 202])
+
     def test_a_body_in_chunks_counts_by_its_size_for_the_daily_budget(self):
         self.restart(daily_mb=1)
         head, statuses = post_head("Show", "Transfer-Encoding: chunked"), []

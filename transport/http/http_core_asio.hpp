@@ -56,7 +56,8 @@ struct http_core {
   const std::shared_ptr<http_shared> server;
   const http_limits limits;
   const std::shared_ptr<http_counters> counters;
-  /// Open connections, the one without a step for longest first.
+  /// The open connections. The one that has been quiet for longest comes first, and is the first to make
+  /// room.
   std::list<std::shared_ptr<http_connection>> open;
   std::atomic<std::size_t> load = 0; ///< Those connections, and the ones on their way to this thread.
   std::chrono::steady_clock::time_point last_refusal; ///< When the latest delayed answer is due.

@@ -8,8 +8,8 @@ namespace troupe::durable {
 
 struct caller {
   std::string subject; ///< The claim `sub` of the token. It is empty without a token.
-  /// All claims of the token, as a JSON object. This text is empty if the message has not come through the
-  /// public port.
+  /// All claims of the token, as a JSON object. Without a token, the only claim is `address_hash`. This text
+  /// is empty if the message has not come through the public port.
   std::string claims = "{}";
 
   /// False for the messages of operators, webhooks, actors, timers and tasks.

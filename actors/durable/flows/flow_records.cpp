@@ -61,7 +61,9 @@ std::string ended_flow_key(const actor_name& actor, std::uint64_t id) {
 std::uint32_t guest_of(const letter& message) {
   if (!message.by || message.by->owns(message.to.key))
     return 0;
-  return static_cast<std::uint32_t>(serial_in(as_text(sha256(as_bytes(message.by->subject))))) | 1U;
+  // The claims of a caller without a token only have its address.
+  const auto& name = message.by->subject.empty() ? message.by->claims : message.by->subject;
+  return static_cast<std::uint32_t>(serial_in(as_text(sha256(as_bytes(name))))) | 1U;
 }
 
 std::string flow_id_text(std::uint64_t id) {

@@ -27,7 +27,7 @@ std::uint64_t flow_id_in(std::string_view text);
 /// The outcome of a call whose flow has not ended.
 unexpected<call_error> still_running(std::uint64_t id);
 
-/// Returns a hash of the subject if an end user sends this message to an actor that they do not own, and
+/// Returns a hash of the caller if an end user sends this message to an actor that they do not own, and
 /// otherwise 0.
 std::uint32_t guest_of(const letter& message);
 

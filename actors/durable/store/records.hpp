@@ -82,7 +82,8 @@ struct state_record {
   /// changed could not work them out in order to erase them.
   std::vector<std::string> indexed = {};
   open_flows flows = {};
-  std::map<std::uint64_t, std::uint32_t> flow_guests = {}; ///< guest_of() each open flow, unless that is 0.
+  /// Who has begun each open flow, as a hash from guest_of(). The flows of operators and owners are left out.
+  std::map<std::uint64_t, std::uint32_t> flow_guests = {};
 
   bool empty() const { return state.empty() && timers.empty() && collections.empty() && flows.empty(); }
 };

@@ -30,8 +30,8 @@ constexpr std::size_t part_loads_max = 256;
 constexpr std::chrono::seconds trouble_reported_for{15};
 constexpr unsigned reported_failures = 5;
 
-/// After a failure, a further writer leaves all groups to the first one for at least so long. Only the first
-/// writer reports trouble.
+/// A further writer disconnects after so long without a group. After a failure, it takes no group for as
+/// long, so that the first writer meets the trouble, too, and reports it to `cluster status`.
 constexpr std::chrono::seconds further_writer_rest{5};
 
 using store_inside = store_handle::extend<takes<resume>>;
