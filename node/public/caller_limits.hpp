@@ -39,25 +39,33 @@ struct caller_account {
 
   caller_account(std::uint64_t requests_s, std::uint64_t daily_mb)
     : traffic(burst_s * requests_s * request_bytes, std::chrono::seconds{burst_s}),
-      messages(daily_mb << 20U, std::chrono::days{1}) {}
+      messages(daily_mb << 20U, std::chrono::days{1}),
+      unreported((daily_mb << 20U) / 10, std::chrono::days{1}) {}
 
   bool is_spent(time_point now) const { return traffic.is_spent(now); }
   void charge(std::uint64_t requests, std::uint64_t size, time_point now) {
     traffic.charge(requests * request_bytes + size, now);
   }
 
-  /// Returns true once a day for a caller who has used half of its daily budget. Such a caller could
-  /// otherwise fill the store over many days, and the operator would not learn who it is.
+  void charge_message(std::uint64_t size, time_point now) {
+    messages.charge(size, now);
+    if (!unreported.is_spent(now))
+      unreported.charge(size, now);
+  }
+  /// Returns true once a day for a heavy caller. Such a caller could otherwise fill the store over many days,
+  /// and the operator would not learn who it is.
   bool is_report_due(time_point now) {
-    const bool is_due = !messages.is_full(now + std::chrono::hours{12}) && now >= next_report.load();
+    const bool is_due = unreported.is_spent(now) && now >= next_report.load();
     if (is_due)
       next_report = now + std::chrono::days{1};
     return is_due;
   }
 
-  std::atomic<time_point> next_report;
   usage_budget traffic;
   usage_budget messages; ///< Limits the bytes that the caller gives to actors, which may store them.
+  usage_budget
+    unreported; ///< Comes back more slowly, so that it also notices a caller who stays just within the limit.
+  std::atomic<time_point> next_report;
   std::atomic<std::uint64_t> calls = 0;
   std::atomic<std::uint64_t> streams = 0;
 };
@@ -78,7 +86,7 @@ public:
     if (accounts_.size() >= sweep_at_) {
       std::erase_if(accounts_, [&](const auto& each) {
         return each.second.use_count() == 1 && each.second->traffic.is_full(now) &&
-               each.second->messages.is_full(now);
+               each.second->messages.is_full(now) && each.second->unreported.is_full(now);
       });
       sweep_at_ = 2 * accounts_.size() + 1'024;
     }

@@ -91,7 +91,7 @@ public:
 
   void next(taker take) override {
     inner_->next([take = std::move(take), to = to_, now = now_](expected<std::string, explained> piece) {
-      to->messages.charge(piece ? piece->size() : 0, now);
+      to->charge_message(piece ? piece->size() : 0, now);
       take(std::move(piece));
     });
   }
@@ -141,6 +141,8 @@ public_handler::public_handler(const service_host& host, public_settings with,
                                                                             hooks_, !with_.anonymous))},
                 {"/api/v1/troupe.js", fixed_document("text/javascript; charset=utf-8", public_module)},
                 {"/api/v1/troupe.d.ts", fixed_document("text/plain; charset=utf-8", public_module_types)}};
+  for (const auto& name : with_.blocked)
+    blocked_.insert({"subject " + name, "address " + network_of(name)});
   if (!with_.keys.empty())
     tokens_.emplace(with_.keys, with_.tokens, context_, state_folder);
 }
@@ -280,11 +282,13 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
     return nullptr;
   }
   constexpr std::uint64_t record_bytes = 256; // Even an empty message can leave an actor and an answer.
-  if (sort == message)
-    (*permit)->messages.charge(record_bytes + announced.value_or(0), context_.clock->now());
-  if (sort == message && (*permit)->is_report_due(context_.clock->now()))
-    context_.line(log_level::warn,
-                  fmt::format("{} has sent more than half of public.daily_mb", printable(identity->account)));
+  if (sort == message) {
+    const auto now = context_.clock->now();
+    (*permit)->charge_message(record_bytes + announced.value_or(0), now);
+    if ((*permit)->is_report_due(now))
+      context_.line(log_level::warn,
+                    printable(identity->account) + " sends more than a tenth of public.daily_mb in a day");
+  }
   // Routes copy their reply, and a copy that outlives the answer must not keep the permit.
   const auto open = std::make_shared<std::pair<admitted_request, http_reply>>(
     admitted_request{*std::move(permit), identity, context_.clock}, std::move(reply));
@@ -310,8 +314,7 @@ void public_handler::serve_caller(const identity_pointer& identity, const http_r
   reply = admit(identity, request, std::move(reply));
   if (!reply)
     return;
-  if (const std::string_view name = identity->account;
-      with_.blocked.contains(name.substr(name.find(' ') + 1)))
+  if (blocked_.contains(identity->account)) // This comes after admit(), which slows a flood of such requests.
     return reply(turned_down(403, "the operator has blocked this caller"));
   if (request.method == "PING" && request.peer.empty()) // Only the requests of a WebSocket have no peer.
     return reply(json_response("{}"));

@@ -7,6 +7,8 @@
 #include "node/public/caller_limits.hpp"
 #include "node/public/token_checker.hpp"
 
+#include <set>
+
 namespace troupe {
 
 /// The handler must outlive its server. Answers that come later do not use the handler. Thread-safe.
@@ -37,6 +39,7 @@ private:
   const std::vector<durable::webhook> hooks_;
   const durable::public_routes actors_;
   std::map<std::string, http_response> documents_;
+  std::set<std::string> blocked_; // Names as in identified_caller::account.
   caller_limits limits_;
   std::atomic<time_point> next_hook_warning_;
   std::optional<token_checker> tokens_; // Its thread uses the other members, so it has to end first.

@@ -63,13 +63,12 @@ expected<void, explained> check_public_section(const section_values& values) {
 public_settings::public_settings(const section_values& values)
   : listen(typed::canonical_host_port(values.text("listen"))), certificate(values.text("certificate")),
     key(values.text("key")), tokens{values.text("issuer"), values.text("audience")},
-    keys(values.text("keys")), site(values.text("site")), anonymous(values.flag("anonymous")),
-    behind_proxy(values.flag("behind_proxy")), shares_port(values.flag("shares_port")),
-    calls_s(values.number("calls_s")), connections_s(values.number("connections_s")),
-    pages_s(values.number("pages_s")), daily_mb(values.number("daily_mb")),
-    open_calls(values.number("open_calls")), streams(values.number("streams")),
-    body_bytes(values.number("body_bytes")) {
-  std::ranges::copy(values.list("blocked"), std::inserter(blocked, blocked.end()));
+    keys(values.text("keys")), site(values.text("site")), blocked(values.list("blocked")),
+    anonymous(values.flag("anonymous")), behind_proxy(values.flag("behind_proxy")),
+    shares_port(values.flag("shares_port")), calls_s(values.number("calls_s")),
+    connections_s(values.number("connections_s")), pages_s(values.number("pages_s")),
+    daily_mb(values.number("daily_mb")), open_calls(values.number("open_calls")),
+    streams(values.number("streams")), body_bytes(values.number("body_bytes")) {
   std::ranges::transform(values.list("origins"), std::back_inserter(origins), canonical_origin);
 }
 
@@ -87,6 +86,7 @@ void add_public_section(std::vector<service>& to) {
     return;
   using number = std::uint64_t;
   const std::string none;
+  // Without as_path(), the items of a list would be rewritten like the addresses of peers.
   std::vector table{
     setting{"listen", "host:port of the port for end users; off: none", std::string{"off"}},
     setting{"certificate", "PEM file with the chain of certificates; empty: plain HTTP", none}.as_path(),

@@ -7,8 +7,6 @@
 #include "node/config/node_config.hpp"
 #include "transport/http/http_server.hpp"
 
-#include <set>
-
 namespace troupe {
 
 constexpr auto public_section = "public";
@@ -27,7 +25,7 @@ struct public_settings {
   token_rules tokens;
   std::string keys;
   std::string site;
-  std::set<std::string, std::less<>> blocked;
+  std::vector<std::string> blocked;
   bool anonymous;
   bool behind_proxy;
   bool shares_port;

@@ -514,16 +514,20 @@ class Limits(PublicCase):
 
     def test_a_heavy_caller_is_named_and_can_be_blocked(self):
         self.restart(daily_mb=1)
-        for token in (BOB, ADA, ADA, ADA):
-            self.ask(token, "POST", "desk/common/Receipt", {"id": "a" * 250_000})
-        expect(self.node.wait_for_line(r"subject (\w+) has sent more than half"), "ada")
-        self.restart(blocked=["ada", "127.0.0.1"], anonymous=True)
-        expect([self.show(each)[0] for each in (ADA, None, BOB)] + [self.events(ADA).status], [403, 403, 200, 403])
+        for token in (BOB, ADA, ADA):
+            self.ask(token, "POST", "desk/common/Receipt", {"id": "a" * 100_000})
+        expect(self.node.wait_for_line(r"subject (\w+) sends more than a tenth"), "ada")
+        self.restart(blocked=["ada", "2001:db8::1"], anonymous=True, behind_proxy=True)
+        expect([self.show(each)[0] for each in (ADA, None, BOB)] + [self.events(ADA).status], [403, 200, 200, 403])
+        self.assert_error(self.ask(None, "POST", "desk/common/Show", None, {"X-Forwarded-For": "2001:db8::2"}), 403)
 
-    def test_callers_without_a_token_have_their_flows_by_address(self):
+    def test_callers_without_a_token_have_their_flows_by_address_and_leave_room(self):
         self.restart(anonymous=True, behind_proxy=True)
-        senders = [AT_ONCE | {"X-Forwarded-For": f"192.0.2.{last}"} for last in [1] * 101 + [2]]
-        expect([self.ask(None, "POST", "desk/common/Buy", None, each)[0] for each in senders], [202] * 100 + [429, 202])
+        hosts = [1] * 101 + [2, 3, 4, 5] * 100 + [6]
+        senders = [AT_ONCE | {"X-Forwarded-For": f"192.0.2.{host}"} for host in hosts]
+        statuses = [self.ask(None, "POST", "desk/common/Buy", None, each)[0] for each in senders]
+        expect(statuses, [202] * 100 + [429] + [202] * 400 + [429])
+        expect(self.socket(ADA).ask("BEGIN desk/common/Buy")[0], 202)
 
     def test_a_body_in_chunks_counts_by_its_size_for_the_daily_budget(self):
         self.restart(daily_mb=1)

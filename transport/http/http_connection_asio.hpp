@@ -93,7 +93,7 @@ private:
   std::chrono::steady_clock::time_point deadline_; ///< of the step
   bool is_timer_set_ = false;
   bool is_live_ = false;
-  bool is_thread_safe_ = false; ///< of the request
+  bool is_thread_safe_ = false; ///< The route of the current request needs no lock.
 
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<placed_body>> parser_;

@@ -124,6 +124,13 @@ bool is_flow_timer(std::string_view name) {
   return name.starts_with(flow_timer_prefix);
 }
 
+decltype(state_record::timers) timers_without_flows(const state_record& actor) {
+  const auto of_flows = range_of(std::string{flow_timer_prefix}, 0);
+  decltype(state_record::timers) own{actor.timers.begin(), actor.timers.lower_bound(of_flows.from)};
+  own.insert(actor.timers.lower_bound(of_flows.until), actor.timers.end());
+  return own;
+}
+
 flow_step woken_by(const letter& message) {
   return message.table == flow_table && message.body.size() == 2 * sizeof(std::uint64_t)
            ? flow_step{number_in(message.body), serial_in(message.body)}

@@ -45,6 +45,8 @@ letter flow_letter(const actor_name& actor, flow_step wakes);
 /// timer.
 letter flow_timer(const actor_name& actor, flow_step wakes, std::uint64_t due_ms);
 bool is_flow_timer(std::string_view name);
+/// Returns the timers that the actor has set itself, without a look at each of its many flows.
+decltype(state_record::timers) timers_without_flows(const state_record& actor);
 /// Whether this is the timer of a flow that became stuck in this build. Such a timer has the build in its
 /// `task_id`.
 inline bool waits_for_other_build(const letter& timer, std::uint64_t build) {

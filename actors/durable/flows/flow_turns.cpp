@@ -407,9 +407,7 @@ std::shared_ptr<flow_work> flow_work::of(const state_record& actor, const turn_j
     if (mode == flow_mode::watching)
       work->watching.insert(work->watching.end(), id);
   }
-  for (const auto& timer : actor.timers)
-    if (!is_flow_timer(timer.first))
-      work->own_timers.timers.insert(timer);
+  work->own_timers.timers = timers_without_flows(actor);
   return work;
 }
 
@@ -418,6 +416,10 @@ expected<void, call_error> check_flow_count(const state_record& actor, const let
     return unexpected(
       call_error{call_errc::overloaded,
                  fmt::format("the actor has {} open flows, which is the limit", actor_flows_max)});
+  // Addresses are cheap, so callers without a token must leave room for all others.
+  if (message.by && message.by->subject.empty() && actor.flow_guests.size() >= watching_flows_max / 2)
+    return unexpected(
+      call_error{call_errc::overloaded, "the actor has too many open flows to take one without a token"});
   const auto is_own = [guest = guest_of(message)](const auto& each) { return each.second == guest; };
   if (std::cmp_greater_equal(std::ranges::count_if(actor.flow_guests, is_own), guest_flows_max))
     return unexpected(

@@ -102,13 +102,10 @@ expected<void, call_error> check_timer_count(const state_record& actor, const st
   };
   if (actor.timers.size() + orders.size() <= timers_max || std::ranges::none_of(orders, sets_timer))
     return {};
-  std::set<std::string_view> names;
-  for (const auto& [name, timer] : actor.timers)
-    if (!is_flow_timer(name))
-      names.insert(name);
+  auto names = timers_without_flows(actor);
   for (const auto& order : orders)
     if (sets_timer(order))
-      names.insert(order.tag);
+      names.try_emplace(order.tag);
     else if (order.role == letter_role::cancel_timer)
       names.erase(order.tag);
     else if (order.role == letter_role::forget)
