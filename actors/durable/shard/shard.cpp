@@ -121,8 +121,9 @@ void shard::look_after_records(time_point now) {
 void shard::sweep_if_due() {
   const auto pause = std::chrono::milliseconds{options_.keys_kept} / sweeps_per_key;
   const auto offset_ms = static_cast<std::uint64_t>(pause.count()) * options_.id / options_.shards;
-  if (const auto& head = *data_.head(); head.keys > 0 && may_sweep_ && !data_.is_sweeping() &&
-                                        data_.clock().time_ms() >= head.sweep_at_ms + offset_ms)
+  if (const auto& head = *data_.head();
+      head.keys > 0 && may_sweep_ && !data_.is_sweeping() &&
+      (data_.clock().time_ms() >= head.sweep_at_ms + offset_ms || data_.wants_key_filter()))
     data_.begin_sweep(pause);
 }
 

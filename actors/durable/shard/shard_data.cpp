@@ -62,6 +62,13 @@ store_job shard_data::take_job() {
   mailboxes_.write(next_);
   actors_.write(changes);
   answers_.write(changes);
+  // From now on the cache may drop these answers, and only the filters keep their keys from counting as new.
+  for (const auto& [key, value] : changes) {
+    if (stored_keys_ && key.front() == answers_prefix)
+      stored_keys_->add(key);
+    if (sweep_ && key.front() == answers_prefix)
+      sweep_->seen().add(key);
+  }
   letters_.write(changes);
   outbox_.refill(next_);
   agenda_.refill(next_);
@@ -80,6 +87,7 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
       actors_.take_loaded(key, value);
     } else if (key.front() == answers_prefix) {
       answers_.take_loaded(key, value);
+      vain_loads_ += value ? 0U : 1U;
     } else if (key.front() == head_prefix) {
       head_ = value ? decode<head_record>(*value) : head_record{};
       is_head_damaged_ = !head_;
@@ -118,10 +126,20 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
 
 void shard_data::take_keys(const record_page& page) {
   const auto keys_before = head_->keys;
-  if (!sweep_->take_page(page, clock_, answers_, *head_, next_))
+  if (!sweep_->take_page(page, clock_, answers_, *head_, next_)) {
+    stored_keys_ = std::move(sweep_->seen());
+    uncounted_keys_ = sweep_->uncounted();
     sweep_.reset();
+    vain_loads_ = 0;
+  }
   if (!sweep_ || head_->keys != keys_before)
     change_head();
+}
+
+shard_data::answers_entry* shard_data::answers(const std::string& key, time_point now) {
+  if (stored_keys_ && !answers_.entries().contains(key) && !stored_keys_->may_contain(key))
+    answers_.overwrite(key);
+  return answers_.find(key, next_, now);
 }
 
 void shard_data::limit_memory(std::size_t actors_max) {

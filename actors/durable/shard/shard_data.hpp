@@ -70,7 +70,12 @@ public:
   /// Leaves the timers of these actors and kinds in the store. Otherwise they could fill the window of the
   /// agenda, and stall all later timers for as long as a handler is blocked.
   void set_blocked(std::set<actor_name> names);
-  void begin_sweep(std::chrono::milliseconds pause) { sweep_.emplace(pause); }
+  void begin_sweep(std::chrono::milliseconds pause) { sweep_.emplace(pause, head_->keys + uncounted_keys_); }
+  /// Whether the loads that a new key_filter would have saved have cost as much as the sweep that builds it.
+  bool wants_key_filter() const {
+    const auto keys = head_->keys + uncounted_keys_;
+    return keys <= key_filter::keys_max && vain_loads_ > 2 + keys / 8;
+  }
   bool is_sweeping() const { return sweep_.has_value(); }
   void fill_indexes(time_point now) {
     if (filler_.advance(actors_, mailboxes_.list().paused, next_, now))
@@ -100,7 +105,7 @@ public:
   const head_record* head() const { return head_ ? &*head_ : nullptr; }
   bool is_head_damaged() const { return is_head_damaged_; }
   actor_entry* actor(const std::string& key, time_point now) { return actors_.find(key, next_, now); }
-  answers_entry* answers(const std::string& key, time_point now) { return answers_.find(key, next_, now); }
+  answers_entry* answers(const std::string& key, time_point now);
   letter_entry* letter_at(const std::string& key, time_point now) { return letters_.find(key, next_, now); }
   // A turn pins the records that it needs at its end by raising their `pins`. These two return them.
   actor_entry& unpin_actor(const std::string& key) { return actors_.unpin(key); }
@@ -179,6 +184,9 @@ private:
   frame_cache frames_;
   std::vector<std::pair<std::uint64_t, std::string>> ended_flows_;
   std::optional<key_sweep> sweep_;
+  std::optional<key_filter> stored_keys_; // Empty until the first sweep has ended.
+  std::uint64_t vain_loads_ = 0;     // The loads of answers since the last sweep that have found nothing.
+  std::uint64_t uncounted_keys_ = 0; // As of the last sweep.
   shard_clock clock_;
 };
 

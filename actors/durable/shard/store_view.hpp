@@ -85,7 +85,8 @@ public:
       entries_.erase(key);
   }
 
-  /// Returns an empty record without a load. The caller must mark it as changed.
+  /// Returns an empty record without a load. Unless the store lacks the record, the caller must mark it as
+  /// changed.
   entry& overwrite(const std::string& key) {
     auto& found = *entries_.try_emplace(key).first;
     note_erased(key);

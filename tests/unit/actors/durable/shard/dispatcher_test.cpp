@@ -147,6 +147,43 @@ TEST_CASE("dispatcher: a sweep erases the keys that have expired, and no other",
   CHECK(on.turns == 1'002);
 }
 
+TEST_CASE("dispatcher: after a sweep, new keys need no load, and all repeats are still known",
+          "[unit][durable]") {
+  dispatching on;
+  std::int64_t made = 0;
+  const auto add_keys = [&](std::int64_t until) {
+    while (++made < until)
+      REQUIRE(number_of(on.add(1, {"", 1}, std::to_string(made))) == made);
+    --made;
+  };
+  add_keys(500);
+  CHECK(on.data.wants_key_filter());
+  for (int sweep = 0; sweep < 5; ++sweep) {
+    on.data.begin_sweep(20min);
+    on.data.take_result(on.disk.run(on.data.take_job()));
+    REQUIRE(on.data.is_sweeping());
+    add_keys(made + 10); // The first of these may lie in the page that has been read.
+    on.data.forget_wants();
+    on.data.drop_unused(time_point::max());
+    for (std::int64_t key = 1; key <= made; ++key)
+      REQUIRE(number_of(on.add(1, {"", 1}, std::to_string(key))) == key);
+  }
+  CHECK_FALSE(on.data.wants_key_filter());
+  CHECK(on.rules.can_answer(on.data, attempt_of(1, letter_with(NoteT{"", 1}), "new"), on.now));
+}
+
+TEST_CASE("key filter: at its largest size, it knows each key, and takes few others for known",
+          "[unit][durable]") {
+  key_filter filter{100 * key_filter::keys_max};
+  std::array<std::uint64_t, 2> found{};
+  for (std::uint64_t key = 0; key < key_filter::keys_max; ++key)
+    filter.add(std::to_string(key));
+  for (std::uint64_t key = 0; key < 2 * key_filter::keys_max; ++key)
+    found.at(key / key_filter::keys_max) += filter.may_contain(std::to_string(key)) ? 1U : 0U;
+  CHECK(found[0] == key_filter::keys_max);
+  CHECK((found[1] > found[0] / 50 && found[1] < found[0] / 25));
+}
+
 TEST_CASE("dispatcher: a key that is used again while its page is read stays", "[unit][durable]") {
   dispatching on;
   on.add(1, {"", 1}, "key");
