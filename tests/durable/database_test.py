@@ -158,6 +158,12 @@ class Writers(DatabaseCase):
         wait_until_even([self.worker.start(self.bank).wait_until_ready()])
         self.deposit_to_all()
 
+    def test_a_busy_worker_gives_connections_back_to_a_server_that_has_few_left(self):
+        self.assertIn(3, (self.deposit_to_all() for _ in range(30)))
+        self.server.sql("ALTER ROLE bank CONNECTION LIMIT 2")
+        self.assertIn(1, (self.deposit_to_all() for _ in range(100)))
+        expect(self.worker.metric("failed_commits_total"), 0)
+
     def test_idle_connections_close_and_one_is_enough(self):
         self.assertTrue(any(self.deposit_to_all() > 1 for _ in range(30)))
         eventually(lambda: expect(self.connections(), 1))

@@ -150,7 +150,11 @@ TEST_CASE("postgres store: each writer notices the lost commit of another one", 
                            "UPDATE troupe_records SET value = 'kept'"));
 
   CHECK(commit(third, epoch, "late") == commit_outcome::unknown);
+  constexpr auto newest_sql =
+    "SELECT max(backend_start) FROM pg_stat_activity WHERE backend_type = 'client backend'";
+  const auto newest = admin.run(newest_sql).value();
   CHECK(now.commit(epoch, {{"k", "late"}}) == commit_outcome::unknown);
+  CHECK(admin.run(newest_sql).value() != newest); // The first writer has left what may be a former primary.
   CHECK(commit(second, epoch, "late") == commit_outcome::fenced);
   CHECK(now.load("k") == "kept");
   CHECK(commit(third, now.claim("a").epoch, "later") == commit_outcome::done);

@@ -82,6 +82,16 @@ constexpr auto evict_frozen_sql = R"(
     AND pid = ANY(ARRAY(SELECT pid FROM pg_locks WHERE relation = 'troupe_leases'::regclass
                                                    AND mode IN ('RowShareLock', 'RowExclusiveLock'))))";
 
+// Returns a row if at least a quarter of the connections are free: those of the server, the role and the
+// database. A limit of -1 stands for none.
+constexpr auto has_spare_connections_sql = R"(
+  SELECT 1 FROM pg_roles, pg_database, (
+    SELECT count(datname), count(*) FILTER (WHERE usename = session_user), count(*) FILTER (WHERE datname = current_database())
+    FROM pg_stat_activity) used(of_server, of_role, of_database)
+  WHERE rolname = session_user AND datname = current_database()
+    AND of_server <= 0.75 * (current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int)
+    AND (rolconnlimit < 0 OR of_role <= 0.75 * rolconnlimit) AND (datconnlimit < 0 OR of_database <= 0.75 * datconnlimit))";
+
 // ---- records
 
 // Writes the changes of each commit whose lease still has the given epoch, and returns the places of those

@@ -59,6 +59,9 @@ struct shared_by_writers {
   std::shared_mutex generation_guard;
   std::atomic<std::uint64_t> failures = 0; ///< The further writers connect again when this count changes.
   std::atomic<bool> is_reader_lost = false;
+  /// A further writer has reached a server that lacks commits. The first writer then connects again, or it
+  /// could go on committing to a former primary that still runs.
+  std::atomic<bool> has_server_changed = false;
 };
 
 class postgres_store final : public actor_store {
@@ -188,6 +191,18 @@ public:
   bool connect() override {
     if (const auto failures = shared_->failures.load(); std::exchange(seen_failures_, failures) != failures)
       connection_.close();
+    // A further connection only adds speed, but the one that it takes could keep another worker from
+    // starting.
+    if (connection_.now() >= next_count_) {
+      if (const auto spare = connection_.run(has_spare_connections_sql); !spare || spare->empty()) {
+        complain("connections",
+                 "this busy worker does without a further connection: " +
+                   (spare ? "fewer than a quarter of the allowed ones are free" : spare.error().text));
+        connection_.close();
+        return false;
+      }
+      next_count_ = connection_.now() + std::chrono::seconds{2};
+    }
     return connection_.connect().has_value();
   }
   void disconnect() override { connection_.close(); }
@@ -205,6 +220,8 @@ private:
 
   /// Runs a statement from postgres_bookmarks::marking().
   result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters) {
+    if (writer_ == 0 && shared_->has_server_changed.exchange(false))
+      connection_.close();
     const auto sent = marks_.mark(std::move(parameters), connection_.now());
     auto rows = connection_.run(sql.c_str(), sent.parameters);
     if (rows && !rows->empty())
@@ -213,6 +230,7 @@ private:
       return judge(std::move(rows));
     drop_other_connections();
     if (writer_ != 0) { // The shards now claim new epochs, which makes the first writer check its server.
+      shared_->has_server_changed = true;
       complain("loss", "a further connection has reached a server that lacks commits of this process");
       return unexpected(store::store_errc::io_failed);
     }
@@ -365,6 +383,7 @@ private:
   const std::shared_ptr<shared_by_writers> shared_;
   const std::size_t writer_;
   std::uint64_t seen_failures_ = 0;
+  time_point next_count_{}; // When a further writer next counts the connections of the server.
   std::shared_ptr<std::atomic<bool>> is_reader_lost_{shared_, &shared_->is_reader_lost};
   std::map<std::string, time_point> quiet_until_;
   postgres_bookmarks marks_{shared_->history, writer_, connection_.now()};
