@@ -36,6 +36,7 @@ struct simulation {
   duration delay_max;
   std::size_t loaded_max; ///< How many stored actors each shard keeps in memory.
   std::shared_ptr<simulation_observer> observer = nullptr;
+  std::size_t routers = 1;
 };
 
 /// The service of a node that runs alone. For a worker of a cluster, see leases/cluster_interface.hpp.

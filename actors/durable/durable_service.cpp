@@ -15,10 +15,10 @@
 #include "actors/durable/store/memory_store.hpp"
 #include "actors/durable/store/postgres_store.hpp"
 #include "actors/durable/threads/turn_loop.hpp"
+#include "actors/durable/threads/usable_cores.hpp"
 #include "actors/runtime/state_interface.hpp"
 
 #include <fmt/format.h>
-#include <sched.h>
 
 namespace troupe::durable {
 namespace {
@@ -26,7 +26,8 @@ namespace {
 void announce(const worker_state& service, const membership& before, const membership& now) {
   // The router of a client has published the plan itself.
   if (service.settings.link && !service.settings.is_client && before.plan != now.plan)
-    post(service.addresses.router, plan_changed{now.plan});
+    for (const auto& router : service.addresses.routers)
+      post(router, plan_changed{now.plan});
   if (before.plan != now.plan || before.controller_epoch != now.controller_epoch ||
       before.refusal != now.refusal || before.self.shards != now.self.shards)
     service.settings.changed();
@@ -117,16 +118,19 @@ constexpr std::size_t http_threads_max = 64;
 /// With a larger default, a dozen workers could use up the 100 connections that PostgreSQL usually allows.
 constexpr std::size_t usual_writers_max = 4;
 
-/// The cores that this process may use. Those of the machine can be far more, as in a container.
-std::size_t usable_cores() {
-  cpu_set_t cores;
-  return static_cast<std::size_t>(::sched_getaffinity(0, sizeof cores, &cores) == 0 ? CPU_COUNT(&cores)
-                                                                                    : CPU_SETSIZE);
+/// In these settings, 0 stands for a share of the cores.
+thread_counts threads_for(const section_values& with, bool has_link) {
+  const auto cores = usable_cores();
+  const auto given_or = [&](const char* name, std::size_t share, std::size_t least, std::size_t most) {
+    return with.number(name) != 0 ? with.number(name) : std::clamp(share, least, most);
+  };
+  return {.http = given_or("http_threads", cores / 2, 2, 8),
+          .writers = given_or("store_connections", cores / 2, 2, usual_writers_max),
+          .routers = has_link ? given_or("routers", cores / 4, 1, 4) : 1};
 }
 
-/// Returns a setting, in which 0 stands for half of the cores.
-std::size_t or_half_of_cores(std::size_t given, std::size_t most) {
-  return given != 0 ? given : std::clamp<std::size_t>(usable_cores() / 2, 2, most);
+std::string router_name(std::size_t number) {
+  return number == 0 ? "router" : fmt::format("router-{}", number + 1);
 }
 
 void make_addresses(worker_state& service) {
@@ -141,7 +145,8 @@ void make_addresses(worker_state& service) {
   if (std::ranges::any_of(service.settings.kinds, [](const kind& each) { return !each.indexes.empty(); }))
     address(service.addresses.queries, "queries");
   address(service.addresses.keeper, "leases");
-  address(service.addresses.router, "router");
+  for (std::size_t number = 0; number < service.settings.threads.routers; ++number)
+    address(service.addresses.routers.emplace_back(), router_name(number));
   for (std::size_t id = 0; id < service.statuses.size(); ++id)
     address(service.addresses.shards.emplace_back(), fmt::format("shard-{}", id));
 }
@@ -151,11 +156,14 @@ service_parts parts_of(const worker_pointer& service) {
   // When an actor restarts, so do those behind it. A new store's actor has lost the jobs that the shards wait
   // for, and new shards need the leases that a new keeper claims.
   parts.supervision.plan = strategy::rest_for_one;
-  parts.children = {
-    make_store(service, 0), make_shards(service), make_keeper(service),
-    make_child({"router"}, service->addresses.router, [service](auto& system, const auto& context) {
-      return spawn_router(system, context, service);
-    })};
+  parts.children = {make_store(service, 0), make_shards(service), make_keeper(service)};
+  // The first router comes last, so it restarts with any other one, and ends the calls which that one has
+  // lost.
+  for (auto number = service->addresses.routers.size(); number-- > 0;)
+    parts.children.push_back(make_child({router_name(number)}, service->addresses.routers[number],
+                                        [service, number](auto& system, const auto& context) {
+                                          return spawn_router(system, context, service, number);
+                                        }));
   if (service->addresses.queries) // New shards take back the queries that this actor has lost.
     parts.children.insert(parts.children.begin() + 1, make_queries(service));
   for (auto writer = service->addresses.writers.size() - 1; writer > 0; --writer)
@@ -228,8 +236,8 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
                     .for_shards = options,
                     .handler_threads = with.number("handler_threads"),
                     .task_threads = with.number("task_threads"),
-                    .http_threads = or_half_of_cores(with.number("http_threads"), 8),
-                    .store_writers = or_half_of_cores(with.number("store_connections"), usual_writers_max),
+                    .threads = simulated ? thread_counts{.routers = simulated->routers}
+                                         : threads_for(with, cluster.link != nullptr),
                     .around = *std::move(around),
                     .link = cluster.link,
                     .changed = cluster.changed,
@@ -268,7 +276,7 @@ worker_state::worker_state(worker_settings fixed, std::shared_ptr<actor_store> r
   : settings(std::move(fixed)), statuses(settings.for_shards.shards),
     code(std::make_shared<user_code>(settings.kinds, settings.for_shards.shards, settings.around)),
     handlers(start_handlers(settings, code)),
-    store(std::make_unique<guarded_store>(std::move(records), settings.store_writers)),
+    store(std::make_unique<guarded_store>(std::move(records), settings.threads.writers)),
     cluster(std::make_unique<shared_membership>(
       [this](const membership& before, const membership& now) { announce(*this, before, now); })),
     client(std::make_unique<call_client>(*this)) {}
@@ -323,6 +331,11 @@ service clustered_service(std::vector<kind> kinds, cluster_options cluster,
        "connections to PostgreSQL that commit at the same time under load; 0: half of the cores, from 2 to 4",
        number{0}}
        .range(0, bookmarks::writers_max),
+     setting{"routers",
+             "actors that share the traffic with the other processes of a cluster; 0: a quarter of the "
+             "cores, from 1 to 4",
+             number{0}}
+       .range(0, shared_routes::routers_max),
      setting{"break_flows",
              "start even if this program cannot replay some open flows, which then become stuck", false}},
     [kinds, cluster, simulated](const service_links& links, const section_values& with,

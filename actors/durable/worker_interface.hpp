@@ -71,6 +71,12 @@ struct watches_paused {};
 using router_handle =
   handle<takes<deadline_added>, takes<watches_paused>, takes<mail_waiting>, takes<plan_changed>>;
 
+struct thread_counts {
+  std::size_t http = 1;
+  std::size_t writers = 1;
+  std::size_t routers = 1;
+};
+
 /// What is fixed when the service is made.
 struct worker_settings {
   service_links links;
@@ -82,8 +88,7 @@ struct worker_settings {
   shard_options for_shards;
   std::size_t handler_threads = 0; ///< 0 stands for the number of cores.
   std::size_t task_threads = 0;
-  std::size_t http_threads = 1;
-  std::size_t store_writers = 1;
+  thread_counts threads = {};
   surroundings around = {};
   /// The way to other processes. Null if the node runs alone.
   std::shared_ptr<worker_link> link = nullptr;
@@ -108,7 +113,7 @@ struct worker_addresses {
   queries_handle queries = {};            ///< Null if no kind has an index.
   std::vector<shard_handle> shards = {};
   keeper_handle keeper = {};
-  router_handle router = {};
+  std::vector<router_handle> routers = {}; ///< The first one also watches the deadlines.
 };
 
 /// Owns the parts that the service's actors and their callers share, so that these parts survive restarts of
@@ -141,7 +146,7 @@ child make_queries(const worker_pointer& service);
 child make_shards(const worker_pointer& service);
 child make_keeper(const worker_pointer& service);
 router_handle spawn_router(caf::actor_system& system, const node_context& context,
-                           const worker_pointer& service);
+                           const worker_pointer& service, std::size_t number);
 std::vector<metric> metrics_of(worker_state& service);
 std::vector<api_route> durable_routes(const worker_pointer& service);
 std::vector<api_route> cut_routes(const worker_pointer& service);

@@ -19,11 +19,21 @@ struct gateway_state {
   static inline const char* name = "gateway";
   gateway_state() = default;
 
+  /// Returns an unused id that belongs to the router with the fewest channels.
+  durable::channel_id next_id() const {
+    const auto routers = watchers.size();
+    std::vector<std::size_t> loads(routers);
+    for (const auto& [channel, other] : channels->gateways)
+      ++loads[durable::router_of(channel, routers)];
+    return (last_id / routers + 1) * routers +
+           static_cast<std::size_t>(std::ranges::min_element(loads) - loads.begin());
+  }
+
   durable::channel_id channel_of(const gateway_handle& other) {
-    const auto [known, is_new] = ids.try_emplace(other.address(), last_id + 1);
+    const auto [known, is_new] = ids.try_emplace(other.address());
     if (is_new) {
       const std::scoped_lock lock{channels->guard};
-      channels->gateways[++last_id] = other;
+      channels->gateways[known->second = last_id = next_id()] = other;
       self->monitor(other);
     }
     return known->second;
@@ -36,7 +46,7 @@ struct gateway_state {
     std::unique_lock lock{channels->guard};
     channels->gateways.erase(known.mapped());
     lock.unlock();
-    send(self, watcher, durable::channel_closed{known.mapped()});
+    send(self, watchers.of(known.mapped()), durable::channel_closed{known.mapped()});
     for (const auto& [address, channel] : std::map{dialled})
       if (channel == known.mapped())
         dial_later(address);
@@ -49,7 +59,8 @@ struct gateway_state {
     connect<gateway_handle>(
       self, *through, *place,
       [this, address](const gateway_handle& other) {
-        send(self, watcher, durable::channel_opened{dialled[address] = channel_of(other), address});
+        const auto channel = dialled[address] = channel_of(other);
+        send(self, watchers.of(channel), durable::channel_opened{channel, address});
       },
       [this, address](const std::string&) { dial_later(address); });
   }
@@ -67,7 +78,7 @@ struct gateway_state {
   gateway_inside::pointer self = nullptr;
   const plane* through = nullptr;
   random_stream rng{0};
-  durable::link_watcher watcher;
+  durable::link_watchers watchers;
   controller_handle controller;
   call_taker relay;
   std::set<std::string> wanted;
@@ -102,9 +113,8 @@ gateway_inside::behavior_type gateway_actor(self_ptr<gateway_inside, gateway_sta
           },
           [&state, self](durable::packet& content) {
             const auto sender = caf::actor_cast<gateway_handle>(self->current_sender());
-            if (content && sender)
-              send(self, state.watcher,
-                   durable::packet_arrived{state.channel_of(sender), std::move(content)});
+            if (const auto channel = content && sender ? state.channel_of(sender) : 0; channel != 0)
+              send(self, state.watchers.of(channel), durable::packet_arrived{channel, std::move(content)});
           },
           [&state](const gateway_change& change) { change.apply(state); }};
 }
@@ -115,11 +125,11 @@ gateway_link::gateway_link(caf::actor_system& system, const node_context& contex
   : channels_(std::make_shared<channel_table>()),
     actor_(spawn(system, context, gateway_actor, &through, channels_)) {}
 
-void gateway_link::watch(durable::link_watcher watcher) {
-  post(actor_, gateway_change{[watcher = std::move(watcher)](gateway_state& state) {
-         state.watcher = watcher;
+void gateway_link::watch(durable::link_watcher watcher, std::size_t number, std::size_t count) {
+  post(actor_, gateway_change{[watcher = std::move(watcher), number, count](gateway_state& state) {
+         state.watchers.set(watcher, number, count);
          for (const auto& [address, channel] : state.dialled)
-           if (channel != 0)
+           if (channel != 0 && durable::router_of(channel, count) == number)
              troupe::send(state.self, watcher, durable::channel_opened{channel, address});
        }});
 }

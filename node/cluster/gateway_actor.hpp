@@ -25,7 +25,7 @@ public:
   void stop() const { end_and_wait(actor_); }
   gateway_handle address() const { return actor_; }
 
-  void watch(durable::link_watcher watcher) override;
+  void watch(durable::link_watcher watcher, std::size_t number, std::size_t count) override;
   void keep(std::set<std::string> addresses) override;
   void send(durable::channel_id channel, durable::packet content) override;
 

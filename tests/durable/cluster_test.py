@@ -199,6 +199,14 @@ class Moves(ClusterCase):
         expect(workers[1].get("notebook/victim")["state"], {"count": 2})
 
 
+class MovesWithRouters(Moves):
+    """Each peer has a router of its own, and one router has none."""
+
+    def setUp(self):
+        self.enterContext(mock.patch.dict(os.environ, TROUPE_DURABLE_ROUTERS="3"))
+        super().setUp()
+
+
 class Upgrades(ClusterCase):
     def replace(self, worker):
         worker.stop()

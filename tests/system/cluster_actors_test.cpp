@@ -106,7 +106,7 @@ TEST_CASE("cluster: calls that are larger together than a frame go in several pa
 struct old_and_new_worker final : durable::worker_link {
   static constexpr durable::channel_id to_old = 1, to_new = 2;
 
-  void watch(durable::link_watcher router) override {
+  void watch(durable::link_watcher router, std::size_t, std::size_t) override {
     watcher = std::move(router);
     post(watcher, durable::channel_opened{to_old, "old:1"});
   }

@@ -36,7 +36,7 @@ bool can_answer_calls(const service_host& host) {
 
 std::size_t http_threads_of(const service_host& host) {
   const auto* const running = std::any_cast<worker_pointer>(host.handles_of(service_name));
-  return running == nullptr ? 1 : (*running)->settings.http_threads;
+  return running == nullptr ? 1 : (*running)->settings.threads.http;
 }
 
 } // namespace troupe::durable

@@ -10,10 +10,16 @@
 
 #include <fmt/format.h>
 
+#include <bit>
+
 namespace troupe::durable {
 namespace {
 
 constexpr auto wrong_timeout_text = "the timeout must be more than 0, and at most an hour";
+
+std::size_t first_router_in(unsigned bits) {
+  return bits == 0 ? 0 : static_cast<std::size_t>(std::countr_zero(bits));
+}
 
 bool keeps_subject(const std::vector<kind>& kinds, const call_request& request) {
   const auto* const of = find_kind(kinds, request.message.to.kind);
@@ -29,10 +35,10 @@ call_client::call_client(worker_state& service)
     calls_(settings_.for_shards.shards, settings_.for_shards.session, make_hooks()) {}
 
 template <class Item>
-void call_client::mail(std::vector<Item> router_outbox::mail::* list, Item item) {
-  if (settings_.link && outbox_.add(list, std::move(item))) {
+void call_client::mail(std::size_t router, std::vector<Item> router_outbox::mail::* list, Item item) {
+  if (settings_.link && routes_.outbox(router).add(list, std::move(item))) {
     const trace_scope none{{}};
-    post(addresses_.router, mail_waiting{});
+    post(addresses_.routers[router], mail_waiting{});
   }
 }
 
@@ -64,14 +70,17 @@ open_calls::hooks call_client::make_hooks() {
   return {[this](shard_id shard) { wake(shard); },
           [this](time_point at) {
             const trace_scope none{{}};
-            post(addresses_.router, deadline_added{at});
+            post(addresses_.routers.front(), deadline_added{at});
           },
           [this](open_calls::callback done, call_outcome outcome, std::optional<time_point> begun) {
             if (begun)
               count(outcome, *begun);
             call_back(std::move(done), std::move(outcome));
           },
-          [this](remote_answer answer) { mail(&router_outbox::mail::answers, std::move(answer)); },
+          [this](remote_answer answer) {
+            const auto router = router_of(answer.channel, settings_.threads.routers);
+            mail(router, &router_outbox::mail::answers, std::move(answer));
+          },
           [this](const attempt& call, std::string flow, open_calls::callback done, time_point begun) {
             await_open_flow(call.request->message.to, std::move(flow), call.deadline,
                             [weak = service_.weak_from_this(), table = call.request->message.table,
@@ -140,7 +149,7 @@ log_feeds::hooks call_client::make_feed_hooks() {
                      service->client->feeds().end(place, outcome);
                  });
           },
-          [this] { post(addresses_.router, watches_paused{}); }};
+          [this] { post(addresses_.routers.front(), watches_paused{}); }};
 }
 
 void call_client::find(call_request&& query, duration timeout, open_calls::callback&& done) {
@@ -153,20 +162,24 @@ void call_client::find(call_request&& query, duration timeout, open_calls::callb
   call(static_cast<shard_id>(shard), std::move(query), timeout, std::move(done));
 }
 
+/// Without a route, nobody is woken. The router that finds one then looks for the calls by itself.
 void call_client::route(shard_id with_calls) {
-  mail(&router_outbox::mail::shards, with_calls);
+  for (auto routers = routes_.routers_for(with_calls); routers != 0; routers &= routers - 1)
+    mail(first_router_in(routers), &router_outbox::mail::shards, with_calls);
 }
 
 void call_client::route(transfer messages) {
-  mail(&router_outbox::mail::transfers, std::move(messages));
+  const auto router = first_router_in(routes_.routers_for(messages.to));
+  mail(router, &router_outbox::mail::transfers, std::move(messages));
 }
 
 void call_client::route(const receipt& received) {
-  mail(&router_outbox::mail::receipts, received);
+  mail(first_router_in(routes_.routers_for(received.to)), &router_outbox::mail::receipts, received);
 }
 
 void call_client::refuse(call_error error, open_calls::callback done) {
-  if (const auto why = error.code == call_errc::unavailable ? why_given_up(addresses_.router) : std::nullopt)
+  if (const auto why =
+        error.code == call_errc::unavailable ? why_given_up(addresses_.routers.front()) : std::nullopt)
     error.text += ": " + *why;
   ++counters_.endings.local().at(static_cast<std::size_t>(error.code));
   if (service_.handlers)

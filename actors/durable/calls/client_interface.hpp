@@ -4,7 +4,7 @@
 // not have the shard, the router. Thread-safe. Only for actors/durable.
 #pragma once
 
-#include "actors/durable/calls/open_calls.hpp"
+#include "actors/durable/calls/shared_routes.hpp"
 #include "actors/durable/events/log_feeds.hpp"
 #include "actors/durable/worker_interface.hpp"
 #include "actors/runtime/histogram.hpp"
@@ -35,37 +35,6 @@ struct call_counters {
   histogram seconds{{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}};
   /// How many calls have ended in each way, indexed like call_endings.
   per_thread<std::array<std::atomic<std::uint64_t>, call_endings.size()>> endings;
-};
-
-/// Collects what the router has to send to other processes. All that gathers here until the router runs goes
-/// out in one packet for each process, which is far cheaper than a packet for each item. The outbox has no
-/// limit of its own: the limits on open calls and on the shards' windows bound it.
-class router_outbox {
-public:
-  struct mail {
-    std::vector<shard_id> shards; ///< The shards for which calls wait in open_calls.
-    std::vector<remote_answer> answers;
-    std::vector<transfer> transfers;
-    std::vector<receipt> receipts;
-  };
-
-  /// Returns true for the first item since take(). The caller must then wake the router.
-  template <class Item>
-  bool add(std::vector<Item> mail::* list, Item item) {
-    const std::scoped_lock lock{guard_};
-    (waiting_.*list).push_back(std::move(item));
-    return !std::exchange(is_woken_, true);
-  }
-  mail take() {
-    const std::scoped_lock lock{guard_};
-    is_woken_ = false;
-    return std::exchange(waiting_, {});
-  }
-
-private:
-  std::mutex guard_;
-  mail waiting_;
-  bool is_woken_ = false;
 };
 
 class call_client {
@@ -102,7 +71,7 @@ public:
 
   // ---- for the shards, the router and the metrics
   open_calls& calls() { return calls_; }
-  router_outbox::mail take_mail() { return outbox_.take(); }
+  shared_routes& routes() { return routes_; }
   /// Returns a new number for each start of the router. Other processes see in it that the router has lost
   /// the packets in its mailbox, and send their calls again.
   std::uint64_t begin_router_run() { return ++router_runs_; }
@@ -113,7 +82,7 @@ private:
   log_feeds::hooks make_feed_hooks();
   void refuse(call_error error, open_calls::callback done);
   template <class Item>
-  void mail(std::vector<Item> router_outbox::mail::* list, Item item);
+  void mail(std::size_t router, std::vector<Item> router_outbox::mail::* list, Item item);
   void wake(shard_id shard);
   void count(const call_outcome& outcome, time_point begun);
   void await_open_flow(actor_name actor, std::string flow, time_point deadline, open_calls::callback done);
@@ -124,7 +93,7 @@ private:
   call_counters counters_;
   open_calls calls_;
   log_feeds feeds_{make_feed_hooks()};
-  router_outbox outbox_;
+  shared_routes routes_{settings_.threads.routers, settings_.for_shards.shards};
   std::atomic<std::uint64_t> router_runs_{0};
 };
 

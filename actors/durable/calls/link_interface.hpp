@@ -29,13 +29,27 @@ struct packet_arrived {
 };
 using link_watcher = handle<takes<channel_opened>, takes<channel_closed>, takes<packet_arrived>>;
 
-/// Any thread may call these methods. None may block, as one router serves all calls and deadlines.
+/// The routers of one process.
+class link_watchers {
+public:
+  void set(link_watcher router, std::size_t number, std::size_t count) {
+    all_.resize(count, link_watcher{});
+    all_[number] = std::move(router);
+  }
+  const link_watcher& of(channel_id channel) const { return all_[router_of(channel, all_.size())]; }
+  std::size_t size() const { return all_.size(); }
+
+private:
+  std::vector<link_watcher> all_{link_watcher{}};
+};
+
+/// Any thread may call these methods. None may block, as a router serves many calls and deadlines.
 class worker_link {
 public:
   virtual ~worker_link() = default;
-  /// Replaces the watcher. The new one is first told of the open channels, or a restarted router would know
-  /// none.
-  virtual void watch(link_watcher watcher) = 0;
+  /// Replaces one of `count` watchers. The new one is first told of its open channels, or a restarted router
+  /// would know none.
+  virtual void watch(link_watcher watcher, std::size_t number, std::size_t count) = 0;
   /// From now on, the link dials these addresses whenever it has no channel to them.
   virtual void keep(std::set<std::string> addresses) = 0;
   virtual void send(channel_id channel, packet content) = 0;

@@ -108,8 +108,14 @@ bool open_calls::take(shard_id shard, std::uint64_t run, std::size_t count, std:
 
 void open_calls::hand_over(shard_id shard, channel_id to, std::vector<attempt>& calls) {
   auto& from = queues_.at(shard);
-  const std::scoped_lock lock{from.guard};
+  std::unique_lock lock{from.guard};
   collect(from, to, SIZE_MAX, calls);
+  lock.unlock();
+  std::erase_if(calls, [&](const attempt& call) {
+    if (call.session != session_)
+      end(shard, {call.entry, call.tries, std::nullopt});
+    return call.session != session_;
+  });
 }
 
 bool open_calls::collect(call_queue& from, channel_id holder, std::size_t count,
@@ -123,8 +129,6 @@ bool open_calls::collect(call_queue& from, channel_id holder, std::size_t count,
     });
   from.lowest_open = lowest == from.calls.end() ? from.last_entry : lowest->first;
   const auto add_attempt = [&](open_call& call) {
-    // The router returns the calls of other processes before it forwards any.
-    TROUPE_ASSERT(call.caller == nobody || holder == own_shard);
     call.holder = holder;
     ++call.latest.tries;
     if (call.caller == nobody)

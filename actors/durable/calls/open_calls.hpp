@@ -20,6 +20,10 @@ namespace troupe::durable {
 /// A connection to another process. It is never 0. No number is used again, or an answer for a closed
 /// connection could go to another process.
 using channel_id = std::uint64_t;
+/// Returns the number of the router to which the channel belongs.
+constexpr std::size_t router_of(channel_id channel, std::size_t routers) {
+  return channel % routers;
+}
 
 /// How an attempt of another process has ended. `ended.entry` is the call's number in that process.
 struct remote_answer {
@@ -58,8 +62,8 @@ public:
   /// must then come back by itself, as it is not woken for them. An earlier run of the shard's actor gets no
   /// calls: it is ending, and would take them along.
   bool take(shard_id shard, std::uint64_t run, std::size_t count, std::vector<attempt>& calls);
-  /// Gives the router all waiting calls, to send them on this channel. Call return_remote_calls() before: the
-  /// calls of other processes are never passed on.
+  /// Gives the router all waiting calls, to send them on this channel. A router with another plan may
+  /// have admitted calls of other processes. Those are returned, and never passed on.
   void hand_over(shard_id shard, channel_id to, std::vector<attempt>& calls);
   /// Ends the call, or lets it wait again if there is no outcome. The end of an earlier attempt is ignored,
   /// as a later one may still be running.

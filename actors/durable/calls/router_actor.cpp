@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The actor that sends calls and messages to the workers that own their shards, and takes those of other
-// processes (docs/protocols/cluster.md, "Calls"). It also ends the calls whose time is up. While it does not
-// run, new calls fail at once, because nobody would end them.
+// processes (docs/protocols/cluster.md, "Calls"). Several routers can share the channels. The first one also
+// ends the calls whose time is up. While that one does not run, new calls fail at once, because nobody would
+// end them.
 #include "actors/durable/worker_interface.hpp"
 
 #include "actors/durable/calls/client_interface.hpp"
@@ -36,25 +37,29 @@ public:
   call_router(const call_router&) = delete;
   call_router& operator=(const call_router&) = delete;
   ~call_router() {
-    if (service_)
+    if (service_ && number_ == 0)
       calls().set_closed(true);
   }
 
-  void start(router_inside::pointer self, const node_context& context, worker_pointer service) {
+  void start(router_inside::pointer self, const node_context& context, worker_pointer service,
+             std::size_t number) {
     self_ = self;
+    number_ = number;
     context_ = context;
     service_ = std::move(service);
     run_ = service_->client->begin_router_run();
     new_fields_ = service_->settings.new_fields;
     awaits_new_fields_ = service_->settings.is_client;
-    calls().set_closed(false);
-    end_late_calls();
-    service_->client->feeds().retry(); // The last run may have ended during the pause.
+    if (number == 0) {
+      calls().set_closed(false);
+      end_late_calls();
+      service_->client->feeds().retry(); // The last run may have ended during the pause.
+    }
     if (!service_->settings.link)
       return;
-    service_->settings.link->watch(link_watcher{self});
+    service_->settings.link->watch(link_watcher{self}, number, service_->settings.threads.routers);
     adopt(service_->cluster->latest().plan);
-    if (!service_->settings.is_client)
+    if (!service_->settings.is_client && number == 0)
       check_links();
   }
 
@@ -82,7 +87,8 @@ public:
     for (const auto& each : plan_->members)
       if (is_peer(each) && (!each.has_loopback_address() || each.machine == service_->settings.self.machine))
         addresses.insert(each.address);
-    service_->settings.link->keep(std::move(addresses));
+    if (number_ == 0)
+      service_->settings.link->keep(std::move(addresses));
     // Takes back the calls from workers that are now gone or cut off. Otherwise those calls would wait until
     // the channel closes, although their shards have a new owner.
     for (const auto& each : plan_->members)
@@ -120,7 +126,7 @@ public:
   // ---- packets
 
   void flush() {
-    auto mail = service_->client->take_mail();
+    auto mail = shared().outbox(number_).take();
     // The bookmarks are read after the mail was taken, so they cover all commits that the mail comes from. If
     // the store has lost such a commit, the message has an older generation, and is_covered() drops it.
     own_marks_ = history() != nullptr ? history()->own() : bookmarks::of_generation{};
@@ -151,9 +157,10 @@ public:
       send_draft(channel, draft);
     drafts_.clear();
     // A leaving worker may stop once every process that talks to it has the plan without its shards.
-    if (service_->cluster->is_leaving &&
-        std::ranges::all_of(
-          last_headers_, [this](const auto& each) { return each.second.plan_version >= plan_->version; }) &&
+    auto known = plan_->version;
+    for (const auto& [channel, header] : last_headers_)
+      known = std::min(known, header.plan_version);
+    if (shared().note_known_plan(number_, known) == plan_->version && service_->cluster->is_leaving &&
         service_->cluster->plan_known_to_all.exchange(plan_->version) != plan_->version)
       service_->settings.changed();
   }
@@ -205,6 +212,7 @@ private:
     send_after(self_, asker{self_}, delay, resume{std::move(work)});
   }
   open_calls& calls() const { return service_->client->calls(); }
+  shared_routes& shared() const { return service_->client->routes(); }
   /// Makes the next flush() send a packet on this channel, even an empty one. From its header, the peer
   /// learns this process's identity, its run and its plan's version, and whether it wants the plan.
   void queue_header(channel_id channel) { drafts_.try_emplace(channel); }
@@ -243,15 +251,23 @@ private:
         return each.standing == standing::other_build && is_peer(each) && channel_to(each) == 0;
       });
     for (shard_id shard = 0; shard < static_cast<shard_id>(routes_.size()); ++shard) {
-      if (is_own(shard))
+      if (is_own(shard)) {
+        shared().set_route(number_, shard, false);
         continue;
+      }
       calls().return_remote_calls(shard);
       if (const auto* owner = plan_->owner_of(shard); owner != nullptr && is_peer(*owner))
         routes_[shard] = channel_to(*owner);
       if (spares_old_workers && level_of(routes_[shard]) == 0)
         routes_[shard] = 0;
+      shared().set_route(number_, shard, routes_[shard] != 0);
       forward_calls(shard);
     }
+    std::set<std::uint64_t> reached;
+    for (const auto& each : plan_->members)
+      if (channel_to(each) != 0)
+        reached.insert(each.process);
+    shared().set_reached(number_, std::move(reached));
     flush();
   }
 
@@ -262,7 +278,7 @@ private:
     std::map<std::uint64_t, time_point> missing;
     links_broken broken;
     for (const auto& each : plan_->members)
-      if (is_peer(each) && channel_to(each) == 0) {
+      if (is_peer(each) && !shared().is_reached(each.process)) {
         const auto since = missing_since_.try_emplace(each.process, now).first->second;
         missing.emplace(each.process, since);
         if (now - since >= unreachable_after)
@@ -410,6 +426,7 @@ private:
   router_inside::pointer self_ = nullptr;
   node_context context_{nullptr, nullptr, random_stream{0}, {}};
   worker_pointer service_;
+  std::size_t number_ = 0;
   std::uint64_t run_ = 0;
   std::optional<time_point> next_look_;
   std::shared_ptr<const cluster_plan> plan_ = std::make_shared<const cluster_plan>();
@@ -432,9 +449,10 @@ private:
 };
 
 router_inside::behavior_type durable_router_actor(self_ptr<router_inside, call_router> self,
-                                                  node_context context, const worker_pointer& service) {
+                                                  node_context context, const worker_pointer& service,
+                                                  std::size_t number) {
   auto& state = self->state;
-  state.start(self, context, service);
+  state.start(self, context, service, number);
   return {[&state](deadline_added deadline) { state.look_at_deadlines(deadline.at); },
           [&state](watches_paused) { state.retry_watches(); },
           [&state](mail_waiting) { state.flush(); },
@@ -448,8 +466,8 @@ router_inside::behavior_type durable_router_actor(self_ptr<router_inside, call_r
 } // namespace
 
 router_handle spawn_router(caf::actor_system& system, const node_context& context,
-                           const worker_pointer& service) {
-  return spawn(system, context, durable_router_actor, service);
+                           const worker_pointer& service, std::size_t number) {
+  return spawn(system, context, durable_router_actor, service, number);
 }
 
 } // namespace troupe::durable

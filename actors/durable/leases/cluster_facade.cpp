@@ -25,14 +25,14 @@ cluster_member cluster_member::client(const service_links& links, std::shared_pt
                     .is_client = true,
                     .seeds = std::move(seeds)},
     nullptr);
-  service->addresses.router = spawn_router(*links.system, links.context.named("router"), service);
+  service->addresses.routers = {spawn_router(*links.system, links.context.named("router"), service, 0)};
   return cluster_member{service};
 }
 
 void cluster_member::stop_client() const {
   const auto ended = std::make_shared<std::promise<void>>();
-  service_->addresses.router->attach_functor([ended] { ended->set_value(); });
-  ask_to_stop(service_->addresses.router);
+  service_->addresses.routers.front()->attach_functor([ended] { ended->set_value(); });
+  ask_to_stop(service_->addresses.routers.front());
   ended->get_future().wait();
   // The router's destructor closes the calls, too, but it may run later. Callbacks should be over when
   // this function returns, but one that blocks must not keep the program from ending.

@@ -384,10 +384,11 @@ workload_kind calls_kind() {
       links = std::make_shared<switchboard>(of.at->world(), keys.lost_answers, rng.split("links"),
                                             of.database->watch);
     const auto name = node_name(of.self);
-    of.services.push_back(
-      durable::clustered_service(lab_kinds(of.database->upgrades[of.self]),
-                                 {{name, 0, name}, links->plug_in(name, of.nodes->id(of.self)), store},
-                                 {{store, keys.shards, keys.store_delay, loaded_max, of.database->watch}}));
+    const std::size_t routers = rng.split("routers").below(3) == 0 ? 2 : 1;
+    of.services.push_back(durable::clustered_service(
+      lab_kinds(of.database->upgrades[of.self]),
+      {{name, 0, name}, links->plug_in(name, of.nodes->id(of.self)), store},
+      {{store, keys.shards, keys.store_delay, loaded_max, of.database->watch, routers}}));
   };
   return calls;
 }

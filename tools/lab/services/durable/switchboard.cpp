@@ -16,10 +16,11 @@ public:
     use([this](line_end&) { board_->unplug(address_); });
   }
 
-  void watch(durable::link_watcher watcher) override {
+  void watch(durable::link_watcher watcher, std::size_t number, std::size_t count) override {
     use([&](line_end& own) {
-      own.watcher = std::move(watcher);
-      own.announced.clear();
+      own.watchers.set(std::move(watcher), number, count);
+      std::erase_if(own.announced,
+                    [&](auto channel) { return durable::router_of(channel, count) == number; });
       board_->dial(address_);
     });
   }
@@ -64,7 +65,7 @@ void switchboard::unplug(const std::string& address) {
   const auto own = ends_.find(address);
   if (own == ends_.end())
     return;
-  own->second.watcher = durable::link_watcher{};
+  own->second.watchers = {};
   for (const auto& [other, channel] : std::map{own->second.channels})
     close(channel);
   ends_.erase(own);
@@ -80,7 +81,7 @@ void switchboard::dial(const std::string& address) {
     }
     if (const auto open = own.channels.find(other);
         open != own.channels.end() && own.announced.insert(open->second).second)
-      post(own.watcher, durable::channel_opened{open->second, other});
+      post(own.watchers.of(open->second), durable::channel_opened{open->second, other});
   }
 }
 
@@ -129,7 +130,7 @@ void switchboard::deliver(durable::channel_id channel) {
 void switchboard::arrive(const line_end& at, durable::channel_id channel, durable::packet content) {
   ++carried_.packets;
   carried_.bytes += content.view().size();
-  post(at.watcher, durable::packet_arrived{channel, std::move(content)});
+  post(at.watchers.of(channel), durable::packet_arrived{channel, std::move(content)});
 }
 
 void switchboard::close(durable::channel_id channel) {
@@ -138,7 +139,7 @@ void switchboard::close(durable::channel_id channel) {
     auto& end = ends_.at(addresses.at(side));
     end.channels.erase(addresses.at(1 - side));
     end.announced.erase(channel);
-    post(end.watcher, durable::channel_closed{channel});
+    post(end.watchers.of(channel), durable::channel_closed{channel});
   }
 }
 

@@ -35,7 +35,7 @@ private:
   struct line_end {
     peer_id node;
     const plug* owner;
-    durable::link_watcher watcher = durable::link_watcher{};
+    durable::link_watchers watchers = {};
     std::set<std::string> wanted = {};
     std::map<std::string, durable::channel_id> channels = {}; ///< by the other address
     std::set<durable::channel_id> announced = {};

@@ -209,6 +209,10 @@ TEST_CASE("open_calls: the call of another process is answered or returned, neve
   SECTION("the shard has moved") {
     on.calls.return_remote_calls(0);
   }
+  SECTION("a router with another plan wants to forward it") {
+    REQUIRE(on.call());
+    CHECK(on.hand_over().session == on.calls.session());
+  }
   SECTION("the worker stops") {
     on.calls.set_closed(true);
   }
