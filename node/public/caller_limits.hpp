@@ -7,6 +7,7 @@
 #include "node/public/public_settings.hpp"
 
 #include <mutex>
+#include <unordered_map>
 
 namespace troupe {
 
@@ -126,7 +127,7 @@ public:
 private:
   const public_settings& with_;
   std::mutex guard_;
-  std::map<std::string, std::shared_ptr<caller_account>> accounts_;
+  std::unordered_map<std::string, std::shared_ptr<caller_account>> accounts_;
   std::size_t sweep_at_ = 0;
 };
 

@@ -70,8 +70,8 @@ void http_answer::start(http_response what, options how, std::function<void(afte
     head.append("Content-Length: ")
       .append(std::to_string(sized ? what.file->size : what.body.size()))
       .append("\r\n");
-  for (const auto& [name, value] : what.headers)
-    head += fmt::format("{}: {}\r\n", one_line(name), one_line(value));
+  for (auto& [name, value] : what.headers)
+    head.append(one_line(std::move(name))).append(": ").append(one_line(std::move(value))).append("\r\n");
   head += "\r\n";
   if ((!streamed && !sized) || how.bare)
     return write(std::move(head), empty || how.bare ? "" : std::move(what.body), {}, &http_answer::finish);
