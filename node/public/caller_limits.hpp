@@ -64,8 +64,8 @@ struct caller_account {
 
   usage_budget traffic;
   usage_budget messages; ///< Limits the bytes that the caller gives to actors, which may store them.
-  usage_budget
-    unreported; ///< Comes back more slowly, so that it also notices a caller who stays just within the limit.
+  /// This budget is a tenth of `messages`, so even a caller who stays within the limit can use it up.
+  usage_budget unreported;
   std::atomic<time_point> next_report;
   std::atomic<std::uint64_t> calls = 0;
   std::atomic<std::uint64_t> streams = 0;

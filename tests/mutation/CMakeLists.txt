@@ -22,7 +22,7 @@ function(troupe_mutation name)
     target_compile_options(mutant_${name} PRIVATE -O0)
     set_target_properties(mutant_${name} PROPERTIES UNITY_BUILD OFF) # the check of the syntax generates no mutants
     add_test(NAME "mutation: ${name} is caught" COMMAND mutant_${name} ${of_CHECK})
-    set_tests_properties("mutation: ${name} is caught" PROPERTIES PASS_REGULAR_EXPRESSION "FAILED:\n  CHECK")
+    set_tests_properties("mutation: ${name} is caught" PROPERTIES PASS_REGULAR_EXPRESSION "FAILED:\n  (CHECK|REQUIRE)")
   else()
     target_link_libraries(mutant_${name} PRIVATE troupe_main)
     add_test(NAME "mutation: ${name} is caught"
@@ -109,6 +109,9 @@ troupe_mutation(repeats_undetected SOURCE actors/durable/shard/repeated_calls.cp
 troupe_mutation(idempotency_key_ignored SOURCE actors/durable/shard/repeated_calls.cpp
   FIND "first != kept.answers.end()" REPLACE "first != kept.answers.end() && !has_key"
   SCENARIO durable-crashes CHECK exactly-once SEEDS 20)
+troupe_mutation(new_key_misses_filter SOURCE actors/durable/shard/shard_data.cpp
+  FIND "sweep_->seen().add(key)" REPLACE "sweep_->seen()"
+  UNIT_TEST actors/durable/shard/dispatcher_test.cpp CHECK "dispatcher: after a sweep*")
 # One bad durable actor harms only itself: by a slow handler, a flood on a link, a hanging task, or a wrong clock.
 troupe_mutation(slow_handler_stops_shard SOURCE actors/durable/shard/turn_scheduler.cpp
   FIND "++of_kind >= shard_turns_max" REPLACE "++of_kind >= 1"

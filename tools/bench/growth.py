@@ -185,11 +185,11 @@ def readers(scene: Scene) -> Grow:
     return grow
 
 
-def flows(scene: Scene) -> Grow:
+def flows(scene: Scene, key: str = "k{}") -> Grow:
     api = scene.example("shop")
     post_each(api, "durable/stock/tea/Restock", lambda _: b'{"count":1000000}', range(1))
     order = b'{"item":"tea","count":1,"approve_within_ms":86400000}'
-    return partial(post_each, api, "durable/order/k{}/Buy", lambda _: order)
+    return partial(post_each, api, f"durable/order/{key}/Buy", lambda _: order)
 
 
 def connections(scene: Scene) -> Grow:
@@ -227,6 +227,7 @@ SERVICES: dict[str, tuple[Callable[[Scene], Grow], int]] = {
     "entries": (lambda scene: open_room(scene)[1], 10_000),
     "readers": (readers, 1_000),
     "flows": (flows, 10_000),
+    "actor_flows": (partial(flows, key="one"), 99),
     "connections": (connections, 200),
 }
 
