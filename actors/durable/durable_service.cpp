@@ -125,6 +125,7 @@ thread_counts threads_for(const section_values& with, bool has_link) {
     return with.number(name) != 0 ? with.number(name) : std::clamp(share, least, most);
   };
   return {.http = given_or("http_threads", cores / 2, 2, 8),
+          .handlers = given_or("handler_threads", cores, 1, shard_count),
           .writers = given_or("store_connections", cores / 2, 2, usual_writers_max),
           .routers = has_link ? given_or("routers", cores / 4, 1, 4) : 1};
 }
@@ -234,7 +235,6 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
                     .self = cluster.self,
                     .owner = owner,
                     .for_shards = options,
-                    .handler_threads = with.number("handler_threads"),
                     .task_threads = with.number("task_threads"),
                     .threads = simulated ? thread_counts{.routers = simulated->routers}
                                          : threads_for(with, cluster.link != nullptr),
@@ -259,12 +259,12 @@ std::unique_ptr<handler_pool> start_handlers(const worker_settings& settings,
                                              const std::shared_ptr<user_code>& code) {
   if (settings.simulated)
     return nullptr;
-  auto pool = std::make_unique<handler_pool>(handler_pool::options{
-    settings.handler_threads != 0 ? settings.handler_threads : std::min(usable_cores(), shard_count),
-    [context = settings.links.context](const std::string& why) {
-      context.line(log_level::error, "a callback has failed: " + why);
-    },
-    code});
+  auto pool = std::make_unique<handler_pool>(
+    handler_pool::options{settings.threads.handlers,
+                          [context = settings.links.context](const std::string& why) {
+                            context.line(log_level::error, "a callback has failed: " + why);
+                          },
+                          code});
   for (auto& loop : code->loops)
     loop.run_on(*pool, *code);
   return pool;
@@ -323,17 +323,17 @@ service clustered_service(std::vector<kind> kinds, cluster_options cluster,
              "tasks that run at the same time; each kind also gets its share of them while others hang",
              number{16}}
        .range(1, 1'024),
-     setting{"http_threads",
-             "threads of the HTTP API, and of the public port; 0: half of the cores, from 2 to 8", number{0}}
+     setting{"http_threads", "threads of the HTTP API, and of the public port; 0: half of the cores (2 to 8)",
+             number{0}}
        .range(0, http_threads_max),
      setting{
        "store_connections",
-       "connections to PostgreSQL that commit at the same time under load; 0: half of the cores, from 2 to 4",
+       "connections to PostgreSQL that commit at the same time under load; 0: half of the cores (2 to 4)",
        number{0}}
        .range(0, bookmarks::writers_max),
      setting{"routers",
              "actors that share the traffic with the other processes of a cluster; 0: a quarter of the "
-             "cores, from 1 to 4",
+             "cores (1 to 4)",
              number{0}}
        .range(0, shared_routes::routers_max),
      setting{"break_flows",

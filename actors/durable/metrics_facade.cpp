@@ -57,6 +57,16 @@ void add_tasks_by_kind(const user_code& code, std::vector<metric>& all) {
   all.insert(all.end(), running.begin(), running.end());
 }
 
+void add_parallelism(const thread_counts& threads, std::vector<metric>& all) {
+  for (const auto& [setting, value] : {std::pair{"http_threads", threads.http},
+                                       {"handler_threads", threads.handlers},
+                                       {"store_connections", threads.writers},
+                                       {"routers", threads.routers}}) {
+    all.push_back(gauge("parallelism", "values in effect of the settings that follow the cores", value));
+    all.back().labels = {{"setting", setting}};
+  }
+}
+
 } // namespace
 
 std::vector<metric> metrics_of(worker_state& service) {
@@ -119,6 +129,7 @@ std::vector<metric> metrics_of(worker_state& service) {
                           {{"outcome", call_endings.at(i).name}}));
   add_turns_by_kind(service, all);
   add_tasks_by_kind(*service.code, all);
+  add_parallelism(service.settings.threads, all);
   return all;
 }
 

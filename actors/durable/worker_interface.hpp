@@ -73,6 +73,7 @@ using router_handle =
 
 struct thread_counts {
   std::size_t http = 1;
+  std::size_t handlers = 1;
   std::size_t writers = 1;
   std::size_t routers = 1;
 };
@@ -86,7 +87,6 @@ struct worker_settings {
   /// The name under which the store knows this process as the holder of leases. It differs for each start.
   std::string owner = {};
   shard_options for_shards;
-  std::size_t handler_threads = 0; ///< 0 stands for the number of cores.
   std::size_t task_threads = 0;
   thread_counts threads = {};
   surroundings around = {};

@@ -29,12 +29,18 @@ http_response turned_down(unsigned status, std::string_view why) {
   return response;
 }
 
-/// One customer has a whole /64 of IPv6, so only that part of an address counts.
+/// One customer has a whole /64 of IPv6, so only that part of an address counts. A port on [::] sees IPv4
+/// callers as ::ffff:192.0.2.1, which an operator would never write into `blocked`.
 std::string network_of(const std::string& address) {
   in6_addr six{};
-  return ::inet_pton(AF_INET6, address.c_str(), &six) == 1 && !IN6_IS_ADDR_V4MAPPED(&six)
-           ? to_hex(byte_view{six.s6_addr}.first(8))
-           : address;
+  if (::inet_pton(AF_INET6, address.c_str(), &six) != 1)
+    return address;
+  const std::span octets{six.s6_addr};
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  if (IN6_IS_ADDR_V4MAPPED(&six))
+    return ::inet_ntop(AF_INET, octets.last(4).data(), text.data(), INET6_ADDRSTRLEN);
+  std::ranges::fill(octets.last(8), std::uint8_t{0});
+  return ::inet_ntop(AF_INET6, &six, text.data(), INET6_ADDRSTRLEN);
 }
 
 /// The claim lets shards and handlers tell such callers apart. One of them could otherwise use up the limits
@@ -285,7 +291,7 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
   if (sort == message) {
     const auto now = context_.clock->now();
     (*permit)->charge_message(record_bytes + announced.value_or(0), now);
-    if ((*permit)->is_report_due(now))
+    if ((*permit)->is_report_due(now) && !blocked_.contains(identity->account))
       context_.line(log_level::warn,
                     printable(identity->account) + " sends more than a tenth of public.daily_mb in a day");
   }

@@ -25,6 +25,13 @@ std::string canonical_origin(std::string_view given) {
   return origin;
 }
 
+/// A range of addresses, or too much of a line from the log, would silently block nobody.
+bool names_one_caller(std::string_view name) {
+  const bool is_range = name.find_first_not_of("0123456789abcdefABCDEF.:/") == std::string_view::npos &&
+                        name.find('/', name.find_first_of(".:")) != std::string_view::npos;
+  return !is_range && !name.starts_with("subject ") && !name.starts_with("address ");
+}
+
 expected<void, explained> check_site(const public_settings& with) {
   if (std::error_code ignored; !std::filesystem::is_directory(with.site, ignored))
     return unexpected(explained{fmt::format("public.site: {} is no folder", with.site)});
@@ -48,6 +55,10 @@ expected<void, explained> check_public_section(const section_values& values) {
         each != "*" &&
         (host == std::string::npos || each.find_first_of("/*?#, ", host + 3) != std::string::npos))
       return wrong(fmt::format("origins: '{}' is no origin, such as https://shop.example", each));
+  for (const auto& each : with.blocked)
+    if (!names_one_caller(each))
+      return wrong(
+        fmt::format("blocked: '{}' is no single subject or address, such as ada or 192.0.2.1", each));
   if (with.keys.empty() != with.tokens.issuer.empty() || with.keys.empty() != with.tokens.audience.empty())
     return wrong(fmt::format("{} is missing: tokens need keys, issuer and audience",
                              with.keys.empty()            ? "keys"

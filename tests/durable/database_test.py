@@ -165,6 +165,7 @@ class Writers(DatabaseCase):
         expect(self.worker.metric("failed_commits_total"), 0)
 
     def test_idle_connections_close_and_one_is_enough(self):
+        expect([self.worker.metric("parallelism", each) for each in ("store_connections", "http_threads")], [3, 4])
         self.assertTrue(any(self.deposit_to_all() > 1 for _ in range(30)))
         eventually(lambda: expect(self.connections(), 1))
         self.server.sql("ALTER ROLE bank CONNECTION LIMIT 1")

@@ -186,6 +186,8 @@ class Settings(PublicCase):
             ("key", self.folder / "other.key"),
             ("audience", ""),
             ("origins", ["a.test"]),
+            ("blocked", ["192.0.2.0/24"]),
+            ("blocked", ["subject ada"]),
         ]
         wrong += [("keys", "http://127.0.0.1/keys"), ("site", self.folder), ("site", self.folder / "none")]
         for name, value in wrong + [("keys", self.folder / file) for file in ("weak", "many", "none", "site.pem")]:
@@ -517,9 +519,10 @@ class Limits(PublicCase):
         for token in (BOB, ADA, ADA):
             self.ask(token, "POST", "desk/common/Receipt", {"id": "a" * 100_000})
         expect(self.node.wait_for_line(r"subject (\w+) sends more than a tenth"), "ada")
-        self.restart(blocked=["ada", "2001:db8::1"], anonymous=True, behind_proxy=True)
+        self.restart(blocked=["ada", "2001:db8::", "192.0.2.1"], anonymous=True, behind_proxy=True)
         expect([self.show(each)[0] for each in (ADA, None, BOB)] + [self.events(ADA).status], [403, 200, 200, 403])
-        self.assert_error(self.ask(None, "POST", "desk/common/Show", None, {"X-Forwarded-For": "2001:db8::2"}), 403)
+        for address, status in {"2001:db8::2": 403, "::ffff:192.0.2.1": 403, "::ffff:192.0.2.2": 200}.items():
+            expect(self.ask(None, "POST", "desk/common/Show", None, {"X-Forwarded-For": address})[0], status)
 
     def test_callers_without_a_token_have_their_flows_by_address_and_leave_room(self):
         self.restart(anonymous=True, behind_proxy=True)

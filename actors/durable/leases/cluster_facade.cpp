@@ -5,6 +5,7 @@
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
 #include "actors/durable/threads/handler_pool.hpp"
+#include "actors/durable/threads/usable_cores.hpp"
 #include "actors/durable/worker_interface.hpp"
 
 #include <future>
@@ -21,6 +22,7 @@ cluster_member cluster_member::client(const service_links& links, std::shared_pt
     worker_settings{.links = links,
                     .self = {.name = {}, .process = session, .machine = std::move(machine)},
                     .for_shards = {0, shard_count, session},
+                    .threads = {.handlers = std::min(usable_cores(), shard_count)},
                     .link = std::move(link),
                     .is_client = true,
                     .seeds = std::move(seeds)},
