@@ -36,6 +36,21 @@ class DatabaseCase(ClusterCase):
         self.addCleanup(lambda: worker.kill())
         return worker
 
+    def start_pooler(self, server):
+        """Returns a function that gives the URL of the pool with a mode."""
+        program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin")
+        settings = server.folder / "pool.ini"
+        (server.folder / "users").write_text('"postgres" ""\n"bank" ""\n')
+        pools = (f"{mode} = host={server.folder} dbname=postgres pool_mode={mode} pool_size=3\n" for mode in POOL_MODES)
+        settings.write_text(
+            f"[databases]\n{''.join(pools)}"
+            + f"[pgbouncer]\nunix_socket_dir = {server.folder}\nauth_type = trust\nauth_file = {server.folder}/users\n"
+        )
+        owner = (server.folder / "data").stat()  # the pooler refuses to run as root, too
+        pool = subprocess.Popen([program, "-q", settings], user=owner.st_uid, group=owner.st_gid)
+        self.addCleanup(lambda: (pool.kill(), pool.wait()))
+        return lambda mode: server.url.replace("/postgres?", f"/{mode}?") + "&port=6432"
+
 
 class Rollbacks(DatabaseCase):
     def open_accounts(self):
@@ -163,6 +178,32 @@ class Writers(DatabaseCase):
         self.server.sql("ALTER ROLE bank CONNECTION LIMIT 2")
         self.assertIn(1, (self.deposit_to_all() for _ in range(100)))
         expect(self.worker.metric("failed_commits_total"), 0)
+
+    def test_a_busy_worker_lets_another_client_into_a_full_pool(self):
+        self.worker.stop()
+        self.worker.store = self.start_pooler(self.server)("session").replace("//postgres", "//bank")
+        wait_until_even([self.worker.start(self.bank).wait_until_ready()])
+        self.assertIn(3, (self.deposit_to_all() for _ in range(30)))
+        other = self.enterContext(subprocess.Popen(["psql", "-Xqc", "BEGIN", self.worker.store]))
+        self.addCleanup(other.kill)
+        self.assertTrue(any(self.deposit_to_all() and other.poll() == 0 for _ in range(100)))
+
+    def test_a_damaged_key_fails_no_other_call(self):
+        path, one = "account/ada/Deposit", {"amount": 1}
+        self.worker.call(path, one, "old")
+        self.worker.stop()
+        self.server.sql("""
+            SET ROLE bank;
+            CREATE TABLE damaged AS SELECT key FROM troupe_records WHERE get_byte(key, 0) = ascii('r');
+            CREATE FUNCTION is_intact(bytea) RETURNS bool LANGUAGE plpgsql AS
+              'BEGIN IF $1 IN (TABLE damaged) THEN RAISE data_corrupted; END IF; RETURN true; END';
+            CREATE POLICY checksums ON troupe_records USING (is_intact(key));
+            ALTER TABLE troupe_records ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY""")
+        wait_until_even([self.worker.start(self.bank).wait_until_ready()])
+        self.assertIn("the store is damaged", str(self.worker.post(path, one, "old")))
+        for total in range(2, 12):  # So many new keys begin a sweep, which meets the damage.
+            expect(self.worker.call(path, one, str(total)), {"total": total})
+        eventually(lambda: self.assertIn("keys cannot be erased", self.worker.log.read_text()))
 
     def test_idle_connections_close_and_one_is_enough(self):
         expect([self.worker.metric("parallelism", each) for each in ("store_connections", "http_threads")], [3, 4])
@@ -303,18 +344,7 @@ class Servers(DatabaseCase):
 
     def test_a_pool_for_transactions_is_refused_and_one_for_sessions_works(self):
         server = self.start_server()
-        program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin")
-        settings = server.folder / "pool.ini"
-        (server.folder / "users").write_text('"postgres" ""\n')
-        pools = (f"{mode} = host={server.folder} dbname=postgres pool_mode={mode}\n" for mode in POOL_MODES)
-        settings.write_text(
-            f"[databases]\n{''.join(pools)}"
-            + f"[pgbouncer]\nunix_socket_dir = {server.folder}\nauth_type = trust\nauth_file = {server.folder}/users\n"
-        )
-        owner = (server.folder / "data").stat()  # the pooler refuses to run as root, too
-        pool = subprocess.Popen([program, "-q", settings], user=owner.st_uid, group=owner.st_gid)
-        self.addCleanup(lambda: (pool.kill(), pool.wait()))
-        url = lambda mode: server.url.replace("/postgres?", f"/{mode}?") + "&port=6432"  # noqa: E731
+        url = self.start_pooler(server)
         worker = self.lone_worker(url("transaction"))
         self.assertIn("pooler in transaction mode", self.refusal_of(worker))
         expect(run("psql", "-XAt", "-c", "SHOW enable_seqscan", url("transaction")), "on\n")

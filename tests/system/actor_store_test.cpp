@@ -160,6 +160,19 @@ TEST_CASE("postgres store: each writer notices the lost commit of another one", 
   CHECK(commit(third, now.claim("a").epoch, "later") == commit_outcome::done);
 }
 
+TEST_CASE("postgres store: a damaged page only fails the commit that writes to it", "[system][durable]") {
+  const store_scene now{"postgres"};
+  REQUIRE(now.server->connect().run_script(R"(
+    CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE index_corrupted; END';
+    CREATE TRIGGER fails AFTER INSERT ON troupe_records FOR EACH ROW WHEN (NEW.shard = 2) EXECUTE FUNCTION fail())"));
+  std::vector<shard_commit> group;
+  for (shard_id shard = 1; shard <= 3; ++shard)
+    group.push_back({shard, now.claim("a", shard).epoch, {{"k", "new"}}});
+  using enum commit_outcome;
+  CHECK(now.store->commit(group) == std::vector{done, unknown, done});
+  CHECK(now.load("k") == "new");
+}
+
 TEST_CASE("shared store: processes fence each other, also after the table has grown", "[system][durable]") {
   store_scene now{"embedded"};
   CHECK(now.commit(now.claim("alone").epoch, {{"k", "in the log"}}) == commit_outcome::done);

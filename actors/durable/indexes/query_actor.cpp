@@ -5,6 +5,7 @@
 
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/indexes/index_search.hpp"
+#include "actors/durable/shard/shared_status.hpp"
 #include "actors/durable/store/guarded_store.hpp"
 
 namespace troupe::durable {

@@ -205,7 +205,8 @@ expected<void, sql_error> postgres_connection::refuse_pooler() {
   if (!own)
     return unexpected(own.error());
   // A proxy announces a process id of its own invention.
-  if (*own == sql_rows{{std::to_string(::PQbackendPID(link_.get()))}})
+  is_behind_pooler_ = *own != sql_rows{{std::to_string(::PQbackendPID(link_.get()))}};
+  if (!is_behind_pooler_)
     return {};
   auto other = twin();
   if (const auto opened = other.log_in(); !opened)

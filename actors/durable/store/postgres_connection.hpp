@@ -74,8 +74,10 @@ public:
   postgres_connection twin() const {
     postgres_connection made{url_, name_, clock_};
     made.keeps_sessions_ = keeps_sessions_;
+    made.is_behind_pooler_ = is_behind_pooler_;
     return made;
   }
+  bool is_behind_pooler() const { return is_behind_pooler_; }
 
   // The following functions connect first if the connection is closed. An error does not mean that the
   // statement had no effect: the connection may have broken while the server went on to commit.
@@ -119,6 +121,7 @@ private:
   time_point used_at_{};
   // Whether refuse_pooler() has passed. That check needs a further connection, so it is not repeated.
   bool keeps_sessions_ = false;
+  bool is_behind_pooler_ = false;
 
   backoff pauses_;
   time_point next_try_{};

@@ -194,6 +194,9 @@ public:
     // A further connection only adds speed, but the one that it takes could keep another worker from
     // starting.
     if (connection_.now() >= next_count_) {
+      // The size of a pooler's pool is unknown. Connecting anew lets those go first who wait there.
+      if (connection_.is_behind_pooler())
+        connection_.close();
       if (const auto spare = connection_.run(has_spare_connections_sql); !spare || spare->empty()) {
         complain("connections",
                  "this busy worker does without a further connection: " +
@@ -265,17 +268,21 @@ private:
     constexpr std::string_view disk_full = "53100";
     constexpr std::string_view lock_not_available = "55P03";
     constexpr std::string_view no_such_table = "42P01";
+    constexpr std::string_view data_corrupted = "XX001";
+    constexpr std::string_view index_corrupted = "XX002";
     if (rows) {
       if (const auto warning = connection_.take_warning(); !warning.empty())
         complain("warnings", warning);
       return *std::move(rows);
     }
-    // Whatever has broken one connection may have broken the others, too, which would fail a later commit.
-    drop_other_connections();
     const auto& state = rows.error().state;
     const auto text =
       state == no_such_table ? "its tables are gone, so this process waits for a restore" : rows.error().text;
     complain(text, text);
+    if (state == data_corrupted || state == index_corrupted)
+      return unexpected(store::store_errc::record_damaged);
+    // Whatever has broken one connection may have broken the others, too, which would fail a later commit.
+    drop_other_connections();
     if (state == disk_full)
       marks_.note_full_disk(connection_);
     // A frozen client may hold the lock. The statement is not repeated here, as the caller tries again
@@ -288,8 +295,14 @@ private:
   /// Commits a group in which no shard appears twice.
   std::vector<commit_outcome> commit_together(std::span<const shard_commit> commits) {
     const bool only_checks = std::ranges::all_of(commits, &record_changes::empty, &shard_commit::changes);
-    return outcomes_of(commits, only_checks ? check_epochs_of(commits)
-                                            : write(sql_for().commit, commit_parameters(commits)));
+    auto owned = only_checks ? check_epochs_of(commits) : write(sql_for().commit, commit_parameters(commits));
+    if (owned || owned.error() != store::store_errc::record_damaged || commits.size() == 1)
+      return outcomes_of(commits, std::move(owned));
+    // The server has written nothing. The group is halved, so that a damaged page only fails the shards that
+    // write to it.
+    auto outcomes = commit_together(commits.first(commits.size() / 2));
+    std::ranges::copy(commit_together(commits.subspan(outcomes.size())), std::back_inserter(outcomes));
+    return outcomes;
   }
 
   result<sql_rows> check_epochs_of(std::span<const shard_commit> commits) {

@@ -281,8 +281,8 @@ private:
     return reads.size();
   }
 
-  /// Makes the reads one by one, so that damage among actors, entries, indexes or flows does not stop the
-  /// whole shard.
+  /// Makes the reads one by one, so that a damaged record does not stop the whole shard. Nor does a scan of
+  /// actors, entries, indexes or flows that meets damage.
   actor_store::result<read_records> read_around_damage(const shard_reads& wanted) const {
     auto& records = own_store();
     const auto stops_shard = [](const auto& read, const std::string& key) {
@@ -294,7 +294,7 @@ private:
     std::size_t size = 0;
     for (auto keys = wanted.loads; !keys.empty() && size < wanted.load_bytes_max; keys = keys.subspan(1)) {
       auto values = records.load(wanted.shard, keys.first(1));
-      if (stops_shard(values, keys.front()))
+      if (!values && values.error() != store::store_errc::record_damaged)
         return unexpected(values.error());
       const auto& value = found.values.emplace_back(values ? std::move(values->front()) : std::string{});
       size += value ? value->size() : 0;
