@@ -25,7 +25,7 @@ std::string canonical_origin(std::string_view given) {
   return origin;
 }
 
-/// A range of addresses, or too much of a line from the log, would silently block nobody.
+/// An entry such as "192.0.2.0/24" or "subject ada" matches no caller, and would silently block nobody.
 bool names_one_caller(std::string_view name) {
   const bool is_range = name.find_first_not_of("0123456789abcdefABCDEF.:/") == std::string_view::npos &&
                         name.find('/', name.find_first_of(".:")) != std::string_view::npos;

@@ -62,7 +62,7 @@ store_job shard_data::take_job() {
   mailboxes_.write(next_);
   actors_.write(changes);
   answers_.write(changes);
-  // From now on the cache may drop these answers, and only the filters keep their keys from counting as new.
+  // The filters need each written key, or a repeat would run again once the cache has dropped its answer.
   for (const auto& [key, value] : changes) {
     if (stored_keys_ && key.front() == answers_prefix)
       stored_keys_->add(key);

@@ -191,8 +191,7 @@ public:
   bool connect() override {
     if (const auto failures = shared_->failures.load(); std::exchange(seen_failures_, failures) != failures)
       connection_.close();
-    // A further connection only adds speed, but the one that it takes could keep another worker from
-    // starting.
+    // A further writer must leave spare connections on the server, or another worker might fail to start.
     if (connection_.now() >= next_count_) {
       // The size of a pooler's pool is unknown. Connecting anew lets those go first who wait there.
       if (connection_.is_behind_pooler())
