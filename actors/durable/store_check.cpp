@@ -3,6 +3,7 @@
 // store.
 #include "actors/durable/store_check.hpp"
 #include "actors/durable/flows/flow_check.hpp"
+#include "actors/durable/flows/flow_list.hpp"
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
@@ -113,6 +114,8 @@ private:
     const auto record = decode<state_record>(value);
     if (!record)
       return add_failure(actor, "damaged states");
+    if (record->has_flow_list && !has_whole_flow_list(shard, flow_list_key(key), *record))
+      add_failure(actor, "damaged lists of open flows");
     for (const auto& entry : record->indexed)
       index_sum_ += std::hash<std::string>{}(entry + actor.key);
     for (const auto& [name, collection] : record->collections)
@@ -145,6 +148,12 @@ private:
       add_failure(actor, "states that would lose the value of a deprecated field");
     else if (const auto why = exception_from([&] { check_indexed(*of, actor, *record, object.get()); }))
       add_failure(actor, "states that cannot be indexed", *why);
+  }
+
+  bool has_whole_flow_list(shard_id shard, const std::string& key, state_record actor) {
+    bool is_whole = false;
+    const auto add = [&](auto&, auto& list) { is_whole = add_flow_list(actor, list); };
+    return each_record(shard, {key, key + '\0', checked_page_bytes}, add) && is_whole;
   }
 
   /// The catalog cannot see that the code of an index has changed.

@@ -97,6 +97,15 @@ class Http(Shop):
         expect(late, (409, {"error": "not approved", "may_have_happened": True}))
         expect_taken(self.node, 1)
 
+    def test_many_flows_of_one_actor_survive_a_kill(self):
+        locations = [begin(self.node, "ada") for _ in range(50)]
+        self.kill_and_start()
+        expect(self.node.get("order/ada")["flows"], 50)
+        self.assertIn("flows 50", exits_with(0, self.program, "durable", "check", "--data", self.folder / "data").stdout)
+        self.node.call("order/ada/Approve")
+        eventually(lambda: [self.node.get(location) for location in locations])
+        expect(self.node.get("order/ada")["state"]["charged"], 50)
+
     def test_a_slow_flow_gives_its_address_and_a_repeat_joins_it(self):
         once = {"Idempotency-Key": "k"}
         with closing(self.node.connect()) as connection:

@@ -13,7 +13,6 @@ namespace {
 
 constexpr std::size_t flow_id_digits = 16;
 constexpr std::string_view running_flow_text = "it goes on as the flow ";
-constexpr std::string_view flow_timer_prefix = "troupe.flow ";
 
 flatbuffers::Offset<wire::DurableAnswer> add_outcome(record_builder& out,
                                                      const std::optional<call_outcome>& outcome) {
@@ -114,7 +113,7 @@ letter flow_letter(const actor_name& actor, flow_step wakes) {
 letter flow_timer(const actor_name& actor, flow_step wakes, std::uint64_t due_ms) {
   auto timer = flow_letter(actor, wakes);
   timer.role = wakes.step == 0 ? letter_role::cancel_timer : letter_role::timer;
-  timer.tag = std::string{flow_timer_prefix} + flow_id_text(wakes.flow);
+  timer.tag = flow_timer_name(wakes.flow);
   timer.from = actor;
   timer.time_ms = due_ms;
   return timer;

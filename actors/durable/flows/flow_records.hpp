@@ -44,6 +44,10 @@ letter flow_letter(const actor_name& actor, flow_step wakes);
 /// Returns that message as the flow's one timer. With the step 0, it returns the order that cancels the
 /// timer.
 letter flow_timer(const actor_name& actor, flow_step wakes, std::uint64_t due_ms);
+constexpr std::string_view flow_timer_prefix = "troupe.flow ";
+inline std::string flow_timer_name(std::uint64_t id) {
+  return std::string{flow_timer_prefix} + flow_id_text(id);
+}
 bool is_flow_timer(std::string_view name);
 /// Returns the timers that the actor has set itself, without a look at each of its many flows.
 decltype(state_record::timers) timers_without_flows(const state_record& actor);

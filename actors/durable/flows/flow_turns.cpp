@@ -205,11 +205,11 @@ private:
 
   /// Each flow sees the changes of those before it, so two flows cannot both find a lock free.
   void check_conditions() {
-    for (const auto id : std::set{watching_})
+    for (const auto id : flow_ids{watching_})
       if (!work_.frames->by_id.contains(id) && !changed_.contains(id))
         load_watcher(id);
     for (bool has_run = true; std::exchange(has_run, false);)
-      for (const auto id : std::set{watching_})
+      for (const auto id : flow_ids{watching_})
         has_run = check_conditions_of(id) || has_run;
   }
 
@@ -386,7 +386,7 @@ private:
   const actor_name& self_;
   turn_draft& draft_;
   bool is_strict_;
-  std::set<std::uint64_t> watching_; // The flows with an open condition, as of now.
+  flow_ids watching_; // The flows with an open condition, as of now.
   std::map<std::uint64_t, changed_flow> changed_;
   record_changes records_;
   std::size_t written_bytes_ = 0;

@@ -40,7 +40,7 @@ struct flow_work {
 
   std::uint64_t id = 0; ///< The flow that the message wakes. The shard has to set the id of a new flow.
   std::optional<flow_mode> mode = std::nullopt; ///< That flow's mode, if the flow is open.
-  std::set<std::uint64_t> watching = {};
+  flow_ids watching = {};
   state_record own_timers = {}; ///< Has the timers that count for timers_max.
   std::uint64_t kept_ms = 0;    ///< For the record of a new flow.
   bool lacks_room = false;      ///< The new flow has failed only because other flows are open.

@@ -43,7 +43,7 @@ call_outcome end_dead_letter(shard_data& data, const call_request& request, time
     auto* const actor =
       std::exchange(again.is_stopped, false) ? data.actor(actor_key(again.to), now) : nullptr;
     const bool restarts = actor != nullptr && !actor->is_damaged &&
-                          actor->record.timers.size() < timers_max &&
+                          timers_without_flows(actor->record).size() < timers_max &&
                           !actor->record.timers.contains(again.tag);
     again.time_ms =
       restarts || again.role == letter_role::task ? data.clock().time_ms() : data.clock().wall_ms();

@@ -83,8 +83,8 @@ store_job shard_data::take_job() {
 
 std::vector<std::string> shard_data::take_result(const job_result& result) {
   for (const auto& [key, value] : result.loaded)
-    if (key.front() == actor_prefix) {
-      actors_.take_loaded(key, value);
+    if (actor_cache::owns(key)) {
+      actors_.take_loaded(key, value, next_);
     } else if (key.front() == answers_prefix) {
       answers_.take_loaded(key, value);
       vain_loads_ += value ? 0U : 1U;
@@ -102,8 +102,8 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
       give_up(); // Without the list, new messages would overtake the parked ones.
     }
   for (const auto& key : result.left_out)
-    if (key.front() == actor_prefix)
-      actors_.cancel_load(key);
+    if (actor_cache::owns(key))
+      actors_.take_left_out(key, next_);
     else if (key.front() == answers_prefix)
       answers_.cancel_load(key);
     else if (key.front() !=
@@ -246,8 +246,10 @@ void shard_data::change_flows(const std::string& key, actor_entry& entry, flow_w
       entry.record.flow_guests.erase(record.id);
     else if (const auto guest = is_new ? guest_of(record.start) : 0; guest != 0)
       entry.record.flow_guests[record.id] = guest;
-    if (record.outcome ? open.erase(record.id) > 0 : std::exchange(open[record.id], mode) != mode || is_new)
+    if (record.outcome ? open.erase(record.id) > 0 : std::exchange(open[record.id], mode) != mode || is_new) {
+      note_changed_flow(entry.record, record.id);
       actors_.mark_changed(key, entry);
+    }
   }
 }
 
@@ -322,8 +324,10 @@ void shard_data::forget(const std::string& key, actor_entry& entry) {
   while (!actor.collections.empty())
     change_collection(key, entry, std::string{actor.collections.begin()->first}, {});
   set_indexed(actor, key, {}, next_.commit.changes);
-  if (entry.is_damaged)
+  if (entry.is_damaged) {
     filler_.purge(actor_with(key).kind, next_);
+    next_.commit.changes[flow_list_key(key)] = std::nullopt;
+  }
   actor.state.clear();
   actor.object = nullptr;
   entry.is_damaged = false;
@@ -334,11 +338,13 @@ void shard_data::set_timer(loaded_actor& actor, letter timer) {
   unwritten_bytes_ += timer.body.size();
   const auto serial = next_serial();
   actor.timers[timer.tag] = {timer.time_ms, serial};
+  note_changed_timer(actor, timer.tag);
   const auto key = timed_key(agenda_prefix, timer.time_ms, serial);
   agenda_.put(key, std::move(timer), next_);
 }
 
 void shard_data::cancel_timer(loaded_actor& actor, const std::string& name) {
+  note_changed_timer(actor, name);
   if (const auto timer = actor.timers.extract(name))
     agenda_.erase(timed_key(agenda_prefix, timer.mapped().due_ms, timer.mapped().serial), next_);
 }
@@ -349,6 +355,7 @@ void shard_data::timer_fired(const std::string& key, const letter& timer, actor_
   if (!lists_timer(entry.record, key, timer))
     return;
   entry.record.timers.erase(timer.tag);
+  note_changed_timer(entry.record, timer.tag);
   actors_.mark_changed(actor_key(timer.to), entry);
   if (timer.period_ms == 0 || !may_repeat)
     return;

@@ -7,6 +7,7 @@
 #include "actors/durable/collections/stored_entries.hpp"
 #include "actors/durable/flows/frame_cache.hpp"
 #include "actors/durable/indexes/index_filler.hpp"
+#include "actors/durable/shard/actor_cache.hpp"
 #include "actors/durable/shard/key_sweep.hpp"
 #include "actors/durable/shard/mailboxes.hpp"
 #include "actors/durable/shard/stored_tasks.hpp"
@@ -171,7 +172,7 @@ private:
   std::optional<head_record> head_;
   bool is_head_dirty_ = false;
   bool is_head_damaged_ = false;
-  record_cache<loaded_actor> actors_;
+  actor_cache actors_;
   record_cache<kept_answers> answers_;
   record_cache<loaded_letter> letters_;
   mailboxes mailboxes_; // It comes before the queues, whose filters share its list.

@@ -119,14 +119,8 @@ public:
   }
   bool has_changes() const { return !dirty_.empty(); }
   void write(record_changes& changes) {
-    for (auto& key : dirty_) {
-      auto& changed = known(key);
-      auto value = changed.record.empty() ? std::nullopt : std::optional{encode(changed.record)};
-      changed.is_dirty = false;
-      resize(changed, value ? value->size() : 0);
-      changes.insert_or_assign(std::move(key), std::move(value));
-    }
-    dirty_.clear();
+    write_with(
+      [&](std::string key, const Record& each) { return write_record(std::move(key), each, changes); });
   }
 
   /// Drops the records that were last used before this time.
@@ -153,11 +147,15 @@ public:
 
   const hash_map<std::string, entry>& entries() const { return entries_; }
 
-private:
-  /// Changed records stay, or their changes would be lost. So do those that are being loaded, as
-  /// take_loaded() needs their entries.
-  bool may_drop(const entry& each) const {
-    return each.is_loaded && !each.is_dirty && each.pins == 0 && each.wanted_in != round_;
+protected:
+  /// `write_one` takes the key and the record of each changed entry, and returns its new size.
+  void write_with(const auto& write_one) {
+    for (auto& key : dirty_) {
+      auto& changed = known(key);
+      changed.is_dirty = false;
+      resize(changed, write_one(std::move(key), changed.record));
+    }
+    dirty_.clear();
   }
   entry& known(const std::string& key) {
     auto* const found = entries_.find(key);
@@ -166,6 +164,13 @@ private:
   }
   void resize(entry& changed, std::size_t size) {
     bytes_ = bytes_ - std::exchange(changed.size, size) + size;
+  }
+
+private:
+  /// Changed records stay, or their changes would be lost. So do those that are being loaded, as
+  /// take_loaded() needs their entries.
+  bool may_drop(const entry& each) const {
+    return each.is_loaded && !each.is_dirty && each.pins == 0 && each.wanted_in != round_;
   }
 
   hash_map<std::string, entry> entries_;

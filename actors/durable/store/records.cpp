@@ -159,8 +159,10 @@ std::string encode(const state_record& record) {
     flows.emplace_back(id, static_cast<std::uint8_t>(mode),
                        record.flow_guests.contains(id) ? record.flow_guests.at(id) : 0);
   const auto listed_flows = flows.empty() ? 0 : out.CreateVectorOfStructs(flows);
+  const auto& changed = record.changed_flows;
+  const auto changed_flows = changed.empty() ? 0 : out.CreateVector(&*changed.begin(), changed.size());
   return out.finish(wire::CreateDurableActor(out, state, record.version, listed_timers, out.add(collections),
-                                             indexed, listed_flows));
+                                             indexed, listed_flows, record.has_flow_list, changed_flows));
 }
 
 template <>
@@ -182,6 +184,10 @@ std::optional<state_record> decode(const std::string& value) {
     if (open.guest() != 0)
       record.flow_guests[open.id()] = open.guest();
   });
+  record.has_flow_list = root->has_flow_list();
+  if (const auto* const changed = root->changed_flows())
+    for (const auto id : *changed)
+      record.changed_flows.insert(id);
   return record;
 }
 

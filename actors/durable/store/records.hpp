@@ -7,6 +7,9 @@
 #include "actors/durable/api/call.hpp"
 #include "actors/durable/store/entries.hpp"
 
+#include <boost/container/flat_map.hpp>
+#include <boost/container/flat_set.hpp>
+
 #include <set>
 
 namespace troupe::durable {
@@ -65,7 +68,9 @@ enum class flow_mode : std::uint8_t {
   deleted,  ///< An operator has deleted the actor, so whatever wakes the flow aborts it.
   halted,   ///< Its code has crashed or hung, so whatever wakes the flow makes it stuck.
 };
-using open_flows = std::map<std::uint64_t, flow_mode>;
+/// The map is flat, as each turn walks it.
+using open_flows = boost::container::flat_map<std::uint64_t, flow_mode>;
+using flow_ids = boost::container::flat_set<std::uint64_t>;
 
 /// What is stored for one actor.
 struct state_record {
@@ -83,7 +88,11 @@ struct state_record {
   std::vector<std::string> indexed = {};
   open_flows flows = {};
   /// Who has begun each open flow, as a hash from guest_of(). The flows of operators and owners are left out.
-  std::map<std::uint64_t, std::uint32_t> flow_guests = {};
+  boost::container::flat_map<std::uint64_t, std::uint32_t> flow_guests = {};
+  /// If this is set, a decoded record lacks most flows and their timers. See flow_list.hpp.
+  bool has_flow_list = false;
+  /// The flows that have begun, changed or ended since that list was written.
+  flow_ids changed_flows = {};
 
   bool empty() const { return state.empty() && timers.empty() && collections.empty() && flows.empty(); }
 };
@@ -223,5 +232,11 @@ template <>
 std::optional<activity_record> decode(const std::string& value);
 template <>
 std::optional<kind_record> decode(const std::string& value);
+
+/// Adds a record to `changes`, and returns its size. An empty record is erased.
+std::size_t write_record(std::string key, const auto& record, record_changes& changes) {
+  auto& value = changes[std::move(key)] = record.empty() ? std::nullopt : std::optional{encode(record)};
+  return value ? value->size() : 0;
+}
 
 } // namespace troupe::durable

@@ -247,6 +247,8 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
       std::ranges::move(page->records, std::back_inserter(all));
       rest.from = page->next;
     }
+    if (!merge_flow_lists(all))
+      return unexpected(explained{fmt::format("the flow lists of shard {} do not fit its actors", shard)});
     for (const auto& [key, value] : all) {
       if (key.front() == head_prefix) {
         head = decode<head_record>(value).value();

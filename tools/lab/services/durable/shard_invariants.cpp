@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/durable/shard_invariants.hpp"
 
+#include "actors/durable/flows/flow_list.hpp"
 #include "actors/durable/shard/shard_data.hpp"
 #include "tools/lab/services/durable/durable.hpp"
 
@@ -136,6 +137,23 @@ std::string contradiction_in_indexes(const decltype(durable::record_page::record
   return stored == wanted
            ? ""
            : "an index differs from a scan of the states (does its lambda use more than the state?)";
+}
+
+bool merge_flow_lists(decltype(durable::record_page::records)& records) {
+  using namespace durable;
+  const auto is_list = [](const auto& each) { return each.first.front() == flow_list_prefix; };
+  std::map<std::string, std::string> lists;
+  std::ranges::copy_if(records, std::inserter(lists, lists.end()), is_list);
+  std::erase_if(records, is_list);
+  for (auto& [key, value] : records) {
+    auto actor = key.front() == actor_prefix ? decode<state_record>(value).value() : state_record{};
+    if (!actor.has_flow_list)
+      continue;
+    if (const auto list = lists.extract(flow_list_key(key)); !list || !add_flow_list(actor, list.mapped()))
+      return false;
+    value = encode(actor);
+  }
+  return lists.empty();
 }
 
 std::string contradiction_in_flows(const decltype(durable::record_page::records)& records) {

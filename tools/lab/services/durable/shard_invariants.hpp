@@ -21,6 +21,8 @@ std::string contradiction_in(durable::actor_store& store, durable::shard_id shar
 /// Compares the index entries among these records of a shard with those that its states should have.
 std::string contradiction_in_indexes(const decltype(durable::record_page::records)& records);
 
+/// Moves each flow list into the record of its actor. Returns false if a list is missing or left over.
+bool merge_flow_lists(decltype(durable::record_page::records)& records);
 /// Compares the flows among all records of a shard with their journals, their actors' lists and the head's
 /// counts.
 std::string contradiction_in_flows(const decltype(durable::record_page::records)& records);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The rules of flows, with the test kit and in one shard. The scenario durable-flows runs flows under faults.
 #include "actors/durable/api/test_bed.hpp"
+#include "actors/durable/flows/flow_list.hpp"
 #include "actors/durable/layout.hpp"
 #include "tests/unit/actors/durable/shard/running_shard.hpp"
 
@@ -238,7 +239,7 @@ struct flow_shard {
   bool is_clean() {
     const auto status = one->machine.snapshot();
     return disk.scan(range_of({flow_prefix}, SIZE_MAX)).records.empty() &&
-           status.flows + status.stuck_flows == 0 &&
+           !disk.records.contains(flow_list_key(actor_key(self))) && status.flows + status.stuck_flows == 0 &&
            std::ranges::count(disk.letters(agenda_prefix), letter_role::timer, &letter::role) == 0;
   }
 
@@ -501,6 +502,117 @@ TEST_CASE_METHOD(flow_shard, "flows: a late signal or answer does not beat a dea
   one->settle();
   call(asking(call_request::action::resume));
   CHECK((number_of(result()) == 1 && is_clean()));
+}
+
+// ---- many flows on one actor
+
+waits<NoteT> restless(JobT job, own_flow& flow) {
+  const auto first = flow.sleep(std::stoi(job.text) * 1s);
+  co_await first;
+  co_await flow.sleep(20s);
+  const auto answer = flow.ask<adder>(key_in(1), PeekT{});
+  co_await answer;
+  const auto signal = reaches(flow, 1);
+  co_await signal;
+  co_return {};
+}
+
+struct crowded_shard : flow_shard {
+  void begin_many(std::size_t count) {
+    script = signalled;
+    for (std::size_t i = 0; i < count; ++i)
+      receive(letter_with(JobT{}));
+    one->settle();
+  }
+  std::string stored_actor() {
+    auto actor = decode<state_record>(disk.records.at(actor_key(self))).value();
+    REQUIRE(actor.has_flow_list == disk.records.contains(list_key));
+    REQUIRE((!actor.has_flow_list || add_flow_list(actor, disk.records.at(list_key))));
+    return encode(actor);
+  }
+
+  const std::string list_key = flow_list_key(actor_key(self));
+};
+
+TEST_CASE_METHOD(crowded_shard, "flows: an actor and its flow list always have what is in memory",
+                 "[unit][durable]") {
+  random_stream rng{GENERATE(1U, 2U)};
+  std::vector<std::uint64_t> ids;
+  for (int round = 0; round < 600; ++round) {
+    const auto action = round < 10 ? 0 : rng.below(8);
+    id = ids.empty() ? 0 : ids[rng.below(ids.size())];
+    if (action < 2) {
+      begin(restless, std::to_string(1 + rng.below(30)));
+      ids.push_back(id);
+    } else if (action == 2) {
+      command(abort_flow);
+    } else if (action < 5) {
+      answer(3);
+    } else if (action < 7) {
+      pass(1s);
+    } else {
+      start(1);
+    }
+    one->settle();
+    const auto in_memory = call(asking(call_request::action::inspect)).value();
+    REQUIRE((in_memory == stored_actor()));
+  }
+  REQUIRE(disk.records.contains(list_key));
+  REQUIRE(call(asking(call_request::action::forget)));
+  pass(1s);
+  CHECK(is_clean());
+}
+
+TEST_CASE_METHOD(crowded_shard, "flows: a new flow does not write all the others again", "[unit][durable]") {
+  begin_many(inline_flows_max);
+  CHECK_FALSE(disk.records.contains(list_key));
+  begin_many(800);
+  begin(signalled);
+  std::size_t written = 0;
+  for (int i = 0; i < 100; ++i)
+    for (send({letter_with(JobT{})}); one->job; one->end_job())
+      for (const auto& [key, value] : one->job->job.commit.changes)
+        written += value.value_or("").size();
+  CHECK(written / 100 < disk.records.at(list_key).size() / 10);
+}
+
+TEST_CASE_METHOD(crowded_shard, "flows: a flow list that is missing or damaged makes its actor damaged",
+                 "[unit][durable]") {
+  begin_many(inline_flows_max + 1);
+  GENERATE(false, true) ? void(disk.records.erase(list_key)) : disk.records.at(list_key).clear();
+  start(1);
+  CHECK_THAT(signal().error().text, Contains("damaged"));
+  REQUIRE(call(asking(call_request::action::forget)));
+  CHECK((number_of(signal()) == 1 && !disk.records.contains(list_key)));
+}
+
+TEST_CASE_METHOD(crowded_shard, "flows: a flow list that a job has left out comes with the next job",
+                 "[unit][durable]") {
+  begin_many(inline_flows_max + 1);
+  disk.records[actor_key({"adder", "large"})] = encode(state_record{std::string(job_load_bytes_max, 'x')});
+  shard_data data;
+  data.actor(actor_key(self), {});
+  const auto first = data.take_job();
+  data.actor(actor_key({"adder", "large"}), {});
+  data.take_result(disk.run(first));
+  data.take_result(disk.run(data.take_job()));
+  CHECK(data.actor(actor_key(self), {}) == nullptr);
+  disk.settle(data);
+  const auto* const loaded = data.actor(actor_key(self), {});
+  CHECK((loaded != nullptr && loaded->record.flows.size() == inline_flows_max + 1));
+}
+
+TEST_CASE_METHOD(crowded_shard, "flows: their timers leave room for a stopped timer to start again",
+                 "[unit][durable]") {
+  begin_many(timers_max);
+  auto timer = letter_with(PeekT{});
+  timer.role = letter_role::timer;
+  timer.tag = "tick";
+  timer.period_ms = 1'000;
+  timer.is_stopped = true;
+  disk.records[serial_key(dead_prefix, 1)] = encode(timer);
+  REQUIRE(call({{.tag = serial_key(dead_prefix, 1)}, {}, call_request::action::resend}));
+  CHECK(decode<state_record>(stored_actor()).value().timers.contains("tick"));
 }
 
 } // namespace flows_test
