@@ -205,13 +205,18 @@ class Large(BothStores):
             for connection in stalled:
                 connection.request("POST", "/api/v1/snapshot")
             response = stalled[0].getresponse()
-            eventually(lambda: expect(bool(worker.get("_snapshot")["snapshots"]), True))
+            taken = b""
+            while not worker.get("_snapshot")["snapshots"]:
+                taken += response.read(1 << 15)  # A reader that takes nothing for 10 s would be disconnected.
+                self.assertFalse(response.isclosed())
+                time.sleep(0.1)
             status, answer = worker.post("_snapshot")
             expect((status, "under way" in answer["error"]), (429, True))
-            cut = json.load(response)
+            cut = json.loads(taken + response.read())
             expect(money_in(cut), MONEY + count)
             kept = worker.get(f"_snapshot/{cut['id']}")
             expect((kept["shortened"], kept["actors"], kept["totals"]), (True, [], cut["totals"]))
+            expect(kept.keys() - {"shortened"}, cut.keys() - {"shortened"})
             for connection in stalled:
                 connection.close()
             cut = json.loads(run(self.bank, "snapshot", "--json", "--api", worker.api, "--token", TOKEN))

@@ -200,8 +200,9 @@ private:
 
   void keep(kept_cut cut) {
     if (cut.lists.size() > kept_lists_max || cut.summary.at("state") == "aborted") {
-      cut.lists = R"({"actors":[],"messages":[],"timers":[],"tasks":[],"dead_letters":[],"entries":[],)"
-                  "\n";
+      cut.lists =
+        R"({"actors":[],"messages":[],"timers":[],"tasks":[],"dead_letters":[],"entries":[],"flows":[],)"
+        "\n";
       cut.lists.shrink_to_fit();
       cut.summary["shortened"] = true;
     }
