@@ -184,9 +184,9 @@ struct running {
   mutable std::atomic<duration> patience{answer_times{}.patience()}; ///< see retrieval::patience
 
   /// Gets chunks from this node, or else from others. The answers come on the actor `by`.
-  chunk_source source(const asker& by, duration within, std::uint64_t reader = 0) const;
+  chunk_source source(const asker& by, duration within, std::uint64_t reader_id = 0) const;
   /// Only asks other nodes, and keeps nothing. The answers come on the node's caller.
-  chunk_source probe(duration within, std::uint64_t reader = 0) const;
+  chunk_source probe(duration within, std::uint64_t reader_id = 0) const;
   void punish(const peer_id& peer, std::string why, std::uint32_t points) const {
     ++counters.refused;
     post(links.peers, peer::misbehaved{peer, std::move(why), points});

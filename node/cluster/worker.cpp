@@ -156,8 +156,8 @@ expected<void, explained> worker::impl::open_gateway(runtime& on, const node_con
   door = std::make_shared<gateway_link>(on.actors(), context.named("gateway"), *through);
   return through
     ->publish(door->address(), {with.accept.host.empty() ? shown_host : with.accept.host, with.accept.port})
-    .map([&](std::uint16_t port) {
-      address = (with.announce.host.empty() ? http_address{shown_host, port} : with.announce).text();
+    .map([&](std::uint16_t bound) {
+      address = (with.announce.host.empty() ? http_address{shown_host, bound} : with.announce).text();
     });
 }
 

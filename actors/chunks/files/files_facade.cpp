@@ -146,12 +146,12 @@ chunk_problem chunk_problem::of(store::store_errc why) {
   return {why == no_space ? 507u : why == restarted || why == relied_on ? 503u : 500u, describe(why)};
 }
 
-chunk_source running::source(const asker& by, duration within, std::uint64_t reader) const {
+chunk_source running::source(const asker& by, duration within, std::uint64_t reader_id) const {
   struct local_store {
     store_actor::address store;
     store::side_reader reader;
   };
-  return [=, here = local_store{store, this->reader}, others = retrieval,
+  return [=, here = local_store{store, reader}, others = retrieval,
           known = filter](const std::vector<digest>& chunks, const auto& each) {
     // If the store has restarted in the middle of the read, it may have a chunk that no other node has.
     const auto ask_others = [=](std::size_t place, const digest& chunk, bool may_be_here = false) {
@@ -160,7 +160,7 @@ chunk_source running::source(const asker& by, duration within, std::uint64_t rea
           found = unexpected(fetch_errc::restarted);
         each(place, std::move(found));
       };
-      post(others, want_chunk{chunk, within, reader, {by, came}});
+      post(others, want_chunk{chunk, within, reader_id, {by, came}});
     };
     std::vector<std::size_t> places;
     std::vector<digest> stored;
@@ -182,10 +182,10 @@ chunk_source running::source(const asker& by, duration within, std::uint64_t rea
   };
 }
 
-chunk_source running::probe(duration within, std::uint64_t reader) const {
+chunk_source running::probe(duration within, std::uint64_t reader_id) const {
   return [=, others = retrieval, by = links.caller](const std::vector<digest>& chunks, const auto& each) {
     for (std::size_t place = 0; place < chunks.size(); ++place)
-      post(others, want_chunk{chunks[place], within, reader, {by, std::bind_front(each, place)}, true});
+      post(others, want_chunk{chunks[place], within, reader_id, {by, std::bind_front(each, place)}, true});
   };
 }
 

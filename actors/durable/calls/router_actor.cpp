@@ -294,7 +294,7 @@ private:
     const auto before =
       std::exchange(last_headers_[channel], {content.session(), content.run(), content.build(),
                                              content.plan_version(), content.wants_plan(), content.level()});
-    for_each_in(content.new_fields(), [this](const auto& name) { new_fields_.insert(name.str()); });
+    for_each_in(content.new_fields(), [this](const auto& field) { new_fields_.insert(field.str()); });
     // The peer is new, or its router has restarted. It may have lost the calls that were sent to it, and it
     // sends none here until a header has told it who this process is.
     if (before.run != content.run()) {

@@ -7,6 +7,7 @@
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/http/public_interface.hpp"
+#include "actors/durable/shard/shared_status.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 #include "actors/durable/snapshot/cut_reader.hpp"
 #include "messages/codec/hex.hpp"

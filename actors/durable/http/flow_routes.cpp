@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The routes that wait for flows, show them, and cancel or retry them (docs/reference/http-api.md, "Flows").
+#include "actors/durable/api/message.hpp"
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/flows/flow_records.hpp"
 #include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/http/routes_interface.hpp"
+#include "actors/durable/shard/shared_status.hpp"
 #include "actors/durable/snapshot/cut_reader.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/types/http_effect.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>

@@ -4,6 +4,7 @@
 // lists and the answers.
 #include "tools/lab/services/durable/durable.hpp"
 
+#include "tools/lab/services/durable/actor_database.hpp"
 #include "tools/lab/services/durable/ledger_model.hpp"
 
 #include <fmt/format.h>
