@@ -101,7 +101,7 @@ class Http(Shop):
         locations = [begin(self.node, "ada") for _ in range(50)]
         self.kill_and_start()
         expect(self.node.get("order/ada")["flows"], 50)
-        self.assertIn("flows 50", exits_with(0, self.program, "durable", "check", "--data", self.folder / "data").stdout)
+        self.assertIn("flows 50", run(self.program, "durable", "check", "--data", self.folder / "data"))
         self.node.call("order/ada/Approve")
         eventually(lambda: [self.node.get(location) for location in locations])
         expect(self.node.get("order/ada")["state"]["charged"], 50)

@@ -86,7 +86,7 @@ public:
     }
   }
   /// The original waits a second after each command. By then, the dialled node has learnt the other's
-  /// address through identify.
+  /// address through identify, and has a session with it. Without that session, `join` would be refused.
   void await_introduction() {
     auto& process = *nodes_.at('A');
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{20};
@@ -98,7 +98,7 @@ public:
       const bool known = line->find("<unknown>") == std::string::npos;
       process.write_line("marker"); // reads up to this answer, to skip the output of `peers`
       REQUIRE(process.read_until("unknown command 'marker'"));
-      if (known)
+      if (known && process.output().find("session up with") != std::string::npos)
         return;
     }
     FAIL("the dialled node never learnt the address of the other");
