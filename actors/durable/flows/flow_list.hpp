@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// An actor with many open flows stores their modes, guests and timers in a second record, its flow list. The
-// actor's own record then has only the flows that have changed since the list was written. Otherwise each
-// turn would write all of them. A loaded actor always has all its flows in memory. Pure.
+// Keeps a turn from writing all open flows of its actor. An actor with many flows has a second record, its
+// flow list, which holds each flow's flow_mode, its timer, and the user who began it. The actor's own record
+// then has only the flows that have changed since the list was written. A loaded actor has all its flows.
 #pragma once
 
 #include "actors/durable/flows/flow_records.hpp"
@@ -16,11 +16,11 @@ inline std::string flow_list_key(const std::string& actor_key) {
   return flow_list_prefix + actor_key;
 }
 
-// Call these with each change of a flow's mode or of a timer, or the list would bring back the old one.
+// Call these with each change of a flow's mode or of a timer, or the list would restore the old value.
 void note_changed_flow(state_record& actor, std::uint64_t id);
 void note_changed_timer(state_record& actor, std::string_view name);
 
-/// Adds the actor's record to `changes`, and its flow list if that is due. Returns the size of the record.
+/// Adds the actor's record to `changes`, and its flow list if the list is due. Returns the record's size.
 std::size_t write_actor(std::string key, state_record& actor, record_changes& changes);
 /// Completes a decoded record that has a flow list. Returns false if the list is damaged or empty.
 [[nodiscard]] bool add_flow_list(state_record& actor, const std::string& list);

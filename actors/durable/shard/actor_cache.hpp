@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The cache of a shard's actors. It hides that an actor with many flows is stored in two records. Pure.
+// The cache of a shard's actors. An actor with many flows has two records, which the cache loads as one.
 #pragma once
 
 #include "actors/durable/flows/flow_list.hpp"
@@ -14,7 +14,7 @@ public:
     return key.front() == actor_prefix || key.front() == flow_list_prefix;
   }
 
-  /// An actor does not count as loaded until its list has come, so nothing changes or drops it meanwhile.
+  /// An actor only counts as loaded once its flow list is, or a turn could run with some flows missing.
   void take_loaded(const std::string& key, const std::optional<std::string>& value, store_job& next) {
     if (key.front() == flow_list_prefix)
       return take_list(known(key.substr(1)), value.value_or(""));

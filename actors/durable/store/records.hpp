@@ -68,7 +68,7 @@ enum class flow_mode : std::uint8_t {
   deleted,  ///< An operator has deleted the actor, so whatever wakes the flow aborts it.
   halted,   ///< Its code has crashed or hung, so whatever wakes the flow makes it stuck.
 };
-/// The map is flat, as each turn walks it.
+/// Each turn iterates over all open flows of its actor, which is faster in a flat map.
 using open_flows = boost::container::flat_map<std::uint64_t, flow_mode>;
 using flow_ids = boost::container::flat_set<std::uint64_t>;
 
@@ -89,9 +89,9 @@ struct state_record {
   open_flows flows = {};
   /// Who has begun each open flow, as a hash from guest_of(). The flows of operators and owners are left out.
   boost::container::flat_map<std::uint64_t, std::uint32_t> flow_guests = {};
-  /// If this is set, a decoded record lacks most flows and their timers. See flow_list.hpp.
+  /// Whether most flows and their timers are in a second record, which decode() skips. See flow_list.hpp.
   bool has_flow_list = false;
-  /// The flows that have begun, changed or ended since that list was written.
+  /// The flows that have begun, changed or ended since the flow list was written.
   flow_ids changed_flows = {};
 
   bool empty() const { return state.empty() && timers.empty() && collections.empty() && flows.empty(); }
