@@ -94,7 +94,7 @@ durable_test("a worker knows its store" database_test.py $<TARGET_FILE_DIR:bank>
 durable_test("databases as they are run" database_test.py $<TARGET_FILE_DIR:bank> Servers)
 durable_test("a cluster is operated" cluster_test.py $<TARGET_FILE_DIR:bank> Operations)
 durable_test("snapshots of a cluster and of a node" snapshot_test.py $<TARGET_FILE_DIR:bank> Clusters.test_local_store OneNode
-             Clusters.test_workers_with_only_durable_actors)
+             Clusters.test_workers_with_only_durable_actors SlowStore)
 durable_test("snapshots of 100,000 actors, and in PostgreSQL" snapshot_test.py $<TARGET_FILE_DIR:bank> Large Clusters.test_postgres
              Clusters.test_a_frozen_worker_is_passed_over)
 set_tests_properties("durable: snapshots of 100,000 actors, and in PostgreSQL" PROPERTIES LABELS full)

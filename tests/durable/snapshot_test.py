@@ -139,6 +139,25 @@ class Clusters(BothStores):
         expect(money_in(self.workers[0].call("/api/v1/snapshot")), MONEY)
 
 
+class SlowStore(ClusterCase):
+    def test_a_waiting_snapshot_gets_its_status_early_and_a_failure_in_its_body(self):
+        (worker,) = self.start_workers(1)
+        self.server.sql("ALTER SYSTEM SET post_auth_delay = 2; SELECT pg_reload_conf()")  # Each snapshot connects.
+        eventually(lambda: expect(self.server.sql("SHOW post_auth_delay"), "2s"))
+        connections = [self.enterContext(closing(worker.connect())) for _ in range(4)]
+        for connection in connections:
+            connection.request("POST", "/api/v1/durable/_snapshot")
+        responses = [connection.getresponse() for connection in connections]
+        expect([response.status for response in responses], [200] * 4)
+        self.assertLess(len(worker.get("_snapshot")["snapshots"]), 3)
+        self.server.kill()
+        bodies = [response.read() for response in responses]
+        expect(sum(body.startswith(b" ") for body in bodies), 3)
+        last = max(map(json.loads, bodies), key=lambda cut: cut["id"])
+        expect((last["state"], last["consistent"], last["actors"]), ("aborted", False, []))
+        self.assertIn("the store cannot be read", last["why"])
+
+
 class OneNode(Case):
     program_name = "bank"
 
@@ -202,9 +221,10 @@ class Large(BothStores):
         open_accounts(worker, count, 40)
         with paying(worker):
             stalled = [worker.connect() for _ in range(4)]
-            for connection in stalled:
-                connection.request("POST", "/api/v1/snapshot")
+            stalled[0].request("POST", "/api/v1/snapshot")
             response = stalled[0].getresponse()
+            for connection in stalled[1:]:
+                connection.request("POST", "/api/v1/snapshot")
             taken = b""
             while not worker.get("_snapshot")["snapshots"]:
                 taken += response.read(1 << 15)  # A reader that takes nothing for 10 s would be disconnected.

@@ -20,7 +20,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr auto durable_snapshot_path = "/durable/_snapshot";
-constexpr std::chrono::minutes snapshot_silence_max{2}; // records that are only counted give no text
+constexpr std::chrono::minutes snapshot_silence_max{2}; // an older node sends nothing while it counts
 constexpr std::chrono::seconds worker_probe_max{2};
 
 /// Older nodes lack some lists.

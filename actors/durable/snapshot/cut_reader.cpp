@@ -165,7 +165,7 @@ bool cut_reader::step() try {
 void cut_reader::abort(std::string why) {
   failure_ = std::move(why);
   // Go through the remaining passes without reading, so that each list is opened and closed.
-  while (records_)
+  while (pass_ < cut_passes.size())
     end_pass();
 }
 

@@ -11,6 +11,7 @@
 #include "actors/durable/snapshot/spooled_body.hpp"
 #include "actors/durable/store/guarded_store.hpp"
 #include "messages/codec/typed_text.hpp"
+#include "messages/codec/utf8.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -35,6 +36,9 @@ constexpr std::size_t cut_file_max = 1U << 30U;
 // client in a loop would otherwise keep the store busy.
 constexpr duration cut_every = std::chrono::milliseconds{100};
 constexpr int cuts_in_burst = 100;
+/// A body that has no new text gets a space this often. Otherwise a client or a proxy would take a snapshot
+/// that waits, or that only counts its records, for a dead connection.
+constexpr duration cut_heartbeat = std::chrono::seconds{1};
 /// How many recent snapshots can be fetched again.
 constexpr std::size_t kept_cuts_max = 8;
 /// Of a snapshot whose lists have more bytes than this, only the summary is kept.
@@ -143,8 +147,7 @@ private:
       try {
         read(next);
       } catch (const std::exception& failure) {
-        // The store may be one that a user has written. An exception that left this thread would end the
-        // process.
+        // An exception that left this thread would end the process.
         const auto why = fmt::format("a snapshot has failed: {}", failure.what());
         service_->settings.links.context.line(log_level::error, why);
         if (next.reply)
@@ -154,28 +157,55 @@ private:
     }
   }
 
+  expected<std::unique_ptr<frozen_store>, explained> freeze() const try {
+    const std::scoped_lock lock{service_->store->guard};
+    return service_->store->records->freeze();
+  } catch (const std::exception& failure) {
+    return unexpected(explained{printable(failure.what())});
+  }
+
+  static void begin_response(order& wanted) {
+    if (wanted.reply)
+      std::exchange(wanted.reply, nullptr)({.stream = wanted.body});
+  }
+
+  /// The server gives up a request that has no status after 10 s, and the snapshots ahead of that request can
+  /// take far longer. For a body, the server waits as long as the client does.
+  void keep_waiting_requests_alive() {
+    const std::scoped_lock lock{guard_};
+    for (auto& each : waiting_) {
+      begin_response(each);
+      static_cast<void>(each.body->append(" ")); // The spaces of a month still fit into the body's memory.
+    }
+  }
+
   void read(order& wanted) {
     const auto& clock = *service_->settings.links.context.clock;
     const auto begun = clock.now();
-    std::unique_lock store_lock{service_->store->guard};
-    auto records = service_->store->records->freeze();
-    store_lock.unlock();
-    if (!records)
-      return wanted.reply(http_error(503, "the store cannot be read: " + records.error().text));
+    auto records = freeze();
     cut_reader reader{
-      *std::move(records),
+      records ? std::move(*records) : nullptr,
       {service_->settings.kinds, service_->addresses.shards.size(), clock.wall_ms(), wanted.listed_max}};
+    if (!records)
+      reader.abort("the store cannot be read: " + records.error().text);
     auto participants = participants_of_cut(*service_);
     // Take the first step before the response begins, so that an unreadable store still gets an error status.
-    if (!reader.step())
+    if (!reader.step() && wanted.reply)
       return wanted.reply(http_error(503, reader.failure()));
-    std::exchange(wanted.reply, nullptr)({.stream = wanted.body});
+    begin_response(wanted);
 
     kept_cut cut{fmt::format("{}-{:04x}-{}", service_->settings.self.name,
                              service_->settings.self.process & 0xffffU, ++taken_)};
     std::string unsent;
+    auto next_heartbeat = begun + cut_heartbeat;
     while (reader.step()) {
       unsent = reader.take_text();
+      if (const auto now = clock.now(); now >= next_heartbeat) {
+        next_heartbeat = now + cut_heartbeat;
+        keep_waiting_requests_alive();
+        if (unsent.empty())
+          unsent = " ";
+      }
       // If only this order still holds the body, the server has dropped it because the client is gone. After
       // an abort, `unsent` keeps its text, which goes out with the last piece so that the JSON has no gap.
       if (is_closed_ || wanted.body.use_count() == 1)
