@@ -14,7 +14,7 @@ public:
     return key.front() == actor_prefix || key.front() == flow_list_prefix;
   }
 
-  /// An actor only counts as loaded once its flow list is, or a turn could run with some flows missing.
+  /// An actor is not ready until its flow list has been read. Otherwise a turn could miss some of its flows.
   void take_loaded(const std::string& key, const std::optional<std::string>& value, store_job& next) {
     if (key.front() == flow_list_prefix)
       return take_list(known(key.substr(1)), value.value_or(""));
