@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import re
+import shutil
 import statistics
 import subprocess
 import tempfile
@@ -48,13 +49,15 @@ def wait_until(condition: Callable[[], bool]) -> None:
 @contextlib.contextmanager
 def insurers(troupe: Path, keys: list[Key], work: Path) -> Iterator[list[Node]]:
     """Nodes that are all connected, with their data in work/0, work/1, and so on."""
+    work.mkdir(exist_ok=True)
     with contextlib.ExitStack() as stack:
         nodes: list[Node] = []
         listed = os.environ | {"TROUPE_CHUNKS_INSURERS": ",".join(key.peer for key in keys)}
         for number, key in enumerate(keys):
             flags = [f"--data={work}/{number}", "--type=none", "--no-repl", "--log=off", "--api=127.0.0.1:0"]
             flags += [f"--peer={peer.address}" for peer in nodes]
-            settings = listed | {"TROUPE_NODE_KEY": str(key.file)}
+            # An insurer notes its data directory beside its key, and then refuses an empty one. So each run has a copy.
+            settings = listed | {"TROUPE_NODE_KEY": shutil.copy(key.file, f"{work}/{number}.key")}
             process = subprocess.Popen([troupe, "node", *flags], stdout=subprocess.PIPE, env=settings)
             stack.enter_context(process)
             stack.callback(process.terminate)

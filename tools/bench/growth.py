@@ -261,7 +261,7 @@ def main() -> None:
     if not (options.troupe.is_file() and os.access(options.troupe, os.X_OK)):
         parser.error(f"{options.troupe} is no program")
     resource.setrlimit(resource.RLIMIT_NOFILE, (most := resource.getrlimit(resource.RLIMIT_NOFILE)[1], most))
-    columns = "{:<11}{:>7}{:>9} |{:>9}{:>9}{:>7} |{:>10}{:>10}{:>7}"
+    columns = "{:<11}{:>7}{:>9} |{:>9}{:>9}{:>7} |{:>11}{:>11}{:>7}"
     if not options.json:
         print(columns.format("service", "items", "tenfold", "CPU us", "tenfold", "ratio", "bytes", "tenfold", "ratio"))
     for name in options.only:

@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """lossy_link.py TROUPE GO_PEER [RUNS]: one stream of QUIC over a link with 40 ms round trip and 1% loss.
 

@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Measures one stream through a relay without limits, and the memory that a reservation costs the relay.
 

@@ -16,6 +16,8 @@ const megabytes = Number(process.argv[2]) || 256
 const makeNode = async () => createLibp2p({
   ...await chosenTransport(),
   connectionManager: { inboundConnectionThreshold: 1e6 },
+  // js-libp2p allows itself one ping stream. If the monitor asks for it during our pings, the process crashes.
+  connectionMonitor: { enabled: false },
   services: { identify: identify(), ping: ping() }
 })
 
