@@ -5,6 +5,7 @@
 import argparse
 import http.client
 import json
+import math
 import os
 import re
 import shutil
@@ -157,7 +158,11 @@ class System:
 
     def pgbench(self, seconds: int) -> float:
         update = f"\\set key random(1, {self.keys})\nUPDATE counters SET n = n + 1 WHERE key = :key RETURNING n\n"
-        report = output_of("pgbench", "-nMprepared", f"-c{CALLERS}", f"-T{seconds}", "-f-", self.url, typed=update)
+        command = ["pgbench", "-nMprepared", f"-c{CALLERS}", "-f-", self.url]
+        # The time limit of pgbench includes connecting, which on a slow machine would leave no time for the calls.
+        began = time.monotonic()
+        output_of(*command, "-t1", typed=update)
+        report = output_of(*command, f"-T{seconds + math.ceil(time.monotonic() - began)}", typed=update)
         return float(re.findall(r"tps = (\S+)", report)[0])
 
     def measure(self, seconds: int, has_keys: bool) -> dict[str, float]:

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <cmath>
 #include <filesystem>
 #include <fstream>
@@ -28,6 +29,10 @@ pgbench_run run_pgbench(const postgres_process& server, std::size_t callers, std
                   "(fillfactor = 70);"
                   "INSERT INTO counters SELECT generate_series(1, {}), 0;",
                   keys));
+  // The time limit of pgbench includes connecting, which on a slow machine would leave no time for the calls.
+  const auto began = std::chrono::steady_clock::now();
+  output_of("pgbench", {"-n", "-c", std::to_string(callers), "-t1", "-f-", server.url()}, "SELECT 1\n");
+  seconds += std::chrono::duration<double>{std::chrono::steady_clock::now() - began}.count();
   const auto report = output_of(
     "pgbench",
     {"-n", "-M", "prepared", "-c", std::to_string(callers), "-T",

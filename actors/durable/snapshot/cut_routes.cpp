@@ -36,8 +36,8 @@ constexpr std::size_t cut_file_max = 1U << 30U;
 // client in a loop would otherwise keep the store busy.
 constexpr duration cut_every = std::chrono::milliseconds{100};
 constexpr int cuts_in_burst = 100;
-/// How often the server sends a space while a snapshot waits or only counts its records. Without these spaces,
-/// a client or a proxy would take the silent connection for a dead one.
+/// How often the server sends a space while a snapshot waits or only counts its records. Without these
+/// spaces, a client or a proxy would take the silent connection for a dead one.
 constexpr duration cut_heartbeat = std::chrono::seconds{1};
 /// How many recent snapshots can be fetched again.
 constexpr std::size_t kept_cuts_max = 8;

@@ -30,6 +30,7 @@ async function listen() {
     stream.send(new Uint8Array(1))
     await stream.close()
   }, { maxInboundStreams: 64 })
+  process.on('disconnect', () => process.exit()) // Otherwise the listener would outlive a parent that has crashed.
   process.send(String(node.getMultiaddrs()[0]))
 }
 
