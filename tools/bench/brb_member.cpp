@@ -19,7 +19,12 @@ constexpr duration catch_up_limit = seconds{60};
 constexpr std::size_t commands_of_a_request = 64;
 /// Batches under way at full load: enough to fill every window of a group of four, with one more batch
 /// waiting. In a large group, that many for each member would make commands wait too long.
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+// With a sanitizer, a command behind a full window would wait longer than command_patience.
+constexpr std::size_t batches_of_a_group = 4 * (brb::pipeline_max / 2);
+#else
 constexpr std::size_t batches_of_a_group = 4 * (brb::pipeline_max + 2);
+#endif
 constexpr std::size_t batches_of_a_member = 3;
 
 void check(const node::outcome& done) {
