@@ -3,6 +3,14 @@
 # tools/dev runs three tests for each core, as many of them mostly wait. A test that computes takes all three places.
 # A test that keeps all cores busy runs alone (RUN_SERIAL), so that its time limit does not depend on the other tests.
 set(whole_core 3)
+# With a sanitizer, even the tests that mostly wait compute. Three on one core would run into the time limits of the nodes.
+function(give_sanitized_tests_a_core)
+  get_directory_property(tests TESTS)
+  if(TROUPE_SANITIZE AND tests)
+    set_tests_properties(${tests} PROPERTIES PROCESSORS ${whole_core})
+  endif()
+endfunction()
+cmake_language(DEFER CALL give_sanitized_tests_a_core)
 # Tests with the label `full` only run with `tools/dev test --full`.
 if(TROUPE_TESTS)
   find_package(Catch2 CONFIG REQUIRED)

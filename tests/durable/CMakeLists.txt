@@ -121,6 +121,7 @@ add_test(NAME "durable: the benchmark of collections ends"
   COMMAND troupe bench durable --only collections --seconds 0.1 --keys 30)
 set_tests_properties("durable: the benchmark of collections ends"
   "durable: the benchmark of trouble ends" "durable: the demo of the bank" "durable: the demo" "durable: the benchmark verifies its sums"
-  PROPERTIES LABELS system TIMEOUT 240)
+  PROPERTIES LABELS system TIMEOUT ${case_seconds})
 
 include(changes.cmake)
+give_sanitized_tests_a_core()

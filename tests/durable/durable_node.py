@@ -137,6 +137,9 @@ class Case(unittest.TestCase):
         self.kill()
         self.node = self.start()
 
+    def is_sanitized(self):
+        return re.search(b"__[at]san_init", self.program.read_bytes())
+
     def assert_error(self, answer: Answer, status: int, text: str = "") -> None:
         self.assertEqual(answer[0], status, answer)
         self.assertIn(text, answer[1]["error"])

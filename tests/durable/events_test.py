@@ -30,6 +30,7 @@ class Stream:
         )
         self.response = connection.getresponse()
         self.close = self.response.close
+        self.id = last_id
 
     def next(self):
         event = {}
@@ -110,14 +111,21 @@ class Events(Rooms):
 
         stuck, awake = [self.follow() for _ in range(200)], self.follow()
         eventually(lambda: expect(self.node.metric("log_watches"), 1))
-        before = anonymous_kib()
+        before, begun = anonymous_kib(), time.monotonic()
         texts = [str(number).ljust(3000) for number in range(500)]
         for text in texts:
             self.say(text)
             expect(awake.texts(1), [text])
-        if not re.search(b"__[at]san_init", self.program.read_bytes()):  # Sanitizers keep freed memory.
+        if not self.is_sanitized():  # Sanitizers keep freed memory.
             self.assertLess(anonymous_kib() - before, 50_000)
-        expect(stuck[0].texts(len(texts)), texts)
+        got = []
+        try:
+            for _ in texts:
+                got += stuck[0].texts(1)
+        except ConnectionError:  # On a slow machine, the reader has paused for longer than the server allows.
+            self.assertGreater(time.monotonic() - begun, 30)
+            got += self.follow(last_id=stuck[0].id).texts(len(texts) - len(got))
+        expect(got, texts)
 
     def test_streams_have_a_limit_that_leaves_room_for_calls(self):
         limited = self.folder / "limited"
@@ -165,6 +173,8 @@ def keys(node, query):
 
 class Queries(Rooms):
     def test_a_query_sees_each_answered_call(self):
+        if self.is_sanitized():  # The first fill of the index then takes longer than a query waits for it.
+            eventually(lambda: keys(self.node, "is=1"))
         expect(keys(self.node, "is=1"), [])
         for room, size in {"a": 11, "b": 2, "c": 9, "d": 2}.items():
             for count in range(1, size + 1):

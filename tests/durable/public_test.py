@@ -570,7 +570,8 @@ class Limits(PublicCase):
         unread = self.response(f"{ACTORS}desk/ada/_logs/news", {"Authorization": f"Bearer {ADA}"})
         self.assert_error(self.show(ADA), 429, "open calls")
         unread.read()
-        expect(self.show(ADA)[0], 200)
+        # The last byte can arrive before the thread that has written it counts the answer as sent.
+        eventually(lambda: expect(self.show(ADA)[0], 200), patience_s=2)
 
     def test_a_flood_of_empty_frames_ends_its_socket(self):
         for start, frame in ((b"", b"\x8a\x80mask"), (b"\x01\x80mask", b"\0\x80mask")):

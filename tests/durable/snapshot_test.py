@@ -209,7 +209,10 @@ class OneNode(Case):
     def test_the_rate_and_the_kept_snapshots_have_limits(self):
         oldest = self.node.call("_snapshot")["id"]
         answers = (self.node.post("_snapshot") for _ in range(2000))
-        self.assert_error(next(each for each in answers if each[0] != 200), 429, "just now")
+        if self.is_sanitized():  # The node is then too slow to exceed its rate of ten snapshots a second.
+            expect([next(answers)[0] for _ in range(8)], [200] * 8)
+        else:
+            self.assert_error(next(each for each in answers if each[0] != 200), 429, "just now")
         expect(len(self.node.get("_snapshot")["snapshots"]), 8)
         self.assert_error(self.node.request("GET", f"_snapshot/{oldest}"), 404)
         self.assertIn("consistent", self.node.command("durable", "snapshot"))

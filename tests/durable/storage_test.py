@@ -15,7 +15,7 @@ import time
 import unittest
 
 from cluster_test import LOOPBACK
-from durable_node import PATIENCE_S, REPOSITORY, Case, DurableNode, eventually, expect, run
+from durable_node import PATIENCE_S, REPOSITORY, Case, DurableNode, eventually, expect, run, succeeded
 from programs import Node
 from workers import TOKEN, Worker, make_folder, wait_until_even
 
@@ -113,7 +113,7 @@ class FullDisk(Storage):
         count = self.fill(node)
         self.assertGreater(count, 200)
         for key in range(0, count, 2):
-            expect(node.request("DELETE", f"counter/k{key}")[0], 200)
+            succeeded(node.request("DELETE", f"counter/k{key}"))
             if key == 20:
                 node.__exit__()
                 node = self.start("disk/data")
@@ -140,7 +140,7 @@ class FullDisk(Storage):
         is_full.set()
         self.assert_error(answer, 507, "full")
         for key in range(count):
-            expect(node.request("DELETE", f"counter/k{key}")[0], 200)
+            succeeded(node.request("DELETE", f"counter/k{key}"))
         for key in range(200):
             eventually(lambda key=key: node.call(f"counter/new{key}/Fill", {"bytes": 100_000}))
 
