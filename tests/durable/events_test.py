@@ -122,7 +122,8 @@ class Events(Rooms):
         try:
             for _ in texts:
                 got += stuck[0].texts(1)
-        except ConnectionError:  # On a slow machine, the reader has paused for longer than the server allows.
+        except ConnectionError:  # With a sanitizer, the reader can pause for longer than the server allows.
+            self.assertTrue(self.is_sanitized())
             self.assertGreater(time.monotonic() - begun, 30)
             got += self.follow(last_id=stuck[0].id).texts(len(texts) - len(got))
         expect(got, texts)

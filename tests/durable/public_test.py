@@ -571,7 +571,7 @@ class Limits(PublicCase):
         self.assert_error(self.show(ADA), 429, "open calls")
         unread.read()
         # The last byte can arrive before the thread that has written it counts the answer as sent.
-        eventually(lambda: expect(self.show(ADA)[0], 200), patience_s=2)
+        eventually(lambda: expect(self.show(ADA)[0], 200), patience_s=2 if self.is_sanitized() else 0)
 
     def test_a_flood_of_empty_frames_ends_its_socket(self):
         for start, frame in ((b"", b"\x8a\x80mask"), (b"\x01\x80mask", b"\0\x80mask")):
