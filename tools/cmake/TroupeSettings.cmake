@@ -72,6 +72,10 @@ if(TROUPE_SANITIZE)
     add_compile_options(-Wno-tsan) # about fences in Asio, which the sanitizer ignores
     # With two shared runtimes, the one for undefined behaviour does not write its reports to the files that tools/dev reads.
     add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-static-libasan;-static-libubsan>")
+    if(TROUPE_SANITIZE MATCHES address)
+      # Relocating the sanitizers' tables costs each process about 200 MB, which takes a worker over the laboratory's limit.
+      add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>")
+    endif()
   endif()
 endif()
 if(TROUPE_FUZZ)
