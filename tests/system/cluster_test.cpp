@@ -26,6 +26,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/wait.h>
 
 namespace cluster_test {
 
@@ -175,6 +176,18 @@ TEST_CASE("cluster: workers find a controller at another address, which down end
   REQUIRE(soon([&] { return on.node("node-1") == before; }));
   REQUIRE(on.cluster({"down", "--join", on.controller_address()}).code == 0);
   REQUIRE(next->wait() == 0);
+}
+
+TEST_CASE("cluster: a signal that comes while the controller exits leaves its code at 0",
+          "[system][cluster]") {
+  const test_cluster on{1, 1};
+  const auto next = on.replace_controller();
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{30};
+  for (siginfo_t ended{}; ended.si_pid == 0 && std::chrono::steady_clock::now() < until;) {
+    next->signal(SIGTERM);
+    ::waitid(P_PID, static_cast<id_t>(next->pid()), &ended, WEXITED | WNOHANG | WNOWAIT);
+  }
+  REQUIRE(next->wait().value_or(-1) == 0);
 }
 
 TEST_CASE("cluster: a worker that is cut off gives its nodes up", "[system][cluster]") {

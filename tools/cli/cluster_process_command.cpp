@@ -19,6 +19,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <fstream>
 #include <mutex>
 #include <thread>
@@ -38,6 +39,9 @@ constexpr unsigned worker_threads_max = 4; // as for a single node
 /// The controller, in this process.
 expected<void, explained> control(const cluster_options& options) {
   const repl::stop_signal stop;
+  // `cluster down` tells the controller to end, and sends SIGTERM as well. If that signal came once `stop`
+  // is gone, it would turn an orderly exit into the code 143.
+  std::signal(SIGTERM, [](int) {});
   const auto out = std::make_shared<console>(log_level::info, [&stop] { return stop.raised(); });
   const auto listen = transport::parse_http_address(options.listen);
   if (!listen)
