@@ -13,8 +13,6 @@ from unittest import mock
 
 from durable_node import PATIENCE_S, Case, eventually, expect, run
 
-SANITIZED = "ASAN_OPTIONS" in os.environ
-
 
 class Trouble(Case):
     program_name = "trouble"
@@ -61,7 +59,7 @@ class DeadLetters(Trouble):
         self.crash_by_a_task({"exits": True})
 
     def crash_by_a_task(self, how):
-        if SANITIZED:
+        if self.is_sanitized():
             self.skipTest("a sanitizer would count the crash as a finding")
         self.node.call("notebook/innocent/Note")
         pipe = self.folder / "pipe"
