@@ -44,13 +44,21 @@ struct sha_schedule {
   __m128i oldest, older, newer, newest;
 };
 
+/// The four words that begin seven before the schedule's end. `_mm_alignr_epi8` would not compile with g++ 12
+/// and -O0 after precompiled headers of fmt 9, which leave `__OPTIMIZE__` defined.
+[[gnu::target("ssse3"), gnu::always_inline]] inline __m128i seven_words_back(const sha_schedule& words) {
+  using four_words [[gnu::vector_size(16)]] = std::uint32_t;
+  return reinterpret_cast<__m128i>(__builtin_shufflevector(
+    reinterpret_cast<four_words>(words.newer), reinterpret_cast<four_words>(words.newest), 1, 2, 3, 4));
+}
+
 [[gnu::target("sha,ssse3"), gnu::always_inline]] inline void
 four_rounds(sha_state& state, sha_schedule& words, const std::uint8_t* block, std::size_t round) {
   const auto big_endian = _mm_set_epi8(12, 13, 14, 15, 8, 9, 10, 11, 4, 5, 6, 7, 0, 1, 2, 3);
   const auto next = round < 16
                       ? _mm_shuffle_epi8(load_words(block + 4 * round), big_endian)
                       : _mm_sha256msg2_epu32(_mm_add_epi32(_mm_sha256msg1_epu32(words.oldest, words.older),
-                                                           _mm_alignr_epi8(words.newest, words.newer, 4)),
+                                                           seven_words_back(words)),
                                              words.newest);
   words = {words.older, words.newer, words.newest, next};
   const auto input = _mm_add_epi32(next, load_words(&sha_constants[round]));
