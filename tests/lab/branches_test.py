@@ -149,6 +149,9 @@ class Soundness(Lab):
         for name in ("everything", "chunks-liars", "durable-crashes", "feeds-crashes", "files-liars", "gossip-churn"):
             self.check_branches_pass(SHIPPED / f"{name}.toml", [0.3])
 
+    def test_a_flow_replays_the_numbers_that_it_drew_before_the_branch(self):
+        self.check_branches_pass(SHIPPED / "durable-flows.toml", [0, 0.1, 0.2, 0.3, 0.4])
+
     def test_a_branch_keeps_the_past_and_draws_the_future_again(self):
         file = SHIPPED / "crashes.toml"
         trunk = self.json("run", file)

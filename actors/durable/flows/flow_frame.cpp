@@ -2,6 +2,7 @@
 #include "actors/durable/flows/flow_frame.hpp"
 #include "actors/durable/shard/turn_draft.hpp"
 #include "messages/coding/crc32c.hpp"
+#include "messages/types/branching.hpp"
 
 #include <fmt/format.h>
 
@@ -106,6 +107,9 @@ void flow_frame::play(journal_turn& next, turn_draft* draft) {
   turn_steps_ = 0;
   time_ms = next.time_ms;
   version = next.version;
+  // A branch of the laboratory draws other seeds for new turns. If it also changed the numbers that a seed
+  // gives, the turns from before the branch would fail their replay.
+  const same_in_all_branches replayable;
   rng = random_stream{next.seed};
   try {
     wake(next);
