@@ -9,6 +9,7 @@ import re
 import signal
 import subprocess
 import sys
+import threading
 import time
 import unittest
 from pathlib import Path
@@ -284,6 +285,67 @@ class Paths(Machines):
         self.assertIn("does not dial that address", picky.ask(f"peer {denied.address}"))
         eventually(lambda: expect(transport_to(picky, other.id), "tcp"))
         expect(transport_to(picky, denied.id), None)
+
+
+class Probes(Machines):
+    """A node that is told to dial a connected peer gives that peer 4 s for a sign of life."""
+
+    def setUp(self):
+        super().setUp()
+        # The kernels must not take the sudden delay for a loss, neither of segments nor of ARP packets.
+        run(*self.machines[1], *"ip route change default via 10.7.1.1 rto_min 20s".split())
+        for inside, device in (([], "cable2"), (self.machines[2], "eth0")):
+            run(*inside, "tee", f"/proc/sys/net/ipv4/neigh/{device}/ucast_solicit", typed="100")
+        run(*self.machines[1], *"ip link set eth0 gso_max_segs 1".split())  # the firewall sees single segments
+        self.sender = self.start_on(1, "--listen", f"/ip4/{address(1)}{TCP}")
+        self.receiver = self.start_on(2, "--listen", f"/ip4/{address(2)}{TCP}", "--peer", self.sender.address)
+        self.sender.wait_until("peers 2")
+        self.send("first")
+        self.receiver.wait_for_line(": (first)")
+        time.sleep(2)  # until the nodes have nothing more to tell each other
+        self.limit_rate("16kbit")
+
+    def limit_rate(self, rate):
+        run("tc", *f"qdisc replace dev cable2 root tbf rate {rate} burst 2k limit 300k".split())
+
+    def send(self, text):
+        self.sender.ask(f"send {self.receiver.id} {text}")
+
+    def check_probe(self, prober, other):
+        self.send("x" * 30_000)
+        time.sleep(0.5)
+        prober.ask(f"peer {other.address}")
+        time.sleep(6)
+        self.limit_rate("10mbit")
+        metrics = run(*prober.inside, "curl", "-s", "--noproxy", "*", f"http://{prober.api}/metrics")
+        self.assertEqual(re.findall(r'connections_ended_total{reason="keepalive_timeout"} (\d+)', metrics), ["0"])
+        self.receiver.wait_for_line(": (xxx)")
+
+    def test_a_part_of_a_record_is_a_sign_of_life(self):
+        self.check_probe(self.receiver, self.sender)
+
+    def test_segments_behind_a_lost_one_are_a_sign_of_life(self):
+        firewall("passing iifname cable1 meta length > 1400 quota until 2000 bytes counter drop")
+        self.check_probe(self.receiver, self.sender)
+        self.assertIn("counter packets 1 ", run("nft", "list", "ruleset"))
+
+    def test_a_ping_may_wait_behind_data(self):
+        self.receiver.process.send_signal(signal.SIGSTOP)  # or its own messages would answer the probe
+        threading.Timer(6, self.receiver.process.send_signal, [signal.SIGCONT]).start()
+        self.check_probe(self.sender, self.receiver)
+
+    def test_a_frozen_peer_is_noticed_although_its_host_keeps_acknowledging(self):
+        self.receiver.process.send_signal(signal.SIGSTOP)
+        self.at_the_end.callback(self.receiver.process.send_signal, signal.SIGCONT)
+        time.sleep(0.5)
+        self.sender.ask(f"peer {self.receiver.address}")
+
+        def send_until_it_is_gone():
+            self.send("x" * 400)
+            time.sleep(0.3)
+            expect(transport_to(self.sender, self.receiver.id), None)
+
+        eventually(send_until_it_is_gone, 45)
 
 
 if __name__ == "__main__":

@@ -157,6 +157,11 @@ void mplex_muxer::probe(duration limit, time_point now) {
   answer_due_ = std::min(answer_due_.value_or(time_point::max()), now + limit);
 }
 
+void mplex_muxer::note_arrival(time_point now) {
+  heard_at_ = now;
+  answer_due_.reset();
+}
+
 transport_errc mplex_muxer::tick(time_point now) {
   for (const auto& [id, due] : std::map{overdue_at_})
     if (now >= due)
@@ -198,8 +203,7 @@ transport_errc mplex_muxer::read_header(secure_channel& from, time_point now, bo
   if (control_.size() > owed_max || ready_.size() > owed_max)
     return transport_errc::memory_exceeded;
   header_.clear();
-  heard_at_ = now;
-  answer_due_.reset();
+  note_arrival(now);
   if (!std::exchange(heard_, true))
     events_.heard();
   return receive_frame(tag->value, length->value);
@@ -235,8 +239,7 @@ transport_errc mplex_muxer::receive_frame(std::uint64_t tag, std::size_t length)
 
 // Returns false if the channel has no more data.
 bool mplex_muxer::read_payload(secure_channel& from, time_point now) {
-  heard_at_ = now;
-  answer_due_.reset();
+  note_arrival(now);
   auto* of = find(payload_of_);
   if (of && (!of->held.empty() || of->credit == 0)) {
     std::array<std::uint8_t, 4096> buffer; // NOLINT(cppcoreguidelines-pro-type-member-init): read() fills it

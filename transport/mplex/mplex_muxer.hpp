@@ -43,6 +43,7 @@ public:
   void go_away(transport_errc) override {}
   /// mplex has no goodbye, so the peer may close between any two frames.
   bool expects_end() const override { return heard_ && header_.empty() && payload_left_ == 0; }
+  void note_arrival(time_point now) override;
   transport_errc tick(time_point now) override;
 
   void deliver_held() override;

@@ -23,6 +23,9 @@ public:
   virtual void go_away(transport_errc why) = 0;
   /// True if it would be no fault if the peer closed the socket now.
   virtual bool expects_end() const = 0;
+  /// Takes bytes that cannot be read yet as a sign of life. On a slow link, a whole record may take longer
+  /// than a probe allows.
+  virtual void note_arrival(time_point now) = 0;
   /// Sends keep-alives. Returns keepalive_timeout if one of them or a probe was not answered.
   virtual transport_errc tick(time_point now) = 0;
 

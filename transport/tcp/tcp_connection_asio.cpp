@@ -3,8 +3,10 @@
 
 #include "transport/tcp/acceptor_asio.hpp"
 
+#include <array>
 #include <exception>
 
+#include <linux/sock_diag.h>
 #include <linux/sockios.h>
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
@@ -20,6 +22,7 @@ constexpr std::size_t bulk_read_size = 256 * 1024;
 constexpr std::uint8_t write_doublings_max = 2;
 // No new frames are encrypted while the socket is blocked, so this only guards against a faulty channel.
 constexpr std::size_t unsent_max = 1u << 20;
+constexpr duration time_to_answer = std::chrono::seconds{1}; // after a delayed ping has arrived
 
 /// Returns the number of bytes that the socket accepted, or a negative number if it failed.
 ssize_t send_some(int socket, byte_view data) {
@@ -110,6 +113,7 @@ bool tcp_connection::receive_once() {
   live_counters::add(setup_.counters->reads);
   live_counters::add(setup_.counters->bytes_received, size);
   has_received_ = true;
+  overdue_.reset();
   feed(byte_view{room}.first(size));
   if (size < room.size())
     return false;
@@ -162,6 +166,8 @@ void tcp_connection::send_outgoing() {
   }
   if (sent > 0) {
     live_counters::add(setup_.counters->bytes_sent, sent);
+    if (overdue_)
+      overdue_->sent_since += sent;
     moved_ = io_loop::now();
     sending_since_ = sending_since_.value_or(moved_);
   }
@@ -222,9 +228,42 @@ void tcp_connection::watch_peer(time_point now) {
     return fail(transport_errc::keepalive_timeout, "the peer reads nothing");
   if (is_unanswered(now))
     return fail(transport_errc::keepalive_timeout, "the peer's host acknowledges nothing");
+  if (receives_behind_a_gap()) {
+    has_received_ = true;
+    overdue_.reset();
+    muxer_->note_arrival(now);
+  }
   if (link()->is_pinned())
     probe_if_silent(now);
   upgraded_connection::watch_peer(now);
+}
+
+// After a lost segment, the kernel holds back all later ones until the gap is filled. On a congested link
+// that takes many seconds, in which only the memory of the socket shows that the peer is sending.
+bool tcp_connection::receives_behind_a_gap() {
+  std::array<std::uint32_t, SK_MEMINFO_VARS> memory{};
+  socklen_t size = sizeof memory;
+  if (::getsockopt(socket_.native_handle(), SOL_SOCKET, SO_MEMINFO, memory.data(), &size) != 0)
+    return false;
+  const auto held = memory[SK_MEMINFO_RMEM_ALLOC];
+  return held > std::exchange(held_by_kernel_, held);
+}
+
+// On a slow link, a ping waits behind our own data. The peer has time for as long as its host keeps
+// acknowledging that data. Later data does not count, as the host of a frozen peer acknowledges it, too.
+bool tcp_connection::is_ping_delayed(time_point now) {
+  int queued = 0;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::ioctl(socket_.native_handle(), SIOCOUTQ, &queued) != 0 ||
+      ::getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0 ||
+      std::chrono::milliseconds{info.tcpi_last_ack_recv} >= setup_.options->unanswered_timeout / 2)
+    return false;
+  if (!overdue_ || blocked_) // the ping may still be in the muxer while the socket is blocked
+    overdue_ = overdue_ping{0, now};
+  if (static_cast<std::size_t>(queued) > overdue_->sent_since)
+    overdue_->last_queued = now;
+  return now - overdue_->last_queued < time_to_answer;
 }
 
 // The kernel of a frozen relay still acknowledges data, and all circuits would hang until the muxer's

@@ -22,9 +22,15 @@ public:
   socket_address local_address() const override;
 
 private:
+  struct overdue_ping {
+    std::size_t sent_since; ///< bytes that are certainly behind the ping
+    time_point last_queued; ///< when the kernel last had earlier bytes than those
+  };
+
   void send() override;
   bool is_sending() const override;
   void watch_peer(time_point now) override;
+  bool is_ping_delayed(time_point now) override;
   bool say_goodbye() override;
   void release(transport_errc why) override;
 
@@ -36,6 +42,7 @@ private:
   bool send_unsent();
   void arm_write();
   bool is_unanswered(time_point now);
+  bool receives_behind_a_gap();
   void probe_if_silent(time_point now);
 
   tcp::socket socket_;
@@ -44,8 +51,10 @@ private:
   bool paused_ = false;              ///< does not read until the muxer takes input again
   bool has_received_ = false;        ///< since probe_if_silent() has last looked
   std::uint8_t write_doublings_ = 0; ///< writes grow while the socket takes them whole
+  std::uint32_t held_by_kernel_ = 0; ///< the memory of unread segments at the last tick
   time_point moved_;                 ///< when the socket last accepted data
   time_point probe_at_{};
+  std::optional<overdue_ping> overdue_;
   std::optional<time_point> sending_since_; ///< since when the kernel may have had unacknowledged data
   bytes unsent_;                            ///< encrypted data that the socket did not accept
   std::size_t unsent_from_ = 0;

@@ -73,7 +73,9 @@ void upgraded_connection::upgraded() {
 
 void upgraded_connection::read_link(byte_view data) {
   channel_->feed(data);
-  const auto why = muxer_->read(*channel_, io_loop::now());
+  const auto now = io_loop::now();
+  muxer_->note_arrival(now);
+  const auto why = muxer_->read(*channel_, now);
   if (why != transport_errc::none) {
     muxer_->go_away(why);
     produce(setup_.loop->cipher.outgoing.size() + 1);
@@ -101,7 +103,7 @@ bool upgraded_connection::produce(std::size_t limit) {
 }
 
 void upgraded_connection::watch_peer(time_point now) {
-  if (const auto why = muxer_->tick(now); why != transport_errc::none)
+  if (const auto why = muxer_->tick(now); why != transport_errc::none && !is_ping_delayed(now))
     return fail(why, std::string{meaning_of(why)});
   if (muxer_->wants_to_send())
     touch();

@@ -21,6 +21,8 @@ protected:
 
   /// Sends or keeps all that is in the thread's outgoing buffer, and clears the buffer.
   virtual void send_outgoing() = 0;
+  /// Called while the answer to a ping is overdue. True if the ping may not have reached the peer yet.
+  virtual bool is_ping_delayed(time_point) { return false; }
 
   void start_upgrade();
   void feed(byte_view data);

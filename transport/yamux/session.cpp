@@ -26,8 +26,7 @@ expected<inbound_payload, transport_errc> session::receive(const std::uint8_t* h
     return unexpected{transport_errc::mux_violation};
   if (owes_too_much())
     return unexpected{transport_errc::memory_exceeded};
-  heard_ = now;
-  probe_due_.reset();
+  note_arrival(now);
   switch (from->type) {
   case frame_type::ping:
     if (!receive_ping(*from, now))
@@ -162,6 +161,11 @@ void session::ping(time_point now) {
 void session::probe(duration limit, time_point now) {
   ping(now);
   probe_due_ = std::min(probe_due_.value_or(time_point::max()), now + limit);
+}
+
+void session::note_arrival(time_point now) {
+  heard_ = now;
+  probe_due_.reset();
 }
 
 transport_errc session::tick(time_point now) {

@@ -101,6 +101,8 @@ public:
   void ping(time_point now);
   /// Pings the peer, which must send something within `limit`.
   void probe(duration limit, time_point now);
+  /// The peer has sent something, which answers a probe.
+  void note_arrival(time_point now);
   /// Sends a keep-alive ping when the peer has been silent. Returns keepalive_timeout if that or
   /// a probe was not answered.
   transport_errc tick(time_point now);

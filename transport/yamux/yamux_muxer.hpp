@@ -34,6 +34,7 @@ public:
   bool has_queued() const override { return sends_.used() > 0; }
   void go_away(transport_errc why) override;
   bool expects_end() const override { return session_.peer_gone(); }
+  void note_arrival(time_point now) override { session_.note_arrival(now); }
   transport_errc tick(time_point now) override { return session_.tick(now); }
 
 private:
