@@ -7,6 +7,7 @@
 #include "actors/durable/api/message.hpp"
 #include "actors/durable/http/json/table_schema.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/types/assert.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -306,7 +307,11 @@ private:
 
   std::string_view table_at(const std::string& root) const {
     const std::string_view name = now_.fields.at(root).name;
-    return root.starts_with(entries_root) ? of_.collection_named(name)->table : name;
+    if (!root.starts_with(entries_root))
+      return name;
+    const auto* kept = of_.collection_named(name);
+    TROUPE_ASSERT(kept != nullptr); // now_ is the layout of this kind
+    return kept->table;
   }
 
   /// The release 0.3.0 did not record which fields are deprecated. Its programs must keep running, so if the
