@@ -23,6 +23,24 @@ PLANTS = {
     "eslint": ("node/page/unused.js", "export const used = document.title;\n", "const unused = 1;\nexport {};\n"),
     "tsc": ("node/page/types.js", "export const top = Math.max(1, 2);\n", "export const top = Math.most(1, 2);\n"),
 }
+ROUTES = """#include <functional>
+#include <string>
+#include <vector>
+
+struct route {
+  std::string path;
+  std::function<std::string()> serve;
+  std::string method = "GET";
+};
+
+std::function<std::string()> answer_with(const std::string& text) {
+  return [text] { return text; };
+}
+
+std::vector<route> routes(const std::string& text) {
+  return {{"/a", answer_with(text)}, {"/b", answer_with(text), "POST"}};
+}
+"""
 
 
 class LintTest(unittest.TestCase):
@@ -167,6 +185,12 @@ class LintTest(unittest.TestCase):
         self.write("node/null.cpp", "int read_null() {\n  int* nothing = nullptr;\n  return *nothing;\n}\n")
         self.expect(set())
         self.assertIn("NullDereference", self.expect({"clang-tidy"}, "--full"))
+
+    def test_a_leak_counts_unless_a_function_object_owns_the_memory(self) -> None:
+        self.write("node/routes.cpp", ROUTES)
+        self.expect(set(), "--full")
+        self.write("node/routes.cpp", ROUTES + "\nint leak() {\n  return *new int{1};\n}\n")
+        self.assertEqual(self.expect({"clang-tidy"}, "--full").count("NewDeleteLeaks"), 1)
 
     def test_a_missing_linter_fails(self) -> None:
         path, right, _ = PLANTS["shellcheck"]

@@ -28,6 +28,8 @@ CACHE_SECONDS_MAX = 30 * 24 * 3600  # since the last use
 DIAGNOSTIC = re.compile(r"^(?:(\S.*?):\d+:\d+: )?(warning|error): .*(?:\n(?!(?:\S.*?: )?(?:warning|error): ).+)*", re.M)
 # A library or a schema has chosen the name of a class that is only declared.
 FOREIGN_NAME = re.compile(r"\[readability-identifier-naming\]\n *\d+ \| *(?:class|struct) \w+;")
+# A std::function frees its target. The analyzer misses that if the function is in a braced list or a capture.
+FUNCTION_TARGET = re.compile(r"NewDeleteLeaks\]\n.*/bits/std_function\.h:\d+:\d+: note: Memory is allocated", re.S)
 ENTRY_POINT = re.compile(r"\bint\s+(?:main|LLVMFuzzerTestOneInput)\s*\(")
 
 
@@ -103,7 +105,7 @@ def run_tidy(file: Path, options: list[str]) -> list[Diagnostic]:
     found = [
         Diagnostic(resolved(match[1]) if match[1] else None, match[0], match[2] == "error")
         for match in DIAGNOSTIC.finditer(run.stdout)
-        if not FOREIGN_NAME.search(match[0])
+        if not FOREIGN_NAME.search(match[0]) and not FUNCTION_TARGET.search(match[0])
     ]
     if run.returncode != 0 and not any(diagnostic.is_error for diagnostic in found):
         found.append(Diagnostic(None, f"{TIDY} failed on {file}:\n{run.stderr}", True))
