@@ -65,10 +65,12 @@ if(TROUPE_TESTS)
       if(tier STREQUAL "system" AND NOT TROUPE_SANITIZE) # with a sanitizer, they compute more than they wait
         set(places 1)
       endif()
-      if(tier STREQUAL "system") # A benchmark needs all cores, or its commands wait so long that they are refused.
+      # A benchmark needs all cores and the disk, or its commands wait so long that they are refused. So the benchmarks
+      # are a tier of their own, which does not run during the build.
+      if(tier STREQUAL "system")
         set(cases TEST_SPEC "~[bench]~[.]")
         catch_discover_tests(system_tests SKIP_IS_FAILURE TEST_SPEC "[bench]~[.]" TEST_PREFIX "system: "
-          PROPERTIES LABELS system TIMEOUT ${case_seconds} RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
+          PROPERTIES LABELS bench TIMEOUT ${case_seconds} RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
       endif()
       catch_discover_tests(${tier}_tests SKIP_IS_FAILURE ${cases} TEST_PREFIX "${tier}: "
         PROPERTIES LABELS ${tier} TIMEOUT ${case_seconds} PROCESSORS ${places} SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
