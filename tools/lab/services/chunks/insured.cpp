@@ -2,6 +2,7 @@
 #include "tools/lab/services/chunks/insured.hpp"
 
 #include "actors/overlay/address.hpp"
+#include "messages/codec/chunks_codec.hpp"
 #include "messages/coding/file_tree.hpp"
 #include "tools/lab/check/check.hpp"
 

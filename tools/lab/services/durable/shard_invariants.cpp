@@ -129,7 +129,9 @@ std::string contradiction_in_indexes(const decltype(durable::record_page::record
     if (key.front() == index_prefix)
       stored[key] = value;
     const auto* const of = key.front() == actor_prefix ? find_kind(all_kinds, actor_with(key).kind) : nullptr;
-    auto actor = of != nullptr && !of->indexes.empty() ? decode<state_record>(value).value() : state_record{};
+    if (of == nullptr || of->indexes.empty())
+      continue;
+    auto actor = decode<state_record>(value).value();
     actor.indexed.clear();
     if (!actor.state.empty())
       set_indexed(actor, key, of->indexed(of->make(actor.state, actor.version).get()), wanted);
