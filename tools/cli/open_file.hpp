@@ -2,6 +2,7 @@
 // An open file that closes itself, except for standard streams.
 #pragma once
 
+#include <cerrno>
 #include <utility>
 
 #include <unistd.h>
@@ -18,8 +19,10 @@ public:
     return *this;
   }
   ~open_file() {
+    const int error = errno; // `file = open_file{::open(...)}` closes the old file before errno is read
     if (of_ > STDERR_FILENO)
       ::close(of_);
+    errno = error;
   }
   explicit operator bool() const { return of_ >= 0; }
   int get() const { return of_; }

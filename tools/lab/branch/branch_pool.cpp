@@ -144,9 +144,10 @@ private:
     ::setrlimit(RLIMIT_CORE, &no_core);
     std::signal(SIGPROF, SIG_DFL);
     std::signal(SIGALRM, SIG_DFL);
-    const int nowhere = ::open("/dev/null", O_WRONLY);
-    ::dup2(nowhere, STDOUT_FILENO);
-    ::dup2(nowhere, STDERR_FILENO);
+    if (const int nowhere = ::open("/dev/null", O_WRONLY); nowhere >= 0) {
+      ::dup2(nowhere, STDOUT_FILENO);
+      ::dup2(nowhere, STDERR_FILENO);
+    }
     for (auto index = next_; index < orders_.size(); index += pool_.jobs) {
       const itimerval limit{{}, {pool_.run_limit.count(), 0}};
       ::setitimer(ITIMER_PROF, &limit, nullptr);
