@@ -244,8 +244,8 @@ struct network_state {
       if (!found || !found->about || found->parts.size() < parts_in(*found->about))
         return; // after an error, the next offer of all files has it
       store::ask<&library::full_status>(
-        service->store, {{content::manifest, file}}, asker{self}, [this, file](const auto& known) {
-          if (known && is_whole(*known))
+        service->store, {{content::manifest, file}}, asker{self}, [this, file](const auto& status) {
+          if (status && is_whole(*status))
             post(service->providers, overlay::providers::offer{{file}, false});
         });
       if (!probes.contains(file))
