@@ -46,8 +46,9 @@ public:
   using condition = std::function<bool(const void* actor)>;
   using access = std::function<std::string(void* actor, turn& current)>;
 
-  /// The awaiter of one co_await.
-  struct wait {
+  /// The awaiter of one co_await. The static analyzer does not run the constructor of a coroutine's promise,
+  /// so it takes the two pointers, which come from the promise, for uninitialised.
+  struct wait { // NOLINT(clang-analyzer-core.uninitialized.Assign)
     flow_frame* frame;
     flow_slot* own;
     std::vector<flow_slot*> slots;
