@@ -2,6 +2,7 @@
 // Users and peers that wait for chunks, and the fetches that get them.
 #include "actors/chunks/retrieval/retrieval.hpp"
 
+#include "messages/codec/signing.hpp"
 #include "messages/coding/chunk_kinds.hpp"
 #include "tests/unit/actors/chunks/machine_probe.hpp"
 
