@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """How tools/check/change.py finds the change in small repositories, and what the checks then choose."""
 
+import json
 import os
 import subprocess
 import sys
@@ -142,6 +143,25 @@ class Choosing(WithRepository):
     def test_a_header_is_checked_through_a_source(self):
         user, other = self.root / "node/user.cpp", self.root / "node/other.cpp"
         self.assertEqual(syntax.sources_for(self.root, {self.root / "node/inner.hpp"}, {user, other}), {user})
+
+    def test_the_sources_of_a_small_change_must_also_compile_alone(self):
+        presets = [
+            {"name": name, "generator": "Ninja", "cacheVariables": {"CMAKE_UNITY_BUILD": name == "ci"}}
+            for name in ("ci", "dev")
+        ]
+        self.write("CMakePresets.json", json.dumps({"version": 6, "configurePresets": presets}))
+        self.write(
+            "CMakeLists.txt",
+            "project(p CXX)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\nadd_library(p EXCLUDE_FROM_ALL a.cpp b.cpp)\n",
+        )
+        self.write("a.cpp", "#include <cstddef>\n")
+        self.write("b.cpp", "std::size_t size;\n")
+        files = {self.root / "a.cpp", self.root / "b.cpp"}
+        with mock.patch.object(syntax, "ALONE_MAX", 1):
+            self.assertTrue(syntax.compiles(self.root, files))
+        self.assertFalse(syntax.compiles(self.root, files))
+        self.write("b.cpp", "#include <cstddef>\nstd::size_t size;\n")
+        self.assertTrue(syntax.compiles(self.root, files))
 
     def test_a_changed_header_is_compiled_even_if_an_unchanged_one_begins_with_it(self):
         for wanted, broken in {"node/inner.hpp": ["node/inner.hpp"], "node/good.hpp": []}.items():

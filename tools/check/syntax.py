@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that the changed sources and tests compile on Debian 13, and exits 1 if one does not. It configures the preset
-`ci` in the root of tools/check/in_debian13, and runs the commands of that build without generating code."""
+"""Checks that the changed sources and tests compile on Debian 13, and exits 1 if one does not. It configures the
+presets `ci` and `dev` in the root of tools/check/in_debian13, and runs their commands without generating code."""
 
 import argparse
 import functools
@@ -24,6 +24,8 @@ import sources  # noqa: E402
 PROJECT = Path(__file__).resolve().parents[2]
 # A change of one of these files can break any test.
 UNDER_ALL_TESTS = ("tests/support/catch3.hpp.in", "tools/packages.txt")
+# The preset `dev` compiles each source alone, which takes several seconds for each. A larger change goes without it.
+ALONE_MAX = 60
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.MULTILINE)
 
 
@@ -102,8 +104,8 @@ def generate_headers(build: Path) -> bool:
     return passes(["ninja", *(path for path in outputs.splitlines() if path.endswith((".h", ".hpp")))], build)
 
 
-def compiles(root: Path, files: set[Path], build: Path) -> bool:
-    if not passes(["cmake", "--preset", "ci", "-B", build], root) or not generate_headers(build):
+def compiles_with(preset: str, root: Path, files: set[Path], build: Path) -> bool:
+    if not passes(["cmake", "--preset", preset, "-B", build], root) or not generate_headers(build):
         return False
     units = units_of(root, build)
     chosen = sources_for(root, files, {source for unit in units for source in unit.members})
@@ -124,8 +126,19 @@ def compiles(root: Path, files: set[Path], build: Path) -> bool:
         if not all(list(pool.map(precompile, (unit for unit in units if unit.output in headers)))):
             return False
         verdicts = list(pool.map(check, needed))
-    print(f"{len(chosen)} sources checked in {len(needed)} units, of which {verdicts.count(False)} failed")
+    print(f"{preset}: {len(chosen)} sources checked in {len(needed)} units, of which {verdicts.count(False)} failed")
     return all(verdicts)
+
+
+def compiles(root: Path, files: set[Path]) -> bool:
+    """The unity build of `ci` hides missing includes and shadowed members, which would break the build of `dev`."""
+    presets = ["ci"]
+    if len(files) > ALONE_MAX:
+        print(f"dev: not checked, as there are more than {ALONE_MAX} files: run `tools/dev build`")
+    elif files:
+        presets.append("dev")
+    with tempfile.TemporaryDirectory() as builds:
+        return all(compiles_with(preset, root, files, Path(builds, preset)) for preset in presets)
 
 
 def main() -> int:
@@ -137,8 +150,7 @@ def main() -> int:
     if wrong := [str(file) for file in named if not (file.is_file() and file.is_relative_to(PROJECT))]:
         parser.error(f"no files of this checkout: {' '.join(wrong)}")
     if arguments.here:
-        with tempfile.TemporaryDirectory() as build:
-            return 0 if compiles(PROJECT, named, Path(build)) else 1
+        return 0 if compiles(PROJECT, named) else 1
     files = [str(file.relative_to(PROJECT)) for file in named] or changed_files(change.find_or_exit(PROJECT))
     command = [str(PROJECT / "tools/check/in_debian13"), "python3", "tools/check/syntax.py", "--here", *files]
     return 1 if subprocess.run(command, check=False).returncode else 0
