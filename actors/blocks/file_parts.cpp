@@ -78,10 +78,11 @@ expected<checked_part, blocks_errc> check_part(const manifest& of, std::uint64_t
   return checked_part{id_of(of).hash, static_cast<std::uint32_t>(number), std::move(what), std::move(hashes)};
 }
 
-std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content) {
+std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content,
+                                             const std::optional<digest>& hash) {
   if (content.empty() || content.size() > block_size)
     return std::nullopt;
-  const auto block = hash_block(content);
+  const auto block = hash ? *hash : hash_block(content);
   if (id_of({block_tree{std::vector{block}}.root(), content.size()}).hash != file)
     return std::nullopt;
   return whole_entry{to_bytes(content), block};

@@ -77,8 +77,10 @@ struct whole_entry {
   bytes content;
   digest block; ///< the hash of the content
 };
-/// Returns nothing unless `content` is the content of the file with that address.
-std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content);
+/// Returns nothing unless `content` is the content of the file with that address. A caller that has computed
+/// hash_block(content) already passes it as `hash`.
+std::optional<whole_entry> check_whole_entry(const digest& file, byte_view content,
+                                             const std::optional<digest>& hash = {});
 
 /// A part of a new file, with the hashes of its blocks. Making it takes about 1 ms, and can be done on any
 /// thread.

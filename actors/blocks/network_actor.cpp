@@ -54,6 +54,9 @@ struct network_state {
   std::map<digest, digest> folder_of; ///< downloads that belong to a folder
   std::optional<shell<small_entries, network_inside, std::reference_wrapper<network_state>>> small;
   std::multimap<digest, wait_order> small_orders;
+  /// These pieces wait for the others in the mailbox, so that all are hashed at once. They hold the credit of
+  /// their lanes, which limits their number.
+  std::vector<pieces_came> small_pieces;
   std::uint64_t started = 0;
   static inline const char* name = "blocks";
   network_state() = default;
@@ -110,6 +113,19 @@ struct network_state {
       return false;
     small_orders.emplace(order.file, order);
     return true;
+  }
+  void gather_small(pieces_came came) {
+    if (small_pieces.empty())
+      post(asker{self}, resume{[this] { check_small(); }});
+    small_pieces.push_back(std::move(came));
+  }
+  void check_small() {
+    const auto gathered = std::exchange(small_pieces, {});
+    std::vector<small_entries::piece_came> pieces;
+    pieces.reserve(gathered.size());
+    for (const auto& came : gathered)
+      pieces.push_back({came.how.from, &came.all.root(came.first)});
+    small->feed(pieces);
   }
   void operator()(small_entries::send order) { take(order.to, peer_context::say{std::move(order.frame)}); }
   void operator()(const small_entries::missed& entry) {
@@ -332,7 +348,8 @@ struct network_state {
     peer::each_run(
       all, [](const auto& piece) { return piece.name()->file(); },
       [&](auto prefix, auto first, auto end) {
-        small->feed(small_entries::piece_came{how.from, &all.root(first)});
+        if (!small_orders.empty())
+          gather_small({how, all, first, end});
         if (const auto file = downloaded(prefix))
           post(download_of(*file), pieces_came{how, all, first, end});
       });

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/blocks/small_entries.hpp"
 
+#include "messages/crypto/sha256_pair.hpp"
+
+#include <algorithm>
+
 namespace troupe::blocks {
 
 void small_entries::handle(const seen& holder, time_point now) {
@@ -31,12 +35,29 @@ void small_entries::request_more(source& from, time_point now) {
     effects_.push(arm{timer_id{1}, quick});
 }
 
-void small_entries::handle(const piece_came& came, time_point now) {
-  const auto open = wanted_.find(came.piece->name()->file());
-  if (open == wanted_.end() || open->second.asked != came.from)
-    return;
+void small_entries::handle(std::span<const piece_came> pieces, time_point now) {
+  // Only the first answer to a request counts, as completing a request erases it. The other iterators stay
+  // valid, because give_up() erases no other request that was sent.
+  std::vector<requests::iterator> answered;
+  std::vector<byte_view> contents;
+  for (const auto& came : pieces) {
+    const auto open = wanted_.find(came.piece->name()->file());
+    if (open == wanted_.end() || open->second.asked != came.from || std::ranges::count(answered, open) > 0)
+      continue;
+    if (const auto content = bytes_in(came.piece->data()); content.size() > block_size) {
+      complete(open, std::nullopt, now);
+    } else {
+      answered.push_back(open);
+      contents.push_back(content);
+    }
+  }
+  const auto hashes = sha256_padded(contents, block_size);
+  for (std::size_t i = 0; i < answered.size(); ++i)
+    complete(answered[i], check_whole_entry(answered[i]->second.order.file, contents[i], hashes[i]), now);
+}
+
+void small_entries::complete(requests::iterator open, std::optional<whole_entry> entry, time_point now) {
   const auto [order, asked, since] = open->second;
-  auto entry = check_whole_entry(order.file, bytes_in(came.piece->data()));
   if (!entry) // the peer may be honest, and the listing wrong
     return give_up(open, now + rest);
   wanted_.erase(open);

@@ -9,6 +9,7 @@
 
 #include <deque>
 #include <map>
+#include <span>
 
 namespace troupe::blocks {
 
@@ -58,7 +59,9 @@ public:
   void start(time_point) {}
   void handle(const seen& holder, time_point now);
   bool handle(const want& order, time_point now);
-  void handle(const piece_came& came, time_point now);
+  void handle(const piece_came& came, time_point now) { handle(std::span{&came, 1}, now); }
+  /// Each piece is hashed as a whole block of 64 KiB, which is much cheaper for many pieces at once.
+  void handle(std::span<const piece_came> pieces, time_point now);
   void handle(const from_peer<wire::BlocksRefusal>& refusal, time_point now);
   void expire(timer_id, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
@@ -80,6 +83,7 @@ private:
   using requests = std::map<std::uint64_t, request>; // by the prefix that pieces have
 
   void request_more(source& from, time_point now);
+  void complete(requests::iterator open, std::optional<whole_entry> entry, time_point now);
   void give_up(requests::iterator failed, time_point rests_until);
 
   std::map<digest, source> sources_; // by folder

@@ -67,6 +67,35 @@ TEST_CASE_METHOD(scene, "small entries: what a peer does not deliver is left to 
   CHECK(machine.snapshot() == 0);
 }
 
+TEST_CASE_METHOD(scene, "small entries: each piece of a batch is checked, and counts once", "[blocks]") {
+  for (std::size_t number = 0; number < 40; ++number)
+    REQUIRE(want(number));
+  for (std::size_t number = 0; number < 20; ++number) // The window then has room for all the rest.
+    deliver(holder, number, std::to_string(number));
+  take<small_entries::got>();
+  const std::map<std::size_t, std::string> wrong{
+    {23, "24"}, {25, ""}, {27, std::string(block_size + 1, 'x')}};
+  std::deque<flatbuffers::FlatBufferBuilder> frames;
+  std::vector<small_entries::piece_came> pieces;
+  for (std::size_t turn = 0; turn < 100; ++turn) {
+    const auto number = turn % 50;
+    const auto content = wrong.contains(number) ? wrong.at(number) : std::to_string(number);
+    const wire::PieceName name{prefix_of(file(number)), 0, 0};
+    auto& with = frames.emplace_back();
+    with.Finish(wire::CreateBlocksPiece(with, &name, {}, with.CreateVector(to_bytes(as_bytes(content)))));
+    pieces.push_back({holder, flatbuffers::GetRoot<wire::BlocksPiece>(with.GetBufferPointer())});
+  }
+  give(pieces);
+  CHECK(take<small_entries::missed>().size() == wrong.size());
+  const auto entries = take<small_entries::got>();
+  CHECK(entries.size() == 20 - wrong.size());
+  for (const auto& [address, entry] : entries) {
+    CHECK(address == file(std::stoul(std::string{as_text(entry.content)})));
+    CHECK(entry.block == hash_block(entry.content));
+  }
+  CHECK(machine.snapshot() == 0);
+}
+
 TEST_CASE_METHOD(scene, "small entries: only idle folders give way to further ones", "[blocks]") {
   for (std::uint8_t number = 0; number <= small_entries::sources_max; ++number) {
     give(small_entries::seen{holder, folder = {number}});
