@@ -214,6 +214,7 @@ TEST_CASE("tokens: a callback runs on its executor, and may be one that only mov
 
   std::promise<bool> told;
   auto waiting = told.get_future();
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): the callback owns the promise, and frees it
   on.group.read([mine = std::move(told)](const auto& all) mutable { mine.set_value(all.has_value()); });
   const auto awaited = result_of(std::move(waiting));
   CHECK(awaited);
