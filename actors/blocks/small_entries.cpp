@@ -36,8 +36,8 @@ void small_entries::request_more(source& from, time_point now) {
 }
 
 void small_entries::handle(std::span<const piece_came> pieces, time_point now) {
-  // Only the first answer to a request counts, as completing a request erases it. The other iterators stay
-  // valid, because give_up() erases no other request that was sent.
+  // A peer may answer a request twice in one batch. `answered` lists each request only once, or complete()
+  // would use a request that it has erased. Besides its own request, complete() erases only unsent requests.
   std::vector<requests::iterator> answered;
   std::vector<byte_view> contents;
   for (const auto& came : pieces) {
