@@ -9,7 +9,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 
-from storage_nodes import NO_OTHER_PEERS, TROUPE, WithNodes, command, main, output, refusal, report
+from storage_nodes import NO_OTHER_PEERS, TROUPE, WithNodes, command, main, metric, output, refusal, report
 
 # isort: split
 from programs import PATIENCE_S, Node, eventually, expect, fetch, join
@@ -140,6 +140,8 @@ class Gaps(WithLine):
         listed = nodes[1].json("/api/v1/trace?search=echo")["traces"]
         trace_id = next(trace["id"] for trace in listed if trace["name"] == "echo")
         collected(nodes[0], trace_id, names[1:])
+        # An unacknowledged echo would be sent again after the restart, and the node would then have steps of the trace.
+        eventually(lambda: expect(metric(nodes[1], "retained_bytes"), 0))
 
         def is_missing(why):
             self.assertIn(f"\nmissing: {names[2]}: {why}", output(nodes[0], "trace", "show", trace_id))
