@@ -10,6 +10,9 @@ namespace priced_context_test {
 using namespace troupe;
 using namespace troupe::blocks;
 
+// GCC 14 cannot evaluate this frame type if its first use is a comparison within a template.
+constexpr auto refusal_type = frame_type_v<wire::BlocksRefusal>;
+
 struct selling {
   peer_context machine{2};
 
@@ -25,7 +28,7 @@ struct selling {
       else if (const auto* unsent = std::get_if<peer_context::release>(&*effect))
         told += "sent " + std::to_string(part_size - unsent->bytes) + ";";
       else if (const auto* sent = std::get_if<peer_context::send>(&*effect);
-               sent && frames_in(sent->what).items.at(0).type == frame_type_v<wire::BlocksRefusal>)
+               sent && frames_in(sent->what).items.at(0).type == refusal_type)
         told += "refuse " + std::to_string(test::only_frame<wire::BlocksRefusal>(sent->what)->why()) + ";";
     return told;
   }
