@@ -2,9 +2,11 @@
 #include "actors/store/posix_file.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <system_error>
 
@@ -24,6 +26,10 @@ unique_fd::~unique_fd() {
 }
 
 void hold_standard_descriptors() {
+  // poll() reports a closed descriptor, so one system call is enough if all three are open.
+  std::array<pollfd, 3> standard{{{STDIN_FILENO, 0, 0}, {STDOUT_FILENO, 0, 0}, {STDERR_FILENO, 0, 0}}};
+  if (::poll(standard.data(), standard.size(), 0) == 0)
+    return;
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd)
     // open() returns the lowest free number, which is this one. If there is no /dev/null, "/" is used, which
     // can be neither read nor written.

@@ -2,6 +2,7 @@
 #include "actors/store/segments/compactor.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace troupe::store {
@@ -66,10 +67,10 @@ compactor::result compactor::copy(const value_log::found& what, bool is_oldest,
     if (log_.doubtful().contains(log_.end().segment)) // a copy would be doubtful, too
       if (const auto begun = log_.begin_segment(); !begun)
         return begun;
-    auto made = log_.append(std::move(needed), data);
+    auto made = log_.append(std::array{value_log::new_record{std::move(needed), data}});
     if (!made)
       return unexpected(made.error());
-    copies.push_back(*std::move(made));
+    copies.push_back(std::move(made->front()));
     return copies.size() < copies_max ? result{} : adopt(copies);
   };
   if (const auto* collection = std::get_if<collection_record>(&what.what)) {

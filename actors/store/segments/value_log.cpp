@@ -18,6 +18,8 @@ constexpr std::string_view segment_magic = "TROUPEV1"; // at the start of each f
 static_assert(segment_magic.size() == value_log::empty_size);
 // Small pieces are copied together: that is faster than a call to the system for each of them.
 constexpr std::size_t joined_max = 64u << 10;
+// One read of so many bytes gets the head and the description of a small file's part.
+constexpr std::size_t short_record_size = 256;
 
 std::string name_of(std::uint32_t segment) {
   return fmt::format("{}{:08}{}", prefix, segment, ending);
@@ -47,6 +49,14 @@ std::set<std::size_t> damaged_in(const value_record& what, byte_view data) {
 
 std::string value_log::file_of(std::uint32_t segment) {
   return name_of(segment);
+}
+
+std::uint64_t value_log::data_size_of(std::span<const new_record> records) {
+  std::uint64_t size = 0;
+  for (const auto& each : records)
+    for (const auto piece : each.data)
+      size += piece.size();
+  return size;
 }
 
 value_log::value_log(std::shared_ptr<storage> on, std::size_t segment_size)
@@ -189,19 +199,13 @@ expected<void, store_errc> value_log::begin_segment() {
   return {};
 }
 
-expected<value_log::found, store_errc> value_log::append(value_record what, std::span<const byte_view> data) {
+expected<std::vector<value_log::found>, store_errc> value_log::append(std::span<const new_record> records) {
   if (end_.offset > segment_size_ || is_torn_) {
-    // On a full disk, a record without data may still fit into the last block of the segment.
+    // On a full disk, records without data may still fit into the last block of the segment.
     const auto begun = begin_segment();
-    if (!begun && (begun.error() != store_errc::no_space || is_torn_ || !data.empty()))
+    if (!begun && (begun.error() != store_errc::no_space || is_torn_ || data_size_of(records) > 0))
       return unexpected(begun.error());
   }
-  std::uint32_t size = 0;
-  for (const auto one : data)
-    size += static_cast<std::uint32_t>(one.size());
-  auto joined = encode_head(what, size);
-  const log_place data_at{end_.segment, end_.offset + joined.size()};
-  joined.reserve(std::min(joined.size() + size, joined_max));
   const auto name = name_of(end_.segment);
   unsynced_.insert(end_.segment);
   expected<void, store_errc> written;
@@ -209,15 +213,25 @@ expected<value_log::found, store_errc> value_log::append(value_record what, std:
     if (written && !some.empty())
       written = on_->append(name, some);
   };
-  for (const auto one : data) {
-    if (joined.size() + one.size() > joined_max) {
+  bytes joined;
+  auto end = end_;
+  const auto add = [&](byte_view piece) {
+    if (joined.size() + piece.size() > joined_max) {
       write(joined);
       joined.clear();
     }
-    if (one.size() >= joined_max)
-      write(one);
+    if (piece.size() >= joined_max)
+      write(piece);
     else
-      joined.insert(joined.end(), one.begin(), one.end());
+      joined.insert(joined.end(), piece.begin(), piece.end());
+    end.offset += piece.size();
+  };
+  std::vector<found> appended;
+  for (const auto& each : records) {
+    const auto at = end;
+    add(encode_head(each.what, static_cast<std::uint32_t>(data_size_of({&each, 1}))));
+    appended.push_back({each.what, at, end});
+    std::ranges::for_each(each.data, add);
   }
   write(joined);
   if (!written) {
@@ -226,10 +240,9 @@ expected<value_log::found, store_errc> value_log::append(value_record what, std:
       doubtful_.insert(end_.segment);
     return unexpected(written.error());
   }
-  const auto at = end_;
-  end_.offset = data_at.offset + size;
+  end_ = end;
   set_size(end_.segment, end_.offset);
-  return found{std::move(what), at, data_at};
+  return appended;
 }
 
 expected<void, store_errc> value_log::sync() {
@@ -263,9 +276,13 @@ expected<std::optional<value_log::described>, store_errc> value_log::read_record
   if (is_gone(at.segment))
     return std::nullopt;
   const auto name = name_of(at.segment);
-  auto start = on_->read(name, at.offset, record_head::size);
-  if (const auto head = start ? decode_head(*start) : std::nullopt)
-    start = on_->read(name, at.offset, record_head::size + head->description_size);
+  auto start = on_->read(name, at.offset, short_record_size);
+  if (const auto head = start ? decode_head(*start) : std::nullopt) {
+    if (const auto size = record_head::size + head->description_size; size <= start->size())
+      start->resize(size);
+    else
+      start = on_->read(name, at.offset, size);
+  }
   auto what = start ? decode_record(*start) : std::nullopt;
   if (start && !what) {
     start = on_->read(name, at.offset, record_head::size + description_max).map([](const bytes& damaged) {

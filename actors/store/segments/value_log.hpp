@@ -29,11 +29,16 @@ public:
     log_place data;                     ///< where its data begins
     std::set<std::size_t> damaged = {}; ///< entries of a part whose data has changed
   };
+  struct new_record {
+    value_record what;
+    std::vector<byte_view> data = {}; ///< The data of a part's entries.
+  };
   using visitor = std::function<expected<void, store_errc>(const found&)>;
 
   static constexpr std::uint64_t empty_size = 8; ///< bytes of a segment without records
 
   static std::string file_of(std::uint32_t segment);
+  static std::uint64_t data_size_of(std::span<const new_record> records);
 
   /// A new segment begins when the last one is longer than `segment_size`.
   value_log(std::shared_ptr<storage> on, std::size_t segment_size);
@@ -49,8 +54,9 @@ public:
   /// deleted.
   expected<std::size_t, store_errc> count_damaged_stretches();
 
-  /// `data` is that of the entries. Not durable before sync. After an error, nothing was appended.
-  expected<found, store_errc> append(value_record what, std::span<const byte_view> data);
+  /// Appends the records to one segment, and small ones with a single write. They are not durable before
+  /// sync(). After an error they are cut off again, but a crash may leave the first ones.
+  expected<std::vector<found>, store_errc> append(std::span<const new_record> records);
   /// Also done by append, when the last segment is long enough.
   expected<void, store_errc> begin_segment();
   /// After an error, the segment is doubtful().

@@ -4,6 +4,7 @@
 #include "messages/coding/crc32c.hpp"
 
 #include <algorithm>
+#include <array>
 #include <stdexcept>
 
 namespace troupe::store {
@@ -43,6 +44,10 @@ void punch_holes(const std::map<log_place, std::uint64_t>& sizes, const hole_pun
   }
 }
 
+value_log::new_record declaration_of(const value_store::collection_entry& what) {
+  return {collection_record{what.id, what.expires_ms, what.content}};
+}
+
 void add_joined(std::vector<byte_view>& data, byte_view more) {
   if (!data.empty() && data.back().data() + data.back().size() == more.data())
     data.back() = {data.back().data(), data.back().size() + more.size()}; // one write for neighbours
@@ -51,6 +56,44 @@ void add_joined(std::vector<byte_view>& data, byte_view more) {
 }
 
 } // namespace
+
+/// Gathers the records for one append to the log. They get the data of each value that the store lacks, once.
+class planned_records {
+public:
+  planned_records(value_log& log, value_index& index) : index_(index), reader_(log, index) {}
+
+  std::span<const value_log::new_record> all() const { return records_; }
+  void add_declaration(const value_store::collection_entry& what) {
+    records_.push_back(declaration_of(what));
+  }
+  /// `part` comes without entries.
+  expected<void, store_errc> add_part(part_record part, std::span<const value_store::value> values) {
+    std::vector<byte_view> data;
+    for (const auto& one : values) {
+      const auto stored = index_.find_value(one.key);
+      if (!stored)
+        return unexpected(stored.error());
+      // Data that has changed is replaced. Otherwise, the new part would be as damaged as the others.
+      const bool is_lost = !*stored || (*stored)->at.segment == 0 ||
+                           (!one.data.empty() && !reader_.read_all({&one.key, 1}, (*stored)->size));
+      const bool is_new = is_lost && included_.insert(one.key).second;
+      if (is_new && one.data.empty())
+        return unexpected(store_errc::record_damaged);
+      const auto new_size = static_cast<std::uint32_t>(is_new ? one.data.size() : 0);
+      part.entries.push_back({one.key, new_size, crc32c(one.data.first(new_size))});
+      if (is_new)
+        add_joined(data, one.data);
+    }
+    records_.push_back({std::move(part), std::move(data)});
+    return {};
+  }
+
+private:
+  value_index& index_;
+  value_reader reader_;
+  std::vector<value_log::new_record> records_;
+  std::set<digest> included_; // The values whose data is in `records_`.
+};
 
 // ---- opening
 
@@ -221,54 +264,65 @@ value_store::result value_store::remove_all(const digest& collection) {
 
 // ---- changes
 
-value_store::result value_store::append(const value_record& what, std::span<const byte_view> data) {
+value_store::result value_store::append(std::span<const value_log::new_record> records) {
   if (index_.unsynced() > unsynced_index_max)
     if (const auto done = flush(); !done)
       return done;
-  const auto write = [&] { return log_.append(what, data); };
-  const auto written = data.empty() ? reserve_.borrow_for(write) : write();
+  const auto write = [&] { return log_.append(records); };
+  const auto written = value_log::data_size_of(records) == 0 ? reserve_.borrow_for(write) : write();
   if (!written)
     return unexpected(written.error());
+  for (const auto& each : *written)
+    if (const auto done = apply(each); !done)
+      return done;
   // The end comes last, so that a removal which is interrupted is applied again.
-  return apply(*written).and_then([&] {
-    index_.set_end(log_.end());
-    return index_.commit();
-  });
+  index_.set_end(log_.end());
+  return index_.commit();
+}
+
+value_store::result value_store::declare(const collection_entry& what) {
+  discarded_.erase(what.id);
+  return append(std::array{declaration_of(what)});
 }
 
 value_store::result value_store::put(const digest& collection, std::uint32_t number, byte_view about,
                                      std::span<const value> values, writer by) {
-  const auto known = part(collection, number);
+  planned_records planned{log_, index_};
+  return plan_part(planned, {collection, number, to_bytes(about)}, values).and_then([&] {
+    return planned.all().empty() ? result{} : write_planned(planned, by);
+  });
+}
+
+value_store::result value_store::put_small(std::span<const small_collection> all) {
+  planned_records planned{log_, index_};
+  for (const auto& [entry, content] : all) {
+    if (const auto added = plan_part(planned, {entry.id, 0, {}}, {&content, 1}); !added)
+      return added;
+    planned.add_declaration(entry);
+  }
+  return write_planned(planned, writer::peer).map([&] {
+    for (const auto& each : all)
+      discarded_.erase(each.entry.id);
+  });
+}
+
+/// Plans nothing for a part that is complete, and only data for one that has lost values.
+value_store::result value_store::plan_part(planned_records& in, part_record made,
+                                           std::span<const value> values) {
+  const auto known = part(made.collection, made.number);
   if (!known || (*known && (!has_losses_ || has_all_of(**known))))
     return known.map([](const auto&) {});
-  if (is_crowded())
+  if (in.all().empty() && is_crowded()) // One compaction is enough for an append.
     static_cast<void>(compact()); // if it fails, the next part tries it again
-  auto made = *known ? part_record{} : part_record{collection, number, to_bytes(about)};
-  std::vector<byte_view> data;
-  std::set<digest> included; // a part may contain a value several times
-  std::uint64_t size = 0;
-  for (const auto& one : values) {
-    const auto stored = index_.find_value(one.key);
-    if (!stored)
-      return unexpected(stored.error());
-    // Data that has changed is replaced. Otherwise, the new part would be as damaged as the others.
-    const bool is_lost = !*stored || (*stored)->at.segment == 0 ||
-                         (!one.data.empty() && !read_all({&one.key, 1}, (*stored)->size));
-    const bool is_new = is_lost && included.insert(one.key).second;
-    if (is_new && one.data.empty())
-      return unexpected(store_errc::record_damaged);
-    const auto new_size = static_cast<std::uint32_t>(is_new ? one.data.size() : 0);
-    made.entries.push_back({one.key, new_size, crc32c(one.data.first(new_size))});
-    if (!is_new)
-      continue;
-    size += one.data.size();
-    add_joined(data, one.data);
-  }
+  return in.add_part(*known ? part_record{} : std::move(made), values);
+}
+
+value_store::result value_store::write_planned(const planned_records& planned, writer by) {
+  const auto size = value_log::data_size_of(planned.all());
   const auto above_quota = used() + size - std::min(used() + size, is_.quota);
   if (size > 0 && above_quota > (by == writer::owner ? is_.quota : 0))
     return unexpected(store_errc::quota_exceeded);
-  const value_record record = std::move(made);
-  const auto write = [&] { return check_room(size, by).and_then([&] { return append(record, data); }); };
+  const auto write = [&] { return check_room(size, by).and_then([&] { return append(planned.all()); }); };
   auto done = write();
   // Deleted values may still fill the disk.
   for (auto left = log_.segments().size(); !done && done.error() == store_errc::no_space && left > 0;
@@ -339,7 +393,8 @@ value_store::result value_store::remove(const digest& collection) {
   if (is_.punch_hole && !parts->empty() && !reserve_.can_lend(log_.largest_size() + index_change_size))
     if (const auto done = punch_out(collection, *parts); !done)
       return done;
-  return *known || !parts->empty() ? append(removal_record{collection}, {}) : result{};
+  return *known || !parts->empty() ? append(std::array{value_log::new_record{removal_record{collection}}})
+                                   : result{};
 }
 
 /// Gives the disk the space of the values that only these parts contain. That needs no room, unlike the

@@ -15,6 +15,8 @@ namespace troupe::store {
 /// index. But the next start has to read all of the log that the index does not cover.
 enum class sync_scope : std::uint8_t { log, all };
 
+class planned_records;
+
 class value_store {
 public:
   struct options {
@@ -34,6 +36,11 @@ public:
     byte_view data; ///< may be empty if the value is stored already
   };
   using collection_entry = value_index::collection_entry;
+  /// A collection with the single part 0, which has a single value.
+  struct small_collection {
+    collection_entry entry;
+    value content;
+  };
 
   /// What was found when the store was opened.
   struct opened {
@@ -48,16 +55,16 @@ public:
                                            options how);
 
   /// Makes a collection, or changes it.
-  expected<void, store_errc> declare(const collection_entry& what) {
-    discarded_.erase(what.id);
-    return append(collection_record{what.id, what.expires_ms, what.content}, {});
-  }
+  expected<void, store_errc> declare(const collection_entry& what);
   /// Adds a part with up to 16,384 values and 64 MiB. If the part exists, only the values that it has lost
   /// are stored. Its values must be those that the keys stand for. Not durable before sync. If it adds data,
   /// it fails with quota_exceeded above the quota, or for the owner above twice the quota. It fails with
   /// no_space if it needs more than room(by), after it has freed the space of deleted values.
   expected<void, store_errc> put(const digest& collection, std::uint32_t number, byte_view about,
                                  std::span<const value> values, writer by = writer::peer);
+  /// Does put() and then declare() for each collection, in one append. If there is no room for all, none is
+  /// stored. An append cannot span segments, so the data should not exceed that of a usual part.
+  expected<void, store_errc> put_small(std::span<const small_collection> all);
   /// Makes a part that has turned out wrong ready to be put again. It forgets the values whose data has
   /// changed, and keeps the others. If none has changed, it forgets the part.
   expected<void, store_errc> drop(const digest& collection, std::uint32_t number);
@@ -148,7 +155,9 @@ private:
   void evict_behind(writer by);
   bool is_crowded() const;
   result free_segment(std::uint32_t which);
-  result append(const value_record& what, std::span<const byte_view> data);
+  result append(std::span<const value_log::new_record> records);
+  result plan_part(planned_records& in, part_record made, std::span<const value> values);
+  result write_planned(const planned_records& planned, writer by);
   result check_room(std::uint64_t size, writer by);
 
   options is_;

@@ -73,6 +73,78 @@ TEST_CASE("value store: a value is stored once, and survives until the last part
   CHECK(check_all(on.store()) == 1);
 }
 
+/// Stores the collections 0, 1, .., each with one of these values.
+expected<void, store_errc> put_small(value_store& to, const std::vector<std::uint64_t>& values) {
+  std::vector<std::string> texts;
+  std::ranges::transform(values, std::back_inserter(texts), text_of);
+  std::vector<value_store::small_collection> all;
+  for (std::size_t i = 0; i < values.size(); ++i)
+    all.push_back({{id(i), 5'000 + i, {}}, {id(values[i]), as_bytes(texts[i])}});
+  return to.put_small(all);
+}
+
+TEST_CASE("value store: small collections share one write, and their equal values", "[unit][store]") {
+  machine on;
+  const auto counted = std::make_shared<test::faulty_storage>(on.disk);
+  on.now = value_store::open(counted, on.records, small).value();
+  const auto before = counted->changes;
+  const std::vector<std::uint64_t> values{1, 2, 1, 3};
+  REQUIRE(put_small(on.store(), values));
+  CHECK(counted->changes == before + 1);
+  if (GENERATE(false, true))
+    on.open_without_index();
+  CHECK(on.store().used() == text_of(1).size() + text_of(2).size() + text_of(3).size());
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    CHECK(on.store().find(id(i)).value().value().expires_ms == 5'000 + i);
+    CHECK(on.store().part(id(i), 0).value().value().entries.at(0).key == id(values[i]));
+    CHECK(as_text(on.store().read_all(std::array{id(values[i])}, 10'000).value()) == text_of(values[i]));
+    REQUIRE(on.store().remove(id(i)));
+    CHECK(on.store().broken_invariant().empty());
+  }
+  CHECK(on.store().used() == 0);
+}
+
+TEST_CASE("value store: small collections that cannot all be stored leave nothing", "[unit][store]") {
+  machine on;
+  const auto faulty = std::make_shared<test::faulty_storage>(on.disk);
+  const bool is_disk_full = GENERATE(false, true);
+  on.now = value_store::open(faulty, on.records, {.quota = is_disk_full ? small.quota : 1'200}).value();
+  faulty->written_anyway = 1'000; // That is more than the records of the first collection.
+  if (is_disk_full)
+    faulty->fail(test::faulty_storage::call::append, store_errc::no_space);
+  const auto stored = put_small(on.store(), {1, 2, 3});
+  REQUIRE_FALSE(stored);
+  CHECK(stored.error() == (is_disk_full ? store_errc::no_space : store_errc::quota_exceeded));
+  if (GENERATE(false, true))
+    on.open_without_index();
+  CHECK(on.store().collections().value().empty());
+  CHECK(on.store().used() == 0);
+  faulty->heal();
+  CHECK(put_small(on.store(), {1, 2}));
+  CHECK(on.store().broken_invariant().empty());
+}
+
+TEST_CASE("value store: a crash in a write of small collections leaves none without its value",
+          "[unit][store]") {
+  const auto segment = value_log::file_of(1);
+  std::set<std::size_t> counts;
+  for (std::size_t size = value_log::empty_size; !counts.contains(3); size += 7) {
+    CAPTURE(size);
+    machine on;
+    REQUIRE(put_small(on.store(), {1, 2, 1}));
+    REQUIRE(on.disk->truncate(segment, std::min<std::size_t>(size, on.disk->size(segment).value())));
+    on.open_without_index();
+    REQUIRE(on.store().remove_undeclared());
+    const auto declared = on.store().collections().value();
+    counts.insert(declared.size());
+    for (const auto& each : declared)
+      REQUIRE(on.store().has_all_of(on.store().part(each.id, 0).value().value()));
+    REQUIRE(on.store().size() == std::min<std::size_t>(declared.size(), 2));
+    REQUIRE(on.store().broken_invariant().empty());
+  }
+  CHECK(counts == std::set<std::size_t>{0, 1, 2, 3});
+}
+
 TEST_CASE("value store: the quota, a full disk and expiry", "[unit][store]") {
   machine on;
   std::uint32_t number = 0;
