@@ -64,8 +64,12 @@ struct context_state {
         core->feed(next);
       }
     };
-    store::ask_reader<&library::read, read_stored_part>(
-      *service, {{content::manifest, order.file}, order.number}, asker{self}, came, false);
+    const content_id id{content::manifest, order.file};
+    if (order.is_small)
+      store::ask_reader<&library::read_small, read_small_file>(*service, {id}, asker{self}, came, false);
+    else
+      store::ask_reader<&library::read, read_stored_part>(*service, {id, order.number}, asker{self}, came,
+                                                          false);
   }
 };
 

@@ -22,9 +22,9 @@ using store_actor = store::store_actor<
   library, &library::begin_upload, &library::add_to_upload, &library::finish_upload, &library::add_manifest,
   &library::add_part, &library::holding, &library::status, &library::list, &library::read, &library::remove,
   &library::sync, &library::pin, &library::make_room_for_pin, &library::unpin, &library::collect_garbage,
-  &library::free_space, &library::check_some, &library::add_entries, &library::add_whole_entry,
+  &library::free_space, &library::check_some, &library::add_entries, &library::add_whole_entries,
   &library::pin_entries, &library::full_status, &library::read_from, &library::make_room_for_download,
-  &library::check_room, &library::find>;
+  &library::check_room, &library::find, &library::read_small>;
 
 /// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
 /// when none of its readers exists any more.
@@ -41,6 +41,9 @@ struct wait_order {
   bool is_small = false;                      ///< its listing says that it fits into one piece
   std::shared_ptr<bool> is_listing = nullptr; ///< a probe sets it before it answers
   std::uint64_t max_price = 0;                ///< for each byte
+  /// Gets the content of a small entry before the answer, which saves the reader a read of the store. It
+  /// stays empty if the file has come by a download.
+  std::shared_ptr<bytes> content = nullptr;
 };
 struct get_downloads {
   reply_promise<expected<downloads, file_problem>> done;

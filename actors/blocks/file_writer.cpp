@@ -12,22 +12,44 @@ namespace {
 
 using store::value_store;
 
-/// Gives the parts of a file, whose blocks are stored, their proofs. The manifest comes last: if the node is
-/// killed before, nothing is left of the file.
-expected<void, blocks_errc> declare_file(value_store& in, const block_tree& tree,
-                                         const value_store::collection_entry& file) {
-  const auto& leaves = tree.leaves();
-  for (std::size_t first = 0; first < leaves.size(); first += part_blocks) {
-    std::vector<value_store::value> blocks;
-    for (auto i = first; i < std::min(first + part_blocks, leaves.size()); ++i)
-      blocks.push_back({leaves[i], {}});
-    if (const auto done = in.put(file.id, static_cast<std::uint32_t>(first / part_blocks),
-                                 joined(tree.path(first, level_of_parts(leaves.size()))), blocks);
-        !done)
-      return checked(done);
+/// Declares files whose blocks are stored, in the order in which it gets them. Files of one block wait for
+/// each other, and share a write.
+class file_declarer {
+public:
+  explicit file_declarer(value_store& in) : in_(&in) {}
+
+  /// Gives the parts of the file their proofs. The manifest comes last: if the node is killed before, nothing
+  /// is left of the file.
+  expected<void, blocks_errc> declare(const block_tree& tree, const value_store::collection_entry& file) {
+    const auto& leaves = tree.leaves();
+    if (leaves.size() == 1) { // Its only part needs no proof.
+      waiting_.push_back({file, {leaves.front(), {}}});
+      return waiting_.size() < waiting_max ? expected<void, blocks_errc>{} : flush();
+    }
+    if (const auto done = flush(); !done)
+      return done;
+    for (std::size_t first = 0; first < leaves.size(); first += part_blocks) {
+      std::vector<value_store::value> blocks;
+      for (auto i = first; i < std::min(first + part_blocks, leaves.size()); ++i)
+        blocks.push_back({leaves[i], {}});
+      if (const auto done = in_->put(file.id, static_cast<std::uint32_t>(first / part_blocks),
+                                     joined(tree.path(first, level_of_parts(leaves.size()))), blocks);
+          !done)
+        return checked(done);
+    }
+    return checked(in_->declare(file));
   }
-  return checked(in.declare(file));
-}
+  expected<void, blocks_errc> flush() {
+    return waiting_.empty() ? expected<void, blocks_errc>{}
+                            : checked(in_->put_small(std::exchange(waiting_, {})));
+  }
+
+private:
+  static constexpr std::size_t waiting_max = 256; // Their records fill about one write of the log.
+
+  value_store* in_;
+  std::vector<value_store::small_collection> waiting_;
+};
 
 } // namespace
 
@@ -78,6 +100,7 @@ file_writer::finish(const std::string& name, const std::string& type, std::uint6
   std::vector<digest> added;
   std::vector<value_store::collection_entry> changed;
   content_id id{};
+  file_declarer declarer{*in_};
   expected<void, blocks_errc> done;
   for (bool is_entry = false; done && !files_.empty(); files_.pop_back(), is_entry = true) {
     const block_tree tree{std::move(files_.back().leaves)};
@@ -94,10 +117,10 @@ file_writer::finish(const std::string& name, const std::string& type, std::uint6
         added.push_back(hash);
       else if (before->expires_ms != until)
         changed.push_back(*before);
-      return declare_file(*in_, tree, {hash, until, encode(about)});
+      return declarer.declare(tree, {hash, until, encode(about)});
     });
   }
-  done = done.and_then([&] { return checked(in_->sync()); });
+  done = done.and_then([&] { return declarer.flush(); }).and_then([&] { return checked(in_->sync()); });
   if (!done) {
     for (const auto& file : changed) // if that fails, too, the file only stays longer
       static_cast<void>(in_->declare(file));

@@ -100,9 +100,17 @@ private:
     if (!may_wait ||
         (why != missing_part && why != unknown_file && why != damaged_block)) // which is dropped now
       return fail({file_problem::of(why).status, describe(why)}, take);
-    const auto came = [weak = weak_from_this(), take](const expected<void, file_problem>& how) {
-      if (const auto self = weak.lock())
-        how ? self->read(take, false) : self->fail(how.error(), take);
+    const bool is_small = why == unknown_file && folder_ && folder_ != id_.hash && end_ <= piece_size;
+    const auto content = is_small ? std::make_shared<bytes>() : nullptr;
+    const auto came = [weak = weak_from_this(), take, content](const expected<void, file_problem>& how) {
+      const auto self = weak.lock();
+      if (!self)
+        return;
+      if (!how)
+        return self->fail(how.error(), take);
+      if (content && !content->empty())
+        return self->pass_on({std::move(*content), true}, take);
+      self->read(take, false);
     };
     post(service_->network,
          wait_order{id_.hash,
@@ -113,9 +121,10 @@ private:
                     static_cast<std::uint32_t>(std::min<std::uint64_t>((end_ - 1) / part_size, UINT32_MAX)),
                     false,
                     folder_,
-                    why == unknown_file && folder_ && folder_ != id_.hash && end_ <= piece_size,
+                    is_small,
                     nullptr,
-                    max_price_});
+                    max_price_,
+                    content});
   }
 
   const service_pointer service_;

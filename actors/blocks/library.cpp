@@ -287,12 +287,31 @@ expected<void, blocks_errc> library::add_part(const checked_part& what) {
   return checked(in_->put(what.file_, what.number_, joined(what.what_.path), blocks));
 }
 
-expected<void, blocks_errc> library::add_whole_entry(const whole_entry& entry, std::uint64_t expires_ms) {
-  const manifest about{block_tree{std::vector{entry.block}}.root(), entry.content.size()};
-  const value_store::value block{entry.block, entry.content};
-  return add_manifest(about, expires_ms).and_then([&] {
-    return checked(in_->put(id_of(about).hash, 0, {}, {&block, 1}));
-  });
+expected<void, blocks_errc> library::add_whole_entries(const std::vector<whole_entry>& entries,
+                                                       std::uint64_t expires_ms) {
+  std::vector<value_store::small_collection> files;
+  std::size_t size = 0;
+  for (const auto& entry : entries) {
+    if (size + entry.content.size() > part_size) {
+      if (const auto done = checked(in_->put_small(std::exchange(files, {}))); !done)
+        return done;
+      size = 0;
+    }
+    const manifest about{block_tree{std::vector{entry.block}}.root(), entry.content.size()};
+    const auto id = id_of(about);
+    const value_store::value block{entry.block, entry.content};
+    // Somebody may have put the file here meanwhile, and wants to keep it.
+    if (const auto known = find(id); known || known.error() == blocks_errc::store_failed) {
+      const auto done =
+        known.and_then([&](const auto&) { return checked(in_->put(id.hash, 0, {}, {&block, 1})); });
+      if (!done)
+        return done;
+      continue;
+    }
+    files.push_back({{id.hash, expires_ms, encode(about)}, block});
+    size += entry.content.size();
+  }
+  return checked(in_->put_small(files));
 }
 
 // ---- reading
@@ -399,6 +418,14 @@ expected<file_part, blocks_errc> library::read(const content_id& id, std::uint64
   const bool is_new_damage = *stored && in_->has_all_of(**stored);
   return unexpected(is_new_damage ? drop_damaged(id.hash, static_cast<std::uint32_t>(number))
                                   : blocks_errc::missing_part);
+}
+
+expected<file_part, blocks_errc> library::read_small(const content_id& id) {
+  auto values = in_->reader();
+  auto part = read_small_file(values, id);
+  if (part || part.error() != blocks_errc::damaged_block)
+    return part;
+  return read(id, 0); // It forgets the damaged block.
 }
 
 expected<part_prefix, blocks_errc> library::read_from(const content_id& id, std::uint64_t offset) {

@@ -61,8 +61,9 @@ public:
   expected<void, blocks_errc> add_manifest(const manifest& what, std::uint64_t expires_ms);
   /// Does nothing if the part is stored. Fails if its file is unknown.
   expected<void, blocks_errc> add_part(const checked_part& what);
-  /// Both at once.
-  expected<void, blocks_errc> add_whole_entry(const whole_entry& entry, std::uint64_t expires_ms);
+  /// Does add_manifest() and add_part() for each of these small files. After an error, some may be stored.
+  expected<void, blocks_errc> add_whole_entries(const std::vector<whole_entry>& entries,
+                                                std::uint64_t expires_ms);
 
   // ---- reading
   expected<file, blocks_errc> find(const content_id& id);
@@ -74,6 +75,8 @@ public:
   expected<file_list, blocks_errc> list();
   /// A whole part, verified.
   expected<file_part, blocks_errc> read(const content_id& id, std::uint64_t number);
+  /// Like read(), for a file of one piece. It fails with too_long if the file is larger.
+  expected<file_part, blocks_errc> read_small(const content_id& id);
   /// Reads the part that has the byte `offset` of the file. If the part has lost blocks, the result ends
   /// before the first lost one behind that byte, and is only valid from that byte on.
   expected<part_prefix, blocks_errc> read_from(const content_id& id, std::uint64_t offset);

@@ -54,9 +54,6 @@ struct network_state {
   std::map<digest, digest> folder_of; ///< downloads that belong to a folder
   std::optional<shell<small_entries, network_inside, std::reference_wrapper<network_state>>> small;
   std::multimap<digest, wait_order> small_orders;
-  /// These pieces wait for the others in the mailbox, so that all are hashed at once. They hold the credit of
-  /// their lanes, which limits their number.
-  std::vector<pieces_came> small_pieces;
   std::uint64_t started = 0;
   static inline const char* name = "blocks";
   network_state() = default;
@@ -114,19 +111,6 @@ struct network_state {
     small_orders.emplace(order.file, order);
     return true;
   }
-  void gather_small(pieces_came came) {
-    if (small_pieces.empty())
-      post(asker{self}, resume{[this] { check_small(); }});
-    small_pieces.push_back(std::move(came));
-  }
-  void check_small() {
-    const auto gathered = std::exchange(small_pieces, {});
-    std::vector<small_entries::piece_came> pieces;
-    pieces.reserve(gathered.size());
-    for (const auto& came : gathered)
-      pieces.push_back({came.how.from, &came.all.root(came.first)});
-    small->feed(pieces);
-  }
   void operator()(small_entries::send order) { take(order.to, peer_context::say{std::move(order.frame)}); }
   void operator()(const small_entries::missed& entry) {
     while (auto order = small_orders.extract(entry.file)) {
@@ -135,14 +119,31 @@ struct network_state {
     }
   }
   void operator()(small_entries::got came) {
-    service->received += came.entry.content.size();
-    offer_later(*small_orders.find(came.file)->second.folder);
-    store::ask<&library::add_whole_entry>(service->store, {std::move(came.entry), service->expiry()},
-                                          asker{self}, [this, file = came.file](const auto& stored) {
-                                            while (const auto order = small_orders.extract(file))
-                                              order.mapped().done(stored.map_error(file_problem::of));
-                                            service->links.news("blocks");
-                                          });
+    for (std::size_t i = 0; i < came.entries.size(); ++i) {
+      service->received += came.entries[i].content.size();
+      offer_later(came.orders[i].folder);
+    }
+    store_small(std::move(came));
+  }
+  void store_small(small_entries::got batch) {
+    auto entries = batch.entries;
+    auto answer = [this, all = std::move(batch)](const expected<void, blocks_errc>& stored) {
+      for (std::size_t i = 0; i < all.entries.size(); ++i)
+        if (stored || all.entries.size() == 1)
+          end_small(all.orders[i].file, all.entries[i].content, stored);
+        else // The store may still have room for some of the files.
+          store_small({{all.orders[i]}, {all.entries[i]}});
+      service->links.news("blocks");
+    };
+    store::ask<&library::add_whole_entries>(service->store, {std::move(entries), service->expiry()},
+                                            asker{self}, std::move(answer));
+  }
+  void end_small(const digest& file, const bytes& content, const expected<void, blocks_errc>& stored) {
+    while (const auto order = small_orders.extract(file)) {
+      if (order.mapped().content)
+        *order.mapped().content = content;
+      order.mapped().done(stored.map_error(file_problem::of));
+    }
   }
 
   // ---- downloads
@@ -349,7 +350,7 @@ struct network_state {
       all, [](const auto& piece) { return piece.name()->file(); },
       [&](auto prefix, auto first, auto end) {
         if (!small_orders.empty())
-          gather_small({how, all, first, end});
+          small->feed(small_entries::piece_came{how.from, &all.root(first)});
         if (const auto file = downloaded(prefix))
           post(download_of(*file), pieces_came{how, all, first, end});
       });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/blocks/part_reader.hpp"
 
+#include "messages/codec/blocks_codec.hpp"
 #include "messages/coding/block_tree.hpp"
 
 namespace troupe::blocks {
@@ -15,14 +16,18 @@ expected<declared_file, blocks_errc> find_declared(store::value_reader& from, co
   return declared_file{*about, (*known)->expires_ms};
 }
 
-expected<file_part, blocks_errc> read_stored_part(store::value_reader& from, const content_id& id,
-                                                  std::uint64_t number) {
+namespace {
+
+expected<file_part, blocks_errc> read_part_within(store::value_reader& from, const content_id& id,
+                                                  std::uint64_t number, std::uint64_t file_bytes_max) {
   const auto failure = [](store::store_errc why) {
     return unexpected(why == store::store_errc::record_damaged ? blocks_errc::damaged_block : errc_of(why));
   };
   const auto known = find_declared(from, id);
   if (!known)
     return unexpected(known.error());
+  if (known->about.size > file_bytes_max)
+    return unexpected(blocks_errc::too_long);
   if (number * part_size >= known->about.size)
     return unexpected(blocks_errc::beyond_end);
   const auto stored = from.part(id.hash, static_cast<std::uint32_t>(number));
@@ -39,6 +44,17 @@ expected<file_part, blocks_errc> read_stored_part(store::value_reader& from, con
     return failure(data.error());
   data->resize(size_of_part(known->about, number));
   return file_part{std::move(*data), path_in((*stored)->about)};
+}
+
+} // namespace
+
+expected<file_part, blocks_errc> read_stored_part(store::value_reader& from, const content_id& id,
+                                                  std::uint64_t number) {
+  return read_part_within(from, id, number, UINT64_MAX);
+}
+
+expected<file_part, blocks_errc> read_small_file(store::value_reader& from, const content_id& id) {
+  return read_part_within(from, id, 0, piece_size);
 }
 
 part_prefix as_prefix(file_part whole) {

@@ -22,6 +22,8 @@ expected<declared_file, blocks_errc> find_declared(store::value_reader& from, co
 /// Fails with damaged_block if the record of the part or one of its blocks is damaged or lost.
 expected<file_part, blocks_errc> read_stored_part(store::value_reader& from, const content_id& id,
                                                   std::uint64_t number);
+/// Reads a file of one piece. It fails with too_long if the file is larger, and reads nothing then.
+expected<file_part, blocks_errc> read_small_file(store::value_reader& from, const content_id& id);
 /// Reads the whole part that has the byte `offset` of the file.
 expected<part_prefix, blocks_errc> read_part_at(store::value_reader& from, const content_id& id,
                                                 std::uint64_t offset);

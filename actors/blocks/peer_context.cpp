@@ -92,13 +92,18 @@ void peer_context::handle(const flat<wire::BlocksGet>& get, time_point) {
     return effects_.push(punish{"requested too many parts at once", greedy_cost});
   if (get->price() != price_) // a peer that names no price may know nothing of payments
     return write(refusal_frame(file, parts, get->price() == 0 ? refusal::missing : refusal::unpaid, price_));
+  // The small files of a folder are requested like this.
+  const bool is_small = price_ == 0 && parts == part_ranges{{0, 1}} && !wanted_.contains(file);
+  // The parts that are being read count, too, as read_again() may put them back.
+  const auto read = static_cast<std::size_t>(std::ranges::count(reads_, true, &queued::is_wanted));
   std::vector<std::uint32_t> refused;
   for (const auto& range : parts)
     for (auto i = range.first; i < range.first + range.count; ++i)
-      if (queue_.size() >= queued_max)
+      if (queue_.size() + read >= queued_max)
         refused.push_back(i);
-      else if (std::ranges::count(queue_, queued{file, i}) == 0)
-        queue_.push_back({file, i});
+      else if (std::ranges::none_of(queue_,
+                                    [&](const auto& one) { return one.number == i && one.file == file; }))
+        queue_.push_back({{file, i, is_small}});
   if (!refused.empty())
     write(refusal_frame(file, ranges_of(refused), refusal::busy, price_));
   read_next();
@@ -112,16 +117,15 @@ void peer_context::handle(const flat<wire::BlocksCancel>& cancel, time_point) {
   };
   std::erase_if(queue_, is_meant);
   for (auto& one : reads_)
-    if (one && is_meant(*one))
-      one.reset();
+    one.is_wanted = one.is_wanted && !is_meant(one);
   if (parts.empty())
     wanted_.erase(file);
 }
 
 void peer_context::read_next() {
   // What is being read needs credit, too.
-  while (queue_.size() > reserving_ && reads_.size() + reserving_ < reads_max &&
-         credit_ >= (reads_.size() + reserving_ + 1) * part_cost) {
+  while (queue_.size() > reserving_ && reads_cost_ + reserving_ * part_cost + queue_.front().cost() <=
+                                         std::min(credit_, reads_max * part_cost)) {
     if (price_ == 0) {
       read_first();
     } else {
@@ -132,9 +136,17 @@ void peer_context::read_next() {
 }
 
 void peer_context::read_first() {
-  reads_.emplace_back(queue_.front());
-  effects_.push(read_part{queue_.front().file, queue_.front().number});
+  reads_cost_ += reads_.emplace_back(queue_.front()).cost();
+  effects_.push(read_part{queue_.front()});
   queue_.pop_front();
+}
+
+/// Puts all parts that are being read back into the queue, now with the credit of whole parts. If only the
+/// first one went back, the others would overtake it.
+void peer_context::read_again() {
+  for (auto each = reads_.rbegin(); each != reads_.rend(); ++each)
+    if (std::exchange(each->is_wanted, false))
+      queue_.push_front({{each->file, each->number}});
 }
 
 void peer_context::handle(const reserved& answer, time_point) {
@@ -146,7 +158,11 @@ void peer_context::handle(const reserved& answer, time_point) {
 }
 
 void peer_context::handle(const part_read& what, time_point) {
-  const bool is_wanted = reads_.front().has_value();
+  if (reads_.front().is_wanted && reads_.front().is_small && !what.what &&
+      what.what.error() == blocks_errc::too_long)
+    read_again();
+  const bool is_wanted = reads_.front().is_wanted;
+  reads_cost_ -= reads_.front().cost();
   reads_.pop_front();
   if (const auto sent = is_wanted && what.what ? what.what->data.size() : 0; price_ > 0 && sent < part_size)
     effects_.push(release{part_size - sent});

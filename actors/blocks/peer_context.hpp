@@ -22,8 +22,10 @@ public:
   static constexpr std::size_t look_ups_max = 64;
   /// New parts are announced at once, but not more often than that.
   static constexpr duration announce_every = std::chrono::milliseconds{100};
-  /// The credit that a part may need.
-  static constexpr std::size_t part_cost = (part_size / piece_size + 1) * std::size_t{66'000};
+  /// The credit that a piece may need.
+  static constexpr std::size_t piece_cost = 66'000;
+  /// The credit that a part may need. So 17 small files count as one part towards `reads_max`.
+  static constexpr std::size_t part_cost = (part_size / piece_size + 1) * piece_cost;
 
   // ---- inputs, besides the messages of the peer
 
@@ -68,6 +70,7 @@ public:
   struct read_part {
     digest file;
     std::uint32_t number;
+    bool is_small = false; ///< Only one piece has credit, so the answer for a larger file must be too_long.
   };
   struct served {
     std::size_t bytes;
@@ -102,10 +105,10 @@ public:
   std::size_t snapshot() const { return queue_.size(); } ///< parts that the peer waits for
 
 private:
-  struct queued {
-    digest file;
-    std::uint32_t number;
-    friend auto operator<=>(const queued&, const queued&) = default;
+  struct queued : read_part {
+    bool is_wanted = true; ///< It is cleared if a part that is being read must not be sent.
+
+    std::size_t cost() const { return is_small ? piece_cost : part_cost; }
   };
 
   void write(chunk_ptr what);
@@ -113,6 +116,7 @@ private:
   void tell(const digest& file, std::optional<manifest> about, const std::vector<std::uint32_t>& parts);
   void read_next();
   void read_first();
+  void read_again();
   void announce();
 
   std::uint64_t price_ = 0;
@@ -121,7 +125,8 @@ private:
   std::map<digest, std::set<std::uint32_t>> wanted_; ///< files, with the parts that are not announced yet
   bool is_announcing_ = false;                       ///< the timer is armed
   std::deque<queued> queue_;
-  std::deque<std::optional<queued>> reads_; ///< in order; nothing: the peer no longer wants the part
+  std::deque<queued> reads_;   ///< in order
+  std::size_t reads_cost_ = 0; ///< The credit that those parts may need.
   std::size_t look_ups_ = 0;
   effect_queue<effect> effects_;
 };

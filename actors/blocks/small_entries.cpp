@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/blocks/small_entries.hpp"
 
-#include "messages/crypto/sha256_pair.hpp"
-
 #include <algorithm>
 
 namespace troupe::blocks {
+namespace {
+
+constexpr timer_id small_patience_timer{1};
+constexpr timer_id small_batch_timer{2};
+
+} // namespace
 
 void small_entries::handle(const seen& holder, time_point now) {
   if (sources_.size() == sources_max && !sources_.contains(holder.folder) &&
@@ -32,36 +36,57 @@ void small_entries::request_more(source& from, time_point now) {
     effects_.push(send{*from.peer, get_frame(next.order.file, {{0, 1}})});
   }
   if (!std::exchange(is_timed_, true))
-    effects_.push(arm{timer_id{1}, quick});
+    effects_.push(arm{small_patience_timer, quick});
 }
 
-void small_entries::handle(std::span<const piece_came> pieces, time_point now) {
-  // A peer may answer a request twice in one batch. `answered` lists each request only once, or complete()
-  // would use a request that it has erased. Besides its own request, complete() erases only unsent requests.
-  std::vector<requests::iterator> answered;
+std::size_t small_entries::open_requests() const {
+  std::size_t open = 0;
+  for (const auto& [folder, from] : sources_)
+    open += from.open;
+  return open;
+}
+
+void small_entries::handle(const piece_came& came, time_point now) {
+  const auto open = wanted_.find(came.piece->name()->file());
+  if (open == wanted_.end() || open->second.asked != came.from || open->second.content)
+    return;
+  const auto content = bytes_in(came.piece->data());
+  if (content.size() > block_size)
+    return give_up(open, now + rest);
+  open->second.content = to_bytes(content);
+  batch_.push_back(open->first);
+  if (batch_.size() >= std::min(batch_max, open_requests()))
+    check_batch(now);
+  else if (batch_.size() == 1)
+    effects_.push(arm{small_batch_timer, batch_wait});
+}
+
+void small_entries::check_batch(time_point now) {
+  const auto batch = std::exchange(batch_, {});
   std::vector<byte_view> contents;
-  for (const auto& came : pieces) {
-    const auto open = wanted_.find(came.piece->name()->file());
-    if (open == wanted_.end() || open->second.asked != came.from || std::ranges::count(answered, open) > 0)
-      continue;
-    if (const auto content = bytes_in(came.piece->data()); content.size() > block_size) {
-      complete(open, std::nullopt, now);
+  contents.reserve(batch.size());
+  for (const auto prefix : batch)
+    contents.emplace_back(wanted_.at(prefix).content.value());
+  const auto hashes = sha256_padded(contents, block_size);
+  got checked;
+  for (std::size_t i = 0; i < batch.size(); ++i) {
+    const auto open = wanted_.find(batch[i]);
+    if (auto entry = check_whole_entry(open->second.order.file, contents[i], hashes[i])) {
+      checked.orders.push_back(open->second.order);
+      checked.entries.push_back(*std::move(entry));
+      complete(open, now);
     } else {
-      answered.push_back(open);
-      contents.push_back(content);
+      give_up(open, now + rest); // The peer may be honest, and the listing wrong.
     }
   }
-  const auto hashes = sha256_padded(contents, block_size);
-  for (std::size_t i = 0; i < answered.size(); ++i)
-    complete(answered[i], check_whole_entry(answered[i]->second.order.file, contents[i], hashes[i]), now);
+  if (!checked.entries.empty())
+    effects_.push(std::move(checked));
 }
 
-void small_entries::complete(requests::iterator open, std::optional<whole_entry> entry, time_point now) {
-  const auto [order, asked, since] = open->second;
-  if (!entry) // the peer may be honest, and the listing wrong
-    return give_up(open, now + rest);
+void small_entries::complete(requests::iterator open, time_point now) {
+  const auto order = open->second.order;
+  const auto since = open->second.since;
   wanted_.erase(open);
-  effects_.push(got{order.file, *std::move(entry)});
   auto& from = sources_.at(order.folder);
   --from.open;
   from.window = std::clamp(now - since < quick ? from.window + 1 : from.window - 1, window_min, window_max);
@@ -70,7 +95,7 @@ void small_entries::complete(requests::iterator open, std::optional<whole_entry>
 
 void small_entries::handle(const from_peer<wire::BlocksRefusal>& refusal, time_point now) {
   const auto open = wanted_.find(prefix_of(file_in(*refusal.message)));
-  if (open != wanted_.end() && open->second.asked == refusal.peer)
+  if (open != wanted_.end() && open->second.asked == refusal.peer && !open->second.content)
     give_up(open, now);
 }
 
@@ -86,6 +111,9 @@ void small_entries::give_up(requests::iterator failed, time_point rests_until) {
 }
 
 void small_entries::expire(timer_id timer, time_point now) {
+  check_batch(now); // With either timer, so that no file which has come counts as late.
+  if (timer == small_batch_timer)
+    return;
   std::vector<std::uint64_t> late;
   for (const auto& [prefix, open] : wanted_)
     if (open.asked && now - open.since >= patience) {

@@ -6,10 +6,11 @@
 
 #include "actors/blocks/library.hpp"
 #include "actors/runtime/machine.hpp"
+#include "messages/crypto/sha256_pair.hpp"
 
 #include <deque>
 #include <map>
-#include <span>
+#include <vector>
 
 namespace troupe::blocks {
 
@@ -23,6 +24,10 @@ public:
     std::chrono::milliseconds{500}; ///< the window shrinks after slower answers
   static constexpr duration patience = std::chrono::seconds{2};
   static constexpr duration rest = std::chrono::seconds{30}; ///< of a folder, after a peer was late or wrong
+  /// Each file is hashed as a whole block of 64 KiB, and a few take as long as a full batch. So a file waits
+  /// for the other requested ones, until there are `batch_max`, or until `batch_wait` has passed.
+  static constexpr std::size_t batch_max = 2 * sha256_lanes;
+  static constexpr duration batch_wait = std::chrono::milliseconds{10};
 
   // ---- inputs: BlocksRefusal, and:
 
@@ -47,9 +52,10 @@ public:
     peer_id to;
     chunk_ptr frame;
   };
+  /// The files of a batch that have the right content. Both lists have the same order.
   struct got {
-    digest file;
-    whole_entry entry;
+    std::vector<want> orders;
+    std::vector<whole_entry> entries;
   };
   struct missed {
     digest file;
@@ -59,11 +65,9 @@ public:
   void start(time_point) {}
   void handle(const seen& holder, time_point now);
   bool handle(const want& order, time_point now);
-  void handle(const piece_came& came, time_point now) { handle(std::span{&came, 1}, now); }
-  /// Each piece is hashed as a whole block of 64 KiB, which is much cheaper for many pieces at once.
-  void handle(std::span<const piece_came> pieces, time_point now);
+  void handle(const piece_came& came, time_point now);
   void handle(const from_peer<wire::BlocksRefusal>& refusal, time_point now);
-  void expire(timer_id, time_point now);
+  void expire(timer_id timer, time_point now);
   std::optional<effect> poll() { return effects_.poll(); }
   std::size_t snapshot() const { return wanted_.size(); }
 
@@ -79,15 +83,19 @@ private:
     want order;
     std::optional<peer_id> asked = {};
     time_point since = {};
+    std::optional<bytes> content = {}; ///< It is set while the request is in `batch_`.
   };
   using requests = std::map<std::uint64_t, request>; // by the prefix that pieces have
 
   void request_more(source& from, time_point now);
-  void complete(requests::iterator open, std::optional<whole_entry> entry, time_point now);
+  std::size_t open_requests() const;
+  void check_batch(time_point now);
+  void complete(requests::iterator open, time_point now);
   void give_up(requests::iterator failed, time_point rests_until);
 
   std::map<digest, source> sources_; // by folder
   requests wanted_;
+  std::vector<std::uint64_t> batch_; // The requests whose content has come, and is not checked yet.
   bool is_timed_ = false;
   effect_queue<effect> effects_;
 };

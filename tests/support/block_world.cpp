@@ -166,7 +166,8 @@ void block_world::act(const std::shared_ptr<place<peer_context>>& of, peer_conte
     const auto held = home.files.holding(question->file).value();
     answer(peer_context::found{question->file, held.about, held.parts});
   } else if (const auto* wanted = std::get_if<peer_context::read_part>(&what)) {
-    auto part = home.files.read({blocks::content::manifest, wanted->file}, wanted->number);
+    const blocks::content_id id{blocks::content::manifest, wanted->file};
+    auto part = wanted->is_small ? home.files.read_small(id) : home.files.read(id, wanted->number);
     auto number = wanted->number;
     if (part && home.lie)
       home.lie(number, *part);

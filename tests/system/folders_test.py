@@ -337,6 +337,16 @@ class Keeping(InStore):
         self.expect_folder(keeper, address, source)
 
 
+class SmallFiles(InStore):
+    def test_a_get_that_exceeds_the_quota_fails_only_when_no_file_fits(self) -> None:
+        size = 20_000
+        holder, source = self.node("holder"), self.folder("many", {str(n): noise(size, n) for n in range(500)})
+        address = self.put(holder, source)
+        reader = self.node("reader", peers=[holder], settings=["TROUPE_BLOCKS_QUOTA_MB=6"])
+        self.assertIn("quota", refusal(reader, "get", address, "-o", source.with_name("copy"), "--wait", "0"))
+        self.assertIn(self.state(reader)["used"], range(6 * MIB - size, 6 * MIB + 1))
+
+
 class OverlayTransfers(Transfers):
     store = OVERLAY
 

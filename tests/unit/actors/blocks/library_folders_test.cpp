@@ -2,6 +2,7 @@
 // Folders in the block store: what they share, what their pins keep, and what a failure leaves.
 #include "actors/blocks/library.hpp"
 
+#include "messages/codec/blocks_codec.hpp"
 #include "messages/codec/folder_pack.hpp"
 #include "tests/support/faulty_storage.hpp"
 #include "tests/support/mortal_disk.hpp"
@@ -282,6 +283,63 @@ TEST_CASE("library: a put or rm of a folder can be repeated after death at any m
       CHECK((!on->find(id) || on->remove(id)));
     CHECK(on.is_empty());
   }
+}
+
+TEST_CASE("library: a folder of many small files takes few writes", "[unit][folders]") {
+  std::string entries;
+  for (int number = 1'000; number < 1'600; ++number) // A file of two blocks interrupts the small ones.
+    entries += file(std::to_string(number),
+                    number == 1'300 ? std::string(block_size + 1, 'x') : std::to_string(number % 500));
+  place on;
+  const auto before = on.faults->changes;
+  const auto id = on.put(entries).value();
+  CHECK(on.faults->changes - before < 20);
+  on.restart();
+  CHECK(on.get(id) == entries);
+  REQUIRE(on->remove(id));
+  CHECK(on.is_empty());
+}
+
+whole_entry entry_with(const std::string& text) {
+  return {to_bytes(as_bytes(text)), hash_block(as_bytes(text))};
+}
+
+TEST_CASE("library: small files of a peer are cached together, and a pinned one stays", "[unit][folders]") {
+  place on;
+  const auto pinned = on.put_file("pinned");
+  REQUIRE(on->add_whole_entries({entry_with("first"), entry_with("pinned"), entry_with("first")}, 5'000));
+  CHECK(on.text_of(place{}.put_file("first").hash) == "first");
+  CHECK(on.stored() == 2);
+  REQUIRE(on->tidy(5'000));
+  CHECK(on.stored() == 1);
+  CHECK(on.text_of(pinned.hash) == "pinned");
+  CHECK(on->broken_invariant().empty());
+}
+
+TEST_CASE("library: only a file of one piece is read as a small one", "[unit][folders]") {
+  const place on;
+  CHECK(on->read_small(on.put_file(std::string(piece_size, 'x'))).value().data == bytes(piece_size, 'x'));
+  CHECK(on->read_small(on.put_file(std::string(piece_size + 1, 'x'))).error() == blocks_errc::too_long);
+  CHECK(on->read_small({content::manifest, {1}}).error() == blocks_errc::unknown_file);
+}
+
+TEST_CASE("library: a small file that is found damaged counts as missing", "[unit][folders]") {
+  const place on;
+  const auto id = on.put_file(std::string(5'000, 'x'));
+  on.disk->flip(store::value_log::file_of(1), 2'500, 0);
+  CHECK(on->read_small(id).error() == blocks_errc::damaged_block);
+  CHECK(on->status(id).value().parts == 0);
+}
+
+TEST_CASE("library: small files of a peer are stored one part's size at a time", "[unit][folders]") {
+  constexpr std::size_t size = 60'000;
+  std::vector<whole_entry> entries;
+  for (char letter = 'a'; letter <= 'z'; ++letter)
+    entries.push_back(entry_with(std::string(size, letter)));
+  const place on{part_size + size};
+  CHECK(on->add_whole_entries(entries, 5'000).error() == blocks_errc::quota_exceeded);
+  CHECK(on.stored() == part_size / size);
+  CHECK(on->broken_invariant().empty());
 }
 
 TEST_CASE("library: cleaning up after a failed put does not harm its repetition", "[unit][folders]") {

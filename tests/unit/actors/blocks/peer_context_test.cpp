@@ -16,6 +16,7 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t plenty = 1u << 30;
 const digest file{1};
+constexpr std::uint8_t of_one_piece = 0xee; // The second byte of such a file's hash. Other files are large.
 
 /// The context of a peer. The test is the store and the network.
 struct serving {
@@ -25,6 +26,7 @@ struct serving {
   std::vector<refusal_message> refused = {};
   std::vector<peer_context::read_part> reads = {}; ///< that the test has not answered
   std::vector<std::uint32_t> parts = {};           ///< sent
+  std::vector<std::uint64_t> files = {};           ///< The prefixes of the files that were sent, in order.
   std::size_t look_ups = 0;
   std::size_t cost = 0;
   std::size_t punished = 0;
@@ -62,15 +64,23 @@ struct serving {
       else if (const auto piece = view_of(**flat<wire::BlocksPiece>::adopt(sent, payload, at.length));
                piece.offset == 0)
         parts.push_back(piece.number);
+      if (at.type == frame_type_v<wire::BlocksPiece>)
+        files.push_back((*flat<wire::BlocksPiece>::adopt(sent, payload, at.length))->name()->file());
     }
+    files.erase(std::unique(files.begin(), files.end()), files.end());
   }
   /// Answers all reads, also those that follow.
   void read_all() {
     while (!reads.empty()) {
       const auto read = reads.front();
       reads.erase(reads.begin());
-      give(peer_context::part_read{read.file, read.number,
-                                   file_part{bytes(part_size), std::vector<digest>(20)}});
+      using answer = peer_context::part_read;
+      if (read.file[1] == of_one_piece)
+        give(answer{read.file, read.number, file_part{bytes(piece_size), {}}});
+      else if (read.is_small)
+        give(answer{read.file, read.number, unexpected(blocks_errc::too_long)});
+      else
+        give(answer{read.file, read.number, file_part{bytes(part_size), std::vector<digest>(20)}});
     }
   }
 };
@@ -196,6 +206,47 @@ TEST_CASE("peer context: without credit no part is read, and credit is never exc
     REQUIRE(to.cost <= all);
     REQUIRE(all <= 40 * 700'000);
   }
+}
+
+TEST_CASE("peer context: many small files are read at once, with the credit of a few parts",
+          "[unit][blocks]") {
+  const auto credit = GENERATE(plenty, 3 * peer_context::piece_cost);
+  serving to{credit};
+  for (std::uint8_t number = 0; number < 100; ++number)
+    to.give(get_message{{number, of_one_piece}, {{0, 1}}});
+  CHECK(to.reads.size() == (credit == plenty ? 68 : 3));
+  to.read_all();
+  CHECK(to.files.size() == (credit == plenty ? 100 : 3));
+  CHECK(to.cost <= credit);
+}
+
+TEST_CASE("peer context: a large file among small ones keeps its place, and needs the credit of a part",
+          "[unit][blocks]") {
+  const std::vector<digest> all{{1, of_one_piece}, {2}, {3, of_one_piece}, {4, of_one_piece}, {5}};
+  serving to{all.size() * peer_context::piece_cost};
+  for (const auto& each : all)
+    to.give(get_message{each, {{0, 1}}});
+  to.give(cancel_message{all[3]});
+  to.read_all();
+  CHECK(to.files == std::vector{prefix_of(all[0])});
+  to.give(peer_context::credit{plenty});
+  to.read_all();
+  CHECK(to.files == std::vector{prefix_of(all[0]), prefix_of(all[1]), prefix_of(all[2]), prefix_of(all[4])});
+  CHECK(to.refused.empty());
+}
+
+TEST_CASE("peer context: large files that were taken for small ones stay within the limits",
+          "[unit][blocks]") {
+  serving to;
+  for (std::size_t number = 0; number < peer_context::queued_max + 10; ++number)
+    to.give(
+      get_message{{static_cast<std::uint8_t>(number), static_cast<std::uint8_t>(number / 256)}, {{0, 1}}});
+  CHECK(to.refused.size() == 10);
+  for (const auto& read : std::exchange(to.reads, {})) {
+    to.give(peer_context::part_read{read.file, 0, unexpected(blocks_errc::too_long)});
+    REQUIRE(to.machine.snapshot() <= peer_context::queued_max);
+  }
+  CHECK(to.reads.size() == peer_context::reads_max);
 }
 
 TEST_CASE("peer context: requests beyond the limits are refused", "[unit][blocks]") {
