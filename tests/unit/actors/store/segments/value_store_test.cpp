@@ -97,7 +97,7 @@ TEST_CASE("value store: small collections share one write, and their equal value
   for (std::size_t i = 0; i < values.size(); ++i) {
     CHECK(on.store().find(id(i)).value().value().expires_ms == 5'000 + i);
     CHECK(on.store().part(id(i), 0).value().value().entries.at(0).key == id(values[i]));
-    CHECK(as_text(on.store().read_all(std::array{id(values[i])}, 10'000).value()) == text_of(values[i]));
+    CHECK(as_text(on.store().read_all(std::vector{id(values[i])}, 10'000).value()) == text_of(values[i]));
     REQUIRE(on.store().remove(id(i)));
     CHECK(on.store().broken_invariant().empty());
   }
