@@ -210,7 +210,7 @@ TEST_CASE("peer context: without credit no part is read, and credit is never exc
 
 TEST_CASE("peer context: many small files are read at once, with the credit of a few parts",
           "[unit][blocks]") {
-  const auto credit = GENERATE(plenty, 3 * peer_context::piece_cost);
+  const auto credit = GENERATE(true, false) ? plenty : 3 * peer_context::piece_cost;
   serving to{credit};
   for (std::uint8_t number = 0; number < 100; ++number)
     to.give(get_message{{number, of_one_piece}, {{0, 1}}});
