@@ -72,11 +72,14 @@ class Commands(ShortRun):
         self.assertEqual({run["n"] for run in report["runs"]}, {4, 7, 16})
 
     def test_snapshot(self):
-        # A lone snapshot meets a message only by chance, so all 50 may miss one. Snapshots that overlap take longer.
-        runs = self.bench("snapshot", free="with_messages_in_flight")["runs"]
-        for run in runs:
-            self.assertEqual(run["consistent"], run["snapshots"])
-        self.assertGreater(sum(run["with_messages_in_flight"] for run in runs), 0)
+        # A lone snapshot meets a message in flight only by chance, so 50 of them can be too few.
+        for _ in range(5):
+            runs = self.bench("snapshot", free="with_messages_in_flight")["runs"]
+            for run in runs:
+                self.assertEqual(run["consistent"], run["snapshots"])
+            if all(run["with_messages_in_flight"] > 0 for run in runs):
+                return
+        self.fail(f"five times, a run had no snapshot with a message in flight: {runs}")
 
     def test_gossip(self):
         self.assertEqual({run["nodes"] for run in self.bench("gossip", "--seconds 0.2")["runs"]}, {2, 10})
