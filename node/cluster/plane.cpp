@@ -50,7 +50,9 @@ plane::plane(caf::actor_system& system,
       [log = std::move(log), clock = make_system_clock(system)](const std::string& line) {
         if (log && log->wants(log_level::warn))
           log->write(log_level::warn, "cluster", clock->now(), line);
-      })) {}
+      })) {
+  close_broker_mailbox_at_end(system);
+}
 
 caf::io::middleman_actor plane::new_middleman() const {
   return spawn_tls_middleman(system_, credentials_,

@@ -2,6 +2,7 @@
 #include "node/cluster/tls_middleman.hpp"
 
 #include <caf/actor_system.hpp>
+#include <caf/detail/sync_request_bouncer.hpp>
 #include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/io/middleman_actor_impl.hpp>
@@ -188,14 +189,29 @@ private:
   tls_options with_;
 };
 
+caf::actor broker_of(caf::actor_system& system) {
+  return system.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
+}
+
 } // namespace
+
+void close_broker_mailbox_at_end(caf::actor_system& system) {
+  auto* const broker = caf::actor_cast<caf::scheduled_actor*>(broker_of(system));
+  broker->attach_functor([&mailbox = broker->mailbox()](const caf::error& why) {
+    if (mailbox.closed())
+      return;
+    mailbox.close();
+    caf::detail::sync_request_bouncer bounce{why};
+    while (mailbox.queue().new_round(1'000, bounce).consumed_items)
+      continue;
+  });
+}
 
 caf::io::middleman_actor spawn_tls_middleman(caf::actor_system& system,
                                              std::shared_ptr<const cluster_credentials> credentials,
                                              refusal_watcher refused) {
   return system.spawn<tls_middleman, caf::detached + caf::hidden>(
-    system.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP")),
-    tls_options{std::move(credentials), std::move(refused)});
+    broker_of(system), tls_options{std::move(credentials), std::move(refused)});
 }
 
 } // namespace troupe::cluster

@@ -16,6 +16,11 @@ namespace troupe::cluster {
 /// Gets the address of a connection that was refused, and why. Called on the middleman's thread.
 using refusal_watcher = std::function<void(const std::string& from, const std::string& why)>;
 
+/// CAF leaves the mailbox of its broker open when the actor system ends. A dial that succeeds after that
+/// would leave a message there, the message would keep its middleman alive, and the system would wait for
+/// that middleman for ever. So call this before spawn_tls_middleman(). A second call does no harm.
+void close_broker_mailbox_at_end(caf::actor_system& system);
+
 /// Returns an actor with the interface of CAF's own middleman actor. The actor system must have been
 /// configured with caf::io::middleman. End it with caf::exit_reason::kill before the actor system is
 /// destroyed.

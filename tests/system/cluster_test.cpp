@@ -20,6 +20,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <set>
 #include <sstream>
 #include <thread>
@@ -203,6 +204,27 @@ TEST_CASE("cluster: a worker that is cut off gives its nodes up", "[system][clus
   link.set({.held = true});
   REQUIRE(soon([&] { return on.worker_of("node-1") == "worker-1"; }));
   REQUIRE(soon([&] { return on.call("node-1", {"read"}).output == "{3}\n"; }));
+}
+
+TEST_CASE("cluster: a runtime ends although a dial succeeds while it is ending", "[system][cluster]") {
+  const test_cluster on{1, 1};
+  lab::link_proxy link{transport::parse_http_address(on.controller_address()).value().port};
+  link.set({.held = true});
+  // A thread of its own, so that a runtime that hangs fails this test instead of stopping it.
+  std::packaged_task<void()> dial_and_end{[certificates = on.folder + "/certificates", port = link.port()] {
+    runtime here{2, cluster::configure};
+    const auto is_controller = [](std::string_view name) { return name == "controller"; };
+    const auto plane = cluster::plane::open(here, certificates, "service", is_controller, nullptr).value();
+    const auto middleman = plane->new_middleman();
+    caf::anon_send(middleman, caf::connect_atom_v, std::string{"127.0.0.1"}, port);
+    caf::anon_send_exit(middleman, caf::exit_reason::kill);
+  }};
+  auto ended = dial_and_end.get_future();
+  std::thread{std::move(dial_and_end)}.detach();
+  std::this_thread::sleep_for(std::chrono::seconds{1}); // The runtime stops its network meanwhile.
+  link.set({});
+  REQUIRE(ended.wait_for(std::chrono::seconds{30}) == std::future_status::ready);
+  ended.get();
 }
 
 TEST_CASE("cluster: a worker that only the controller has lost joins again", "[system][cluster]") {
