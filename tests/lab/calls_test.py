@@ -20,10 +20,11 @@ class Lab(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.variables = {}
 
-    def scenario(self, pattern, count, more="", *, kind="vault", nodes=1, check="calls-answered"):
+    def scenario(self, pattern, count, more="", *, kind="vault", nodes=1, check="calls-answered", settle="15m"):
         self.variables["KIND"] = kind
         (self.folder / "s.toml").write_text(
             f'format = 1\nname = "trial"\nnodes = {nodes}\nload = "2s"\nchecks = ["liveness", "{check}"]\n'
+            f'settle = "{settle}"\n'
             f'[[workload]]\nkind = "calls"\npattern = "{pattern}"\ncount = {count}\n{more}'
         )
 
@@ -131,6 +132,12 @@ class Workers(Lab):
         self.scenario("redeem", 10, nodes=2)
         operations = self.json("run", "--mode", "cluster")["operations"]
         self.assertEqual(operations, {"ok": 20, "failed": 0, "unknown": 0, "refused": 10})
+
+    def test_the_client_finds_a_worker_again_that_was_the_only_one(self):
+        for fault in ("crash", "upgrade"):
+            restart = f'[[fault]]\nkind = "{fault}"\nat = "100ms"\nlasts = "100ms"\n'
+            self.scenario("ledger", 40, restart, settle="60s")
+            self.assertEqual([each["kind"] for each in self.json("run", "--mode", "cluster")["faults"]], [fault])
 
     def test_a_rollback_behind_all_calls_fails_no_check(self):
         rollback = '[[fault]]\nkind = "store-rollback"\nat = "0s"\nlasts = "2s"\n'

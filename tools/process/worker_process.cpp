@@ -12,23 +12,24 @@
 namespace troupe {
 
 worker_process::worker_process(const std::string& folder, const std::string& name, const std::string& store,
-                               const std::string& kinds) {
+                               const std::string& kinds, bool keeps_ports) {
   start(folder, name,
         {"--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", "--kinds", kinds, "--stop-delay", "0"},
-        {{cli::store_variable, store}});
+        {{cli::store_variable, store}}, keeps_ports);
 }
 
 worker_process::worker_process(const std::string& folder, const std::string& name, const joining& how)
   : log_(how.log) {
-  start(folder, name, {"--join", how.controller}, {});
+  start(folder, name, {"--join", how.controller}, {}, false);
 }
 
 void worker_process::start(const std::string& folder, const std::string& name, std::vector<std::string> flags,
-                           std::map<std::string, std::string> environment) {
+                           std::map<std::string, std::string> environment, bool keeps_ports) {
   if (log_.empty())
     log_ = fmt::format("{}/{}.log", folder, name);
   file_ = fmt::format("{}/workers/{}.json", folder, name);
-  std::filesystem::remove(file_); // otherwise address() could return the address of an earlier process
+  if (!keeps_ports)
+    std::filesystem::remove(file_); // otherwise address() could return the address of an earlier process
   flags.insert(flags.begin(), {own_path(), "cluster", "worker", "--folder", folder, "--name", name});
   keeper_ = start_in_background(
     flags, {.environment = std::move(environment), .directory = {}, .ends_with_parent = true}, log_);

@@ -10,9 +10,10 @@ namespace troupe {
 class worker_process {
 public:
   /// Starts a worker that shares a store of durable actors with others. `kinds` is the value of the hidden
-  /// flag `--kinds`. The log is NAME.log in the cluster's folder.
+  /// flag `--kinds`. The log is NAME.log in the cluster's folder. With `keeps_ports`, the worker takes the
+  /// ports of its last run if they are free, and address() returns those without waiting.
   worker_process(const std::string& folder, const std::string& name, const std::string& store,
-                 const std::string& kinds);
+                 const std::string& kinds, bool keeps_ports = false);
   struct joining {
     std::string controller; ///< The controller's address, as HOST:PORT.
     std::string log = {};   ///< If this is empty, the log is NAME.log in the cluster's folder.
@@ -32,7 +33,7 @@ public:
 
 private:
   void start(const std::string& folder, const std::string& name, std::vector<std::string> flags,
-             std::map<std::string, std::string> environment);
+             std::map<std::string, std::string> environment, bool keeps_ports);
 
   std::string file_;
   std::string log_;

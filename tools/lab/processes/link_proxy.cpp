@@ -169,8 +169,11 @@ link_proxy::orders link_proxy::take_orders() {
 
 void link_proxy::run(const std::stop_token& ended) {
   std::list<proxied> all;
-  while (!ended.stop_requested()) {
+  for (;;) {
     const auto [now, closes] = take_orders();
+    // Only after take_orders(), which may have used up the destructor's wake-up. No second one would come.
+    if (ended.stop_requested())
+      return;
     if (closes)
       all.clear();
     if (!now.held) {
