@@ -128,9 +128,16 @@ gateway_link::gateway_link(caf::actor_system& system, const node_context& contex
 void gateway_link::watch(durable::link_watcher watcher, std::size_t number, std::size_t count) {
   post(actor_, gateway_change{[watcher = std::move(watcher), number, count](gateway_state& state) {
          state.watchers.set(watcher, number, count);
-         for (const auto& [address, channel] : state.dialled)
+         const auto tell = [&](durable::channel_id channel, const std::string& address) {
            if (channel != 0 && durable::router_of(channel, count) == number)
              troupe::send(state.self, watcher, durable::channel_opened{channel, address});
+         };
+         for (const auto& [address, channel] : state.dialled)
+           tell(channel, address);
+         // A client greets once, and then waits for the answer. If no router ran at that moment, the client
+         // would wait for ever.
+         for (const auto& [other, channel] : state.ids)
+           tell(channel, {});
        }});
 }
 

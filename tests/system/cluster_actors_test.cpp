@@ -3,8 +3,11 @@
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/calls/packets.hpp"
 #include "actors/durable/leases/cluster_interface.hpp"
+#include "actors/durable/store/embedded_store.hpp"
+#include "actors/runtime/shell/clock.hpp"
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/cluster_file.hpp"
+#include "node/cluster/gateway_actor.hpp"
 #include "node/cluster/worker.hpp"
 #include "probe_generated.h"
 #include "tools/process/child_process.hpp"
@@ -100,6 +103,33 @@ TEST_CASE("cluster: calls that are larger together than a frame go in several pa
     answers.push_back(now.client->actors().at<adder>(std::to_string(key)).ask(large, 120s, use_future));
   for (auto& answer : answers)
     CHECK(answer.get().value().text.size() == large.text.size());
+}
+
+TEST_CASE("cluster: a client reaches a worker that it has greeted before the worker's router ran",
+          "[system][cluster][durable]") {
+  const temporary_directory folder;
+  REQUIRE(cluster::make_cluster(folder.path(), 0, 1));
+  const auto certificates = folder.path() + "/certificates";
+  runtime there{2, cluster::configure};
+  runtime here{2, cluster::configure};
+  // These are the steps of a worker's start, with the client's first call between them.
+  const node_context context{make_system_clock(there.actors()), nullptr, random_stream{1}, "gateway"};
+  const auto accepts_all = [](std::string_view) { return true; };
+  const auto plane = cluster::plane::open(there, certificates, "worker-1", accepts_all, nullptr).value();
+  const auto door = std::make_shared<cluster::gateway_link>(there.actors(), context, *plane);
+  const std::shared_ptr<void> at_the_end{nullptr, [door](void*) { door->stop(); }};
+  const auto port = plane->publish(door->address(), {"127.0.0.1", 0}).value();
+  const auto address = "127.0.0.1:" + std::to_string(port);
+
+  const auto client = cluster::client::connect(here, certificates, address).value();
+  const auto one = client->actors().at<adder>("a");
+  CHECK_FALSE(one.ask(NoteT{"", 1}, 1s, use_future).get());
+
+  const auto store = durable::open_shared_store(folder.path() + "/durable", context.clock).value();
+  const auto actors = durable::clustered_service(
+    durable::kinds<adder>, {{"worker-1", 0, address, "host", cluster::machine_id()}, door, store});
+  const auto worker = node::start(there, {.services = {actors}}).value();
+  CHECK(one.ask(NoteT{"", 2}, 60s, use_future).get().value_or(NoteT{}).number == 2);
 }
 
 /// Plays a worker of 0.3.0 that has all shards and answers each call, and a newer worker that waits for them.

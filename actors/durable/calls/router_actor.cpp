@@ -110,7 +110,8 @@ public:
   }
 
   void take(const channel_opened& opened) {
-    channels_[opened.address] = opened.channel;
+    if (!opened.address.empty())
+      channels_[opened.address] = opened.channel;
     queue_header(opened.channel);
     find_routes();
   }
