@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/process/postgres_process.hpp"
 
-#include "actors/store/posix_file.hpp"
 #include "messages/crypto/random.hpp"
 #include "postgres_server_script.hpp"
 
@@ -16,8 +15,11 @@
 namespace troupe {
 namespace {
 
-std::uint16_t free_loopback_port() {
-  const store::unique_fd socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+/// Binds the socket to a free port of loopback, and returns that port. Only a server that asks for this very
+/// port can still have it.
+std::uint16_t reserve_port(const store::unique_fd& socket) {
+  const int yes = 1;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
   socklen_t size = sizeof address;
   auto* const general = reinterpret_cast<sockaddr*>(&address);
@@ -30,7 +32,7 @@ std::uint16_t free_loopback_port() {
 
 postgres_process::postgres_process()
   : password_(fmt::format("{:016x}{:016x}", seed_from_system(), seed_from_system())),
-    port_(free_loopback_port()) {
+    reservation_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)), port_(reserve_port(reservation_)) {
   start();
 }
 

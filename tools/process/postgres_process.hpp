@@ -3,6 +3,7 @@
 // random password, and ends with this object. Throws std::runtime_error if it does not start.
 #pragma once
 
+#include "actors/store/posix_file.hpp"
 #include "tools/process/child_process.hpp"
 
 #include <cstdint>
@@ -29,6 +30,7 @@ public:
 private:
   temporary_directory folder_;
   std::string password_;
+  store::unique_fd reservation_; ///< Without it, another program could get the port while the server is down.
   std::uint16_t port_;
   std::optional<child_process> server_;
 };

@@ -2,6 +2,7 @@
 // Scenarios on worker processes. tests/lab plays those with faults.
 #include "tests/system/tools/lab/lab_process.hpp"
 #include "tools/lab/processes/link_proxy.hpp"
+#include "tools/process/postgres_process.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -101,6 +102,15 @@ TEST_CASE("lab link proxy: closes connections", "[system][lab]") {
   REQUIRE(::recv(on.near.get(), &got, 1, 0) <= 0);
   REQUIRE(readable(on.far, 5'000));
   REQUIRE(::recv(on.far.get(), &got, 1, 0) <= 0);
+}
+
+TEST_CASE("lab database: its port stays taken during an outage", "[system][lab]") {
+  postgres_process server;
+  server.crash();
+  const unique_fd other{::socket(AF_INET, SOCK_STREAM, 0)};
+  const auto at = at_port(server.port());
+  REQUIRE(::bind(other.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0);
+  REQUIRE_NOTHROW(server.start());
 }
 
 TEST_CASE("lab run: worker processes refuse what they cannot play", "[system][lab]") {
