@@ -20,7 +20,7 @@ class Lab(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.variables = {}
 
-    def scenario(self, pattern, count, more="", *, kind="vault", nodes=1, check="calls-answered", settle="15m"):
+    def scenario(self, pattern, count, more="", *, kind="vault", nodes=1, check="calls-answered", settle="15min"):
         self.variables["KIND"] = kind
         (self.folder / "s.toml").write_text(
             f'format = 1\nname = "trial"\nnodes = {nodes}\nload = "2s"\nchecks = ["liveness", "{check}"]\n'
