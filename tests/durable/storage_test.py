@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tarfile
@@ -163,7 +164,11 @@ class FullDisk(Storage):
         node = self.start("disk/data")
         node.call("counter/flood/Flood")
         eventually(lambda: self.assertGreater(node.metric("waiting_messages"), 2000))
+        # A node that runs might give its reserve up meanwhile, and fill_up() would take that space, too.
+        node.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
         fill_up(disk)
+        node.process.send_signal(signal.SIGCONT)
         node.wait_for_line("(the disk is full)")
         self.assertIn("removed: ", node.command("durable", "delete", "counter", "flood", "--with-work"))
         eventually(lambda: expect(node.metric("waiting_messages"), 0))
