@@ -2,7 +2,6 @@
 #include "node/cluster/tls_middleman.hpp"
 
 #include <caf/actor_system.hpp>
-#include <caf/detail/sync_request_bouncer.hpp>
 #include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/io/middleman_actor_impl.hpp>
@@ -197,14 +196,9 @@ caf::actor broker_of(caf::actor_system& system) {
 
 void close_broker_mailbox_at_end(caf::actor_system& system) {
   auto* const broker = caf::actor_cast<caf::scheduled_actor*>(broker_of(system));
-  broker->attach_functor([&mailbox = broker->mailbox()](const caf::error& why) {
-    if (mailbox.closed())
-      return;
-    mailbox.close();
-    caf::detail::sync_request_bouncer bounce{why};
-    while (mailbox.queue().new_round(1'000, bounce).consumed_items)
-      continue;
-  });
+  // The broker's own cleanup() skips this one, which closes the mailbox. Repeating the rest is harmless.
+  broker->attach_functor(
+    [broker](const caf::error& why) { broker->caf::scheduled_actor::cleanup(caf::error{why}, nullptr); });
 }
 
 caf::io::middleman_actor spawn_tls_middleman(caf::actor_system& system,
