@@ -196,7 +196,8 @@ caf::actor broker_of(caf::actor_system& system) {
 
 void close_broker_mailbox_at_end(caf::actor_system& system) {
   auto* const broker = caf::actor_cast<caf::scheduled_actor*>(broker_of(system));
-  // The broker's own cleanup() skips this one, which closes the mailbox. Repeating the rest is harmless.
+  // scheduled_actor::cleanup() closes the mailbox, but CAF's broker overrides that function without calling
+  // it. The function also calls local_actor::cleanup() a second time, which does no harm.
   broker->attach_functor(
     [broker](const caf::error& why) { broker->caf::scheduled_actor::cleanup(caf::error{why}, nullptr); });
 }

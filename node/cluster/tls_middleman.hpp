@@ -16,9 +16,9 @@ namespace troupe::cluster {
 /// Gets the address of a connection that was refused, and why. Called on the middleman's thread.
 using refusal_watcher = std::function<void(const std::string& from, const std::string& why)>;
 
-/// CAF leaves the mailbox of its broker open when the actor system ends. A dial that succeeds after that
-/// would leave a message there, the message would keep its middleman alive, and the system would wait for
-/// that middleman for ever. So call this before spawn_tls_middleman(). A second call does no harm.
+/// Makes CAF's network broker close its mailbox when the actor system ends. Call this function at least once
+/// before spawn_tls_middleman(). Otherwise a middleman that connects during the shutdown leaves a message in
+/// that mailbox. The message keeps the middleman alive, and the actor system waits for it for ever.
 void close_broker_mailbox_at_end(caf::actor_system& system);
 
 /// Returns an actor with the interface of CAF's own middleman actor. The actor system must have been

@@ -112,7 +112,8 @@ TEST_CASE("cluster: a client reaches a worker that it has greeted before the wor
   const auto certificates = folder.path() + "/certificates";
   runtime there{2, cluster::configure};
   runtime here{2, cluster::configure};
-  // These are the steps of a worker's start, with the client's first call between them.
+  // The test starts the worker in two steps, so that the client can call after the port has opened, but
+  // before the router runs.
   const node_context context{make_system_clock(there.actors()), nullptr, random_stream{1}, "gateway"};
   const auto accepts_all = [](std::string_view) { return true; };
   const auto plane = cluster::plane::open(there, certificates, "worker-1", accepts_all, nullptr).value();

@@ -210,7 +210,7 @@ TEST_CASE("cluster: a runtime ends although a dial succeeds while it is ending",
   const test_cluster on{1, 1};
   lab::link_proxy link{transport::parse_http_address(on.controller_address()).value().port};
   link.set({.held = true});
-  // A thread of its own, so that a runtime that hangs fails this test instead of stopping it.
+  // The runtime lives on another thread. If its destructor hangs, this test then fails instead of hanging.
   std::packaged_task<void()> dial_and_end{[certificates = on.folder + "/certificates", port = link.port()] {
     runtime here{2, cluster::configure};
     const auto is_controller = [](std::string_view name) { return name == "controller"; };

@@ -10,8 +10,9 @@ namespace troupe {
 class worker_process {
 public:
   /// Starts a worker that shares a store of durable actors with others. `kinds` is the value of the hidden
-  /// flag `--kinds`. The log is NAME.log in the cluster's folder. With `keeps_ports`, the worker takes the
-  /// ports of its last run if they are free, and address() returns those without waiting.
+  /// flag `--kinds`. The log is NAME.log in the cluster's folder. With `keeps_ports`, a restarted worker
+  /// listens on its old ports if they are free. address() may then return an old address before the worker
+  /// has started.
   worker_process(const std::string& folder, const std::string& name, const std::string& store,
                  const std::string& kinds, bool keeps_ports = false);
   struct joining {

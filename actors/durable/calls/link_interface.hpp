@@ -14,8 +14,8 @@ namespace troupe::durable {
 
 using packet = flat<wire::WorkerPacket>;
 
-/// The link has connected to this address. Packets can also arrive on channels that others have dialled. Only
-/// a new watcher is told of those, with an empty address, as it may have missed their packets.
+/// The link has connected to this address. A new watcher also gets this message, with an empty address, for
+/// the channels that other processes have dialled, because their first packets may have been dropped.
 struct channel_opened {
   channel_id channel;
   std::string address;

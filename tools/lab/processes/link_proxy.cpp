@@ -171,7 +171,8 @@ void link_proxy::run(const std::stop_token& ended) {
   std::list<proxied> all;
   for (;;) {
     const auto [now, closes] = take_orders();
-    // Only after take_orders(), which may have used up the destructor's wake-up. No second one would come.
+    // This check has to follow take_orders(), which may consume the wake-up that the destructor has sent.
+    // Otherwise the thread would wait below for a wake-up that never comes.
     if (ended.stop_requested())
       return;
     if (closes)

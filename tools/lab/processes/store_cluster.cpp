@@ -35,7 +35,7 @@ store_cluster::store_cluster(const scenario& what, agenda& plan, std::function<d
 
 void store_cluster::start_worker(node_index node) {
   auto& own = machines_[node];
-  // If every worker came back on a new port, the client might be left without an address that it knows.
+  // If all workers restarted on new ports, the client would go on dialling the old ports, and reach nobody.
   constexpr bool keeps_ports = true;
   own.worker.emplace(folder_, fmt::format("worker-{}", node + 1), server_.url(own.link.port()),
                      fmt::format("lab+{}", own.upgrades), keeps_ports);
