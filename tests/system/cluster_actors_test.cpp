@@ -13,7 +13,11 @@
 #include "tools/process/child_process.hpp"
 
 #include <boost/asio/use_future.hpp>
+#include <caf/scoped_actor.hpp>
 #include <catch2/catch.hpp>
+
+#include <atomic>
+#include <thread>
 
 namespace cluster_actors_test {
 
@@ -105,14 +109,14 @@ TEST_CASE("cluster: calls that are larger together than a frame go in several pa
     CHECK(answer.get().value().text.size() == large.text.size());
 }
 
-TEST_CASE("cluster: a client reaches a worker that it has greeted before the worker's router ran",
+TEST_CASE("cluster: a worker answers a greeting that came before its router ran",
           "[system][cluster][durable]") {
   const temporary_directory folder;
   REQUIRE(cluster::make_cluster(folder.path(), 0, 1));
   const auto certificates = folder.path() + "/certificates";
   runtime there{2, cluster::configure};
   runtime here{2, cluster::configure};
-  // The test starts the worker in two steps, so that the client can call after the port has opened, but
+  // The test starts the worker in two steps, so that the greeting comes after the port has opened, but
   // before the router runs.
   const node_context context{make_system_clock(there.actors()), nullptr, random_stream{1}, "gateway"};
   const auto accepts_all = [](std::string_view) { return true; };
@@ -122,15 +126,31 @@ TEST_CASE("cluster: a client reaches a worker that it has greeted before the wor
   const auto port = plane->publish(door->address(), {"127.0.0.1", 0}).value();
   const auto address = "127.0.0.1:" + std::to_string(port);
 
-  const auto client = cluster::client::connect(here, certificates, address).value();
-  const auto one = client->actors().at<adder>("a");
-  CHECK_FALSE(one.ask(NoteT{"", 1}, 1s, use_future).get());
+  // The test greets only once, as a client of 0.3.0 does.
+  const node_context own_context{make_system_clock(here.actors()), nullptr, random_stream{2}, "gateway"};
+  const auto own_plane = cluster::plane::open(here, certificates, "service", accepts_all, nullptr).value();
+  const caf::scoped_actor router{here.actors()};
+  const auto link = std::make_shared<cluster::gateway_link>(here.actors(), own_context, *own_plane);
+  const std::shared_ptr<void> before_the_plane{nullptr, [link](void*) { link->stop(); }};
+  link->watch(caf::actor_cast<durable::link_watcher>(router), 0, 1);
+  link->keep({address});
+  router->receive(
+    [&](const durable::channel_opened& opened) {
+      link->send(opened.channel, durable::packet_writer{}.finish({1, 1, 1, 0, true}));
+    },
+    caf::after(60s) >> [] { FAIL("the link did not connect"); });
+  const auto is_answered = [&](std::chrono::seconds limit) {
+    bool has_arrived = false;
+    router->receive([&](const durable::packet_arrived&) { has_arrived = true; }, caf::after(limit) >> [] {});
+    return has_arrived;
+  };
+  CHECK_FALSE(is_answered(1s));
 
   const auto store = durable::open_shared_store(folder.path() + "/durable", context.clock).value();
   const auto actors = durable::clustered_service(
     durable::kinds<adder>, {{"worker-1", 0, address, "host", cluster::machine_id()}, door, store});
   const auto worker = node::start(there, {.services = {actors}}).value();
-  CHECK(one.ask(NoteT{"", 2}, 60s, use_future).get().value_or(NoteT{}).number == 2);
+  CHECK(is_answered(60s));
 }
 
 /// Plays a worker of 0.3.0 that has all shards and answers each call, and a newer worker that waits for them.
@@ -146,6 +166,8 @@ struct old_and_new_worker final : durable::worker_link {
       post(watcher, durable::channel_opened{to_new, "new:1"});
   }
   void send(durable::channel_id channel, durable::packet content) override {
+    if (++packets <= dropped_packets)
+      return;
     const durable::cluster_plan plan{.version = 1,
                                      .members = {{.name = "a", .process = to_old, .address = "old:1"},
                                                  {.name = "b",
@@ -170,24 +192,48 @@ struct old_and_new_worker final : durable::worker_link {
   durable::link_watcher watcher;
   std::set<durable::channel_id> greeted;
   bool is_dialled = false;
+  int dropped_packets = 0; ///< A worker of 0.3.0 drops the packets that come while it starts.
+  std::atomic<int> packets = 0;
 };
 
-TEST_CASE("cluster: a client sends no new field to a worker of 0.3.0", "[system][cluster][durable]") {
+/// A client whose link is played by an old_and_new_worker.
+struct client_of_old_worker {
+  explicit client_of_old_worker(int dropped_packets = 0) {
+    link->dropped_packets = dropped_packets;
+    client.emplace(durable::cluster_member::client(links, link, "", {"old:1"}));
+  }
+  client_of_old_worker(const client_of_old_worker&) = delete;
+  client_of_old_worker& operator=(const client_of_old_worker&) = delete;
+  ~client_of_old_worker() { client->stop_client(); }
+
+  std::string error_for(const NoteT& note) const {
+    return durable::actors{client->shared()}.at<adder>("a").ask(note, 60s, use_future).get().error().text;
+  }
+
   runtime here{2};
   service_links links;
   const service lender{"lender", {}, [&](const service_links& given, const auto&, const auto&) {
                          links = given;
                          return std::optional{service_parts{.save = save_json([] { return "{}"; })}};
                        }};
-  const auto host = node::start(here, {.services = {lender}}).value();
-  const auto client =
-    durable::cluster_member::client(links, std::make_shared<old_and_new_worker>(), "", {"old:1"});
-  const auto error_for = [&](const NoteT& note) {
-    return durable::actors{client.shared()}.at<adder>("a").ask(note, 60s, use_future).get().error().text;
-  };
-  CHECK_THAT(error_for({"new", 1}), Catch::Contains("lacks a field"));
-  CHECK(error_for({"", 1}) == "arrived");
-  client.stop_client();
+  const std::unique_ptr<node> host = node::start(here, {.services = {lender}}).value();
+  const std::shared_ptr<old_and_new_worker> link = std::make_shared<old_and_new_worker>();
+  std::optional<durable::cluster_member> client;
+};
+
+TEST_CASE("cluster: a client sends no new field to a worker of 0.3.0", "[system][cluster][durable]") {
+  const client_of_old_worker now;
+  CHECK_THAT(now.error_for({"new", 1}), Catch::Contains("lacks a field"));
+  CHECK(now.error_for({"", 1}) == "arrived");
+}
+
+TEST_CASE("cluster: a client greets a starting worker of 0.3.0 until it answers",
+          "[system][cluster][durable]") {
+  const client_of_old_worker now{3};
+  CHECK(now.error_for({"", 1}) == "arrived");
+  const int sent = now.link->packets;
+  std::this_thread::sleep_for(1200ms); // This is time for two more greetings.
+  CHECK(now.link->packets == sent);
 }
 
 TEST_CASE("cluster: a client follows logs and finds actors", "[system][cluster][durable]") {

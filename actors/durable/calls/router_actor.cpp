@@ -26,6 +26,7 @@ constexpr duration returned_pause = std::chrono::milliseconds{20};
 /// Longer than a new worker needs to connect. Otherwise each worker that joins would count as cut off.
 constexpr duration unreachable_after = std::chrono::seconds{2};
 constexpr duration links_checked_every = std::chrono::milliseconds{500};
+constexpr duration greeting_repeated_after = std::chrono::milliseconds{500};
 
 using router_inside =
   router_handle::extend<takes<channel_opened>, takes<channel_closed>, takes<packet_arrived>, takes<resume>>;
@@ -114,6 +115,8 @@ public:
       channels_[opened.address] = opened.channel;
     queue_header(opened.channel);
     find_routes();
+    if (service_->settings.is_client)
+      repeat_greeting(opened);
   }
 
   void take(channel_closed closed) {
@@ -236,6 +239,19 @@ private:
     const auto* const owner = plan_->owner_of(shard);
     return owner != nullptr && owner->process == service_->settings.self.process &&
            shard < service_->addresses.shards.size();
+  }
+
+  /// Sends the header again until the worker answers or the channel closes. A worker of 0.3.0 drops the
+  /// packets that arrive before its router runs, and never sends first, so the client would wait for ever.
+  void repeat_greeting(const channel_opened& opened) {
+    after(greeting_repeated_after, [this, opened] {
+      const auto open = channels_.find(opened.address);
+      if (open == channels_.end() || open->second != opened.channel || last_headers_.contains(opened.channel))
+        return;
+      queue_header(opened.channel);
+      flush();
+      repeat_greeting(opened);
+    });
   }
 
   void end_late_calls() {
