@@ -143,7 +143,7 @@ def wait_until_even(workers: list[Worker]) -> None:
     def check() -> None:
         status = workers[0].status()
         shards = {each["name"]: each.get("shards", 0) for each in status["workers"] if each["state"] == "connected"}
-        expect(sorted(shards), sorted(worker.name for worker in workers))
+        assert sorted(shards) == sorted(worker.name for worker in workers), status["workers"]
         expect((status["shards_in_place"], min(shards.values())), (256, 256 // len(workers)))
 
     eventually(check)

@@ -10,6 +10,7 @@
 #include "node/cluster/gateway_actor.hpp"
 #include "node/cluster/worker.hpp"
 #include "probe_generated.h"
+#include "tools/lab/processes/link_proxy.hpp"
 #include "tools/process/child_process.hpp"
 
 #include <boost/asio/use_future.hpp>
@@ -109,26 +110,69 @@ TEST_CASE("cluster: calls that are larger together than a frame go in several pa
     CHECK(answer.get().value().text.size() == large.text.size());
 }
 
+/// A worker that starts in two steps: its port opens at once, and its router runs after start().
+struct starting_worker {
+  starting_worker() {
+    REQUIRE(cluster::make_cluster(folder.path(), 0, 1));
+    plane = cluster::plane::open(there, certificates, "worker-1", accepts_all, nullptr).value();
+    door = std::make_shared<cluster::gateway_link>(there.actors(), context, *plane);
+    port = plane->publish(door->address(), {"127.0.0.1", 0}).value();
+  }
+  starting_worker(const starting_worker&) = delete;
+  starting_worker& operator=(const starting_worker&) = delete;
+  ~starting_worker() {
+    host.reset();
+    door->stop();
+  }
+
+  static bool accepts_all(std::string_view) { return true; }
+  void start(const std::string& address) {
+    const auto store = durable::open_shared_store(folder.path() + "/durable", context.clock).value();
+    const auto actors = durable::clustered_service(
+      durable::kinds<adder>, {{"worker-1", 0, address, "host", cluster::machine_id()}, door, store});
+    host = node::start(there, {.services = {actors}}).value();
+  }
+
+  const temporary_directory folder;
+  const std::string certificates = folder.path() + "/certificates";
+  runtime there{2, cluster::configure};
+  const node_context context{make_system_clock(there.actors()), nullptr, random_stream{1}, "gateway"};
+  std::unique_ptr<cluster::plane> plane;
+  std::shared_ptr<cluster::gateway_link> door;
+  std::uint16_t port = 0;
+  std::unique_ptr<node> host;
+};
+
+TEST_CASE("cluster: a client reaches its worker again after a connection has closed only at the client's end",
+          "[system][cluster][durable]") {
+  starting_worker worker;
+  lab::link_proxy firewall{worker.port};
+  const auto address = "127.0.0.1:" + std::to_string(firewall.port());
+  worker.start(address);
+  runtime here{2, cluster::configure};
+  const auto client = cluster::client::connect(here, worker.certificates, address).value();
+  const auto one = client->actors().at<adder>("a");
+  REQUIRE(one.ask(NoteT{"", 1}, 60s, use_future).get().value_or(NoteT{}).number == 1);
+
+  // The answer to the second call is lost with the connection.
+  firewall.set({.delay = 300ms});
+  auto second = one.ask(NoteT{"", 1}, 30s, use_future);
+  std::this_thread::sleep_for(450ms);
+  firewall.reset_diallers();
+  firewall.set({});
+  CHECK(second.get().value_or(NoteT{}).number == 2);
+  CHECK(one.ask(NoteT{"", 1}, 30s, use_future).get().value_or(NoteT{}).number == 3);
+}
+
 TEST_CASE("cluster: a worker answers a greeting that came before its router ran",
           "[system][cluster][durable]") {
-  const temporary_directory folder;
-  REQUIRE(cluster::make_cluster(folder.path(), 0, 1));
-  const auto certificates = folder.path() + "/certificates";
-  runtime there{2, cluster::configure};
+  starting_worker worker;
+  const auto address = "127.0.0.1:" + std::to_string(worker.port);
   runtime here{2, cluster::configure};
-  // The test starts the worker in two steps, so that the greeting comes after the port has opened, but
-  // before the router runs.
-  const node_context context{make_system_clock(there.actors()), nullptr, random_stream{1}, "gateway"};
-  const auto accepts_all = [](std::string_view) { return true; };
-  const auto plane = cluster::plane::open(there, certificates, "worker-1", accepts_all, nullptr).value();
-  const auto door = std::make_shared<cluster::gateway_link>(there.actors(), context, *plane);
-  const std::shared_ptr<void> at_the_end{nullptr, [door](void*) { door->stop(); }};
-  const auto port = plane->publish(door->address(), {"127.0.0.1", 0}).value();
-  const auto address = "127.0.0.1:" + std::to_string(port);
-
   // The test greets only once, as a client of 0.3.0 does.
   const node_context own_context{make_system_clock(here.actors()), nullptr, random_stream{2}, "gateway"};
-  const auto own_plane = cluster::plane::open(here, certificates, "service", accepts_all, nullptr).value();
+  const auto own_plane =
+    cluster::plane::open(here, worker.certificates, "service", starting_worker::accepts_all, nullptr).value();
   const caf::scoped_actor router{here.actors()};
   const auto link = std::make_shared<cluster::gateway_link>(here.actors(), own_context, *own_plane);
   const std::shared_ptr<void> before_the_plane{nullptr, [link](void*) { link->stop(); }};
@@ -145,11 +189,7 @@ TEST_CASE("cluster: a worker answers a greeting that came before its router ran"
     return has_arrived;
   };
   CHECK_FALSE(is_answered(1s));
-
-  const auto store = durable::open_shared_store(folder.path() + "/durable", context.clock).value();
-  const auto actors = durable::clustered_service(
-    durable::kinds<adder>, {{"worker-1", 0, address, "host", cluster::machine_id()}, door, store});
-  const auto worker = node::start(there, {.services = {actors}}).value();
+  worker.start(address);
   CHECK(is_answered(60s));
 }
 

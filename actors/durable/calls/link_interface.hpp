@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How the router reaches other processes: over CAF's middleman in a cluster, and over a simulated link in the
-// laboratory. A channel delivers packets in order, and loses some only if both ends later see it close. The
+// laboratory. A channel delivers packets in order, and loses some only if an end later sees it close. The
 // router relies on that: it has no timer for repeating calls, so a call in a packet that vanished silently
 // would wait until its deadline.
 #pragma once

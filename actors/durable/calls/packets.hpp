@@ -14,7 +14,7 @@ namespace troupe::durable {
 
 struct packet_header {
   std::uint64_t session; ///< Identifies the sending process.
-  std::uint64_t run;     ///< Changes when the sender's router restarts.
+  std::uint64_t run;     ///< Changes when the sender's router restarts, or its channel closes.
   std::uint64_t build;   ///< See member::build.
   std::uint64_t plan_version;
   bool wants_plan; ///< The sender is a client, which cannot read the plan from the store.

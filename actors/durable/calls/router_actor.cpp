@@ -312,15 +312,16 @@ private:
       std::exchange(last_headers_[channel], {content.session(), content.run(), content.build(),
                                              content.plan_version(), content.wants_plan(), content.level()});
     for_each_in(content.new_fields(), [this](const auto& field) { new_fields_.insert(field.str()); });
-    // The peer is new, or its router has restarted. It may have lost the calls that were sent to it, and it
-    // sends none here until a header has told it who this process is.
-    if (before.run != content.run()) {
+    // The peer is new, or its router has restarted, or the channel has closed only at its end. It may have
+    // lost what was sent to it, and it sends no calls here until a header has told it who this process is.
+    const bool is_new_run = before.run != content.run();
+    if (is_new_run) {
       calls().recall(channel);
       windows_[channel].arrived(UINT64_MAX); // What it has lost will never be confirmed.
       queue_header(channel);
       find_routes();
     }
-    if (content.wants_plan() && !before.wants_plan)
+    if (content.wants_plan() && is_new_run)
       drafts_[channel].add_plan(*plan_, new_fields_);
     if (content.plan_version() <= plan_->version)
       return;
@@ -432,12 +433,17 @@ private:
     draft.add(part...);
   }
 
+  /// Each channel has a run of its own. If a peer has not yet noticed that a connection has closed, CAF puts
+  /// the next connection in its place without a word. The new run is then the only sign that packets were
+  /// lost, and that this process waits for a header.
+  std::uint64_t run_on(channel_id channel) const { return (run_ << 32U) + channel; }
+
   void send_draft(channel_id channel, packet_writer& draft) const {
     const trace_scope none{{}};
-    service_->settings.link->send(channel,
-                                  draft.finish({calls().session(), run_, service_->settings.self.build,
-                                                plan_->version, service_->settings.is_client},
-                                               own_marks_.marks));
+    service_->settings.link->send(
+      channel, draft.finish({calls().session(), run_on(channel), service_->settings.self.build,
+                             plan_->version, service_->settings.is_client},
+                            own_marks_.marks));
   }
 
   router_inside::pointer self_ = nullptr;

@@ -156,6 +156,14 @@ void link_proxy::close_connections() {
   wake();
 }
 
+void link_proxy::reset_diallers() {
+  {
+    const std::lock_guard hold{guard_};
+    orders_.resets = true;
+  }
+  wake();
+}
+
 void link_proxy::wake() const {
   ::eventfd_write(news_.get(), 1);
 }
@@ -164,19 +172,25 @@ link_proxy::orders link_proxy::take_orders() {
   eventfd_t ignored = 0;
   ::eventfd_read(news_.get(), &ignored); // first: what is ordered from now on wakes the thread again
   const std::lock_guard hold{guard_};
-  return {orders_.now, std::exchange(orders_.closes, false)};
+  return {orders_.now, std::exchange(orders_.closes, false), std::exchange(orders_.resets, false)};
 }
 
 void link_proxy::run(const std::stop_token& ended) {
   std::list<proxied> all;
+  std::list<proxied> half_open; // Those of the last reset.
   for (;;) {
-    const auto [now, closes] = take_orders();
+    const auto [now, closes, resets] = take_orders();
     // This check has to follow take_orders(), which may consume the wake-up that the destructor has sent.
     // Otherwise the thread would wait below for a wake-up that never comes.
     if (ended.stop_requested())
       return;
     if (closes)
       all.clear();
+    if (resets) {
+      half_open = std::exchange(all, {});
+      for (auto& ends : half_open)
+        ends[0].socket = {};
+    }
     if (!now.held) {
       if (all.size() < connections_max)
         if (auto made = accept_one(listener_.get(), to_))

@@ -29,11 +29,15 @@ public:
   std::uint16_t port() const { return port_; } ///< 0: it cannot listen
   void set(conditions now);
   void close_connections();
+  /// Closes the connections only towards those who have dialled, as a firewall does that has forgotten them.
+  /// The other ends stay open, and hear nothing more.
+  void reset_diallers();
 
 private:
   struct orders {
     conditions now;
     bool closes = false;
+    bool resets = false;
   };
 
   void run(const std::stop_token& ended);
