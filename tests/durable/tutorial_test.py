@@ -131,7 +131,7 @@ def main(build: Path) -> None:
     with tempfile.TemporaryDirectory() as folder:
         prefix = Path(folder) / "usr"
         run("cmake", "--install", build, "--prefix", prefix, timeout=PATIENCE_S)
-        os.environ.update(CMAKE_PREFIX_PATH=str(prefix), CMAKE_GENERATOR="Ninja")
+        os.environ["CMAKE_PREFIX_PATH"] = str(prefix)
         for name, follow in (("bank", follow_bank), ("shop", follow_shop)):
             Path(folder, name).mkdir()
             os.chdir(Path(folder, name))
