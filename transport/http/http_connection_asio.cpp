@@ -9,7 +9,9 @@
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/read.hpp>
 
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -28,11 +30,27 @@ constexpr std::chrono::hours any_time{24 * 365}; // for steps that something els
 constexpr std::size_t piece_bytes = 65'536;      // of a body
 constexpr std::uint64_t discarded_bytes_max = 65'536; // of a body that the handler did not want
 constexpr int unsent_bytes_max = 131'072;             // in the socket's buffer
+constexpr int looks_in_vain_max = 3; // A live stream ends within twice http_limits::event_reader_time.
 // An upload gets what has arrived in larger pieces, as waking its actor costs more than storing a small one.
 constexpr std::size_t upload_piece_bytes = 8 * piece_bytes;
 
 std::string_view view(beast::string_view text) {
   return {text.data(), text.size()};
+}
+
+/// How many bytes the client has acknowledged so far, or nothing if no further bytes wait for it.
+std::optional<std::uint64_t> start_of_backlog(int socket) {
+  // The C library's tcp_info ends before tcpi_bytes_acked, and the kernel's header conflicts with Asio's.
+  struct {
+    std::array<char, 120> earlier_fields;
+    std::uint64_t bytes_acked;
+  } info{};
+  socklen_t size = sizeof info;
+  int waiting = 0;
+  if (::ioctl(socket, SIOCOUTQ, &waiting) != 0 || waiting == 0 ||
+      ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || size != sizeof info)
+    return std::nullopt;
+  return info.bytes_acked;
 }
 
 /// The body of a request, as the handler sees it.
@@ -81,7 +99,7 @@ private:
 } // namespace
 
 http_connection::http_connection(tcp::socket socket, std::shared_ptr<http_core> core)
-  : socket_(std::move(socket)), timer_(core->io), core_(std::move(core)),
+  : socket_(std::move(socket)), timer_(core->io), backlog_timer_(core->io), core_(std::move(core)),
     buffer_(core_->limits.header_bytes + piece_bytes) {}
 
 void http_connection::start(const https_context& tls) {
@@ -117,12 +135,19 @@ void http_connection::close() {
   error_code ignored;
   socket_.close(ignored);
   timer_.cancel();
+  backlog_timer_.cancel();
   if (const auto sending = std::exchange(answer_, nullptr))
     sending->cancel();
   if (const auto upgraded = std::exchange(web_socket_, nullptr))
     upgraded->cancel();
   ++number_;
   give_piece(unexpected(explained{"the connection was closed"}));
+}
+
+void http_connection::abort() {
+  error_code ignored; // without this option, the client would see a regular end
+  socket_.set_option(boost::asio::socket_base::linger{true, 0}, ignored);
+  close();
 }
 
 void http_connection::stop() {
@@ -153,6 +178,22 @@ void http_connection::watch_deadline() {
       return;
     self->is_timer_set_ = false;
     std::chrono::steady_clock::now() < self->deadline_ ? self->watch_deadline() : self->late();
+  });
+}
+
+/// Without this watch, the stream of a client that has vanished would stay open for a quarter of an hour.
+/// TCP_USER_TIMEOUT cannot do the job, as it also disconnects a client that reads through a small window.
+void http_connection::watch_backlog(std::optional<std::uint64_t> start, int looks_in_vain) {
+  backlog_timer_.expires_after(core_->limits.event_reader_time / 2);
+  backlog_timer_.async_wait([this, self = shared_from_this(), start, looks_in_vain](error_code cut_short) {
+    if (cut_short || !socket_.is_open())
+      return;
+    if (const auto now = start_of_backlog(socket_.native_handle()); !now || now != start)
+      return watch_backlog(now, 0);
+    if (looks_in_vain + 1 < looks_in_vain_max)
+      return watch_backlog(start, looks_in_vain + 1);
+    ++core_->counters->slow_readers;
+    abort();
   });
 }
 
@@ -443,12 +484,8 @@ void http_connection::respond(http_response response, bool keep) {
                                  " open streams: try again later");
     response.headers.emplace_back("Retry-After", "1");
   }
-  if (response.is_live && !std::exchange(is_live_, true)) {
-    // Otherwise the stream of a client that has vanished would stay open for a quarter of an hour.
-    const auto patience_ms = static_cast<unsigned>(2 * core_->limits.event_reader_time.count());
-    static_cast<void>(
-      ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &patience_ms, sizeof patience_ms));
-  }
+  if (response.is_live && !std::exchange(is_live_, true))
+    watch_backlog(std::nullopt, 0);
   held_ = std::move(response.held);
   if (keep)
     response = requested_part(asked_, std::move(response), !head_);
@@ -474,11 +511,8 @@ void http_connection::respond(http_response response, bool keep) {
 void http_connection::answered(http_answer::after then) {
   answer_ = nullptr;
   held_ = nullptr;
-  if (then == http_answer::after::abort) {
-    error_code ignored; // without this option, the client would see a regular end
-    socket_.set_option(boost::asio::socket_base::linger{true, 0}, ignored);
-    return close();
-  }
+  if (then == http_answer::after::abort)
+    return abort();
   if (then == http_answer::after::close)
     return linger();
   if (parser_->is_done())

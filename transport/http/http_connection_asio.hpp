@@ -59,6 +59,10 @@ private:
   void step(phase next, std::chrono::steady_clock::duration limit);
   void watch_deadline();
   void late();
+  /// Ends a live stream whose client acknowledges nothing. `start` is what the last look has found.
+  void watch_backlog(std::optional<std::uint64_t> start, int looks_in_vain);
+  /// Closes in a way that tells the client that its answer is not whole.
+  void abort();
 
   std::string_view received() const;
   void next_request();
@@ -87,6 +91,7 @@ private:
   http_socket socket_;
   std::string peer_;
   boost::asio::steady_timer timer_;
+  boost::asio::steady_timer backlog_timer_;
   const std::shared_ptr<http_core> core_;
   phase phase_ = phase::idle;
   std::list<std::shared_ptr<http_connection>>::iterator place_; ///< in http_core::open
