@@ -96,6 +96,11 @@ public:
     stream_.configure_read(config);
     if (std::exchange(launched_, true))
       return;
+    // CAF treats a connection that it has dialled as if it had always been silent. It would close the
+    // connection if a heartbeat became due before the first answer.
+    auto& broker = static_cast<caf::io::basp_broker&>(*parent());
+    if (const auto dialled = broker.ctx.find(hdl()); dialled != broker.ctx.end())
+      dialled->second.last_seen = broker.clock().now();
     stream_.start(this);
     stream_.force_empty_write(this); // begins the handshake
   }
@@ -163,8 +168,8 @@ protected:
     if (!socket)
       return socket.error();
     caf::io::network::nonblocking(*socket, true);
-    // Before CAF knows the connection: it closes one on which nothing has come when a heartbeat is due. This
-    // thread may block.
+    // This thread may block, so the handshake has a time limit of its own, and a refusal is logged with its
+    // host.
     cluster_socket secured{with_.credentials, *socket, false};
     if (!secured.finish_handshake(handshake_limit)) {
       with_.refused(host, secured.why());

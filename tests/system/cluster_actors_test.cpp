@@ -98,6 +98,18 @@ TEST_CASE("cluster: a client, a worker and its whole nodes call the same actors"
   CHECK_FALSE(add_one(remote).error().may_have_happened());
 }
 
+TEST_CASE("cluster: a client connects although a heartbeat is due before the first answer",
+          "[system][cluster][durable]") {
+  const one_worker now;
+  lab::link_proxy link{transport::parse_http_address(now.worker->addresses().front()).value().port};
+  link.set({.delay = 550ms}); // A round trip then takes longer than the pause between two heartbeats.
+  runtime far{2, cluster::configure};
+  const auto client = cluster::client::connect(far, now.folder.path() + "/certificates",
+                                               "127.0.0.1:" + std::to_string(link.port()));
+  INFO((client ? "" : client.error().text));
+  CHECK(client.has_value());
+}
+
 TEST_CASE("cluster: calls that are larger together than a frame go in several packets",
           "[system][cluster][durable]") {
   const one_worker now;
