@@ -66,7 +66,8 @@ private:
 
 struct replica_state {
   /// A supervisor that is killed does not wait for its children, so the last replica may still be running.
-  std::unique_ptr<std::atomic<bool>, decltype([](auto* in_use) { *in_use = false; })> claim;
+  /// The claim keeps the memory alive, as it is given up after the shell, which may be the last other owner.
+  std::shared_ptr<void> claim;
   std::optional<replica_shell> shell;
   static inline const char* name = "replica";
 };
@@ -251,7 +252,7 @@ replica_inside::behavior_type replica_actor(replica_self self, node_context cont
                                             replica_links links) {
   if (options->memory->in_use.exchange(true))
     throw std::runtime_error{"the last replica has not ended yet"};
-  self->state.claim.reset(&options->memory->in_use);
+  self->state.claim = {nullptr, [memory = options->memory](void*) { memory->in_use = false; }};
   auto& shell = self->state.shell.emplace(self, std::move(context), options, std::move(links));
   shell.start();
   return shell.behaviour();
