@@ -66,7 +66,8 @@ private:
 
 struct replica_state {
   /// A supervisor that is killed does not wait for its children, so the last replica may still be running.
-  /// The claim keeps the memory alive, as it is given up after the shell, which may be the last other owner.
+  /// `claim` clears replica_memory::in_use after `shell` is destroyed. So `claim` shares ownership of the
+  /// replica_memory, which `shell` could otherwise have freed by then.
   std::shared_ptr<void> claim;
   std::optional<replica_shell> shell;
   static inline const char* name = "replica";

@@ -96,8 +96,8 @@ public:
     stream_.configure_read(config);
     if (std::exchange(launched_, true))
       return;
-    // CAF treats a connection that it has dialled as if it had always been silent. It would close the
-    // connection if a heartbeat became due before the first answer.
+    // CAF leaves last_seen at zero for a connection that it has dialled. Unless we set that time, the next
+    // heartbeat closes the connection as timed out if the peer has not answered yet.
     auto& broker = static_cast<caf::io::basp_broker&>(*parent());
     if (const auto dialled = broker.ctx.find(hdl()); dialled != broker.ctx.end())
       dialled->second.last_seen = broker.clock().now();
@@ -168,8 +168,7 @@ protected:
     if (!socket)
       return socket.error();
     caf::io::network::nonblocking(*socket, true);
-    // This thread may block, so the handshake has a time limit of its own, and a refusal is logged with its
-    // host.
+    // The middleman has a thread of its own, so it can wait here for the TLS handshake.
     cluster_socket secured{with_.credentials, *socket, false};
     if (!secured.finish_handshake(handshake_limit)) {
       with_.refused(host, secured.why());

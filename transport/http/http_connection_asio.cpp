@@ -38,9 +38,10 @@ std::string_view view(beast::string_view text) {
   return {text.data(), text.size()};
 }
 
-/// How many bytes the client has acknowledged so far, or nothing if no further bytes wait for it.
+/// Returns how many bytes the client has acknowledged so far, or nullopt if the send buffer is empty.
 std::optional<std::uint64_t> start_of_backlog(int socket) {
-  // The C library's tcp_info ends before tcpi_bytes_acked, and the kernel's header conflicts with Asio's.
+  // This struct has the layout of the kernel's tcp_info. The C library's version lacks tcpi_bytes_acked, and
+  // <linux/tcp.h> cannot be included together with Asio.
   struct {
     std::array<char, 120> earlier_fields;
     std::uint64_t bytes_acked;
@@ -182,7 +183,7 @@ void http_connection::watch_deadline() {
 }
 
 /// Without this watch, the stream of a client that has vanished would stay open for a quarter of an hour.
-/// TCP_USER_TIMEOUT cannot do the job, as it also disconnects a client that reads through a small window.
+/// We avoid TCP_USER_TIMEOUT, because it also disconnects a slow reader that has a small receive buffer.
 void http_connection::watch_backlog(std::optional<std::uint64_t> start, int looks_in_vain) {
   backlog_timer_.expires_after(core_->limits.event_reader_time / 2);
   backlog_timer_.async_wait([this, self = shared_from_this(), start, looks_in_vain](error_code cut_short) {

@@ -59,7 +59,8 @@ private:
   void step(phase next, std::chrono::steady_clock::duration limit);
   void watch_deadline();
   void late();
-  /// Ends a live stream whose client acknowledges nothing. `start` is what the last look has found.
+  /// Checks a live stream regularly, and ends it if the client stops acknowledging bytes. `start` is the
+  /// client's position at the previous check, and `looks_in_vain` counts the checks without progress.
   void watch_backlog(std::optional<std::uint64_t> start, int looks_in_vain);
   /// Closes in a way that tells the client that its answer is not whole.
   void abort();

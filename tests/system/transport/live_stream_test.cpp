@@ -14,7 +14,7 @@ using namespace troupe;
 using namespace std::chrono_literals;
 using boost::asio::ip::tcp;
 
-/// A stream that has one piece, and then stays open without news.
+/// A stream that sends one piece, and then stays open without sending anything more.
 class one_piece final : public http_body {
 public:
   explicit one_piece(std::size_t size) : size_(size) {}
@@ -27,7 +27,7 @@ private:
   std::size_t size_;
 };
 
-/// A server with one live stream of `size` bytes, and a client of it that has a small receive buffer.
+/// A server that sends `size` bytes in a live stream, and a connected client with a small receive buffer.
 struct live_stream {
   live_stream(bool is_web_socket, std::size_t size, const transport::http_limits& limits) {
     const auto serve = [=](const http_request&, const http_reply& reply) {
@@ -84,7 +84,7 @@ TEST_CASE("http: a slow reader of a live stream stays until it stops reading", "
 TEST_CASE("http: a live stream ends if its client leaves a few bytes unread", "[system][http]") {
   const bool is_web_socket = GENERATE(false, true);
   CAPTURE(is_web_socket);
-  // So few bytes fit into the buffer of the server's socket, and no write has to wait.
+  // All 8,000 bytes fit into the send buffer, so the server's write succeeds and its time limit never runs.
   live_stream{is_web_socket, 8'000, {.event_reader_time = 1s}}.await_disconnection();
 }
 
