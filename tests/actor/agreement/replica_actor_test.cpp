@@ -451,6 +451,22 @@ TEST_CASE("replica actor: a second one does not touch the memory while the first
   CHECK(at.a.add(1).empty());
 }
 
+TEST_CASE("replica actor: as the last owner of its memory, it gives up its claim before it frees the memory",
+          "[actor][brb]") {
+  std::optional<bool> was_freed_in_use;
+  pair_of_nodes at;
+  at.on.stop(at.a.root);
+  const auto kept = at.a.options.memory;
+  REQUIRE_FALSE(kept->in_use);
+  at.a.options.memory = {kept.get(), [&](brb::replica_memory* memory) { was_freed_in_use = memory->in_use; }};
+  const auto last = at.a.spawn_replica(at.on.context("last"));
+  at.a.options.memory = nullptr;
+  at.on.run();
+  REQUIRE(kept->in_use);
+  at.on.stop(last);
+  CHECK(was_freed_in_use == std::optional{false});
+}
+
 TEST_CASE("replica actor: a peer that forges a signature is reported", "[actor][brb]") {
   pair_of_nodes at;
   at.form_group();
