@@ -9,9 +9,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include <linux/sockios.h>
 #include <poll.h>
-#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <ctime>
@@ -42,11 +40,6 @@ std::string first_lines(unsigned status, bool keep) {
   lines.append(keep ? "\r\nConnection: keep-alive\r\n"
                     : "\r\nConnection: close\r\n"); // HTTP/1.0 clients expect "keep-alive"
   return lines;
-}
-
-int unacknowledged_in(boost::asio::ip::tcp::socket& socket) {
-  int size = 0;
-  return ::ioctl(socket.native_handle(), SIOCOUTQ, &size) == 0 ? size : 0;
 }
 
 } // namespace
@@ -136,7 +129,7 @@ void http_answer::write(std::string head, std::string body, std::string_view tai
 void http_answer::write_rest() {
   // The limit is for each part that the client takes, so a slow network can get a large answer.
   const auto& limits = core_->limits;
-  unacknowledged_ = is_live_ || limits.has_slow_links ? unacknowledged_in(*socket_) : 0;
+  unacknowledged_ = is_live_ || limits.has_slow_links ? socket_->backlog() : 0;
   wait(events_ ? limits.event_reader_time
        : left_ ? limits.file_time
                : limits.request_time,
@@ -157,7 +150,7 @@ void http_answer::write_rest() {
 
 void http_answer::too_slow() {
   // On a slow link, the socket can take longer than the limit to become writable, although the client reads.
-  if (const auto left = unacknowledged_in(*socket_); left < std::exchange(unacknowledged_, left))
+  if (const auto left = socket_->backlog(); left < std::exchange(unacknowledged_, left))
     return wait(core_->limits.event_reader_time, &http_answer::too_slow);
   ++core_->counters->slow_readers;
   abort();

@@ -9,9 +9,7 @@
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/read.hpp>
 
-#include <linux/sockios.h>
 #include <netinet/tcp.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -36,22 +34,6 @@ constexpr std::size_t upload_piece_bytes = 8 * piece_bytes;
 
 std::string_view view(beast::string_view text) {
   return {text.data(), text.size()};
-}
-
-/// Returns how many bytes the client has acknowledged so far, or nullopt if the send buffer is empty.
-std::optional<std::uint64_t> start_of_backlog(int socket) {
-  // This struct has the layout of the kernel's tcp_info. The C library's version lacks tcpi_bytes_acked, and
-  // <linux/tcp.h> cannot be included together with Asio.
-  struct {
-    std::array<char, 120> earlier_fields;
-    std::uint64_t bytes_acked;
-  } info{};
-  socklen_t size = sizeof info;
-  int waiting = 0;
-  if (::ioctl(socket, SIOCOUTQ, &waiting) != 0 || waiting == 0 ||
-      ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || size != sizeof info)
-    return std::nullopt;
-  return info.bytes_acked;
 }
 
 /// The body of a request, as the handler sees it.
@@ -189,7 +171,7 @@ void http_connection::watch_backlog(std::optional<std::uint64_t> start, int look
   backlog_timer_.async_wait([this, self = shared_from_this(), start, looks_in_vain](error_code cut_short) {
     if (cut_short || !socket_.is_open())
       return;
-    if (const auto now = start_of_backlog(socket_.native_handle()); !now || now != start)
+    if (const auto now = socket_.start_of_backlog(); !now || now != start)
       return watch_backlog(now, 0);
     if (looks_in_vain + 1 < looks_in_vain_max)
       return watch_backlog(start, looks_in_vain + 1);

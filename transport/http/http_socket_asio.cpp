@@ -4,6 +4,10 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+
 namespace troupe::transport {
 namespace {
 
@@ -66,6 +70,25 @@ void http_socket::use_tls(const https_context& context, const std::string& host)
   SSL_ctrl(tls_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
   if (SSL_set1_host(tls_.get(), host.c_str()) != 1)
     throw std::bad_alloc{};
+}
+
+int http_socket::backlog() {
+  int size = 0;
+  return ::ioctl(native_handle(), SIOCOUTQ, &size) == 0 ? size : 0;
+}
+
+std::optional<std::uint64_t> http_socket::start_of_backlog() {
+  // This struct has the layout of the kernel's tcp_info. The C library's version lacks tcpi_bytes_acked, and
+  // <linux/tcp.h> cannot be included together with Asio.
+  struct {
+    std::array<char, 120> earlier_fields;
+    std::uint64_t bytes_acked;
+  } info{};
+  socklen_t size = sizeof info;
+  if (backlog() == 0 || ::getsockopt(native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0 ||
+      size != sizeof info)
+    return std::nullopt;
+  return info.bytes_acked;
 }
 
 void http_socket::end_sending() {

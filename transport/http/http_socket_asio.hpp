@@ -11,6 +11,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/beast/core/buffers_range.hpp>
 
+#include <optional>
+
 struct ssl_st;
 
 namespace troupe::transport {
@@ -34,6 +36,10 @@ public:
   std::size_t available(error_code& failed) const { return tls_ ? 0 : plain::available(failed); }
   /// Tells the peer that nothing more is sent.
   void end_sending();
+  /// Returns the number of written bytes that the peer has not acknowledged yet.
+  int backlog();
+  /// Returns how many bytes the peer has acknowledged so far, or nullopt if there is no backlog.
+  std::optional<std::uint64_t> start_of_backlog();
 
   /// After `would_block`, the next write must begin with the same bytes.
   template <class Buffers>
