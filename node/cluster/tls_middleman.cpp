@@ -96,11 +96,13 @@ public:
     stream_.configure_read(config);
     if (std::exchange(launched_, true))
       return;
-    // CAF leaves last_seen at zero for a connection that it has dialled. Unless we set that time, the next
-    // heartbeat closes the connection as timed out if the peer has not answered yet.
+    // The time limit for silence must begin now. CAF would never close an accepted connection on which
+    // nothing arrives, and would close a dialled one at the next heartbeat if the peer has not answered yet.
     auto& broker = static_cast<caf::io::basp_broker&>(*parent());
-    if (const auto dialled = broker.ctx.find(hdl()); dialled != broker.ctx.end())
-      dialled->second.last_seen = broker.clock().now();
+    auto& record = broker.ctx[hdl()];
+    record.hdl = hdl();
+    record.cstate = caf::io::basp::await_header;
+    record.last_seen = broker.clock().now();
     stream_.start(this);
     stream_.force_empty_write(this); // begins the handshake
   }

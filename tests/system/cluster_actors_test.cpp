@@ -13,12 +13,15 @@
 #include "tools/lab/processes/link_proxy.hpp"
 #include "tools/process/child_process.hpp"
 
+#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/use_future.hpp>
 #include <caf/scoped_actor.hpp>
 #include <catch2/catch.hpp>
 
 #include <atomic>
 #include <thread>
+
+#include <poll.h>
 
 namespace cluster_actors_test {
 
@@ -108,6 +111,24 @@ TEST_CASE("cluster: a client connects although a heartbeat is due before the fir
                                                "127.0.0.1:" + std::to_string(link.port()));
   INFO((client ? "" : client.error().text));
   CHECK(client.has_value());
+}
+
+TEST_CASE("cluster: a worker closes a connection on which nothing is sent", "[system][cluster][durable]") {
+  const one_worker now;
+  boost::asio::io_context io;
+  boost::asio::ip::tcp::socket silent{io};
+  silent.connect({boost::asio::ip::address_v4::loopback(),
+                  transport::parse_http_address(now.worker->addresses().front()).value().port});
+  const auto sees = [&](short event, int within_ms) {
+    pollfd watched{silent.native_handle(), event, 0};
+    return ::poll(&watched, 1, within_ms) == 1;
+  };
+  CHECK_FALSE(sees(POLLRDHUP, 3'000)); // A handshake over a slow link needs this time.
+  REQUIRE(sees(POLLRDHUP, 30'000));
+  // A socket that the worker had only shut down would keep its descriptor, and would not answer with a reset.
+  silent.send(boost::asio::buffer("x", 1));
+  CHECK(sees(POLLERR, 30'000));
+  CHECK(now.client->actors().at<adder>("a").ask(NoteT{"", 1}, 60s, use_future).get().has_value());
 }
 
 TEST_CASE("cluster: calls that are larger together than a frame go in several packets",
