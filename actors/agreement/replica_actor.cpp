@@ -66,8 +66,8 @@ private:
 
 struct replica_state {
   /// A supervisor that is killed does not wait for its children, so the last replica may still be running.
-  /// `claim` clears replica_memory::in_use after `shell` is destroyed. So `claim` shares ownership of the
-  /// replica_memory, which `shell` could otherwise have freed by then.
+  /// `claim` is destroyed after `shell`, and then clears replica_memory::in_use. If `claim` did not keep the
+  /// replica_memory alive, that write could go to freed memory.
   std::shared_ptr<void> claim;
   std::optional<replica_shell> shell;
   static inline const char* name = "replica";

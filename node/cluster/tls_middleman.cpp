@@ -96,8 +96,9 @@ public:
     stream_.configure_read(config);
     if (std::exchange(launched_, true))
       return;
-    // The time limit for silence must begin now. CAF would never close an accepted connection on which
-    // nothing arrives, and would close a dialled one at the next heartbeat if the peer has not answered yet.
+    // Start the connection's idle timeout now, because CAF starts it only with the first incoming message.
+    // Otherwise an incoming connection that stays silent would never be closed. An outgoing connection would
+    // count as timed out at the next heartbeat, unless the peer had answered by then.
     auto& broker = static_cast<caf::io::basp_broker&>(*parent());
     auto& record = broker.ctx[hdl()];
     record.hdl = hdl();

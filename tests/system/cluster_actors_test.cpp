@@ -125,7 +125,7 @@ TEST_CASE("cluster: a worker closes a connection on which nothing is sent", "[sy
   };
   CHECK_FALSE(sees(POLLRDHUP, 3'000)); // A handshake over a slow link needs this time.
   REQUIRE(sees(POLLRDHUP, 30'000));
-  // A socket that the worker had only shut down would keep its descriptor, and would not answer with a reset.
+  // Check that the worker has closed its descriptor: only a closed socket answers new data with a reset.
   silent.send(boost::asio::buffer("x", 1));
   CHECK(sees(POLLERR, 30'000));
   CHECK(now.client->actors().at<adder>("a").ask(NoteT{"", 1}, 60s, use_future).get().has_value());

@@ -38,7 +38,7 @@ public:
   void end_sending();
   /// Returns the number of written bytes that the peer has not acknowledged yet.
   int backlog();
-  /// Returns how many bytes the peer has acknowledged so far, or nullopt if there is no backlog.
+  /// Returns the stream offset of the first unacknowledged byte, or nullopt if all bytes are acknowledged.
   std::optional<std::uint64_t> start_of_backlog();
 
   /// After `would_block`, the next write must begin with the same bytes.

@@ -84,7 +84,7 @@ TEST_CASE("http: a slow reader of a live stream stays until it stops reading", "
 TEST_CASE("http: a live stream ends if its client leaves a few bytes unread", "[system][http]") {
   const bool is_web_socket = GENERATE(false, true);
   CAPTURE(is_web_socket);
-  // All 8,000 bytes fit into the send buffer, so the server's write succeeds and its time limit never runs.
+  // All 8,000 bytes fit into the send buffer, so the server's write cannot time out.
   live_stream{is_web_socket, 8'000, {.event_reader_time = 1s}}.await_disconnection();
 }
 
