@@ -11,6 +11,7 @@ import shutil
 import signal
 import subprocess
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -59,6 +60,19 @@ class WithToken(http.client.HTTPConnection):
         super().endheaders(message_body, encode_chunked=encode_chunked)
 
 
+def wait_until_stopped(pid: int) -> None:
+    """Waits until SIGSTOP has reached all threads of a process and of its children. Until then, they still answer."""
+
+    def check(thread: Path) -> None:
+        assert (thread / "stat").read_text().rpartition(") ")[2][0] in "TZ", f"{thread} still runs"
+
+    for thread in Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+            eventually(partial(check, thread))
+            for child in (thread / "children").read_text().split():
+                wait_until_stopped(int(child))
+
+
 class Worker(DurableNode):
     """Its folder is a copy of `original` with no other key than its own. start() runs it."""
 
@@ -95,6 +109,8 @@ class Worker(DurableNode):
         with contextlib.suppress(ProcessLookupError):
             if self.process.poll() is None:
                 os.killpg(self.process.pid, number)
+                if number == signal.SIGSTOP:
+                    wait_until_stopped(self.process.pid)
 
     def kill(self) -> None:
         self.signal_all(signal.SIGKILL)

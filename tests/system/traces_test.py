@@ -3,6 +3,7 @@
 
 import http.client
 import json
+import os
 import signal
 import threading
 import uuid
@@ -147,6 +148,7 @@ class Gaps(WithLine):
             self.assertIn(f"\nmissing: {names[2]}: {why}", output(nodes[0], "trace", "show", trace_id))
 
         nodes[2].process.send_signal(signal.SIGSTOP)
+        os.waitpid(nodes[2].process.pid, os.WUNTRACED)
         is_missing("it did not answer in time")
         nodes[2].process.kill()
         eventually(lambda: is_missing("it is gone"))
