@@ -9,7 +9,9 @@
 #include <caf/io/network/doorman_impl.hpp>
 #include <caf/io/network/stream_impl.hpp>
 
+#include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include <netdb.h>
@@ -27,6 +29,7 @@ using transport::tls::cluster_socket;
 
 constexpr timeval dial_limit{2, 0}; // for each address of a host
 constexpr std::chrono::seconds handshake_limit{5};
+constexpr std::size_t unfinished_handshakes_max = 256; // for each port
 
 struct tls_options {
   std::shared_ptr<const cluster_credentials> credentials;
@@ -51,11 +54,23 @@ caf::expected<native_socket> dial(const std::string& host, std::uint16_t port) {
   return caf::sec::cannot_connect_to_node;
 }
 
+/// A connection whose TLS handshake is under way. The connection owns this record until the handshake ends.
+struct handshake {
+  caf::io::connection_handle connection;
+  std::string address;
+};
+
+std::shared_ptr<const handshake> handshake_on(native_socket socket) {
+  const auto known = caf::io::network::remote_addr_of_fd(socket);
+  return std::make_shared<handshake>(
+    handshake{caf::io::network::conn_hdl_from_socket(socket), known ? *known : "an unknown address"});
+}
+
 /// What CAF's stream reads and writes through.
 class tls_policy {
 public:
-  tls_policy(cluster_socket with, std::string address, refusal_watcher refused)
-    : secured_(std::move(with)), address_(std::move(address)), refused_(std::move(refused)) {}
+  tls_policy(cluster_socket with, std::shared_ptr<const handshake> begun, refusal_watcher refused)
+    : secured_(std::move(with)), handshake_(std::move(begun)), refused_(std::move(refused)) {}
 
   rw_state read_some(std::size_t& done, native_socket, void* to, std::size_t length) {
     return judge(secured_.read({static_cast<std::uint8_t*>(to), length}, done));
@@ -67,30 +82,24 @@ public:
 
 private:
   rw_state judge(bool works) {
-    if (works)
-      return rw_state::success;
-    if (!secured_.is_secure())
-      refused_(address_, secured_.why());
-    return rw_state::failure;
+    if (secured_.is_secure())
+      handshake_.reset();
+    else if (!works)
+      refused_(handshake_->address, secured_.why());
+    return works ? rw_state::success : rw_state::failure;
   }
 
   cluster_socket secured_;
-  std::string address_;
+  std::shared_ptr<const handshake> handshake_; ///< null once the connection is secure
   refusal_watcher refused_;
 };
-
-std::string address_of(native_socket socket) {
-  const auto known = caf::io::network::remote_addr_of_fd(socket);
-  return known ? *known : "an unknown address";
-}
 
 /// One connection.
 class tls_scribe final : public caf::io::scribe {
 public:
   tls_scribe(default_multiplexer& on, native_socket socket, cluster_socket secured,
-             const refusal_watcher& refused)
-    : scribe(caf::io::network::conn_hdl_from_socket(socket)),
-      stream_(on, socket, std::move(secured), address_of(socket), refused) {}
+             const std::shared_ptr<const handshake>& begun, const refusal_watcher& refused)
+    : scribe(begun->connection), stream_(on, socket, std::move(secured), begun, refused) {}
 
   void configure_read(caf::io::receive_policy::config config) override {
     stream_.configure_read(config);
@@ -133,6 +142,22 @@ public:
   }
 
 private:
+  /// A process that dials a peer to which it is connected already closes the spare connection at once. CAF
+  /// then moves the peer's route to any other connection, even if the closed one was not the route. If that
+  /// other connection is a spare one too, messages are lost without an error. So keep the route where it is.
+  void detach_from(caf::io::abstract_broker* from) override {
+    auto& broker = static_cast<caf::io::basp_broker&>(*from);
+    if (broker.ctx.contains(hdl())) { // A broker that ends has cleared `ctx` and destroyed its routes.
+      auto& routes = broker.instance.tbl();
+      const auto peer = routes.lookup_direct(hdl());
+      if (const auto route = routes.lookup_direct(peer); route && *route != hdl()) {
+        routes.erase_direct(hdl());
+        routes.select_alternative(*route, peer);
+      }
+    }
+    scribe::detach_from(from);
+  }
+
   bool launched_ = false;
   caf::io::network::stream_impl<tls_policy> stream_;
 };
@@ -149,15 +174,36 @@ public:
     auto& on = acceptor_.backend();
     const auto socket = acceptor_.accepted_socket();
     caf::io::network::nonblocking(socket, true);
-    auto made = caf::make_counted<tls_scribe>(on, socket, cluster_socket{with_.credentials, socket, true},
-                                              with_.refused);
-    const auto which = made->hdl();
-    parent()->add_scribe(std::move(made));
-    return doorman::new_connection(&on, which);
+    const auto begun = handshake_on(socket);
+    make_room();
+    handshakes_.push_back(begun);
+    parent()->add_scribe(caf::make_counted<tls_scribe>(
+      on, socket, cluster_socket{with_.credentials, socket, true}, begun, with_.refused));
+    return doorman::new_connection(&on, begun->connection);
   }
 
 private:
+  /// At the limit, closes the oldest handshake of the address that has the most. Without a limit, anybody who
+  /// reaches the port could use up the file descriptors. Refusing the newest would lock out real peers.
+  void make_room() {
+    std::erase_if(handshakes_, [](const auto& each) { return each.expired(); });
+    if (handshakes_.size() < unfinished_handshakes_max)
+      return;
+    std::map<std::string, std::size_t> counts;
+    for (const auto& each : handshakes_)
+      ++counts[each.lock()->address];
+    const auto oldest = std::ranges::max_element(
+      handshakes_, {}, [&](const auto& each) { return counts[each.lock()->address]; });
+    const auto dropped = oldest->lock();
+    handshakes_.erase(oldest);
+    with_.refused(dropped->address, "too many connections have not finished their handshake");
+    auto& broker = static_cast<caf::io::basp_broker&>(*parent());
+    broker.connection_cleanup(dropped->connection, caf::sec::connection_timeout);
+    broker.close(dropped->connection);
+  }
+
   tls_options with_;
+  std::vector<std::weak_ptr<const handshake>> handshakes_; ///< oldest first
 };
 
 class tls_middleman final : public caf::io::middleman_actor_impl {
@@ -178,8 +224,8 @@ protected:
       ::close(*socket);
       return caf::sec::cannot_connect_to_node;
     }
-    return caf::io::scribe_ptr{
-      caf::make_counted<tls_scribe>(multiplexer(), *socket, std::move(secured), with_.refused)};
+    return caf::io::scribe_ptr{caf::make_counted<tls_scribe>(multiplexer(), *socket, std::move(secured),
+                                                             handshake_on(*socket), with_.refused)};
   }
   caf::expected<caf::io::doorman_ptr> open(std::uint16_t port, const char* address, bool reuse) override {
     const auto socket = caf::io::network::new_tcp_acceptor_impl(port, address, reuse);

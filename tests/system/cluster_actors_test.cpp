@@ -12,9 +12,12 @@
 #include "probe_generated.h"
 #include "tools/lab/processes/link_proxy.hpp"
 #include "tools/process/child_process.hpp"
+#include "transport/tls/cluster_socket.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/use_future.hpp>
+#include <caf/binary_serializer.hpp>
+#include <caf/io/basp/header.hpp>
 #include <caf/scoped_actor.hpp>
 #include <catch2/catch.hpp>
 
@@ -28,6 +31,7 @@ namespace cluster_actors_test {
 using namespace troupe;
 using namespace std::chrono_literals;
 using boost::asio::use_future;
+using boost::asio::ip::tcp;
 using probe::NoteT;
 
 struct adder {
@@ -76,12 +80,32 @@ struct one_worker {
                .value();
   }
 
+  /// Opens a plain connection to the worker's port.
+  tcp::socket dial(const char* from = "127.0.0.1") {
+    tcp::socket made{io, {boost::asio::ip::make_address(from), 0}};
+    made.connect({boost::asio::ip::address_v4::loopback(),
+                  transport::parse_http_address(worker->addresses().front()).value().port});
+    return made;
+  }
+
+  boost::asio::io_context io;
   temporary_directory folder;
   runtime there{2, cluster::configure};
   runtime here{2, cluster::configure};
   std::unique_ptr<cluster::worker> worker;
   std::unique_ptr<cluster::client> client;
 };
+
+bool sees(tcp::socket& socket, short event, int within_ms) {
+  pollfd watched{socket.native_handle(), event, 0};
+  return ::poll(&watched, 1, within_ms) == 1;
+}
+
+/// Whether the worker has closed its descriptor: only a closed socket answers new data with a reset.
+bool is_reset(tcp::socket& socket) {
+  socket.send(boost::asio::buffer("x", 1));
+  return sees(socket, POLLERR, 30'000);
+}
 
 TEST_CASE("cluster: a client, a worker and its whole nodes call the same actors",
           "[system][cluster][durable]") {
@@ -114,21 +138,70 @@ TEST_CASE("cluster: a client connects although a heartbeat is due before the fir
 }
 
 TEST_CASE("cluster: a worker closes a connection on which nothing is sent", "[system][cluster][durable]") {
-  const one_worker now;
-  boost::asio::io_context io;
-  boost::asio::ip::tcp::socket silent{io};
-  silent.connect({boost::asio::ip::address_v4::loopback(),
-                  transport::parse_http_address(now.worker->addresses().front()).value().port});
-  const auto sees = [&](short event, int within_ms) {
-    pollfd watched{silent.native_handle(), event, 0};
-    return ::poll(&watched, 1, within_ms) == 1;
-  };
-  CHECK_FALSE(sees(POLLRDHUP, 3'000)); // A handshake over a slow link needs this time.
-  REQUIRE(sees(POLLRDHUP, 30'000));
-  // Check that the worker has closed its descriptor: only a closed socket answers new data with a reset.
-  silent.send(boost::asio::buffer("x", 1));
-  CHECK(sees(POLLERR, 30'000));
+  one_worker now;
+  auto silent = now.dial();
+  CHECK_FALSE(sees(silent, POLLRDHUP, 3'000)); // A handshake over a slow link needs this time.
+  REQUIRE(sees(silent, POLLRDHUP, 30'000));
+  CHECK(is_reset(silent));
   CHECK(now.client->actors().at<adder>("a").ask(NoteT{"", 1}, 60s, use_future).get().has_value());
+}
+
+TEST_CASE("cluster: a worker keeps at most 256 unfinished handshakes, and a flood only displaces its own",
+          "[system][cluster][durable]") {
+  one_worker now;
+  auto slow = now.dial("127.0.0.2");
+  std::vector<tcp::socket> flood;
+  while (flood.size() < 300)
+    flood.push_back(now.dial());
+  // This wait is shorter than the time limit of a handshake, which would close all connections.
+  REQUIRE(sees(flood[44], POLLRDHUP, 3'000));
+  CHECK_FALSE(sees(flood[45], POLLRDHUP, 0));
+  CHECK_FALSE(sees(slow, POLLRDHUP, 0));
+  CHECK(std::all_of(flood.begin(), flood.begin() + 45, is_reset));
+
+  runtime other{2, cluster::configure};
+  const auto newcomer =
+    cluster::client::connect(other, now.folder.path() + "/certificates", now.worker->addresses().front());
+  REQUIRE(newcomer.has_value());
+  CHECK((*newcomer)->actors().at<adder>("a").ask(NoteT{"", 1}, 60s, use_future).get().has_value());
+}
+
+TEST_CASE("cluster: no answer is lost when a spare connection of the caller closes",
+          "[system][cluster][durable]") {
+  namespace basp = caf::io::basp;
+  one_worker now;
+  const auto credentials =
+    transport::tls::cluster_credentials::load(now.folder.path() + "/certificates", "service", [](auto) {
+      return true;
+    }).value();
+  std::vector<char> sender;
+  std::vector<char> greeting;
+  auto client_id = now.here.actors().node();
+  REQUIRE_FALSE(caf::binary_serializer{nullptr, sender}(client_id));
+  basp::header header{
+    basp::message_type::client_handshake, 0, static_cast<std::uint32_t>(sender.size()), 0, 0, 0};
+  REQUIRE_FALSE(caf::binary_serializer{nullptr, greeting}(header));
+  greeting.insert(greeting.end(), sender.begin(), sender.end());
+  // These connections greet as the client does when it dials again. Nobody reads what arrives on them.
+  std::vector<tcp::socket> spares;
+  while (spares.size() < 4) {
+    auto& spare = spares.emplace_back(now.dial());
+    spare.non_blocking(true);
+    transport::tls::cluster_socket secured{credentials, spare.native_handle(), false};
+    REQUIRE(secured.finish_handshake(30s));
+    std::size_t written = 0;
+    REQUIRE(
+      secured.write({reinterpret_cast<const std::uint8_t*>(greeting.data()), greeting.size()}, written));
+    REQUIRE(written == greeting.size());
+  }
+  const auto sum = now.client->actors().at<adder>("a");
+  REQUIRE(sum.ask(NoteT{"", 1}, 60s, use_future).get().has_value());
+  for (auto& spare : spares) {
+    spare.close();
+    // The wait ends before the worker would close the other spare connections for their silence.
+    for (int call = 0; call < 3; ++call)
+      REQUIRE(sum.ask(NoteT{"", 1}, 3s, use_future).get().has_value());
+  }
 }
 
 TEST_CASE("cluster: calls that are larger together than a frame go in several packets",
