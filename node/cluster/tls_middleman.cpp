@@ -147,7 +147,9 @@ private:
   /// other connection is a spare one too, messages are lost without an error. So keep the route where it is.
   void detach_from(caf::io::abstract_broker* from) override {
     auto& broker = static_cast<caf::io::basp_broker&>(*from);
-    if (broker.ctx.contains(hdl())) { // A broker that ends has cleared `ctx` and destroyed its routes.
+    // Without an entry in `ctx`, the broker has closed the connection itself, and has already changed its
+    // routes, or has destroyed them because it ends.
+    if (broker.ctx.contains(hdl())) {
       auto& routes = broker.instance.tbl();
       const auto peer = routes.lookup_direct(hdl());
       if (const auto route = routes.lookup_direct(peer); route && *route != hdl()) {

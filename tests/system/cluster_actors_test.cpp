@@ -146,7 +146,7 @@ TEST_CASE("cluster: a worker closes a connection on which nothing is sent", "[sy
   CHECK(now.client->actors().at<adder>("a").ask(NoteT{"", 1}, 60s, use_future).get().has_value());
 }
 
-TEST_CASE("cluster: a worker keeps at most 256 unfinished handshakes, and a flood only displaces its own",
+TEST_CASE("cluster: a worker keeps at most 256 unfinished handshakes, and closes those of a flood first",
           "[system][cluster][durable]") {
   one_worker now;
   auto slow = now.dial("127.0.0.2");
@@ -182,25 +182,25 @@ TEST_CASE("cluster: no answer is lost when a spare connection of the caller clos
     basp::message_type::client_handshake, 0, static_cast<std::uint32_t>(sender.size()), 0, 0, 0};
   REQUIRE_FALSE(caf::binary_serializer{nullptr, greeting}(header));
   greeting.insert(greeting.end(), sender.begin(), sender.end());
-  // These connections greet as the client does when it dials again. Nobody reads what arrives on them.
-  std::vector<tcp::socket> spares;
-  while (spares.size() < 4) {
-    auto& spare = spares.emplace_back(now.dial());
-    spare.non_blocking(true);
-    transport::tls::cluster_socket secured{credentials, spare.native_handle(), false};
-    REQUIRE(secured.finish_handshake(30s));
-    std::size_t written = 0;
-    REQUIRE(
-      secured.write({reinterpret_cast<const std::uint8_t*>(greeting.data()), greeting.size()}, written));
-    REQUIRE(written == greeting.size());
-  }
   const auto sum = now.client->actors().at<adder>("a");
   REQUIRE(sum.ask(NoteT{"", 1}, 60s, use_future).get().has_value());
-  for (auto& spare : spares) {
-    spare.close();
-    // The wait ends before the worker would close the other spare connections for their silence.
-    for (int call = 0; call < 3; ++call)
-      REQUIRE(sum.ask(NoteT{"", 1}, 3s, use_future).get().has_value());
+
+  // These connections greet as the client does when it dials again. Nobody reads what arrives on them.
+  std::vector<tcp::socket> spares;
+  std::vector<transport::tls::cluster_socket> secured;
+  while (spares.size() < 5) {
+    spares.emplace_back(now.dial()).non_blocking(true);
+    REQUIRE(secured.emplace_back(credentials, spares.back().native_handle(), false).finish_handshake(30s));
+  }
+  while (!spares.empty()) {
+    // Greeting again keeps the worker from closing the spare connections for their silence.
+    for (std::size_t written = 0; auto& each : secured) {
+      REQUIRE(each.write({reinterpret_cast<const std::uint8_t*>(greeting.data()), greeting.size()}, written));
+      REQUIRE(written == greeting.size());
+    }
+    REQUIRE(sum.ask(NoteT{"", 1}, 20s, use_future).get().has_value());
+    secured.pop_back();
+    spares.pop_back();
   }
 }
 
