@@ -41,6 +41,7 @@ public:
     std::unique_ptr<session> machine;
     std::map<timer_id, std::uint64_t> timer_epochs;
     std::map<std::string, std::vector<std::uint32_t>> delivered; ///< since the last restart, by protocol
+    std::map<std::string, std::vector<std::uint32_t>> ever_delivered; ///< kept when a session ends
     std::map<std::uint32_t, std::uint64_t> drained;
     std::map<std::uint32_t, std::string> protocols;
     std::vector<std::string> events; ///< "joined", "ended", "closed NAME"
@@ -253,6 +254,7 @@ private:
         std::uint32_t value = 0;
         std::memcpy(&value, run->payload(run->items[i]).data(), 4);
         sides[who].delivered[protocol].push_back(value);
+        sides[who].ever_delivered[protocol].push_back(value);
       }
     }
   }

@@ -222,7 +222,7 @@ TEST_CASE("session: a chunk with other owners is copied before it is numbered", 
 // A link may lose, repeat or reorder single frames, and may break at any time. Each side must still receive
 // everything in order and exactly once. Uses random faults and breaks from a seed, then waits for the repair.
 TEST_CASE("session: each lane stays in order and exactly once with faults and broken links", "[unit][peer]") {
-  rc::prop("exactly once in order", [](std::uint64_t seed) {
+  const auto check = [](std::uint64_t seed) {
     random_stream rng{seed};
     session_pair pair{seed,
                       {static_cast<std::uint32_t>(rng.below(200'000)),
@@ -253,7 +253,7 @@ TEST_CASE("session: each lane stays in order and exactly once with faults and br
     const auto complete = [&] {
       for (int who = 0; who < 2; ++who)
         for (const auto& protocol : protocols)
-          if (pair.sides[1 - who].delivered[protocol].size() < sent[{who, protocol}])
+          if (pair.sides[1 - who].ever_delivered[protocol].size() < sent[{who, protocol}])
             return false;
       return true;
     };
@@ -261,8 +261,17 @@ TEST_CASE("session: each lane stays in order and exactly once with faults and br
     pair.run(10s);
     for (int who = 0; who < 2; ++who)
       for (const auto& protocol : protocols)
-        RC_ASSERT(pair.sides[1 - who].delivered[protocol] == counted(sent[{who, protocol}]));
-  });
+        RC_ASSERT(pair.sides[1 - who].ever_delivered[protocol] == counted(sent[{who, protocol}]));
+    const auto happened = [&](const char* event) {
+      return std::ranges::count(pair.sides[0].events, event) +
+               std::ranges::count(pair.sides[1].events, event) >
+             0;
+    };
+    RC_ASSERT(!happened("ended") || happened("apart: hello_timeout"));
+  };
+  rc::prop("exactly once in order", check);
+  // With this seed, the link loses all hellos for 30 s. The session then ends, and begins again.
+  rc::prop("also across a timeout of the hello", [&] { check(55526377815869768); });
 }
 
 TEST_CASE("session: frames taken count once however often they are written", "[unit][peer]") {
