@@ -29,7 +29,8 @@ using transport::tls::cluster_socket;
 
 constexpr timeval dial_limit{2, 0}; // for each address of a host
 constexpr std::chrono::seconds handshake_limit{5};
-constexpr std::size_t unfinished_handshakes_max = 256; // for each port
+/// How many accepted connections of one listening port may be in their TLS handshake at once.
+constexpr std::size_t unfinished_handshakes_max = 256;
 
 struct tls_options {
   std::shared_ptr<const cluster_credentials> credentials;
@@ -142,13 +143,13 @@ public:
   }
 
 private:
-  /// A process that dials a peer to which it is connected already closes the spare connection at once. CAF
-  /// then moves the peer's route to any other connection, even if the closed one was not the route. If that
-  /// other connection is a spare one too, messages are lost without an error. So keep the route where it is.
+  /// Keeps the route to a peer in place when another connection of that peer closes. A peer that dials twice
+  /// closes its spare connection at once, and CAF would then move the route to any remaining connection. If
+  /// CAF picked a second spare one, the messages on that connection would be lost without an error.
   void detach_from(caf::io::abstract_broker* from) override {
     auto& broker = static_cast<caf::io::basp_broker&>(*from);
-    // Without an entry in `ctx`, the broker has closed the connection itself, and has already changed its
-    // routes, or has destroyed them because it ends.
+    // `ctx` has no entry if the broker itself closes the connection. The broker has then already changed the
+    // routing table, or has destroyed the table because it is shutting down.
     if (broker.ctx.contains(hdl())) {
       auto& routes = broker.instance.tbl();
       const auto peer = routes.lookup_direct(hdl());
@@ -185,8 +186,9 @@ public:
   }
 
 private:
-  /// At the limit, closes the oldest handshake of the address that has the most. Without a limit, anybody who
-  /// reaches the port could use up the file descriptors. Refusing the newest would lock out real peers.
+  /// Keeps the unfinished handshakes below their limit, so that a flood cannot use up the file descriptors.
+  /// Finds the IP address with the most unfinished handshakes, and closes the oldest of its connections.
+  /// Refusing new connections instead would let a flood lock out real peers.
   void make_room() {
     std::erase_if(handshakes_, [](const auto& each) { return each.expired(); });
     if (handshakes_.size() < unfinished_handshakes_max)

@@ -153,7 +153,7 @@ TEST_CASE("cluster: a worker keeps at most 256 unfinished handshakes, and closes
   std::vector<tcp::socket> flood;
   while (flood.size() < 300)
     flood.push_back(now.dial());
-  // This wait is shorter than the time limit of a handshake, which would close all connections.
+  // Wait only 3 s. After 5 s the worker closes every silent connection, and the test would prove nothing.
   REQUIRE(sees(flood[44], POLLRDHUP, 3'000));
   CHECK_FALSE(sees(flood[45], POLLRDHUP, 0));
   CHECK_FALSE(sees(slow, POLLRDHUP, 0));
