@@ -13,6 +13,7 @@
 #include <chrono>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include <netdb.h>
 #include <sys/socket.h>
@@ -124,7 +125,16 @@ public:
     stream_.graceful_shutdown();
     detach(&stream_.backend(), false);
   }
-  void flush() override { stream_.flush(this); }
+  bool consume(caf::execution_unit* unit, const void* data, std::size_t size) override {
+    if (!detached())
+      note_route(parent());
+    return scribe::consume(unit, data, size);
+  }
+  void flush() override {
+    if (!detached())
+      note_route(parent());
+    stream_.flush(this);
+  }
   std::string addr() const override {
     const auto known = caf::io::network::remote_addr_of_fd(stream_.fd());
     return known ? *known : std::string{};
@@ -143,25 +153,40 @@ public:
   }
 
 private:
-  /// Keeps the route to a peer in place when another connection of that peer closes. A peer that dials twice
-  /// closes its spare connection at once, and CAF would then move the route to any remaining connection. If
-  /// CAF picked a second spare one, the messages on that connection would be lost without an error.
+  /// Notes this connection's peer and the route to that peer, for detach_from(). When the broker itself
+  /// closes a connection, it changes the routing table first. It does so only after a message has arrived in
+  /// consume(), or after it has sent its heartbeats through flush().
+  void note_route(caf::io::abstract_broker* in) {
+    auto& routes = static_cast<caf::io::basp_broker*>(in)->instance.tbl();
+    if (!peer_)
+      peer_ = routes.lookup_direct(hdl());
+    route_ = routes.lookup_direct(peer_);
+  }
+
+  /// Chooses the route to a peer when one of that peer's connections closes. The route stays where it is if
+  /// its connection is still open, and otherwise moves to the connection on which the peer has spoken last.
+  /// CAF would pick any connection, even one that the peer has given up, and lose messages without an error.
   void detach_from(caf::io::abstract_broker* from) override {
     auto& broker = static_cast<caf::io::basp_broker&>(*from);
-    // `ctx` has no entry if the broker itself closes the connection. The broker has then already changed the
-    // routing table, or has destroyed the table because it is shutting down.
-    if (broker.ctx.contains(hdl())) {
-      auto& routes = broker.instance.tbl();
-      const auto peer = routes.lookup_direct(hdl());
-      if (const auto route = routes.lookup_direct(peer); route && *route != hdl()) {
-        routes.erase_direct(hdl());
-        routes.select_alternative(*route, peer);
-      }
+    if (broker.ctx.contains(hdl()))
+      note_route(from);
+    // A broker that shuts down has destroyed its routing table. Its `ctx` is then empty, so `others` is, too.
+    std::vector<caf::io::connection_handle> others;
+    for (const auto& [other, record] : broker.ctx)
+      if (peer_ && other != hdl() && broker.instance.tbl().lookup_direct(other) == peer_)
+        others.push_back(other);
+    if (!others.empty()) {
+      const auto best = std::ranges::max(
+        others, {}, [&](const auto& each) { return std::pair{route_ == each, broker.ctx[each].last_seen}; });
+      broker.instance.tbl().erase_direct(hdl());
+      broker.instance.tbl().select_alternative(best, peer_);
     }
     scribe::detach_from(from);
   }
 
   bool launched_ = false;
+  caf::node_id peer_; ///< empty until the peer has greeted
+  caf::optional<caf::io::connection_handle> route_;
   caf::io::network::stream_impl<tls_policy> stream_;
 };
 

@@ -22,12 +22,14 @@
 #include <catch2/catch.hpp>
 
 #include <atomic>
+#include <list>
 #include <thread>
 
 #include <poll.h>
 
 namespace cluster_actors_test {
 
+namespace basp = caf::io::basp;
 using namespace troupe;
 using namespace std::chrono_literals;
 using boost::asio::use_future;
@@ -166,42 +168,97 @@ TEST_CASE("cluster: a worker keeps at most 256 unfinished handshakes, and closes
   CHECK((*newcomer)->actors().at<adder>("a").ask(NoteT{"", 1}, 60s, use_future).get().has_value());
 }
 
+/// A further connection to the worker, which greets as the client does when it dials again. The client never
+/// gets the answers that the worker sends on this connection.
+class spare_connection {
+public:
+  explicit spare_connection(one_worker& now)
+    : client_id_(now.here.actors().node()), socket_(now.dial()),
+      secured_(credentials_of(now), socket_.native_handle(), false) {
+    socket_.non_blocking(true);
+    REQUIRE(secured_.finish_handshake(30s));
+  }
+
+  void greet(std::uint8_t flags = 0) {
+    std::vector<char> sender;
+    REQUIRE_FALSE(caf::binary_serializer{nullptr, sender}(client_id_));
+    basp::header header{
+      basp::message_type::client_handshake, flags, static_cast<std::uint32_t>(sender.size()), 0, 0, 0};
+    std::vector<char> greeting;
+    REQUIRE_FALSE(caf::binary_serializer{nullptr, greeting}(header));
+    greeting.insert(greeting.end(), sender.begin(), sender.end());
+    send(greeting);
+  }
+  void send(const std::vector<char>& data) {
+    std::size_t written = 0;
+    REQUIRE(secured_.write({reinterpret_cast<const std::uint8_t*>(data.data()), data.size()}, written));
+    REQUIRE(written == data.size());
+  }
+  void hang_up() { socket_.shutdown(tcp::socket::shutdown_send); }
+  bool is_closed_by_worker(int within_ms) { return sees(socket_, POLLRDHUP, within_ms); }
+
+private:
+  static std::shared_ptr<const transport::tls::cluster_credentials> credentials_of(const one_worker& now) {
+    const auto accepts_all = [](auto) { return true; };
+    return transport::tls::cluster_credentials::load(now.folder.path() + "/certificates", "service",
+                                                     accepts_all)
+      .value();
+  }
+
+  caf::node_id client_id_;
+  tcp::socket socket_;
+  transport::tls::cluster_socket secured_;
+};
+
+bool is_answered(const one_worker& now) {
+  return now.client->actors().at<adder>("a").ask(NoteT{"", 1}, 20s, use_future).get().has_value();
+}
+
 TEST_CASE("cluster: no answer is lost when a spare connection of the caller closes",
           "[system][cluster][durable]") {
-  namespace basp = caf::io::basp;
   one_worker now;
-  const auto credentials =
-    transport::tls::cluster_credentials::load(now.folder.path() + "/certificates", "service", [](auto) {
-      return true;
-    }).value();
-  std::vector<char> sender;
-  std::vector<char> greeting;
-  auto client_id = now.here.actors().node();
-  REQUIRE_FALSE(caf::binary_serializer{nullptr, sender}(client_id));
-  basp::header header{
-    basp::message_type::client_handshake, 0, static_cast<std::uint32_t>(sender.size()), 0, 0, 0};
-  REQUIRE_FALSE(caf::binary_serializer{nullptr, greeting}(header));
-  greeting.insert(greeting.end(), sender.begin(), sender.end());
-  const auto sum = now.client->actors().at<adder>("a");
-  REQUIRE(sum.ask(NoteT{"", 1}, 60s, use_future).get().has_value());
+  REQUIRE(now.client->actors().at<adder>("a").ask(NoteT{"", 1}, 60s, use_future).get().has_value());
+  std::list<spare_connection> spares;
+  while (spares.size() < 5)
+    spares.emplace_back(now);
+  // Greeting again keeps the worker from closing the spare connections for their silence.
+  const auto greet_all = [&] {
+    for (auto& each : spares)
+      each.greet();
+    REQUIRE(is_answered(now));
+  };
 
-  // These connections greet as the client does when it dials again. Nobody reads what arrives on them.
-  std::vector<tcp::socket> spares;
-  std::vector<transport::tls::cluster_socket> secured;
-  while (spares.size() < 5) {
-    spares.emplace_back(now.dial()).non_blocking(true);
-    REQUIRE(secured.emplace_back(credentials, spares.back().native_handle(), false).finish_handshake(30s));
+  SECTION("the caller closes the spare connection") {
+    for (; !spares.empty(); spares.pop_back())
+      greet_all();
   }
-  while (!spares.empty()) {
-    // Greeting again keeps the worker from closing the spare connections for their silence.
-    for (std::size_t written = 0; auto& each : secured) {
-      REQUIRE(each.write({reinterpret_cast<const std::uint8_t*>(greeting.data()), greeting.size()}, written));
-      REQUIRE(written == greeting.size());
+  SECTION("the worker closes the spare connection for a malformed message") {
+    for (; !spares.empty(); spares.pop_back()) {
+      greet_all();
+      for (auto& each : spares)
+        each.greet(); // The other spare connections have then spoken later than the client.
+      spares.back().send(std::vector<char>(basp::header_size, '\xff'));
+      REQUIRE(spares.back().is_closed_by_worker(30'000));
     }
-    REQUIRE(sum.ask(NoteT{"", 1}, 20s, use_future).get().has_value());
-    secured.pop_back();
-    spares.pop_back();
   }
+  SECTION("the worker closes the spare connection for its silence") {
+    spare_connection silent{now};
+    silent.greet();
+    for (int round = 0; !silent.is_closed_by_worker(100); ++round) {
+      REQUIRE(round < 300);
+      greet_all();
+    }
+  }
+  SECTION("the spare connection was the route") {
+    for (; !spares.empty(); spares.pop_back()) {
+      greet_all();
+      REQUIRE(is_answered(now)); // The client has then spoken later than the other spare connections.
+      spares.back().greet(basp::header::select_connection_flag);
+      spares.back().hang_up();
+      REQUIRE(spares.back().is_closed_by_worker(30'000));
+    }
+  }
+  CHECK(is_answered(now));
 }
 
 TEST_CASE("cluster: calls that are larger together than a frame go in several packets",
