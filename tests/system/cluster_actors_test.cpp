@@ -176,6 +176,7 @@ public:
     : client_id_(now.here.actors().node()), socket_(now.dial()),
       secured_(credentials_of(now), socket_.native_handle(), false) {
     socket_.non_blocking(true);
+    socket_.set_option(tcp::no_delay{true}); // A delayed greeting would change who has spoken last.
     REQUIRE(secured_.finish_handshake(30s));
   }
 
