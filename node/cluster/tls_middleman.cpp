@@ -153,9 +153,10 @@ public:
   }
 
 private:
-  /// Notes this connection's peer and the route to that peer, for detach_from(). When the broker itself
-  /// closes a connection, it changes the routing table first. It does so only after a message has arrived in
-  /// consume(), or after it has sent its heartbeats through flush().
+  /// Remembers the peer and its route, which is the connection that carries our messages to that peer.
+  /// detach_from() needs both, but the broker changes the routing table before it closes a connection.
+  /// The broker closes a connection after reading a bad message, or after sending its heartbeats, so
+  /// consume() and flush() call this function.
   void note_route(caf::io::abstract_broker* in) {
     auto& routes = static_cast<caf::io::basp_broker*>(in)->instance.tbl();
     if (!peer_)
@@ -163,14 +164,15 @@ private:
     route_ = routes.lookup_direct(peer_);
   }
 
-  /// Chooses the route to a peer when one of that peer's connections closes. The route stays where it is if
-  /// its connection is still open, and otherwise moves to the connection on which the peer has spoken last.
-  /// CAF would pick any connection, even one that the peer has given up, and lose messages without an error.
+  /// Chooses the route to a peer when one of that peer's connections closes. If the route is still open, it
+  /// stays. Otherwise the connection that received data most recently becomes the route. Left alone, CAF
+  /// could pick a connection that the peer no longer reads, and messages would be lost without an error.
   void detach_from(caf::io::abstract_broker* from) override {
     auto& broker = static_cast<caf::io::basp_broker&>(*from);
     if (broker.ctx.contains(hdl()))
       note_route(from);
-    // A broker that shuts down has destroyed its routing table. Its `ctx` is then empty, so `others` is, too.
+    // During shutdown the routing table is already destroyed. The code below does not touch the table then,
+    // because the broker has also emptied `ctx`.
     std::vector<caf::io::connection_handle> others;
     for (const auto& [other, record] : broker.ctx)
       if (peer_ && other != hdl() && broker.instance.tbl().lookup_direct(other) == peer_)

@@ -168,8 +168,8 @@ TEST_CASE("cluster: a worker keeps at most 256 unfinished handshakes, and closes
   CHECK((*newcomer)->actors().at<adder>("a").ask(NoteT{"", 1}, 60s, use_future).get().has_value());
 }
 
-/// A further connection to the worker, which greets as the client does when it dials again. The client never
-/// gets the answers that the worker sends on this connection.
+/// An extra connection that sends the client's handshake, so the worker takes it for one of the client's.
+/// Nobody reads this connection, so an answer that the worker sends on it is lost.
 class spare_connection {
 public:
   explicit spare_connection(one_worker& now)
@@ -222,7 +222,7 @@ TEST_CASE("cluster: no answer is lost when a spare connection of the caller clos
   std::list<spare_connection> spares;
   while (spares.size() < 5)
     spares.emplace_back(now);
-  // Greeting again keeps the worker from closing the spare connections for their silence.
+  // The worker closes a connection after 5 s of silence, so the spare connections repeat their greeting.
   const auto greet_all = [&] {
     for (auto& each : spares)
       each.greet();
