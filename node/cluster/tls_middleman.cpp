@@ -215,7 +215,7 @@ public:
 private:
   /// Keeps the unfinished handshakes below their limit, so that a flood cannot use up the file descriptors.
   /// Finds the IP address with the most unfinished handshakes, and closes the oldest of its connections.
-  /// Refusing new connections instead would let a flood lock out real peers.
+  /// If the port refused new connections at the limit, real peers could not connect during a flood.
   void make_room() {
     std::erase_if(handshakes_, [](const auto& each) { return each.expired(); });
     if (handshakes_.size() < unfinished_handshakes_max)
