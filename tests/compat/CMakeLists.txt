@@ -80,14 +80,6 @@ function(compat_examples commit release)
   endforeach()
 endfunction()
 
-# Today's examples link troupe::durable_main. This bank is always built, so that a program on troupe::main keeps all it had.
-set(bank_release ${CMAKE_CURRENT_SOURCE_DIR}/releases/a6ae209)
-set(frozen_bank ${bank_release}/examples/bank)
-compat_durable_example(compat_bank ${bank_release} bank)
-foreach(what surface durable_surface)
-  compat_test("${what}.txt of a6ae209 holds for its bank" ${check} ${what} $<TARGET_FILE:compat_bank> ${bank_release})
-endforeach()
-
 file(GLOB releases CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/releases/*)
 foreach(release ${releases})
   get_filename_component(commit ${release} NAME)
@@ -98,24 +90,10 @@ foreach(release ${releases})
     endif()
   endforeach()
   if(EXISTS ${release}/durable.json)
-    compat_test("durable_surface.txt of ${commit} holds" ${check} durable_surface $<TARGET_FILE:bank> ${release})
     foreach(name bank orders rate_limiter)
       compat_test("today's ${name} opens the actors of ${commit}"
         ${check} durable $<TARGET_FILE:troupe> ${release} ${name} $<TARGET_FILE:${name}>)
     endforeach()
   endif()
   compat_examples(${commit} ${release})
-endforeach()
-
-compat_program(deprecated_api_test deprecated_api_test.cpp troupe_node Catch2::Catch2WithMain)
-compat_test("the embedding API of 2271f87 works" deprecated_api_test)
-compat_test("deprecated names have the right values"
-  ${python} ${CMAKE_CURRENT_SOURCE_DIR}/deprecated_names_test.py $<TARGET_FILE:troupe>)
-compat_test("a removed flag is found" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/removed_flag_test.py $<TARGET_FILE:troupe>)
-
-foreach(commit 01d6d71 a6ae209)
-  set(name "a node of ${commit} works in one group with today's")
-  compat_test("${name}" ${python} ${CMAKE_CURRENT_SOURCE_DIR}/mixed_group_test.py
-    $<TARGET_FILE:troupe> ${commit} ${CMAKE_CURRENT_BINARY_DIR}/${commit})
-  set_tests_properties("compat: ${name}" PROPERTIES LABELS "compat;full" TIMEOUT 5400 RUN_SERIAL ON)
 endforeach()

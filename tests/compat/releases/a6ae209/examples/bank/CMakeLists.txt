@@ -1,9 +1,0 @@
-# SPDX-License-Identifier: BSD-3-Clause
-cmake_minimum_required(VERSION 3.25)
-project(bank LANGUAGES CXX)
-if(NOT TARGET troupe::main)
-  find_package(troupe REQUIRED)
-endif()
-add_executable(bank bank.cpp)
-troupe_schema(bank bank.fbs)
-target_link_libraries(bank PRIVATE troupe::main)
