@@ -252,16 +252,6 @@ expected<bool, catalog_error> is_new_build(const std::vector<kind>& kinds, actor
                         : std::ranges::any_of(kinds, &kind::has_flows);
 }
 
-expected<field_names, catalog_error> fields_beyond_catalog(const std::vector<kind>& kinds,
-                                                           actor_store& store) {
-  return stored_layouts(kinds, store).map([&](const auto& stored) {
-    field_names added;
-    for (std::size_t i = 0; i < kinds.size(); ++i)
-      add_new_fields(kinds[i], stored[i], added);
-    return added;
-  });
-}
-
 expected<commit_outcome, catalog_error> change_catalog(actor_store& store, const std::string& owner,
                                                        const catalog_change& make,
                                                        const std::function<bool()>& is_patient) {

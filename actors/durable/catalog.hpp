@@ -8,7 +8,6 @@
 #pragma once
 
 #include "actors/durable/api/kind.hpp"
-#include "actors/durable/http/json/unknown_fields.hpp"
 #include "actors/durable/store/actor_store.hpp"
 
 #include <functional>
@@ -46,10 +45,6 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
 /// Returns false if this very build has last called enter_kinds(), or if no program on this store has had
 /// flows.
 expected<bool, catalog_error> is_new_build(const std::vector<kind>& kinds, actor_store& store);
-
-/// Returns the fields that these kinds have added to the tables in the catalog.
-expected<field_names, catalog_error> fields_beyond_catalog(const std::vector<kind>& kinds,
-                                                           actor_store& store);
 
 using catalog_change = std::function<expected<record_changes, catalog_error>()>;
 /// Calls `make` while this process holds the catalog's lease, and commits the changes that it returns. While

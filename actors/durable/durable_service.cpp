@@ -7,6 +7,7 @@
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/flows/flow_check.hpp"
 #include "actors/durable/leases/cluster_interface.hpp"
+#include "actors/durable/leases/lease_job.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
 #include "actors/durable/shard/shared_status.hpp"
 #include "actors/durable/store/bookmarks.hpp"
@@ -101,6 +102,8 @@ expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, 
   if (const auto known = cluster.expects ? cluster.expects->check(records) : expected<void, explained>{};
       !known)
     return unexpected(known.error());
+  if (const auto alike = check_releases(records); !alike)
+    return unexpected(alike.error());
   // A worker only checks its kinds here, and enters them when it gets shards. Entering newer versions now
   // would lock out the older workers that still serve.
   if (const auto fit = fit_kinds(kinds, records)
@@ -212,10 +215,6 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
               : enter_store(kinds, **records, cluster, owner, links.context, with.flag("break_flows"));
   if (!identity)
     return unexpected(identity.error());
-  const auto new_fields =
-    cluster.link && !simulated ? fields_beyond_catalog(kinds, **records) : field_names{};
-  if (!new_fields)
-    return unexpected<explained>(new_fields.error());
   for (const auto& each : kinds)
     if (!each.is_stored() && !simulated)
       links.context.line(
@@ -241,8 +240,7 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
                     .around = *std::move(around),
                     .link = cluster.link,
                     .changed = cluster.changed,
-                    .identity = *identity,
-                    .new_fields = *new_fields},
+                    .identity = *identity},
     *std::move(records));
   make_addresses(*service);
   if (simulated)

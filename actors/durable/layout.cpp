@@ -390,13 +390,6 @@ expected<kind_record, explained> next_layout(const kind& of, const kind_record& 
   return change.merged();
 }
 
-void add_new_fields(const kind& of, const kind_record& before, field_names& to) {
-  const auto now = layout_of(of).value();
-  for (const auto& [path, field] : now.fields)
-    if (is_field_path(path) && !before.fields.contains(path) && before.fields.contains(parent_of(path)))
-      to.insert(field.name);
-}
-
 std::optional<letter> coming_answer(const std::vector<kind>& kinds, const letter& waiting) {
   const auto* const of =
     waiting.is_answered || waiting.waiter.flow != 0 ? nullptr : find_kind(kinds, waiting.to.kind);

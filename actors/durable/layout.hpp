@@ -5,7 +5,6 @@
 #pragma once
 
 #include "actors/durable/api/kind.hpp"
-#include "actors/durable/http/json/unknown_fields.hpp"
 #include "actors/durable/store/records.hpp"
 
 #include <set>
@@ -19,9 +18,6 @@ expected<void, explained> check_tables(const kind& of);
 /// Returns the layout that the catalog needs for this program, or says why the program must not run on a
 /// store with the layout `before`. The kind must have passed check_tables().
 expected<kind_record, explained> next_layout(const kind& of, const kind_record& before);
-
-/// Adds the fields that this program has added to the tables of the layout `before`.
-void add_new_fields(const kind& of, const kind_record& before, field_names& to);
 
 /// Returns the message with which a waiting question or task will end, without its body, or nullopt if there
 /// will be none. Its receiver must keep taking that table, too.

@@ -6,7 +6,6 @@
 
 #include "actors/durable/api/surroundings.hpp"
 #include "actors/durable/durable_interface.hpp"
-#include "actors/durable/http/json/unknown_fields.hpp"
 #include "actors/durable/leases/keeper_messages.hpp"
 #include "actors/durable/shard/shard_messages.hpp"
 #include "actors/durable/store/job_queue.hpp"
@@ -100,9 +99,6 @@ struct worker_settings {
   /// See cluster_options::changed.
   std::function<void()> changed = [] {};
   store_identity identity = {}; ///< Empty unless the store could be mistaken for another one.
-  /// What this program's messages have beyond those of the program that used the store at its start. A worker
-  /// of the release 0.3.0 would drop the values of these fields.
-  field_names new_fields = {};
 };
 
 /// The addresses stay valid when their actors restart. They are set once, before the first call, and are read

@@ -77,7 +77,7 @@ void add_standing(object& worker, const durable::member& entry, const durable::m
     say("leaving", "");
     break;
   case durable::standing::incompatible:
-    say("lost", "its version is too far from that of the controller");
+    say("lost", "it runs another release of troupe than the controller");
     break;
   case durable::standing::lost:
     say("lost", "its lease has ended");
@@ -109,11 +109,10 @@ std::string pending_upgrade(const durable::membership& place, time_point now) {
                         std::max(until->second - now, duration::zero()) / std::chrono::seconds{1}));
   if (upgraded == nullptr || holders.empty())
     return {};
-  return fmt::format("the version of {} ({}) waits for {}: stop, drain or remove each{}", upgraded->name,
-                     upgraded->kinds, fmt::join(holders, ", "),
-                     place.plan->find_old_release() == nullptr
-                       ? ", or give up the way back with `cluster upgrade --now`"
-                       : "");
+  return fmt::format(
+    "the version of {} ({}) waits for {}: stop, drain or remove each, or give up the way back with "
+    "`cluster upgrade --now`",
+    upgraded->name, upgraded->kinds, fmt::join(holders, ", "));
 }
 
 } // namespace

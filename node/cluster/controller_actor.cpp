@@ -87,8 +87,7 @@ void controller_wiring::operator()(const placement::orders& what) const {
 flat<wire::ClusterWelcome> controller_state::welcome(self_pointer self, const wire::ClusterJoin& who) {
   const auto worker = who.worker()->str();
   flatbuffers::FlatBufferBuilder b;
-  // Workers of earlier releases have no probe, and are trusted as they were then.
-  if (who.probe() && !setup->probe.empty() && text_of(who.found_probe()) != setup->probe) {
+  if (!setup->probe.empty() && text_of(who.found_probe()) != setup->probe) {
     if (who.found_probe()) // it has looked
       setup->refused->add(worker, "it does not see the files and locks of the controller's folder");
     return finished(
@@ -110,10 +109,8 @@ std::string controller_state::join(self_pointer self, const wire::ClusterJoin& w
   const auto worker = who.worker()->str();
   if (who.cluster()->str() != setup->cluster)
     return fmt::format("it belongs to another cluster ({})", who.cluster()->str());
-  if (who.protocol_min() > durable::newest_protocol || who.protocol_max() < durable::oldest_protocol)
-    return fmt::format(
-      "it has version {}, whose protocol the controller does not speak: upgrade in smaller steps",
-      who.version()->str());
+  if (who.protocol_max() != durable::cluster_protocol)
+    return fmt::format("it has version {}, and {}", who.version()->str(), durable::mixed_releases_advice);
   if (ending)
     return "the cluster is being ended";
   const auto address = caf::actor_cast<worker_handle>(self->current_sender());
@@ -221,10 +218,6 @@ std::string controller_state::upgrade() {
   const auto* const upgraded = plan->find_upgraded();
   if (upgraded == nullptr)
     return "no worker waits with another version (start one with the new program first)";
-  if (const auto* const old = plan->find_old_release())
-    return fmt::format(
-      "{} runs troupe 0.3.0, which cannot have shards beside a later release (stop that worker first)",
-      old->name);
   setup->member->wish({core->machine().wanted_roster().drained, {}, upgraded->build});
   return {};
 }

@@ -134,8 +134,8 @@ void gateway_link::watch(durable::link_watcher watcher, std::size_t number, std:
          };
          for (const auto& [address, channel] : state.dialled)
            tell(channel, address);
-         // A client of 0.3.0 sends one packet on a new channel, and waits for the answer. If that packet came
-         // while no router ran, the client would wait for ever. So the router sends on all channels.
+         // A client sends one packet on a new channel, and waits for the answer. If that packet came while no
+         // router ran, the client would wait for ever. So the router sends on all channels.
          for (const auto& [other, channel] : state.ids)
            tell(channel, {});
        }});

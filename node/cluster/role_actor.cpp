@@ -31,8 +31,8 @@ public:
     if (!place.refusal.empty())
       return setup_->ended(place.refusal);
     if (const auto* own = place.in_plan(); own != nullptr && own->standing == durable::standing::incompatible)
-      return setup_->ended(
-        "the controller does not speak the protocol of this version: upgrade in smaller steps");
+      return setup_->ended(std::string{"the controller runs another release, and "} +
+                           durable::mixed_releases_advice);
     const auto* const leader = place.plan->find(place.plan->controller);
     if (const auto process = leader == nullptr ? 0 : leader->process;
         std::exchange(leader_, process) != process)

@@ -128,8 +128,8 @@ void worker_state::join(const controller_handle& at) {
   const auto text = [&b](std::string_view content) { return b.CreateString(content.data(), content.size()); };
   const auto join = wire::CreateClusterJoin(
     b, text(setup->through->cluster()), text(source_revision()), text(setup->name), process,
-    text(host_name()), write_nodes(b, setup->nodes->report()), durable::oldest_protocol,
-    durable::newest_protocol, text(machine_id()), text(api), text(setup->probe),
+    text(host_name()), write_nodes(b, setup->nodes->report()), durable::cluster_protocol,
+    durable::cluster_protocol, text(machine_id()), text(api), text(setup->probe),
     found_probe ? text(*found_probe) : 0, b.CreateVectorOfStrings(listed), b.CreateVectorOfStrings(stored),
     text(to_text(earlier)));
   request(self, at, join_limit, finished(b, join))
@@ -185,7 +185,6 @@ void worker_state::verify_membership() {
   request(self, controller, verify_limit, order_call("verify"))
     .then(
       [if_still_joined](const flat<wire::ClusterAnswer>& told) {
-        // Controllers of earlier releases refuse the order with another code.
         if_still_joined(!told || told->failure() != wire::ClusterFailure::not_running);
       },
       [if_still_joined](const caf::error&) { if_still_joined(false); });

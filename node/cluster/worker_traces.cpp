@@ -32,10 +32,6 @@ trace::worker_answer read_worker_answer(const std::string& name, const wire::Clu
   const auto error = text_of(answer.error());
   if (error.empty() && answer.data() != nullptr)
     return {name, bytes{answer.data()->begin(), answer.data()->end()}};
-  if (error == text_of(not_running(name)->error())) // it has looked for a node of that name
-    return {name, unexpected(explained{"it runs an older version of troupe"})};
-  if (answer.failure() == wire::ClusterFailure::command)
-    return {name, unexpected(explained{"the controller runs an older version of troupe"}), true};
   return {name, unexpected(explained{error}), true};
 }
 

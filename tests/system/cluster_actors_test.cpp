@@ -333,7 +333,7 @@ TEST_CASE("cluster: a worker answers a greeting that came before its router ran"
   starting_worker worker;
   const auto address = "127.0.0.1:" + std::to_string(worker.port);
   runtime here{2, cluster::configure};
-  // The test greets only once, as a client of 0.3.0 does.
+  // The test greets only once, as a client does.
   const node_context own_context{make_system_clock(here.actors()), nullptr, random_stream{2}, "gateway"};
   const auto own_plane =
     cluster::plane::open(here, worker.certificates, "service", starting_worker::accepts_all, nullptr).value();
@@ -355,89 +355,6 @@ TEST_CASE("cluster: a worker answers a greeting that came before its router ran"
   CHECK_FALSE(is_answered(1s));
   worker.start(address);
   CHECK(is_answered(60s));
-}
-
-/// Plays a worker of 0.3.0 that has all shards and answers each call, and a newer worker that waits for them.
-struct old_and_new_worker final : durable::worker_link {
-  static constexpr durable::channel_id to_old = 1, to_new = 2;
-
-  void watch(durable::link_watcher router, std::size_t, std::size_t) override {
-    watcher = std::move(router);
-    post(watcher, durable::channel_opened{to_old, "old:1"});
-  }
-  void keep(std::set<std::string> addresses) override {
-    if (addresses.contains("new:1") && !std::exchange(is_dialled, true))
-      post(watcher, durable::channel_opened{to_new, "new:1"});
-  }
-  void send(durable::channel_id channel, durable::packet content) override {
-    if (++packets <= dropped_packets)
-      return;
-    const durable::cluster_plan plan{.version = 1,
-                                     .members = {{.name = "a", .process = to_old, .address = "old:1"},
-                                                 {.name = "b",
-                                                  .process = to_new,
-                                                  .address = "new:1",
-                                                  .standing = durable::standing::other_build}},
-                                     .owners = std::vector<std::uint16_t>(durable::shard_count, 0)};
-    if (!greeted.insert(channel).second && content->calls()->size() == 0)
-      return;
-    durable::packet_writer answer;
-    answer.add_plan(plan,
-                    channel == to_new ? durable::field_names{"probe.Note.text"} : durable::field_names{});
-    for (const auto* call : *content->calls())
-      answer.add(call->shard(), durable::attempt_ended{
-                                  call->number(), call->tries(),
-                                  unexpected(durable::call_error{durable::call_errc::not_found, "arrived"})});
-    post(watcher, durable::packet_arrived{
-                    channel, answer.finish({channel, 1, channel, 1, false,
-                                            channel == to_new ? durable::own_level : std::uint8_t{0}})});
-  }
-
-  durable::link_watcher watcher;
-  std::set<durable::channel_id> greeted;
-  bool is_dialled = false;
-  int dropped_packets = 0; ///< A worker of 0.3.0 drops the packets that come while it starts.
-  std::atomic<int> packets = 0;
-};
-
-/// A client whose link is played by an old_and_new_worker.
-struct client_of_old_worker {
-  explicit client_of_old_worker(int dropped_packets = 0) {
-    link->dropped_packets = dropped_packets;
-    client.emplace(durable::cluster_member::client(links, link, "", {"old:1"}));
-  }
-  client_of_old_worker(const client_of_old_worker&) = delete;
-  client_of_old_worker& operator=(const client_of_old_worker&) = delete;
-  ~client_of_old_worker() { client->stop_client(); }
-
-  std::string error_for(const NoteT& note) const {
-    return durable::actors{client->shared()}.at<adder>("a").ask(note, 60s, use_future).get().error().text;
-  }
-
-  runtime here{2};
-  service_links links;
-  const service lender{"lender", {}, [&](const service_links& given, const auto&, const auto&) {
-                         links = given;
-                         return std::optional{service_parts{.save = save_json([] { return "{}"; })}};
-                       }};
-  const std::unique_ptr<node> host = node::start(here, {.services = {lender}}).value();
-  const std::shared_ptr<old_and_new_worker> link = std::make_shared<old_and_new_worker>();
-  std::optional<durable::cluster_member> client;
-};
-
-TEST_CASE("cluster: a client sends no new field to a worker of 0.3.0", "[system][cluster][durable]") {
-  const client_of_old_worker now;
-  CHECK_THAT(now.error_for({"new", 1}), Catch::Contains("lacks a field"));
-  CHECK(now.error_for({"", 1}) == "arrived");
-}
-
-TEST_CASE("cluster: a client greets a starting worker of 0.3.0 until it answers",
-          "[system][cluster][durable]") {
-  const client_of_old_worker now{3};
-  CHECK(now.error_for({"", 1}) == "arrived");
-  const int sent = now.link->packets;
-  std::this_thread::sleep_for(1200ms); // This is time for two more greetings.
-  CHECK(now.link->packets == sent);
 }
 
 TEST_CASE("cluster: a client follows logs and finds actors", "[system][cluster][durable]") {

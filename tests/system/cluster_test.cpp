@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A controller and workers as processes, with the commands of docs/guides/clusters.md.
+#include "actors/durable/leases/plan.hpp"
 #include "actors/runtime/shell/clock.hpp"
 #include "actors/store/posix_file.hpp"
 #include "node/cluster/cluster_client.hpp"
@@ -241,10 +242,18 @@ TEST_CASE("cluster: a worker that only the controller has lost joins again", "[s
     const auto found = caf::make_function_view(middleman)(caf::connect_atom_v, address.host, address.port);
     caf::anon_send_exit(middleman, caf::exit_reason::kill);
     REQUIRE(found);
-    flatbuffers::FlatBufferBuilder b;
-    const auto join = wire::CreateClusterJoinDirect(b, plane->cluster().c_str(), "", "worker-1", process);
     const auto controller = caf::actor_cast<cluster::controller_handle>(std::get<1>(*found));
-    const auto welcome = caf::make_function_view(controller)(cluster::finished(b, join));
+    const auto join = [&](const std::string& probe) {
+      flatbuffers::FlatBufferBuilder b;
+      return caf::make_function_view(controller)(cluster::finished(
+        b,
+        wire::CreateClusterJoinDirect(b, plane->cluster().c_str(), "", "worker-1", process, nullptr, nullptr,
+                                      durable::cluster_protocol, durable::cluster_protocol, nullptr, nullptr,
+                                      nullptr, probe.empty() ? nullptr : probe.c_str())));
+    };
+    const auto challenge = join("");
+    REQUIRE(challenge);
+    const auto welcome = join(cluster::text_of((*challenge)->probe()));
     REQUIRE(welcome);
     REQUIRE(cluster::text_of((*welcome)->refused()).empty());
   }

@@ -70,8 +70,8 @@ public:
   std::uint64_t wall_ms() const override { return 1; }
 };
 
-/// The answers of a controller whose other worker knows no traces.
-cluster::call_taker::behavior_type with_old_worker(cluster::call_taker::pointer, node_context) {
+/// The answers of a controller whose other worker has just gone.
+cluster::call_taker::behavior_type with_lost_worker(cluster::call_taker::pointer, node_context) {
   return {[](const flat<wire::ClusterCall>& question) {
     return cluster::asks_for_trace(*question)
              ? cluster::not_running(question->node()->str())
@@ -79,13 +79,13 @@ cluster::call_taker::behavior_type with_old_worker(cluster::call_taker::pointer,
   }};
 }
 
-TEST_CASE("whole trace: a worker names an older one, and limits questions and answers", "[system][trace]") {
+TEST_CASE("whole trace: a worker names a lost one, and limits questions and answers", "[system][trace]") {
   using cluster::worker_traces;
   runtime process{2};
   const auto own = node::start(process, {.config = testbed::testbed_config()}).value();
   const node_context context{std::make_shared<halted_clock>(), nullptr, random_stream{0}, "worker-1"};
   const auto traces = std::make_shared<worker_traces>(context, process.traces(), own->links().context.name);
-  const auto relay = spawn(process.actors(), context, with_old_worker);
+  const auto relay = spawn(process.actors(), context, with_lost_worker);
   traces->serve(*own, relay);
   const auto id = [&] {
     const trace_step step{own->links().context, "forwarded"};
@@ -93,7 +93,7 @@ TEST_CASE("whole trace: a worker names an older one, and limits questions and an
     return step.context();
   }();
   for (int i = 0; i < worker_traces::question_rate::burst; ++i)
-    CHECK(story_at(*own, id).get().ends_with("missing: worker-2: it runs an older version of troupe"));
+    CHECK(story_at(*own, id).get().find("missing: worker-2: ") != std::string::npos);
   CHECK(count_in(story_at(*own, id).get(), "other workers: they could not be asked: too many") == 1);
   const auto question = cluster::trace_call("worker-1", trace_id_text(id));
   for (int i = 0; i < worker_traces::answer_rate::burst; ++i)

@@ -185,9 +185,6 @@ int run_cluster_upgrade(const cluster_options& options) {
   };
   cluster_line line{options};
   auto now = line.ask();
-  if (now && now->contains("shards") && !now->contains("upgrade"))
-    return cluster_failed(
-      "the controller runs troupe 0.3.0, which knows no such command (stop that worker first)");
   if (now && options.upgrades_now)
     now = line.ask("upgrade").and_then([&](const auto&) {
       return wait_for_status(line, "upgrade", move_limit, [&](const json::object& later) {

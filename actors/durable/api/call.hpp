@@ -54,12 +54,11 @@ using call_outcome = expected<std::string, call_error>;
 /// which thereby take their turn at the shard and are committed like any other call.
 struct call_request {
   enum class action : std::uint8_t {
-    handle,  ///< Gives the message to the actor's handler.
-    inspect, ///< Answers with the actor's encoded state_record.
-    forget,  ///< Deletes the actor's state and timers.
-    resend,  ///< Sends a dead letter again. `message.tag` is the key of the dead letter's record.
-    discard, ///< Deletes a dead letter. `message.tag` is the key of the dead letter's record.
-    // A worker of the release 0.3.0 knows none of the following.
+    handle,   ///< Gives the message to the actor's handler.
+    inspect,  ///< Answers with the actor's encoded state_record.
+    forget,   ///< Deletes the actor's state and timers.
+    resend,   ///< Sends a dead letter again. `message.tag` is the key of the dead letter's record.
+    discard,  ///< Deletes a dead letter. `message.tag` is the key of the dead letter's record.
     activity, ///< Answers with the actor's encoded activity_record.
     pause,    ///< With an empty key, this pauses the actors of the kind in one shard.
     resume,

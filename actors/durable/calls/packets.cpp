@@ -88,9 +88,8 @@ flat<wire::WorkerPacket> packet_writer::finish(const packet_header& header, std:
   const auto receipts = out_.CreateVectorOfStructs(receipts_);
   const auto lost = out_.CreateVector(lost_transfers_);
   out_.Finish(wire::CreateWorkerPacket(out_, header.session, header.run, header.build, header.plan_version,
-                                       header.wants_plan, plan_, calls, answers, transfers, receipts,
-                                       header.level, lost, transfer_bytes_, arrived_bytes_, covering,
-                                       new_fields_));
+                                       header.wants_plan, plan_, calls, answers, transfers, receipts, lost,
+                                       transfer_bytes_, arrived_bytes_, covering));
   auto finished = flat<wire::WorkerPacket>::of(out_);
   *this = {};
   return finished;
@@ -158,8 +157,8 @@ std::vector<receipt> read_receipts(const wire::WorkerPacket& content) {
   const auto* const lost = content.lost_transfers();
   for (flatbuffers::uoffset_t i = 0; content.receipts() != nullptr && i < content.receipts()->size(); ++i) {
     const auto& each = *content.receipts()->Get(i);
-    receipts.push_back({each.from(), each.to(), each.serial(),
-                        lost != nullptr && i < lost->size() ? lost->Get(i) : receipt::any_transfer});
+    receipts.push_back(
+      {each.from(), each.to(), each.serial(), lost != nullptr && i < lost->size() ? lost->Get(i) : 0});
   }
   return receipts;
 }

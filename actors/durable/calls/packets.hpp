@@ -3,7 +3,6 @@
 // shards and open_calls work with. Pure.
 #pragma once
 
-#include "actors/durable/http/json/unknown_fields.hpp"
 #include "actors/durable/leases/plan.hpp"
 #include "actors/durable/shard/shard_messages.hpp"
 #include "actors/durable/store/bookmarks.hpp"
@@ -18,7 +17,6 @@ struct packet_header {
   std::uint64_t build;   ///< See member::build.
   std::uint64_t plan_version;
   bool wants_plan; ///< The sender is a client, which cannot read the plan from the store.
-  std::uint8_t level = own_level;
 };
 
 class packet_writer {
@@ -29,10 +27,7 @@ public:
   void add(const receipt& received);
   /// Tells the other process that so many bytes of its transfers have arrived.
   void confirm(std::uint64_t transfer_bytes) { arrived_bytes_ += transfer_bytes; }
-  void add_plan(const cluster_plan& plan, const field_names& new_fields) {
-    plan_ = out_.CreateString(encode(plan));
-    new_fields_ = out_.CreateVectorOfStrings(new_fields.begin(), new_fields.end());
-  }
+  void add_plan(const cluster_plan& plan) { plan_ = out_.CreateString(encode(plan)); }
 
   /// A full packet should be finished before more is added, or it could outgrow the limit of a frame. The
   /// part that has filled it still leaves it far below that limit.
@@ -63,7 +58,6 @@ private:
   std::uint64_t transfer_bytes_ = 0;
   std::uint64_t arrived_bytes_ = 0;
   text plan_;
-  flatbuffers::Offset<flatbuffers::Vector<text>> new_fields_;
   repeated_text kind_;
   repeated_text table_;
 };

@@ -9,6 +9,7 @@
 #include "actors/durable/calls/link_interface.hpp"
 #include "actors/durable/calls/packets.hpp"
 #include "actors/durable/calls/transfer_window.hpp"
+#include "actors/durable/http/json/unknown_fields.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 #include "actors/durable/store/guarded_store.hpp"
@@ -26,7 +27,6 @@ constexpr duration returned_pause = std::chrono::milliseconds{20};
 /// Longer than a new worker needs to connect. Otherwise each worker that joins would count as cut off.
 constexpr duration unreachable_after = std::chrono::seconds{2};
 constexpr duration links_checked_every = std::chrono::milliseconds{500};
-constexpr duration greeting_repeated_after = std::chrono::milliseconds{500};
 
 using router_inside =
   router_handle::extend<takes<channel_opened>, takes<channel_closed>, takes<packet_arrived>, takes<resume>>;
@@ -49,8 +49,6 @@ public:
     context_ = context;
     service_ = std::move(service);
     run_ = service_->client->begin_router_run();
-    new_fields_ = service_->settings.new_fields;
-    awaits_new_fields_ = service_->settings.is_client;
     if (number == 0) {
       calls().set_closed(false);
       end_late_calls();
@@ -106,7 +104,7 @@ public:
         queue_header(open->second);
     for (const auto& [channel, header] : last_headers_)
       if (header.wants_plan)
-        drafts_[channel].add_plan(*plan_, new_fields_);
+        drafts_[channel].add_plan(*plan_);
     find_routes();
   }
 
@@ -115,8 +113,6 @@ public:
       channels_[opened.address] = opened.channel;
     queue_header(opened.channel);
     find_routes();
-    if (service_->settings.is_client)
-      repeat_greeting(opened);
   }
 
   void take(channel_closed closed) {
@@ -145,7 +141,7 @@ public:
       else if (channel != 0 && !windows_[channel].holds(messages.from, messages.to) && is_covered(messages))
         add_to(channel, messages);
     for (auto& [channel, window] : windows_)
-      while (const auto messages = window.take(level_of(channel) > 0)) {
+      while (const auto messages = window.take()) {
         if (!is_covered(*messages)) {
           window.arrived(transfer_bytes(*messages));
           continue;
@@ -221,7 +217,8 @@ private:
   /// learns this process's identity, its run and its plan's version, and whether it wants the plan.
   void queue_header(channel_id channel) { drafts_.try_emplace(channel); }
   bool is_peer(const member& other) const {
-    return !other.is_gone() && !other.address.empty() && other.address != service_->settings.self.address;
+    return !other.is_gone() && other.protocol == cluster_protocol && !other.address.empty() &&
+           other.address != service_->settings.self.address;
   }
   /// Returns the channel to this very process, or 0. The address alone is not enough: another process may
   /// have it by now, even one of another cluster. So the channel only counts once a header has named the
@@ -231,27 +228,10 @@ private:
     const auto header = open == channels_.end() ? last_headers_.end() : last_headers_.find(open->second);
     return header != last_headers_.end() && header->second.session == other.process ? open->second : 0;
   }
-  std::uint8_t level_of(channel_id channel) const {
-    const auto header = last_headers_.find(channel);
-    return header == last_headers_.end() ? 0 : header->second.level;
-  }
   bool is_own(shard_id shard) const {
     const auto* const owner = plan_->owner_of(shard);
     return owner != nullptr && owner->process == service_->settings.self.process &&
            shard < service_->addresses.shards.size();
-  }
-
-  /// Sends the header again until the worker answers or the channel closes. A worker of 0.3.0 drops the
-  /// packets that arrive before its router runs, and never sends first, so the client would wait for ever.
-  void repeat_greeting(const channel_opened& opened) {
-    after(greeting_repeated_after, [this, opened] {
-      const auto open = channels_.find(opened.address);
-      if (open == channels_.end() || open->second != opened.channel || last_headers_.contains(opened.channel))
-        return;
-      queue_header(opened.channel);
-      flush();
-      repeat_greeting(opened);
-    });
   }
 
   void end_late_calls() {
@@ -262,11 +242,6 @@ private:
 
   void find_routes() {
     routes_.assign(service_->settings.for_shards.shards, 0);
-    // Only a worker with another build can tell a client which fields the workers of 0.3.0 would drop.
-    const bool spares_old_workers =
-      awaits_new_fields_ && std::ranges::any_of(plan_->members, [this](const member& each) {
-        return each.standing == standing::other_build && is_peer(each) && channel_to(each) == 0;
-      });
     for (shard_id shard = 0; shard < static_cast<shard_id>(routes_.size()); ++shard) {
       if (is_own(shard)) {
         shared().set_route(number_, shard, false);
@@ -275,8 +250,6 @@ private:
       calls().return_remote_calls(shard);
       if (const auto* owner = plan_->owner_of(shard); owner != nullptr && is_peer(*owner))
         routes_[shard] = channel_to(*owner);
-      if (spares_old_workers && level_of(routes_[shard]) == 0)
-        routes_[shard] = 0;
       shared().set_route(number_, shard, routes_[shard] != 0);
       forward_calls(shard);
     }
@@ -310,8 +283,7 @@ private:
   void take_header(channel_id channel, const wire::WorkerPacket& content) {
     const auto before =
       std::exchange(last_headers_[channel], {content.session(), content.run(), content.build(),
-                                             content.plan_version(), content.wants_plan(), content.level()});
-    for_each_in(content.new_fields(), [this](const auto& field) { new_fields_.insert(field.str()); });
+                                             content.plan_version(), content.wants_plan()});
     // The peer is new, or its router has restarted, or the channel has closed only at its end. It may have
     // lost what was sent to it, and it sends no calls here until a header has told it who this process is.
     const bool is_new_run = before.run != content.run();
@@ -322,7 +294,7 @@ private:
       find_routes();
     }
     if (content.wants_plan() && is_new_run)
-      drafts_[channel].add_plan(*plan_, new_fields_);
+      drafts_[channel].add_plan(*plan_);
     if (content.plan_version() <= plan_->version)
       return;
     if (!service_->settings.is_client) {
@@ -330,11 +302,6 @@ private:
         send(self_, service_->addresses.keeper, plan_hinted{});
     } else if (auto plan = decode_plan(flatbuffers::GetStringView(content.plan()))) {
       service_->cluster->publish({.plan = std::make_shared<const cluster_plan>(*std::move(plan))});
-      if (plan_->version == 0)
-        after(unreachable_after, [this] {
-          awaits_new_fields_ = false;
-          find_routes();
-        });
       adopt(service_->cluster->latest().plan);
     }
   }
@@ -377,18 +344,6 @@ private:
     return keeps_any;
   }
 
-  /// The release 0.3.0 would ignore a condition, and make a change that the caller has ruled out. It would
-  /// answer a request that it does not know as if it had carried it out, and would drop a new field or the
-  /// caller.
-  std::optional<call_outcome> objection_of_old_release(const call_request& request) const {
-    if (!request.if_match.empty() || request.message.by || request.asks > call_request::action::discard)
-      return unexpected(call_error{
-        call_errc::unavailable, "the actor is on a worker whose release is too old for this request", true});
-    if (has_unknown_field(request.message.table, request.message.body, new_fields_))
-      return field_unknown();
-    return std::nullopt;
-  }
-
   /// Forwards no calls for this shard until returned_pause is over.
   void pause(shard_id shard) {
     if (paused_.empty())
@@ -407,10 +362,6 @@ private:
     calls().hand_over(shard, channel, forwarded_);
     const auto now = context_.clock->now();
     for (const auto& call : forwarded_) {
-      if (auto error = level_of(channel) == 0 ? objection_of_old_release(*call.request) : std::nullopt) {
-        calls().end(shard, {call.entry, call.tries, std::move(error)});
-        continue;
-      }
       record_forwarding(call.request->message.trace, shard);
       add_to(channel, shard, call, now);
     }
@@ -460,9 +411,6 @@ private:
   std::vector<channel_id> routes_; // The channel to each shard's owner. With 0, its calls stay here.
   std::set<shard_id> paused_;
   bool has_cut_off_ = false;
-  field_names new_fields_; // See worker_settings::new_fields. A client gets them from the workers.
-  bool awaits_new_fields_ =
-    false; // A client has only just got its first plan, and may not have heard from all workers.
   bookmarks::of_generation own_marks_; // As of the last flush().
   std::map<channel_id, transfer_window> windows_;
   std::map<channel_id, packet_writer> drafts_;         // The packets that the next flush() sends.

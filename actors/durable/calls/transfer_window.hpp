@@ -40,15 +40,15 @@ public:
   /// lost.
   bool holds(shard_id from, shard_id to) const { return waiting_.contains({from, to}); }
 
-  /// Returns the next transfer that may be sent. An earlier release confirms nothing, so it gets all at once.
-  std::optional<transfer> take(bool is_limited) {
-    if (order_.empty() || (is_limited && in_flight_ >= in_flight_max))
+  /// Returns the next transfer that may be sent.
+  std::optional<transfer> take() {
+    if (order_.empty() || in_flight_ >= in_flight_max)
       return std::nullopt;
     auto next = std::move(waiting_.extract(order_.front()).mapped());
     order_.pop_front();
     const auto size = transfer_bytes(next);
     waiting_bytes_ -= size;
-    in_flight_ += is_limited ? size : 0;
+    in_flight_ += size;
     return next;
   }
   void arrived(std::uint64_t size) { in_flight_ -= std::min<std::uint64_t>(in_flight_, size); }

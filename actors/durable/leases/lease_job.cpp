@@ -5,6 +5,8 @@
 #include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/records.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 #include <functional>
@@ -35,7 +37,7 @@ job_step with_terms(const std::vector<Lease>& all, const auto& name_of, const le
     results.insert(results.end(), more.begin(), more.end());
   };
   return change(std::span{all.begin(), shards}, job.term).map(add).and_then([&] {
-    return change(std::span{shards, all.end()}, job.shard_term).map(add);
+    return change(std::span{shards, all.end()}, while_member).map(add);
   });
 }
 
@@ -133,6 +135,20 @@ std::optional<shard_id> shard_with_lease(std::string_view name) {
   const auto digits = name.substr(name.find('-') + 1);
   std::from_chars(digits.data(), digits.data() + digits.size(), shard);
   return name == lease_of(shard) ? std::optional{shard} : std::nullopt;
+}
+
+expected<void, explained> check_releases(actor_store& store) {
+  const auto notes = store.notes(std::string{member_lease_prefix}, lease_state::running);
+  if (!notes)
+    return unexpected(
+      explained{fmt::format("the workers of the store cannot be listed: {}", describe(notes.error()))});
+  for (const auto& note : *notes)
+    if (const auto worker = decode_member(note); worker && worker->protocol != cluster_protocol)
+      return unexpected(explained{
+        fmt::format("{} still uses the store, and {} (a killed worker counts for up "
+                    "to {} s)",
+                    worker->name, mixed_releases_advice, lease_term_max / std::chrono::seconds{1})});
+  return {};
 }
 
 actor_store::result<cluster_plan> read_plan(actor_store& store) {

@@ -44,8 +44,8 @@ struct lease_job {
   std::uint64_t controller_epoch = 0;
   std::optional<cluster_plan> plan = std::nullopt;
   std::uint64_t known_version = 0; ///< The plan is only read if the stored version is another one.
+  /// The leases of shards, which come last in `renew` and in `claim`, have the term while_member instead.
   duration term = lease_term;
-  duration shard_term = lease_term; ///< For the leases of shards, which come last in `renew` and in `claim`.
   /// If the store has another generation (see store/bookmarks.hpp), the round only reports that.
   std::uint64_t generation = 0;
   bool limits_leases = false; ///< See actor_store::limit_leases().
@@ -75,6 +75,9 @@ struct lease_job_result {
 actor_store::result<lease_job_result> run_lease_job(
   const lease_job& job, actor_store& store, const std::string& owner, const std::vector<kind>& kinds,
   const std::function<void()>& after_step = [] {}, catalog_records* fitting = nullptr);
+
+/// Fails if a worker or node of another release of troupe has a running lease in the store.
+expected<void, explained> check_releases(actor_store& store);
 
 /// Returns an empty plan if there is none, or if it is damaged.
 actor_store::result<cluster_plan> read_plan(actor_store& store);

@@ -88,7 +88,6 @@ void lease_keeper::send_job(time_point now) {
   lease_job job{.controller_epoch = controller_.epoch(),
                 .known_version = stored_version_,
                 .term = term,
-                .shard_term = plan_->find_old_release() == nullptr ? while_member : term,
                 .generation = generation_};
   job.release.assign(leases_.to_release().begin(), leases_.to_release().end());
   job.limits_leases = !leases_.has_name() || now >= strays_due_;

@@ -55,7 +55,7 @@ member_list find_candidates(plan_inputs& now) {
   const auto controller = *std::ranges::find(now.live, now.controller, &member::name);
   member_list hosts;
   for (auto& each : now.live)
-    if (each.protocol_min > controller.protocol_max || each.protocol_max < controller.protocol_min)
+    if (each.protocol != controller.protocol)
       each.standing = standing::incompatible;
     else if (each.name == controller.name || (!each.address.empty() && !controller.address.empty()))
       hosts.push_back(&each);
@@ -147,10 +147,10 @@ member_list retire(std::uint64_t old_build, plan_inputs& now, cluster_plan& plan
 
 auto write_member(flatbuffers::FlatBufferBuilder& out, const member& of) {
   return wire::CreateWorkerMemberDirect(
-    out, of.name.c_str(), of.process, of.address.c_str(), of.host.c_str(), of.machine.c_str(),
-    of.protocol_min, of.protocol_max, of.build, of.kinds.c_str(), of.versions, of.is_leaving, of.is_refused,
-    of.shards, &of.unreachable, static_cast<std::uint8_t>(of.standing), of.is_retired, of.level,
-    of.store_trouble.c_str(), of.is_given_up, of.is_unstable, of.keeps_shards);
+    out, of.name.c_str(), of.process, of.address.c_str(), of.host.c_str(), of.machine.c_str(), of.protocol,
+    of.protocol, of.build, of.kinds.c_str(), of.versions, of.is_leaving, of.is_refused, of.shards,
+    &of.unreachable, static_cast<std::uint8_t>(of.standing), of.is_retired, of.store_trouble.c_str(),
+    of.is_given_up, of.is_unstable, of.keeps_shards);
 }
 
 member read_member(const wire::WorkerMember& from) {
@@ -160,7 +160,6 @@ member read_member(const wire::WorkerMember& from) {
               GetString(from.address()),
               GetString(from.host()),
               GetString(from.machine()),
-              from.protocol_min(),
               from.protocol_max(),
               from.build(),
               GetString(from.kinds()),
@@ -172,7 +171,6 @@ member read_member(const wire::WorkerMember& from) {
     read.unreachable.assign(processes->begin(), processes->end());
   read.standing = std::min(static_cast<standing>(from.standing()), standing::ended);
   read.is_retired = from.is_retired();
-  read.level = from.level();
   read.store_trouble = GetString(from.store_trouble());
   read.is_given_up = from.is_given_up();
   read.is_unstable = from.is_unstable();
@@ -211,8 +209,8 @@ void describe_kinds(const std::vector<kind>& kinds, member& of) {
     of.kinds += fmt::format("{}{} {}", of.kinds.empty() ? "" : ", ", name, version);
     of.versions += version;
   }
-  // The release 0.3.0 ignores pauses, mailboxes and cancellations. With another build than that release has
-  // for the same kinds, shards cannot go back and forth between the two.
+  // The prefix is part of the builds in stored plans. Without it, an unchanged program would wait for the
+  // lost workers of such a plan.
   auto all = "records 2 " + of.kinds;
   for (const auto& message : messages)
     all += message;
@@ -228,12 +226,6 @@ const member* cluster_plan::find(std::string_view name) const {
 std::size_t cluster_plan::shards_of(std::string_view name) const {
   const auto* const found = find(name);
   return found == nullptr ? 0 : static_cast<std::size_t>(std::ranges::count(owners, found - members.data()));
-}
-
-const member* cluster_plan::find_old_release() const {
-  const auto found =
-    std::ranges::find_if(members, [](const member& each) { return each.level == 0 && !each.is_gone(); });
-  return found == members.end() ? nullptr : &*found;
 }
 
 const member* cluster_plan::find_upgraded() const {

@@ -11,11 +11,13 @@
 
 namespace troupe::durable {
 
-// The versions of the protocol between the processes of a cluster that this build speaks.
-constexpr std::uint32_t oldest_protocol = 1;
-constexpr std::uint32_t newest_protocol = 1;
-/// What this release understands beyond that protocol. The release 0.3.0 has the level 0.
-constexpr std::uint8_t own_level = 1;
+/// The protocol between the processes of a cluster. Each release has its own, as workers of different
+/// releases never share a cluster: 5 is that of 0.5.x.
+constexpr std::uint32_t cluster_protocol = 5;
+/// What an operator must do about workers of different releases.
+constexpr auto mixed_releases_advice =
+  "workers of different releases of troupe cannot share a cluster: stop all workers, and then start them "
+  "with one release";
 
 /// A plan with so many members forgets the workers that are gone. Otherwise it would grow with every new
 /// name.
@@ -29,7 +31,7 @@ enum class standing : std::uint8_t {
   other_build = 1, ///< The worker passes calls on, but its kinds are not those in use.
   cut_off = 2,     ///< The worker reaches the store, but not all other workers.
   leaving = 3,
-  incompatible = 4, ///< The worker shares no version of the protocol with the controller.
+  incompatible = 4, ///< The worker runs another release of troupe than the controller.
   lost = 5,         ///< The worker's lease has ended without a warning.
   ended = 6,        ///< The worker has said that it leaves, and is gone.
 };
@@ -41,10 +43,8 @@ struct member {
   std::string address = {};  ///< Empty for a node that runs alone.
   std::string host = {};
   std::string machine = {}; ///< Equal for processes that share a loopback interface.
-  std::uint32_t protocol_min = oldest_protocol;
-  std::uint32_t protocol_max = newest_protocol;
-  /// A hash of the sorts of records that the worker knows, and of its kinds, their versions and their
-  /// messages. It is 0 if the worker has no kinds.
+  std::uint32_t protocol = cluster_protocol;
+  /// A hash of the worker's kinds, their versions and their messages. It is 0 if the worker has no kinds.
   std::uint64_t build = 0;
   std::string kinds = {};     ///< For people, such as "account 2, order 1".
   std::uint64_t versions = 0; ///< The sum of the kinds' versions. It orders builds by age.
@@ -63,7 +63,6 @@ struct member {
   bool keeps_shards = false;
   bool is_given_up = false; ///< The worker has been lost for so long that it no longer holds up an upgrade.
   bool is_unstable = false; ///< The worker keeps being lost, so it only gets shards if no other one can.
-  std::uint8_t level = own_level;
 
   bool is_gone() const { return standing >= standing::lost; }
   bool has_loopback_address() const;
@@ -88,8 +87,6 @@ struct cluster_plan {
     return shard < owners.size() && owners[shard] < members.size() ? &members[owners[shard]] : nullptr;
   }
   std::size_t shards_of(std::string_view name) const;
-  /// Returns a worker of the release 0.3.0 that is not gone, or null.
-  const member* find_old_release() const;
   /// Returns the worker with the highest versions among those that wait for their build, or null.
   const member* find_upgraded() const;
   /// Whether the worker has to stop, be drained or be removed before another build can come into use.

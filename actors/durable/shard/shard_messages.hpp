@@ -92,9 +92,6 @@ struct transfer {
 };
 /// The shard `from` has committed all messages of the shard `to` up to this serial.
 struct receipt {
-  /// An earlier release cannot say what it lacks, so each of its receipts has this value.
-  static constexpr std::uint64_t any_transfer = UINT64_MAX;
-
   shard_id from;
   shard_id to;
   std::uint64_t serial;

@@ -52,8 +52,7 @@ void shipper::handle(shard_data& data, const receipt& received) {
   const auto sent = in_transit_.find(received.from);
   // The answer to a probe for an earlier transfer says nothing about this one.
   if (sent == in_transit_.end() ||
-      (confirmed < sent->second.last_serial && received.lost_transfer != sent->second.number &&
-       received.lost_transfer != receipt::any_transfer))
+      (confirmed < sent->second.last_serial && received.lost_transfer != sent->second.number))
     return;
   in_transit_.erase(sent);
   // The outbox is read from its start again, as the receiver's oldest messages must be sent first.

@@ -39,8 +39,7 @@ inline std::string lease_of(shard_id shard) {
 /// workers.
 constexpr std::string_view member_lease_prefix = "worker/";
 /// A lease with this term runs for as long as its owner's lease with member_lease_prefix does, and renewing
-/// it writes nothing. An idle cluster would otherwise replace a row for each shard in each second. The
-/// release 0.3.0 takes such a lease for an expired one.
+/// it writes nothing. An idle cluster would otherwise replace a row for each shard in each second.
 constexpr duration while_member = duration::zero();
 
 /// For so long after its lease has expired, a worker may just be restarting.

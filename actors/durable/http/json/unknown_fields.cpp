@@ -3,8 +3,6 @@
 
 #include "actors/durable/http/json/table_buffer.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 namespace troupe::durable {
@@ -12,8 +10,7 @@ namespace {
 
 class unknown_field_search {
 public:
-  unknown_field_search(std::string_view body, const field_names& also_unknown)
-    : body_(body), also_unknown_(also_unknown), tables_left_(body.size()) {}
+  explicit unknown_field_search(std::string_view body) : body_(body), tables_left_(body.size()) {}
 
   bool in_body(const table_schema& table) { return in_table(table, body_.follow(0), 0); }
 
@@ -38,13 +35,12 @@ private:
                 std::size_t depth) {
     const auto place = body_.place_of(table_at, field.offset());
     const auto& type = *field.type();
-    if (place == 0 || is_listed(table, field, ""))
-      return place != 0;
+    if (place == 0)
+      return false;
     if (type.base_type() == reflection::Union) {
       const auto* const member = body_.member_of(table, field, table_at);
-      return member == nullptr || is_listed(table, field, member->name()->c_str()) ||
-             (member->value() != 0 &&
-              in_table(table.nested(*member->union_type()), body_.follow(place), depth + 1));
+      return member == nullptr || (member->value() != 0 && in_table(table.nested(*member->union_type()),
+                                                                    body_.follow(place), depth + 1));
     }
     if (item_type(type) != reflection::Obj || table.nested(type).object->is_struct())
       return false;
@@ -56,23 +52,16 @@ private:
     return false;
   }
 
-  bool is_listed(const table_schema& table, const reflection::Field& field, std::string_view member) const {
-    return !also_unknown_.empty() &&
-           also_unknown_.contains(fmt::format("{}.{}{}{}", table.object->name()->c_str(),
-                                              field.name()->c_str(), member.empty() ? "" : ".", member));
-  }
-
   table_buffer body_;
-  const field_names& also_unknown_;
   std::size_t tables_left_;
 };
 
 } // namespace
 
-bool has_unknown_field(std::string_view table, std::string_view body, const field_names& also_unknown) {
+bool has_unknown_field(std::string_view table, std::string_view body) {
   const auto schema = find_table(table);
   try {
-    return schema && unknown_field_search{body, also_unknown}.in_body(*schema);
+    return schema && unknown_field_search{body}.in_body(*schema);
   } catch (const malformed_table&) {
     return false;
   }

@@ -28,7 +28,8 @@ worker_handle::behavior_type silent_worker(self_ptr<worker_handle, silent_state>
   const auto version = b.CreateString(source_revision());
   const auto name = b.CreateString("worker-1");
   request(self, controller, seconds{1},
-          finished(b, wire::CreateClusterJoin(b, cluster, version, name, 1, 0, nodes)))
+          finished(b, wire::CreateClusterJoin(b, cluster, version, name, 1, 0, nodes,
+                                              durable::cluster_protocol, durable::cluster_protocol)))
     .then([](const flat<wire::ClusterWelcome>&) {}, [](const caf::error&) {});
   return {[](const flat<wire::ClusterOrders>&) {}, [](const flat<wire::ClusterQuit>&) {},
           [self](const flat<wire::ClusterCall>&) -> reply<flat<wire::ClusterAnswer>> {
@@ -132,7 +133,7 @@ TEST_CASE("cluster: a wrong version, cluster or name is refused, counted and log
   const auto worker = now.join();
   const auto caller = spawn_caller(now.on.system(), now.on.context("caller"));
   const auto refusal = [&](const char* id, const std::string& version, const char* name,
-                           std::uint32_t protocol = 1) {
+                           std::uint32_t protocol = durable::cluster_protocol) {
     flatbuffers::FlatBufferBuilder b;
     std::string why;
     request_from<flat<wire::ClusterWelcome>>(
@@ -146,8 +147,8 @@ TEST_CASE("cluster: a wrong version, cluster or name is refused, counted and log
   };
   const std::string ours{source_revision()};
   for (int i = 0; i < 2; ++i) {
-    CHECK(
-      refusal("c1", "future", "worker-2", durable::newest_protocol + 1).starts_with("it has version future"));
+    CHECK(refusal("c1", "future", "worker-2", durable::cluster_protocol + 1)
+            .starts_with("it has version future"));
     CHECK(refusal("c2", ours, "worker-2").starts_with("it belongs to another cluster"));
     CHECK(refusal("c1", ours, "worker-1").starts_with("worker-1 is connected already"));
   }

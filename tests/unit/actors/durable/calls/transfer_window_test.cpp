@@ -19,14 +19,15 @@ TEST_CASE("transfer window: transfers wait in order until earlier ones have arri
   for (const auto to : {4, 3, 2, 1})
     window.add(half_a_window(static_cast<shard_id>(to)));
   window.add(half_a_window(2, 9));
-  CHECK(window.take(true)->to == 4);
-  CHECK(window.take(true)->to == 3);
-  CHECK_FALSE(window.take(true));
+  CHECK(window.take()->to == 4);
+  CHECK(window.take()->to == 3);
+  CHECK_FALSE(window.take());
   CHECK((window.holds(0, 2) && !window.holds(0, 3)));
   window.arrived(transfer_bytes(half_a_window(4)));
-  CHECK(window.take(true)->letters.front().first == 9);
-  CHECK_FALSE(window.take(true));
-  CHECK(window.take(false)->to == 1);
+  CHECK(window.take()->letters.front().first == 9);
+  CHECK_FALSE(window.take());
+  window.arrived(UINT64_MAX);
+  CHECK(window.take()->to == 1);
 }
 
 TEST_CASE("transfer window: what waits has a limit", "[unit][durable]") {

@@ -141,8 +141,8 @@ TEST_CASE("plan: shards only go to workers that have kinds, a common protocol, a
   SECTION("without kinds") {
     live[2].build = 0;
   }
-  SECTION("of a much later release") {
-    live[2].protocol_min = live[2].protocol_max = newest_protocol + 1;
+  SECTION("of another release") {
+    live[2].protocol = cluster_protocol + 1;
   }
   SECTION("a node that runs alone") {
     live[2].address.clear();
@@ -199,7 +199,6 @@ struct keepers {
       if (const auto* timer = std::get_if<arm>(&*effect)) {
         keeper.due = clock->at + timer->after;
       } else if (const auto* job = std::get_if<lease_job>(&*effect)) {
-        shard_term = job->shard_term;
         const auto result =
           is_away ? unexpected(store::store_errc::io_failed) : run_lease_job(*job, records, owner, {});
         rows += 1 + job->release.size() + job->renew.size() + job->claim.size() + (job->note ? 1 : 0);
@@ -219,8 +218,7 @@ struct keepers {
   memory_store records{clock};
   std::map<std::uint64_t, running> all;
   bool is_away = false;
-  duration shard_term{}; ///< of the last round
-  std::size_t rows = 0;  ///< that the store has read or written
+  std::size_t rows = 0; ///< that the store has read or written
 };
 
 TEST_CASE("leases: their load on the store grows no faster than the number of workers", "[unit][durable]") {
@@ -259,17 +257,19 @@ TEST_CASE("leases: a worker releases a shard that it has without knowing", "[uni
   CHECK(cluster.held() == 256);
 }
 
-TEST_CASE("leases: each shard has a term of its own while a worker of 0.3.0 is there", "[unit][durable]") {
+TEST_CASE("leases: a worker does not start while one of another release has a running lease",
+          "[unit][durable]") {
   keepers cluster{1};
-  auto old = worker_member(2, 0);
-  old.level = 0;
-  CHECK(cluster.shard_term == while_member);
-  cluster.all.emplace(2, keepers::running{lease_keeper{old, 256}});
+  CHECK(check_releases(cluster.records));
+  auto other = worker_member(2);
+  other.protocol = GENERATE(1U, cluster_protocol + 1);
+  cluster.all.emplace(2, keepers::running{lease_keeper{other, 256}});
   cluster.pass(2s);
-  CHECK(cluster.shard_term == lease_term);
+  CHECK_THAT(check_releases(cluster.records).error().text,
+             Catch::StartsWith("w2 still uses the store") && Catch::Contains("stop all workers"));
   cluster.all.erase(2);
   cluster.pass(5s);
-  CHECK(cluster.shard_term == while_member);
+  CHECK(check_releases(cluster.records));
 }
 
 TEST_CASE("leases: a controller without the store resigns when it loses most workers", "[unit][durable]") {

@@ -69,8 +69,6 @@ TEST_CASE("shipper: it probes less and less often, and repeats only what is lost
   CHECK(on.due() == serials_by_receiver{{1, {2}}});
   on.confirm(1, 1, on.probed); // The answer to another probe for the first transfer.
   CHECK(on.due().empty());
-  on.confirm(1, 1, receipt::any_transfer);
-  CHECK(on.due() == serials_by_receiver{{1, {2}}});
 
   on.confirm(1, 2);
   CHECK(on.due().empty());

@@ -3,6 +3,7 @@
 
 #include "actors/durable/api/message.hpp"
 #include "actors/durable/http/json/table_json.hpp"
+#include "messages/types/bytes.hpp"
 #include "probe_generated.h"
 
 #include <catch2/catch.hpp>
@@ -24,12 +25,27 @@ TEST_CASE("unknown fields: only a value counts, not a field that a later schema 
 }
 
 TEST_CASE("unknown fields: they are found in nested tables, vectors and unions", "[unit][durable]") {
-  const auto* const json = GENERATE(R"({"note":{"number":1}})", R"({"children":[{},{"note":{"number":1}}]})",
-                                    R"({"payload_type":"Note","payload":{"number":1}})");
-  CHECK_FALSE(has_unknown_field("probe.Everything", everything(json), {"probe.Note.text"}));
-  CHECK(has_unknown_field("probe.Everything", everything(json), {"probe.Note.number"}));
-  CHECK(has_unknown_field("probe.Everything", everything(R"({"payload_type":"Job","payload":{}})"),
-                          {"probe.Everything.payload.Job"}));
+  const auto place = GENERATE(as<std::string>{}, "table", "vector", "union");
+  const auto more = GENERATE(0, 2);
+  flatbuffers::FlatBufferBuilder out;
+  const flatbuffers::Offset<probe::Note> note{probe::CreateExtendedDirect(out, "a", 1, more).o};
+  probe::EverythingBuilder inner{out};
+  if (place == "union") {
+    inner.add_payload_type(probe::Payload::Note);
+    inner.add_payload(note.Union());
+  } else {
+    inner.add_note(note);
+  }
+  auto root = inner.Finish();
+  if (place == "vector") {
+    const auto children = out.CreateVector(&root, 1);
+    probe::EverythingBuilder outer{out};
+    outer.add_children(children);
+    root = outer.Finish();
+  }
+  out.Finish(root);
+  CHECK(has_unknown_field("probe.Everything", troupe::as_text({out.GetBufferPointer(), out.GetSize()})) ==
+        (more != 0));
 }
 
 TEST_CASE("unknown fields: bytes that are cut short have none", "[unit][durable]") {
