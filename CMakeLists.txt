@@ -4,7 +4,7 @@ cmake_minimum_required(VERSION 3.25)
 if(TROUPE_FUZZ)
   find_program(CMAKE_CXX_COMPILER NAMES clang++-16 clang++-19 clang++-18 clang++ REQUIRED)
 endif()
-project(troupe VERSION 0.4.0 LANGUAGES CXX DESCRIPTION "Actor-model distributed runtime")
+project(troupe VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "Actor-model distributed runtime")
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 include(TroupeSettings)

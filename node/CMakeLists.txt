@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The composition root: configuration, the supervision tree, the HTTP API, the embedding API.
 troupe_sources(sources .)
-troupe_take(with_services sources all_services cluster/service_calls "deprecated/(functions|node_methods|peers_relay)")
+troupe_take(with_services sources all_services cluster/service_calls)
 troupe_part(troupe_node_services actor ${with_services})
 troupe_take(with_peers sources standard_peer_layer)
 troupe_part(troupe_node_peers actor ${with_peers})
@@ -70,8 +70,6 @@ troupe_library(troupe_node STATIC ${everything})
 troupe_library(troupe_shared SHARED ${everything})
 set_target_properties(troupe_shared PROPERTIES OUTPUT_NAME troupe SOVERSION 0)
 foreach(target troupe_node troupe_shared)
-  # The paths that headers had in earlier releases.
-  target_include_directories(${target} INTERFACE $<BUILD_INTERFACE:${troupe_internal}/node/deprecated/include>)
   # With troupe::durable_main as well, the order of linking would decide which services run. So CMake refuses both together.
   set_target_properties(${target} PROPERTIES COMPATIBLE_INTERFACE_STRING TROUPE_SERVICES INTERFACE_TROUPE_SERVICES all)
 endforeach()

@@ -156,6 +156,7 @@ assembly::open_services(runtime& on, const node::options& with, const std::vecto
   crypto::options crypto;
   crypto.counted = signatures_;
   links_ = make_links(on.actors(), context_, key_.id(), with.config.network, crypto);
+  links_.may_forget = with.config.in_memory;
   links_.may_connect = std::bind_front(&access_filter::admits, access_);
   links_.reachable = [weak = std::weak_ptr{network_}] {
     const auto network = weak.lock();

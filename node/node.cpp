@@ -4,7 +4,6 @@
 #include "actors/peer/guarded_handler.hpp"
 #include "actors/peer/stream.hpp"
 #include "node/assembly.hpp"
-#include "node/deprecated/names.hpp"
 #include "node/node_metrics.hpp"
 #include "node/peer_metrics.hpp"
 #include "node/ping_once.hpp"
@@ -27,7 +26,6 @@ struct node::impl {
 node::node() = default;
 
 expected<std::unique_ptr<node>, explained> node::start(runtime& on, options with) {
-  deprecated::forward_members(with.config);
   return assembly::make(on, std::move(with)).map([](std::unique_ptr<assembly> made) {
     std::unique_ptr<node> started{new node};
     started->impl_ = std::make_unique<impl>(impl{std::move(made)});
@@ -40,7 +38,6 @@ node::~node() {
 }
 
 void node::stop() {
-  stop_peers_relay();
   impl_->parts->stop();
 }
 
@@ -153,8 +150,6 @@ void node::metrics(answer<std::vector<metric>> done) {
           each.name = fmt::format("troupe_{}_{}", one.name, each.name);
           all.push_back(std::move(each));
         }
-    if (links().peers)
-      deprecated::add_metrics(all, known);
     done(std::move(all));
   });
 }

@@ -12,9 +12,6 @@
 #include "messages/types/multiaddr.hpp"
 #include "messages/types/time.hpp"
 #include "node/config/node_config.hpp"
-#include "node/deprecated/functions.hpp"
-#include "node/deprecated/messages.hpp"
-#include "node/deprecated/node_methods.hpp"
 #include "node/peer_status.hpp"
 #include "node/runtime.hpp"
 #include "transport/protocol.hpp"
@@ -34,8 +31,7 @@ struct open_stream_request {
   std::string protocol;
 };
 
-/// A service_host. Its base class adds only deprecated methods.
-class node final : public deprecated::node_methods {
+class node final : public service_host {
 public:
   using outcome = expected<void, explained>;
   template <class T>

@@ -93,7 +93,6 @@ std::vector<peer_status> peer_lines(const peer::peer_list& known, const node& of
                                   dialled == peer::direction::inbound});
     made.session = entry.in_session;
     made.marks = entry.marks;
-    made.voting = std::ranges::count(entry.marks, "voting") > 0;
     if (entry.identity)
       made.agent = entry.identity->agent_version;
   }

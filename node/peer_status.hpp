@@ -21,8 +21,7 @@ struct peer_status {
   bool connected = false;
   bool session = false; ///< true if the peer speaks troupe's session protocol and hellos were exchanged
   std::string agent;
-  std::vector<std::string> marks; ///< what services report about it, such as "voting"
-  bool voting = false;            ///< deprecated: true if `marks` has "voting"
+  std::vector<std::string> marks;                  ///< what services report about it, such as "voting"
   std::vector<connection_status> connections = {}; ///< the one that is in use comes first
 };
 

@@ -36,8 +36,7 @@ std::vector<setting> table(const own_type& own) {
     setting{"type", "data type of the group, the same on all members; none: no agreement",
             std::string{own ? own->name : default_data_type}}
       .one_of(type_names(own))
-      .with_flag("TYPE")
-      .formerly("node.type"),
+      .with_flag("TYPE"),
     setting{"opening_balance",
             "for type at2: what each account opens with, the same on all members; 0: any balance, and debts "
             "cannot be settled",
@@ -56,36 +55,28 @@ std::vector<setting> table(const own_type& own) {
     setting{"anti_entropy", "fetch missing votes and operations: auto (regularly) or manual (on command)",
             std::string{"auto"}}
       .one_of({"auto", "manual"})
-      .with_flag("MODE")
-      .formerly("node.anti_entropy"),
+      .with_flag("MODE"),
     setting{"members_max", "vote for a join only up to this many members; the same on all members", number{7}}
-      .range(1, 32)
-      .formerly("node.members_max"),
+      .range(1, 32),
     setting{"join_consent",
-            "agree to join the group of a peer that asks, unless this node trusts another group", true}
-      .formerly("node.join_consent"),
-    setting{"batch_operations", "limit of operations in one broadcast; 1: no batches", number{256}}
-      .range(1, 1'024)
-      .formerly("brb.batch_operations"),
+            "agree to join the group of a peer that asks, unless this node trusts another group", true},
+    setting{"batch_operations", "limit of operations in one broadcast; 1: no batches", number{256}}.range(
+      1, 1'024),
     setting{"coded_send_min",
             "send payloads of at least this many bytes in fragments, one per member; 0: never",
             number{65'536}}
-      .range(0, brb::payload_max)
-      .formerly("brb.coded_send_min"),
+      .range(0, brb::payload_max),
     setting{"coded_send_members", "send fragments only in groups with at least this many voters", number{7}}
-      .range(brb::coded_members_min, brb::signers_max)
-      .formerly("brb.coded_send_members"),
+      .range(brb::coded_members_min, brb::signers_max),
     setting{
       "checkpoint_every",
       "deliveries between two checkpoints, or more for a state above 1 MiB; 0: no checkpoints, the whole "
       "history is kept",
       number{1'024}}
-      .range(0, 1'000'000)
-      .formerly("brb.checkpoint_every"),
+      .range(0, 1'000'000),
     setting{"checkpoint_interval_s", "seconds after which a checkpoint is made even with fewer deliveries",
             number{10}}
-      .range(1, 86'400)
-      .formerly("brb.checkpoint_interval_s"),
+      .range(1, 86'400),
   };
 }
 

@@ -23,16 +23,6 @@ struct incoming {
   byte_view content;          ///< valid during the call
   bool to_all;                ///< false: only to this node
   std::string_view type = {}; ///< see messenger::with_type(); empty if it has none; valid during the call
-
-  /// Lets programs write `auto [origin, from, content, to_all] = message;`, which leaves out `type`.
-  template <std::size_t Index>
-  auto& get() {
-    return std::get<Index>(std::tie(origin, from, content, to_all));
-  }
-  template <std::size_t Index>
-  const auto& get() const {
-    return std::get<Index>(std::tie(origin, from, content, to_all));
-  }
 };
 /// Called on a thread of the runtime. Must not block it.
 using message_handler = std::function<void(const incoming&)>;
@@ -84,10 +74,3 @@ deduplicator_handle spawn_deduplicator(caf::actor_system& system, const node_con
                                        deduplicator_setup setup);
 
 } // namespace troupe::broadcast
-
-template <>
-struct std::tuple_size<troupe::broadcast::incoming> : std::integral_constant<std::size_t, 4> {};
-template <std::size_t Index>
-struct std::tuple_element<Index, troupe::broadcast::incoming> {
-  using type = std::remove_reference_t<decltype(troupe::broadcast::incoming{}.get<Index>())>;
-};

@@ -56,6 +56,8 @@ struct service_links {
   std::shared_ptr<survey::observers> observers = nullptr;
   /// Whether others can dial this node. From any thread.
   std::function<peer::reachability()> reachable = [] { return peer::reachability{}; };
+  /// False if what users store has to outlive the node: they have not asked for memory (node.in_memory).
+  bool may_forget = true;
 };
 
 /// The state that earlier runs of the node have stored in its data directory.

@@ -48,12 +48,6 @@ setting setting::with_flag(std::string_view placeholder) const {
   return made;
 }
 
-setting setting::formerly(std::string_view key) const {
-  auto made = *this;
-  made.former = key;
-  return made;
-}
-
 setting setting::as_path() const {
   auto made = *this;
   made.is_path = true;

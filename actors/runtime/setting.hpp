@@ -24,7 +24,6 @@ struct setting {
   std::uint64_t max = ~std::uint64_t{0};      ///< maximum, included; for numbers only
   std::vector<std::string_view> choices = {}; ///< for strings only; empty = any text
   std::string_view flag = {};   ///< placeholder for the value in `--help`; empty = the setting has no flag
-  std::string_view former = {}; ///< an old key that is still accepted, such as "node.type"
   bool is_path = false;         ///< names a file or folder, so ~ at its start is the home folder
   bool is_secret = false;       ///< no command prints the value, and no error quotes it
 
@@ -35,7 +34,6 @@ struct setting {
   setting range(std::uint64_t least, std::uint64_t most) const;
   setting one_of(std::vector<std::string_view> words) const;
   setting with_flag(std::string_view placeholder) const;
-  setting formerly(std::string_view key) const;
   setting as_path() const;
   setting as_secret() const;
 };

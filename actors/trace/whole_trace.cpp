@@ -242,7 +242,7 @@ std::vector<std::string> notes_of(const whole_trace& trace) {
   using milliseconds = std::chrono::duration<double, std::milli>;
   std::vector<std::string> lines;
   for (const auto& [name, node] : trace.nodes)
-    // Older releases read the date in whole milliseconds.
+    // A smaller offset is not worth a note.
     if (const milliseconds offset = std::chrono::abs(node.ahead); offset - node.error > milliseconds{1})
       lines.push_back(fmt::format("corrected: the clock of {} is {:.1f} ms {}, give or take {:.1f} ms", name,
                                   offset.count(), node.ahead > duration{} ? "ahead" : "behind",

@@ -25,7 +25,6 @@ json::object peer_json(const peer_status& one) {
           {"address", one.address},
           {"self", one.self},
           {"marks", json::value_from(one.marks)},
-          {"voting", one.voting}, // deprecated
           {"connected", one.connected},
           {"session", one.session},
           {"agent", one.agent},

@@ -6,7 +6,6 @@
 #include "messages/codec/typed_text.hpp"
 #include "node/config/check_config.hpp"
 #include "node/config/nearest_word.hpp"
-#include "node/deprecated/names.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -80,19 +79,9 @@ private:
   void take_file_value(const std::string& path, const std::string& key, const toml::node& value) {
     const auto where = fmt::format("{}:{}", path, value.source().begin.line);
     const auto* known = find_setting(key);
-    for (const auto& retired : deprecated::retired_settings())
-      if (retired.key == key) {
-        known = &retired;
-        result_.warnings.push_back(fmt::format("{}: {} has no effect: {}", where, key, retired.what.help));
-      }
     if (!known) {
       unknown_key(path, key, value.source().begin.line);
       return;
-    }
-    if (known->key != key) {
-      result_.warnings.push_back(fmt::format("{}: {} is called {} now", where, key, known->key));
-      if (result_.origins.at(known->key) != "default")
-        return; // the file has the new name as well
     }
     const auto converted = from_toml(value);
     if (!converted)
@@ -126,24 +115,12 @@ private:
 
   void take_variable(const std::string& name, const std::string& text) {
     for (const auto& each : settings()) {
-      const bool former = !each.what.former.empty() && name == variable_of(each.what.former);
-      if (!former && name != each.variable())
+      if (name != each.variable())
         continue;
-      if (!text.empty() && !(former && result_.origins.at(each.key) == each.variable()))
+      if (!text.empty())
         keep(each, name, each.set_text(result_.config, text));
       if (typed::is_quoted(text) && problems_.empty())
         result_.warnings.push_back(name + " has quotes, which count as a part of its value");
-      if (former && !text.empty())
-        result_.warnings.push_back(fmt::format("{} is called {} now", name, each.variable()));
-      return;
-    }
-    for (const auto& retired : deprecated::retired_settings()) {
-      if (name != retired.variable())
-        continue;
-      if (!text.empty()) {
-        keep(retired, name, retired.set_text(result_.config, text));
-        result_.warnings.push_back(fmt::format("{} has no effect: {}", name, retired.what.help));
-      }
       return;
     }
     doubt(name);

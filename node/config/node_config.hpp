@@ -13,25 +13,20 @@
 
 namespace troupe {
 
-/// A deprecated member stands for the setting of that name in [agreement], and counts if it differs from its
-/// default. Such members keep their places, as designated initialisers depend on the order.
+/// New members go to the end, as designated initialisers depend on the order.
 struct node_config {
   // [node]
   std::vector<std::string> listen{"/ip4/127.0.0.1/tcp/0"}; ///< multiaddrs; port 0 = any free port
   std::string data;                 ///< data directory; empty = new key, nothing stored
   std::string key = "identity.key"; ///< key file, relative to `data`, or absolute
   std::string network =
-    "troupe";                  ///< network id, 1 to 64 bytes; nodes of different networks refuse each other
-  std::string type = "orswot"; ///< deprecated
+    "troupe"; ///< network id, 1 to 64 bytes; nodes of different networks refuse each other
   std::vector<std::string> peers; ///< ip:port or multiaddr; connected at start
   /// host:port of the HTTP API; "auto" = 127.0.0.1:4080, or a free port if that is taken; "off" or "" = none
   std::string api = "auto";
   std::string api_token;             ///< bearer token; required when `api` is not a loopback address
   std::string log = "info";          ///< trace, debug, info, warn, error, off
   bool repl = true;                  ///< read commands from standard input
-  std::string anti_entropy = "auto"; ///< deprecated
-  std::uint64_t members_max = 7;     ///< deprecated
-  bool join_consent = true;          ///< deprecated
   std::string agent_version;         ///< empty = troupe/<version>
   bool signed_record = true;         ///< send a signed peer record in identify
   /// Data that peers have not acknowledged yet, for all sessions together.
@@ -44,14 +39,6 @@ struct node_config {
   std::vector<std::string> observers = {};
   /// A domain with a wildcard record, below which the gateway gives each site a host; "" = only localhost
   std::string gateway_domain = {};
-
-  // Deprecated
-  std::uint64_t batch_operations = 256;
-  std::uint64_t checkpoint_every = 1024;
-  std::uint64_t checkpoint_interval_s = 10;
-  std::uint64_t coded_send_min = 65'536;
-  std::uint64_t coded_send_members = 7;
-  std::uint64_t batch_delay_ms = 5; ///< has no effect
 
   // [peers]
   bool introductions = true;          ///< tell peers about each other, and dial peers learnt this way
@@ -98,6 +85,10 @@ struct node_config {
   std::string api_call_token = {};
   std::string api_certificate = {}; ///< PEM file; empty = the API has no TLS
   std::string api_key = {};         ///< PEM file
+  bool api_behind_proxy = false;    ///< beyond loopback, take tokens without TLS
+
+  /// node.in_memory: without `data`, keep actors and files in memory, and lose them at the end.
+  bool in_memory = false;
 };
 
 } // namespace troupe

@@ -37,6 +37,10 @@ std::vector<node_setting> node_settings() {
     {"node.data",
      one("data", "data directory; empty: use a new key and store nothing").with_flag("DIR").as_path(),
      &node_config::data},
+    {"node.in_memory",
+     one("in_memory", "without a data directory, keep actors and files in memory, and lose them at the end")
+       .with_flag("-"),
+     &node_config::in_memory},
     {"node.key", one("key", "key file, relative to the data directory, or absolute").as_path(),
      &node_config::key},
     {"node.network",
@@ -47,6 +51,11 @@ std::vector<node_setting> node_settings() {
      &node_config::network},
     {"node.peers", one("peers", "ip:port or multiaddr of peers to connect to at start").with_flag("ADDR"),
      &node_config::peers},
+  };
+}
+
+std::vector<node_setting> http_settings() {
+  return {
     {"node.api",
      one("api", "host:port of the HTTP API; auto: 127.0.0.1:4080, or a free port if that is taken; off: none")
        .with_flag("HOST:PORT"),
@@ -61,6 +70,9 @@ std::vector<node_setting> node_settings() {
      &node_config::api_certificate},
     {"node.api_key", one("api_key", "PEM file with the key of api_certificate").as_path(),
      &node_config::api_key},
+    {"node.api_behind_proxy",
+     one("api_behind_proxy", "a proxy or the network encrypts the API, so it needs no TLS beyond loopback"),
+     &node_config::api_behind_proxy},
     {"node.gateway",
      one("gateway", "host:port at which browsers can read folders and feeds; off: none")
        .with_flag("HOST:PORT"),
@@ -68,6 +80,11 @@ std::vector<node_setting> node_settings() {
     {"node.gateway_domain",
      one("gateway_domain", "domain whose subdomains all lead to the gateway, so that each site gets a host"),
      &node_config::gateway_domain},
+  };
+}
+
+std::vector<node_setting> process_settings() {
+  return {
     {"node.observers",
      one("observers", "peer ids, or files of them, that get this node's snapshots and traces")
        .with_flag("ID|FILE")
@@ -210,7 +227,8 @@ const std::vector<node_setting>& table() {
   static const std::vector<node_setting> all = [] {
     std::vector<node_setting> made;
     const auto defaults = default_config();
-    for (const auto& section : {node_settings(), peer_settings(), relay_settings(), transport_settings()})
+    for (const auto& section : {node_settings(), http_settings(), process_settings(), peer_settings(),
+                                relay_settings(), transport_settings()})
       for (auto each : section) {
         if (!is_offered(each.key))
           continue;
@@ -346,8 +364,7 @@ std::span<const node_setting> settings() {
 }
 
 const node_setting* find_setting(std::string_view key) {
-  const auto found = std::ranges::find_if(
-    table(), [&](const node_setting& s) { return s.key == key || s.what.former == key; });
+  const auto found = std::ranges::find(table(), key, &node_setting::key);
   return found == table().end() ? nullptr : &*found;
 }
 

@@ -24,7 +24,7 @@ PLUGIN = r"services/(?!durable/)\w+/"
 EVERY_PROGRAM = re.compile(rf"actors/{COMMON}|node/|tools/lab/(?!{PLUGIN})")
 SERVICE = re.compile(rf"actors/(?!{COMMON})\w+/|tools/lab/{PLUGIN}")
 # Only programs with all services link these (node/CMakeLists.txt, tools/CMakeLists.txt).
-LISTS_SERVICES = ("node/all_services.cpp", "node/cluster/service_calls.cpp", "node/deprecated/",
+LISTS_SERVICES = ("node/all_services.cpp", "node/cluster/service_calls.cpp",
                   "tools/lab/services/all_plugins.cpp", "tools/lab/audit/", "tools/lab/gossip/")
 # node::options::data_type is a released field. Its type needs only this header, and no code of agreement.
 RELEASED_INCLUDES = {(path, "actors/agreement/types/data_types.hpp")

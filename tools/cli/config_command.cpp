@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/api/surroundings.hpp"
 #include "node/config/check_start.hpp"
-#include "node/deprecated/names.hpp"
 #include "node/peer_layer.hpp"
 #include "node/program.hpp"
 #include "node/public/public_settings.hpp"
@@ -85,14 +84,7 @@ int run_config_show(const config_options& options) {
       all[each.key] = {{"value", as_json(value)}, {"origin", origin}};
     else
       std::cout << fmt::format("{} = {}  # {}; {}\n", each.key, rendered(value), origin, each.what.help);
-    if (options.json && !each.what.former.empty()) // scripts may still look for it
-      all[each.what.former] = {{"value", as_json(value)}, {"origin", origin}};
   }
-  const auto& retired = deprecated::retired_settings().front();
-  const auto origin = loaded->origins.find(retired.key);
-  if (find_setting("agreement.type") != nullptr) // it was one of that service's
-    all[retired.key] = {{"value", as_json(retired.get(loaded->config))},
-                        {"origin", origin == loaded->origins.end() ? "default" : origin->second}};
   if (options.json)
     std::cout << json::serialize(all) << '\n';
   return exit_ok;

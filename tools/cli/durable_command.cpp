@@ -48,10 +48,8 @@ void print_durable_status(const json_object& answer) {
   const auto& shards = answer.at("shards").as_array();
   for (const auto& shard : shards) {
     sums["held"] += number_in(shard.as_object(), "epoch").value() != 0 ? 1U : 0U;
-    for (const auto* name : {"loaded", "turns", "messages", "tasks", "dead_letters"})
+    for (const auto* name : {"loaded", "turns", "messages", "tasks", "dead_letters", "flows", "stuck_flows"})
       sums[name] += number_in(shard.as_object(), name).value();
-    for (const auto* name : {"flows", "stuck_flows"}) // A node of an earlier release lacks these fields.
-      sums[name] += number_in(shard.as_object(), name).value_or(0);
   }
   std::cout << fmt::format(
     "\nshards        {} of {}\nloaded actors {}\nturns         {}\nmessages      {} waiting\n"
@@ -111,7 +109,7 @@ int run_call(const durable_options& options) {
 
 int run_durable_status(const durable_options& options) {
   const auto overview = ask_durable(options, {"GET", ""}, {});
-  // A node of an earlier release lacks this route, and one that has lost its store cannot answer it.
+  // A node that has lost its store cannot answer this.
   const auto paused = overview ? transfer(options, {"GET", "/durable/_paused"}, std::chrono::seconds{2})
                                : unexpected(explained{});
   return print_answer("durable status", overview, false, [&](json_object answer) {
@@ -131,10 +129,6 @@ int run_durable_keys(const durable_options& options) {
   auto query = options.query;
   if (options.is_backward)
     query.emplace_back("backward", "true");
-  // The release 0.3.0 would ignore the query, and list all keys.
-  if (const auto kinds = query.empty() ? unexpected(explained{}) : ask_durable(options, {"GET", ""}, {});
-      kinds && kinds->find(R"("indexes":[)") == std::string::npos)
-    return fail("durable keys", "the program of that node keeps no index");
   return print_pages("durable keys", options, options.kind, query, "actors",
                      [](const json_object& actor) { std::cout << text_in(actor, "key") << '\n'; });
 }

@@ -105,9 +105,6 @@ int print_sweep(const std::string& command, const durable_options& options, cons
     const auto answer = ask_durable(options, portion, segments);
     if (!answer)
       progress.end();
-    // An earlier release ignores `work`, and only deletes the state. Its answer has no counts.
-    if (answer && answer->find("\"count\"") == std::string::npos)
-      return fail(command, "the node's release is too old, and has left the work alone");
     const int code = print_answer(command, answer, false, [&](const boost::json::object& counts) {
       const auto next = counts.at("next").is_null() ? std::nullopt : std::optional{text_in(counts, "next")};
       idle_rounds = next == after && number_in(counts, "count").value() == 0 ? idle_rounds + 1 : 0;

@@ -40,11 +40,9 @@ void print_peers(const json::object& answer) {
 void print_connections(const json::array& peers) {
   constexpr auto row = "{:<10}{:<11}{:<47} {:<24}{:<53} {:<10} {}\n";
   std::cout << fmt::format(row, "short id", "state", "address", "agent", "peer id", "transport", "direction");
-  const json::array unknown(1, json::object{{"address", "?"}, {"transport", "?"}, {"direction", "?"}});
   for (const auto& each : peers) {
     const auto& peer = each.as_object();
-    const auto* listed = peer.if_contains("connections"); // a node of an earlier release has none
-    for (const auto& connection : listed ? listed->as_array() : unknown) {
+    for (const auto& connection : peer.at("connections").as_array()) {
       const auto& one = connection.as_object();
       std::cout << fmt::format(row, text_in(peer, "actor"), state_of(peer),
                                without_circuit(text_in(one, "address")), text_in(peer, "agent"),
@@ -107,9 +105,8 @@ int run_peer_mesh(const api_options& options) {
 
 int run_peer_scores(const api_options& options) {
   return print_answer("peer", ask_node(options, "GET", "/pubsub"), false, [&](const json::object& answer) {
-    const auto* listed = answer.if_contains("scores"); // a node of an earlier release has none
-    const auto peers = listed ? listed->as_array() : json::array{};
-    const bool is_scoring = !answer.contains("scoring") || answer.at("scoring").as_bool();
+    const auto& peers = answer.at("scores").as_array();
+    const bool is_scoring = answer.at("scoring").as_bool();
     if (options.json) {
       std::cout << json::serialize(json::object{{"peers", peers}, {"scoring", is_scoring}}) << '\n';
       return;

@@ -20,13 +20,8 @@ namespace {
 namespace json = boost::json;
 
 constexpr auto durable_snapshot_path = "/durable/_snapshot";
-constexpr std::chrono::minutes snapshot_silence_max{2}; // an older node sends nothing while it counts
+constexpr std::chrono::minutes snapshot_silence_max{2};
 constexpr std::chrono::seconds worker_probe_max{2};
-
-/// Older nodes lack some lists.
-json::array snapshot_list(const json::object& snapshot, std::string_view name) {
-  return snapshot.contains(name) ? snapshot.at(name).as_array() : json::array{};
-}
 
 void print_snapshot_totals(const json::array& totals) {
   constexpr auto row = "{:<13} {:<15} {:<15} {:>9}  {}\n";
@@ -51,19 +46,19 @@ std::string snapshot_verdict(const json::object& snapshot) {
 
 void print_snapshot_summary(const json::object& snapshot) {
   const auto verdict = snapshot_verdict(snapshot);
-  const auto participants = snapshot_list(snapshot, "participants").size();
+  const auto participants = snapshot.at("participants").as_array().size();
   const auto in_flight = number_in(snapshot, "in_flight").value();
   std::cout << fmt::format("{}: {}, {} participant{}, {} message{} in flight, {:.1f} ms\n",
                            text_in(snapshot, "id"), verdict, participants, participants == 1 ? "" : "s",
                            in_flight, in_flight == 1 ? "" : "s", snapshot.at("ms").to_number<double>());
-  for (const auto& sentence : snapshot_list(snapshot, "checked"))
+  for (const auto& sentence : snapshot.at("checked").as_array())
     std::cout << "checked: " << printable(json::value_to<std::string>(sentence)) << '\n';
-  for (const auto& part : snapshot_list(snapshot, "left_out")) {
+  for (const auto& part : snapshot.at("left_out").as_array()) {
     const auto name = text_in(part.as_object(), "node");
     std::cout << "left out: " << name << (name.empty() ? "" : ": ") << text_in(part.as_object(), "why")
               << '\n';
   }
-  if (const auto totals = snapshot_list(snapshot, "totals"); !totals.empty())
+  if (const auto totals = snapshot.at("totals").as_array(); !totals.empty())
     print_snapshot_totals(totals);
 }
 

@@ -45,8 +45,7 @@ int run_trace_show(const trace_command_options& options) {
         std::cout << printable({line.as_string().data(), line.as_string().size()}) << "\n";
     };
     print(answer.at("story"));
-    if (const auto* notes = answer.if_contains("notes")) // older nodes have none
-      print(*notes);
+    print(answer.at("notes"));
   });
 }
 

@@ -5,9 +5,9 @@ include(CMakePackageConfigHelpers)
 
 set_target_properties(troupe_shared troupe_node PROPERTIES EXPORT_NAME node)
 
-# Programs may include the internal headers by their paths in this repository, and by the paths that the pages of 0.1.0 gave.
+# Programs may include the internal headers by their paths in this repository.
 set(internal ${CMAKE_INSTALL_INCLUDEDIR}/troupe/internal)
-set(include_paths ${CMAKE_INSTALL_INCLUDEDIR} ${internal} ${internal}/node/deprecated/include)
+set(include_paths ${CMAKE_INSTALL_INCLUDEDIR} ${internal})
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/troupe)
 list(TRANSFORM troupe_services PREPEND troupe_ OUTPUT_VARIABLE single_services)
 install(TARGETS troupe_interface troupe_durable_main troupe_core troupe_peers ${single_services} EXPORT troupe-parts

@@ -261,13 +261,11 @@ def metrics_page(answers: Sequence[Answers]) -> str:
         for label, value in re.findall(r'(\w+)="(.*?)"', samples):
             if label != "le":  # the buckets of a histogram
                 metric.labels.setdefault(label, set()).add(value)
-    sections: dict[str, list[list[str]]] = {
-        title: [] for title in [*METRIC_SECTIONS.values(), OTHER_METRICS, "Deprecated names"]
-    }
+    sections: dict[str, list[list[str]]] = {title: [] for title in [*METRIC_SECTIONS.values(), OTHER_METRICS]}
     for name, metric in sorted(metrics.items()):
         title = OTHER_METRICS if name in MISLEADING_METRICS else METRIC_SECTIONS.get(name.split("_")[1], OTHER_METRICS)
         row = [code([name]), metric.kind, metric.meaning, metric.labels_in_words()]
-        sections["Deprecated names" if metric.meaning.startswith("deprecated") else title].append(row)
+        sections[title].append(row)
     for title, rows in sections.items():
         page += f"\n## {title}\n\n" + table(["metric", "type", "meaning", "labels"], rows) if rows else ""
     return page

@@ -30,6 +30,4 @@ struct ip_endpoint {
 std::optional<ip_endpoint> to_endpoint(const multiaddr& address);
 multiaddr to_multiaddr(const ip_endpoint& endpoint);
 
-using tcp_endpoint = ip_endpoint; ///< deprecated
-
 } // namespace troupe::transport

@@ -23,8 +23,8 @@ std::vector<multiaddr> best_of(const std::vector<multiaddr>& told, const link& o
 }
 
 /// Peers only pass on signed records of up to 1 KiB, so the last direct addresses make room for the long
-/// relayed ones. Those end with this node's id: the release 0.3.0 cuts off the last /p2p, and would otherwise
-/// take the relay's address for ours.
+/// relayed ones. Those end with this node's id, or a peer that cuts off the last /p2p would take the relay's
+/// address for ours.
 std::vector<multiaddr> with_relayed(std::vector<multiaddr> all, const std::vector<multiaddr>& relayed,
                                     const peer_id& self) {
   constexpr std::size_t direct_max = 12;

@@ -96,7 +96,4 @@ struct network_counters {
   std::uint64_t bytes_relayed = 0;
 };
 
-using tcp_options = network_options;   ///< deprecated
-using tcp_counters = network_counters; ///< deprecated
-
 } // namespace troupe::transport

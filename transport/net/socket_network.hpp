@@ -28,6 +28,4 @@ public:
   virtual void check_links() = 0;
 };
 
-using tcp_network = socket_network; ///< deprecated
-
 } // namespace troupe::transport

@@ -55,8 +55,6 @@ public:
   virtual bytes save() const = 0;
   /// Replaces the whole state. Returns false, and changes nothing, if the bytes are not from save().
   virtual bool load(byte_view saved) = 0;
-  /// Equal on replicas that have applied the same operations. Checkpoints compare save() instead.
-  [[deprecated("use save")]] virtual digest state() const { return sha256(save()); }
 };
 
 } // namespace troupe

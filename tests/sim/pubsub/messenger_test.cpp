@@ -109,20 +109,6 @@ TEST_CASE("messenger: a handler for a type only gets messages of that type", "[s
     CHECK_THAT(on.to_all(on.nodes[0].with_type(type), "e"), Contains("the name of a type"));
 }
 
-TEST_CASE("messenger: a message unpacks into the four names of earlier releases", "[sim][broadcast]") {
-  const incoming message{key_pair::from_seed({1}).id(), key_pair::from_seed({2}).id(), as_bytes("a"), true,
-                         "chat"};
-  const auto& [origin, from, content, to_all] = message;
-  CHECK(origin == message.origin);
-  CHECK(from == message.from);
-  CHECK(as_text(content) == "a");
-  CHECK(to_all);
-  auto [own_origin, own_from, own_content, own_to_all] = message;
-  own_to_all = false; // the names of a copy can be changed
-  CHECK_FALSE(own_to_all);
-  CHECK(message.to_all);
-}
-
 TEST_CASE("messenger: a router of the program reaches nodes that have no connection", "[sim][broadcast]") {
   network on{{{}, {}, {}}};
   const auto bag = std::make_shared<mailbag>();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/scenario/fault_fields.hpp"
 
-#include "node/deprecated/names.hpp"
 #include "tools/lab/scenario/duration_text.hpp"
 #include "tools/lab/scenario/network_fields.hpp"
 #include "tools/lab/scenario/scenario_names.hpp"
@@ -19,12 +18,8 @@ constexpr duration long_time = 24h;
 constexpr duration offset_max = 365 * 24h;
 
 void describe_style(form& on, fault_spec& value, const fault_rule& rule) {
-  std::vector<std::string_view> styles{rule.styles.begin(), rule.styles.end()};
-  if (value.kind == fault_kind::kill_actor)
-    styles.insert(styles.end(), deprecated::replica_styles.begin(), deprecated::replica_styles.end());
+  const std::vector<std::string_view> styles{rule.styles.begin(), rule.styles.end()};
   on.name("style", value.style, styles, presence::optional);
-  if (std::ranges::count(deprecated::replica_styles, value.style) > 0)
-    value.style = "replica";
 }
 
 void describe_schedule(form& on, fault_spec& value, const fault_rule& rule, std::optional<duration> load) {

@@ -158,34 +158,6 @@ TEST_CASE("config: settings of services have types and limits, too", "[unit][con
           file.path + ":2: agreement.members_max must be between 1 and 32, not 33");
 }
 
-TEST_CASE("config: the new name of a setting beats the old one", "[unit][config]") {
-  const config_file file{"[agreement]\ntype = 'register'\n[node]\ntype = 'at2'\n"};
-  config_sources from;
-  from.file = file.path;
-  REQUIRE(load_config(from)->config.services.at("agreement.type") == setting_value{std::string{"register"}});
-  for (const bool old_first : {true, false}) {
-    from.variables = {{"TROUPE_AGREEMENT_TYPE", "tree"}, {"TROUPE_NODE_TYPE", "at2"}};
-    if (old_first)
-      std::swap(from.variables[0], from.variables[1]);
-    REQUIRE(load_config(from)->config.services.at("agreement.type") == setting_value{std::string{"tree"}});
-  }
-}
-
-TEST_CASE("config: old names work with a warning", "[unit][config]") {
-  const config_file file{"[node]\ntype = 'at2'\n[brb]\ncheckpoint_every = 5\n"};
-  const auto loaded = load_config({file.path, {{"TROUPE_NODE_MEMBERS_MAX", "9"}}, {}});
-  REQUIRE(loaded);
-  const auto& services = loaded->config.services;
-  REQUIRE(services.at("agreement.type") == setting_value{std::string{"at2"}});
-  REQUIRE(services.at("agreement.checkpoint_every") == setting_value{std::uint64_t{5}});
-  REQUIRE(services.at("agreement.members_max") == setting_value{std::uint64_t{9}});
-  REQUIRE(
-    loaded->warnings ==
-    std::vector<std::string>{file.path + ":4: brb.checkpoint_every is called agreement.checkpoint_every now",
-                             file.path + ":2: node.type is called agreement.type now",
-                             "TROUPE_NODE_MEMBERS_MAX is called TROUPE_AGREEMENT_MEMBERS_MAX now"});
-}
-
 TEST_CASE("config: an API on a public address needs a token", "[unit][config]") {
   config_sources from;
   from.flags = {{"node.api", std::string{"0.0.0.0:80"}}};

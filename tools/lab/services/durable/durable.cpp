@@ -57,12 +57,6 @@ private:
   actor_watch::rule rule_;
 };
 
-/// A program of 0.3.0 may have a check with a name that troupe has used since. The program's check then
-/// replaces troupe's, or the program would no longer start.
-bool is_own_check(std::string_view name) {
-  return std::ranges::count(this_program().checks, name, &durable::check::name) > 0;
-}
-
 std::string failed_call(const durable::history& history) {
   for (const auto& call : history.all_calls)
     if (!call.outcome && is_final(call.outcome) && !is_refusal(call.outcome))
@@ -122,24 +116,15 @@ const std::vector<history_rule>& history_rules() {
        !own.kinds.empty()},
       {&alive, "no message, timer or task of a durable actor becomes a dead letter", !own.kinds.empty()},
       {&once, "each answered call, message, timer and task of the pattern `ledger` takes effect once", false},
-      {&ordered, "the answers of the pattern `ledger` fit one order of each actor's turns", false}};
-    if (!is_own_check(fired.name))
-      rules.push_back({&fired, "no timer of the pattern `ledger` is left at the end", false});
-    if (!is_own_check(modelled.name))
-      rules.push_back(
-        {&modelled,
-         "the maps and logs of the pattern `ledger`, and what their readers get, always equal a model",
-         false});
-    if (!is_own_check(ending.name))
-      rules.push_back({&ending,
-                       "no flow is stuck, differs in a replay, or waits for something that cannot come",
-                       std::ranges::any_of(own.kinds, &durable::kind::has_flows)});
-    if (!is_own_check(unstuck.name))
-      rules.push_back({&unstuck, "like `flows-end`, but flows may wait for ever", false});
-    if (!is_own_check(sagas.name))
-      rules.push_back(
-        {&sagas, "each flow of the pattern `ledger-flows` ends once, and each of its steps takes effect once",
-         false});
+      {&ordered, "the answers of the pattern `ledger` fit one order of each actor's turns", false},
+      {&fired, "no timer of the pattern `ledger` is left at the end", false},
+      {&modelled,
+       "the maps and logs of the pattern `ledger`, and what their readers get, always equal a model", false},
+      {&ending, "no flow is stuck, differs in a replay, or waits for something that cannot come",
+       std::ranges::any_of(own.kinds, &durable::kind::has_flows)},
+      {&unstuck, "like `flows-end`, but flows may wait for ever", false},
+      {&sagas, "each flow of the pattern `ledger-flows` ends once, and each of its steps takes effect once",
+       false}};
     for (const auto& rule : own.checks)
       rules.push_back({&rule, "a check of this program", true});
     return rules;
@@ -152,9 +137,8 @@ void add_durable(service_tables& to) {
   to.actors.insert(to.actors.end(), {"shard", "leases", "durable-store", "router"});
   for (const auto rule :
        {actor_watch::in_time, actor_watch::budgets, actor_watch::sent_once, actor_watch::consistent})
-    if (!is_own_check(actor_watch::rules[rule].name))
-      to.checks.push_back({actor_watch::rules[rule].name, actor_watch::rules[rule].says,
-                           [rule] { return std::make_unique<watched_check>(rule); }, false});
+    to.checks.push_back({actor_watch::rules[rule].name, actor_watch::rules[rule].says,
+                         [rule] { return std::make_unique<watched_check>(rule); }, false});
   for (const auto& rule : history_rules()) {
     if (named(to.checks, rule.check->name) != nullptr)
       throw std::invalid_argument{"two checks are called " + rule.check->name + " (rename yours)"};

@@ -16,8 +16,6 @@ namespace {
 /// The sorts of unusual values that a run sends. One sort can hide what another would find: after an extreme
 /// deposit, no payment overdraws the account. So three of four runs do without one sort.
 struct unusual_values {
-  /// Seed 1 has no unusual strings: tests/compat plays it with the bank of 0.3.0, which fails on an empty
-  /// key.
   explicit unusual_values(std::uint64_t seed)
     : strings(seed % 4 != 1), extremes(seed % 4 != 2), omissions(seed % 4 != 3) {}
 
