@@ -86,6 +86,7 @@ expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node:
   context.traces = on.traces();
   context.actors = on.names();
   std::unique_ptr<assembly> made{new assembly{std::move(context), std::move(identity)}};
+  made->config_ = config;
   made->data_ = std::move(data);
   if (auto opened = made->open_store(config, all); !opened)
     return unexpected(opened.error());
@@ -255,6 +256,10 @@ void assembly::start_tree(const node::options& with, std::vector<running_service
   parts.peers.unit = unit_;
   parts.peers.network_id = config.network;
   parts.peers.local_networks = networks_of("peers.local_networks", config.local_networks).value();
+  // With a token, the API does not take a user's word either.
+  parts.peers.trusted_users = config.trust_local_users   ? peer::local_users::all
+                              : config.api_token.empty() ? peer::local_users::own
+                                                         : peer::local_users::none;
   parts.peers.introduce = config.introductions;
   parts.peers.connections_low = config.connections_low;
   parts.peers.connections_high = config.connections_high;

@@ -28,6 +28,7 @@ public:
 
   void stop();
 
+  const node_config& config() const { return config_; }
   std::vector<multiaddr> listen_addresses() const; ///< with /p2p
   transport::socket_network& network() { return *network_; }
   expected<void, explained> set_access(const std::vector<std::string>& allow,
@@ -58,6 +59,7 @@ private:
 
   node_context context_;
   key_pair key_;
+  node_config config_;
   std::optional<store::data_directory> data_; ///< holds the directory's lock
   stored_state stored_;
   std::vector<known_peer> known_; ///< peers remembered from the last run

@@ -45,6 +45,10 @@ const peer_id& node::self() const {
   return links().self;
 }
 
+const node_config& node::config() const {
+  return impl_->parts->config();
+}
+
 std::vector<multiaddr> node::listen_addresses() const {
   return impl_->parts->listen_addresses();
 }

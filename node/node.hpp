@@ -78,6 +78,7 @@ public:
   void stop();
 
   const peer_id& self() const;
+  const node_config& config() const; ///< as it was at the start, with the data directory that is in use
   std::vector<multiaddr> listen_addresses() const; ///< including /p2p
   bool ready() const;                              ///< true unless the node was stopped or has given up
 

@@ -78,6 +78,8 @@ public:
   virtual const peer_id& remote() const = 0;
   virtual const multiaddr& remote_address() const = 0; ///< the address of the connected socket, without /p2p
   virtual direction dialled() const = 0;
+  /// Whether the peer is a process on this machine, of this process's user or of root.
+  virtual bool is_own_user() const { return false; }
 
   /// Opens a lane and proposes `protocols` in order. The handler gets opened, or closed with the reason,
   /// such as protocol_unknown.

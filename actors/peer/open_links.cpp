@@ -25,6 +25,10 @@ bool open_links::has_loopback() const {
   });
 }
 
+bool open_links::has_own_user() const {
+  return std::ranges::any_of(all, [](const auto& one) { return one.second.link->is_own_user(); });
+}
+
 bool open_links::is_pinned() const {
   return std::ranges::any_of(all, [](const auto& one) { return one.second.link->is_pinned(); });
 }

@@ -26,6 +26,8 @@ struct open_links {
   std::optional<multiaddr> reached_at() const;
   /// Whether the peer is on this machine. A relay on this machine says nothing about the peers behind it.
   bool has_loopback() const;
+  /// Whether the peer is on this machine, and runs as the user of this process or as root.
+  bool has_own_user() const;
   /// Whether a reservation or a circuit needs one of the links.
   bool is_pinned() const;
   bool has_streams() const;

@@ -42,6 +42,9 @@ struct peers_memory {
   std::uint64_t lives = 0;     ///< peer actors started so far, for their incarnations
 };
 
+/// Which users of this machine may look into the node through nodes of their own. `own` includes root.
+enum class local_users : std::uint8_t { none, own, all };
+
 struct peers_options {
   std::shared_ptr<transport::network> network;
   std::shared_ptr<network_bridge> bridge; ///< the observer that `network` was started with
@@ -66,6 +69,7 @@ struct peers_options {
   std::shared_ptr<peer_counters> counters = std::make_shared<peer_counters>();
   std::shared_ptr<peers_memory> memory = std::make_shared<peers_memory>();
   std::vector<transport::ip_network> local_networks = {}; ///< private networks that can be reached from here
+  local_users trusted_users = local_users::all;
 };
 
 constexpr std::size_t subscribers_max = 64; ///< of each kind

@@ -206,7 +206,7 @@ void peers_shell::hear(const peer_id& who, const session::established& up) {
   known.remote = up.remote;
   known.features = up.features;
   memory_.joined.insert(who);
-  tell_all(memory_.subscribers, joined{who, up.remote, up.features, on_loopback(who)});
+  tell_all(memory_.subscribers, joined{who, up.remote, up.features, is_trusted_local(who)});
   if (known.introduced && memory_.introduced.insert(who).second)
     send(self_, child_of(who), peer_order{keep_peer{}});
   introductions_.joined(who, on_loopback(who));

@@ -206,7 +206,7 @@ void peers_shell::take(const subscribe& order) {
     return;
   for (const auto& [who, peer] : peers_)
     if (peer.joined)
-      send(self_, order.who, joined{who, peer.remote, peer.features, on_loopback(who)});
+      send(self_, order.who, joined{who, peer.remote, peer.features, is_trusted_local(who)});
 }
 
 void peers_shell::take(const watch_connections& order) {

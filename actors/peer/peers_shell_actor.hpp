@@ -131,6 +131,11 @@ private:
   // Introductions.
   lane_spec introduction_lane() const;
   bool on_loopback(const peer_id& who) const { return peers_.at(who).links.has_loopback(); }
+  bool is_trusted_local(const peer_id& who) const {
+    return options_.trusted_users == local_users::all
+             ? on_loopback(who)
+             : options_.trusted_users == local_users::own && peers_.at(who).links.has_own_user();
+  }
   bool needs_no_dial(const peer_id& who) const;
   void update_location(const peer_id& who);
   void serve(introductions::tell& order);

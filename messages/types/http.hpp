@@ -49,6 +49,9 @@ struct http_request {
   /// The path as it was sent, with nothing decoded. A client sends it in place of `path` if it is not empty.
   std::string raw_path = {};
   std::string peer = {}; ///< The IP address from which the server has got the request.
+  /// The client is a process on this machine, of the server's user or of root. Only a server with
+  /// listener_options::tells_users finds that out.
+  bool is_own_user = false;
 
   /// The value of the first field of that name, or "".
   std::string_view header(std::string_view field) const { return find(headers, field); }

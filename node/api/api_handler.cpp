@@ -89,8 +89,9 @@ std::optional<http_response> scope_refusal(token_scope scope, const guarded_rout
   return std::nullopt;
 }
 
-std::optional<http_response> refusal(const http_request& asked, const api_access& access, api_guard guard,
-                                     bool has_token) {
+std::optional<http_response> refusal(const http_request& asked, const api_access& access,
+                                     const guarded_route& route, bool has_token) {
+  const auto guard = route.guard;
   if (guard == api_guard::none)
     return std::nullopt;
   const auto host = asked.header("host");
@@ -107,8 +108,15 @@ std::optional<http_response> refusal(const http_request& asked, const api_access
   // A page can ask for data without an Origin, for example as an image. A link to the node's page is fine.
   if (guard == api_guard::token && asked.header("sec-fetch-site") == "cross-site")
     return http_error(403, "other web sites may not use this API");
-  if (guard == api_guard::host || access.token.empty() || has_token)
+  if (guard == api_guard::host || has_token)
     return std::nullopt;
+  if (access.token.empty()) {
+    // Scrapers run as users of their own, and metrics have no data of the application.
+    if (asked.is_own_user || access.trusts_local_users || route.route.path == "/metrics")
+      return std::nullopt;
+    return http_error(403, "without a token, only the user of the node and root may use this API: set "
+                           "node.api_token, or admit all users of the machine with node.trust_local_users");
+  }
   auto refused = http_error(401, "wrong or missing bearer token: send the one in node.api_token");
   refused.headers = {{"WWW-Authenticate", "Bearer"}};
   return refused;
@@ -186,7 +194,7 @@ public:
     if (first == routes_.end())
       return without_route(asked, path, reply);
     const auto scope = scope_of(asked, access_);
-    if (auto refused = refusal(asked, access_, first->guard, scope != token_scope::unknown))
+    if (auto refused = refusal(asked, access_, *first, scope != token_scope::unknown))
       return reply(std::move(*refused));
     std::string methods;
     for (auto one = first; one != routes_.end() && one->route.path == first->route.path; ++one) {

@@ -10,7 +10,7 @@ namespace troupe {
 enum class api_guard : std::uint8_t {
   none, ///< for probes
   host, ///< that no foreign web site sends the request
-  token ///< and the token, if there is one
+  token ///< and the token, if there is one, or else the user
 };
 
 struct guarded_route {
@@ -21,10 +21,11 @@ struct guarded_route {
 
 struct api_access {
   std::string host;  ///< the configured one, which requests may name besides localhost and IP addresses
-  std::string token; ///< empty: none is needed
+  std::string token; ///< empty: the user of the client decides
   std::string read_token = {}; ///< empty: there is none
   std::string call_token = {}; ///< empty: there is none
   bool has_tls = false;
+  bool trusts_local_users = false; ///< Without a token, it admits others than this user and root.
 };
 
 /// Whether `added` would get requests that `earlier` serves without it.

@@ -325,8 +325,10 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
   }
   auto how = threads_for(*nodes.front(), routes);
   how.certificate = *certificate;
+  how.tells_users = with.token.empty();
   const auto handler =
-    api_handler(std::move(routes), {at->host, with.token, with.read_token, with.call_token, at->is_tls});
+    api_handler(std::move(routes), {at->host, with.token, with.read_token, with.call_token, at->is_tls,
+                                    nodes.front()->config().trust_local_users});
   const auto limits = limits_for(*nodes.front());
   auto server = http_server::listen(at->host, at->port, handler, limits, counted, how);
   if (!server && any)

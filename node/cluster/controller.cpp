@@ -102,12 +102,14 @@ expected<void, explained> controller::impl::serve_api(const options& with, const
     at->is_tls ? transport::server_certificate::load(config.api_certificate, config.api_key, warn) : nullptr;
   if (!certificate)
     return unexpected(certificate.error());
-  const auto handler = api_handler(std::move(served), {at->host, config.api_token, config.api_read_token,
-                                                       config.api_call_token, at->is_tls});
+  const auto handler =
+    api_handler(std::move(served), {at->host, config.api_token, config.api_read_token, config.api_call_token,
+                                    at->is_tls, config.trust_local_users});
   const auto counted = std::make_shared<transport::http_counters>();
-  auto listening = http_server::listen(at->host, at->port, handler, {}, counted, {*certificate});
+  const transport::listener_options how{.certificate = *certificate, .tells_users = true};
+  auto listening = http_server::listen(at->host, at->port, handler, {}, counted, how);
   if (!listening && any)
-    listening = http_server::listen(at->host, 0, handler, {}, counted, {*certificate});
+    listening = http_server::listen(at->host, 0, handler, {}, counted, how);
   if (!listening)
     return unexpected(listening.error());
   server = std::move(*listening);

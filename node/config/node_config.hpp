@@ -86,6 +86,7 @@ struct node_config {
   std::string api_certificate = {}; ///< PEM file; empty = the API has no TLS
   std::string api_key = {};         ///< PEM file
   bool api_behind_proxy = false;    ///< beyond loopback, take tokens without TLS
+  bool trust_local_users = false;   ///< admit all users of this machine, and not only this one and root
 
   /// node.in_memory: without `data`, keep actors and files in memory, and lose them at the end.
   bool in_memory = false;

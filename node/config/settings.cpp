@@ -73,6 +73,10 @@ std::vector<node_setting> http_settings() {
     {"node.api_behind_proxy",
      one("api_behind_proxy", "a proxy or the network encrypts the API, so it needs no TLS beyond loopback"),
      &node_config::api_behind_proxy},
+    {"node.trust_local_users",
+     one("trust_local_users",
+         "let all users of this machine look into the node, and use an API that has no token"),
+     &node_config::trust_local_users},
     {"node.gateway",
      one("gateway", "host:port at which browsers can read folders and feeds; off: none")
        .with_flag("HOST:PORT"),

@@ -2,6 +2,8 @@
 #include "transport/http/http_connection_asio.hpp"
 
 #include "messages/types/http_effect.hpp"
+#include "transport/address/socket_address.hpp"
+#include "transport/address/socket_owner.hpp"
 #include "transport/http/request_target.hpp"
 #include "transport/http/requested_part.hpp"
 
@@ -98,7 +100,12 @@ void http_connection::start(const https_context& tls) {
   // reader would seem to take nothing for a long time.
   static_cast<void>(::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes_max,
                                  sizeof unsent_bytes_max));
-  peer_ = socket_.remote_endpoint(ignored).address().to_string();
+  const auto remote = socket_.remote_endpoint(ignored);
+  peer_ = remote.address().to_string();
+  is_own_user_ =
+    core_->server->listener.tells_users &&
+    is_own_users_socket(socket_address{remote.data()}.endpoint(transport_kind::tcp),
+                        socket_address{socket_.local_endpoint(ignored).data()}.endpoint(transport_kind::tcp));
   if (tls)
     socket_.use_tls(tls);
   next_request();
@@ -259,6 +266,7 @@ void http_connection::header_read() {
   asked_.path = std::move(target->path);
   asked_.query = std::move(target->query);
   asked_.peer = peer_;
+  asked_.is_own_user = is_own_user_;
   asked_.name = std::move(target->name);
   asked_.raw_path = std::move(target->raw_path);
   asked_.headers.reserve(8);

@@ -91,6 +91,7 @@ private:
 
   http_socket socket_;
   std::string peer_;
+  bool is_own_user_ = false;
   boost::asio::steady_timer timer_;
   boost::asio::steady_timer backlog_timer_;
   const std::shared_ptr<http_core> core_;

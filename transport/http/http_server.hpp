@@ -61,6 +61,7 @@ struct listener_options {
   /// call back before it returns. The handlers, bodies and streams of all other requests share a lock, so
   /// they run one at a time.
   std::function<bool(const http_request&)> is_thread_safe = nullptr;
+  bool tells_users = false; ///< Sets http_request::is_own_user.
 };
 
 /// Written by the server's threads, read by any.

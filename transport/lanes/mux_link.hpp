@@ -33,6 +33,7 @@ struct link_facts {
   peer_id remote;
   multiaddr address;
   direction dialled = direction::inbound;
+  bool is_own_user = false;
 };
 
 struct link_setup {
@@ -52,6 +53,7 @@ public:
   const peer_id& remote() const override { return facts_.remote; }
   const multiaddr& remote_address() const override { return facts_.address; }
   direction dialled() const override { return facts_.dialled; }
+  bool is_own_user() const override { return facts_.is_own_user; }
   void open(std::vector<std::string> protocols, lane_handler_ptr handler) override;
   void close(transport_errc why) override;
   void probe(duration limit) override;

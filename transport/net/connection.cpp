@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "transport/net/connection.hpp"
 
+#include "transport/address/socket_owner.hpp"
+
 #include <exception>
 #include <utility>
 
@@ -24,6 +26,8 @@ std::optional<transport_error> connection::authenticated(const peer_id& remote) 
     return refusal(transport_errc::self_dial);
   if (options.may_connect && !options.may_connect(remote, facts_.address))
     return refusal(transport_errc::not_allowed);
+  if (const auto other_end = to_endpoint(facts_.address))
+    facts_.is_own_user = is_own_users_socket(*other_end, local_address().endpoint(other_end->kind));
   setup_.owner->authenticated(*this);
   const auto now = io_loop::now();
   link_ = std::make_shared<mux_link>(

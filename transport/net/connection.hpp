@@ -70,7 +70,7 @@ class connection : public std::enable_shared_from_this<connection>, public link_
 public:
   /// Begins the handshake. The connection may fail at once.
   virtual void start() = 0;
-  /// Our end of the connection. Only when its link is up.
+  /// Our end of the connection. Only once the handshake has proved who the peer is.
   virtual socket_address local_address() const = 0;
   /// Checks time limits and sends keep-alives.
   void tick(time_point now);

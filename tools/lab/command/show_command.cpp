@@ -48,7 +48,8 @@ int run(const show_command& options) {
   ::pthread_sigmask(SIG_BLOCK, &stop, nullptr); // before the server's thread begins
   const std::string host = "127.0.0.1";
   const auto server =
-    transport::http_server::listen(host, options.port, api_handler(std::move(routes), {host, ""}));
+    transport::http_server::listen(host, options.port, api_handler(std::move(routes), {host, ""}), {},
+                                   std::make_shared<transport::http_counters>(), {.tells_users = true});
   if (!server) {
     cli::complain("lab show: " + server.error().text);
     return cli::exit_failed;

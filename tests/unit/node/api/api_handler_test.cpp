@@ -18,7 +18,8 @@ guarded_route route(const std::string& path, const std::string& method = "GET",
   return {{path, serve, method}, guard};
 }
 
-http_response ask(http_request asked, const api_access& access = {}) {
+http_response ask(http_request asked, const api_access& access = {}, bool is_own_user = true) {
+  asked.is_own_user = is_own_user;
   const auto handler = api_handler(
     {route("/livez", "GET", api_guard::none), route("/page.js", "GET", api_guard::host), route("/metrics"),
      route("/api/v1/trace/*"), route("/api/v1/trace/export"), route("/api/v1/group/*/members"),
@@ -53,7 +54,7 @@ TEST_CASE("api handler: no parameter is lost by its spelling", "[unit][api]") {
     api_handler({{{.path = "/list", .serve = serve, .parameters = {"limit"}}},
                  {{.path = "/put", .serve = serve, .method = "POST", .parameters = {"pin"}}},
                  {{.path = "/own", .serve = serve}}},
-                {});
+                {.host = "", .token = "", .trusts_local_users = true});
   const auto answer = [&](const char* path, http_fields query) {
     http_response got;
     handler({"GET", path, std::move(query)}, [&](http_response response) { got = std::move(response); });
@@ -126,6 +127,22 @@ TEST_CASE("api handler: requests of other web sites are refused", "[unit][api]")
   CHECK(from("http://127.0.0.1:4080") == 200);
   for (const auto* other : {"http://evil.example", "http://127.0.0.1:8080", "http://localhost:4080", "null"})
     CHECK(from(other) == 403);
+}
+
+TEST_CASE("api handler: without a token, other users only get probes, pages and metrics", "[unit][api]") {
+  for (const auto* path : {"/livez", "/page.js", "/metrics"})
+    CHECK(ask({"GET", path}, {}, false).status == 200);
+  for (const auto* method : {"GET", "POST"}) {
+    const auto refused = ask({method, "/api/v1/snapshot"}, {}, false);
+    CHECK(refused.status == 403);
+    CHECK_THAT(refused.body, Catch::Contains("node.trust_local_users"));
+  }
+  api_access access{.host = "", .token = "", .trusts_local_users = true};
+  CHECK(ask({"POST", "/api/v1/snapshot"}, access, false).status == 200);
+  access.token = "secret";
+  CHECK(ask({"POST", "/api/v1/snapshot"}, access, true).status == 401);
+  CHECK(ask({"POST", "/api/v1/snapshot", {}, {{"authorization", "Bearer secret"}}}, access, false).status ==
+        200);
 }
 
 TEST_CASE("api handler: a token protects everything but probes and pages", "[unit][api]") {

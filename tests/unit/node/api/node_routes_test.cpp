@@ -43,7 +43,8 @@ node_sources sources(bool ready = true) {
 
 http_response ask(const node_sources& from, const std::string& path) {
   http_response got;
-  api_handler(node_routes(from), {})({"GET", path}, [&](http_response answer) { got = std::move(answer); });
+  api_handler(node_routes(from), {.host = "", .token = "", .trusts_local_users = true})(
+    {"GET", path}, [&](http_response answer) { got = std::move(answer); });
   return got;
 }
 
