@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/check"))
 import change  # noqa: E402
 import headers  # noqa: E402
 import syntax  # noqa: E402
-from history import NoHistoryError  # noqa: E402
+from change import NoHistoryError  # noqa: E402
 
 
 class WithRepository(unittest.TestCase):
@@ -108,9 +108,18 @@ class Finding(WithRepository):
             os.environ["TROUPE_BASE"] = base
             self.assertRaisesRegex(NoHistoryError, "no such commit", self.changed)
 
-    def test_an_archive_is_an_error(self):
-        self.write("archive/file")
-        self.assertRaisesRegex(NoHistoryError, "no git history", change.find, self.root / "archive")
+    def test_an_archive_has_changed_where_it_was_edited(self):
+        os.environ.pop("CI", None)
+        for name in ("kept", "edited", "build/made"):
+            self.write(f"archive/{name}")
+        archive = self.root / "archive"
+        (archive / ".gitignore").write_text("/build/\n")
+        self.assertEqual(change.find(archive).paths, set())
+        for name in ("kept", ".gitignore"):
+            os.utime(archive / name, (0, 0))
+        self.assertEqual(change.find(archive).paths, {"edited"})
+        os.environ["CI"] = "true"
+        self.assertTrue(change.find(archive).touches("kept"))
 
 
 class Choosing(WithRepository):

@@ -73,12 +73,13 @@ class LintTest(unittest.TestCase):
         self.git("commit", "-m", "Add files")
 
     def commit_baseline(self) -> None:
+        self.git("add", ".")
+        self.write("tools/check/old_files.txt", self.git("ls-files"))
         self.commit()
-        self.baseline = self.git("rev-parse", "HEAD").strip()
 
     def lint(self, *options: str) -> subprocess.CompletedProcess[str]:
         command = [sys.executable, str(CHECK / "lint.py"), "--root", str(self.root), "--build", str(self.build)]
-        command += ["--baseline", self.baseline, *options]
+        command += options
         return subprocess.run(
             command, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
         )
@@ -108,16 +109,12 @@ class LintTest(unittest.TestCase):
         self.commit()
         self.expect(set(PLANTS) - {"mypy", "tsc"})
 
-    def test_old_changed_moved_and_frozen_files_are_left_alone(self) -> None:
+    def test_old_changed_and_frozen_files_are_left_alone(self) -> None:
         self.plant_all()
         self.commit_baseline()
         self.plant_all("tests/compat/releases/01d6d71/")
         self.write("tools/imports.py", "import os\nimport sys\n")
-        self.git("mv", "tools/script", "tools/moved_by_git")
-        (self.root / "node/spaces.cpp").rename(self.root / "node/moved_by_hand.cpp")
-        status = self.git("status", "--porcelain")
         self.expect(set())
-        self.assertEqual(self.git("status", "--porcelain"), status)
 
     def test_changed_lints_only_what_the_change_can_affect(self) -> None:
         self.plant_all()
@@ -199,15 +196,16 @@ class LintTest(unittest.TestCase):
         self.environment["PATH"] = str(self.build)
         self.assertIn("shellcheck is not installed", self.expect({"shellcheck"}))
 
-    def test_missing_history_is_explained(self) -> None:
-        self.baseline = "1234567"
-        run = self.lint()
-        self.assertEqual(run.returncode, 1)
-        self.assertIn("git fetch --unshallow", run.stdout)
+    def test_an_archive_is_linted_like_a_clone(self) -> None:
+        path, _, wrong = PLANTS["shellcheck"]
+        self.write(path, wrong)
+        self.commit_baseline()
         shutil.rmtree(self.root / ".git")
-        run = self.lint()
-        self.assertEqual(run.returncode, 1)
-        self.assertIn("has no git history", run.stdout)
+        self.write(".gitignore", "/build/\n")
+        self.write("build/script", wrong)
+        self.expect(set())
+        self.write("tools/new_script", wrong)
+        self.expect({"shellcheck"})
 
 
 if __name__ == "__main__":

@@ -10,11 +10,16 @@ from dataclasses import dataclass
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from history import NoHistoryError, git  # noqa: E402
-from sources import CPP, TOKEN  # noqa: E402
+from sources import CPP, TOKEN, tracked  # noqa: E402
 
 # A fresh clone does not say which commits are new, so all commits of so many hours before HEAD count as new.
 WORK_HOURS = 6
+# Unpacking gives all files of an archive one time, or times that are close together.
+UNPACKING_S = 60
+
+
+class NoHistoryError(Exception):
+    """The checkout does not have the commit to compare with."""
 
 
 @dataclass(frozen=True)
@@ -37,13 +42,17 @@ class Change:
     def __str__(self) -> str:
         if self.base is None:
             return f"all files count as changed: {self.reason}"
-        return f"{len(self.paths)} files have changed since {self.base[:8]}, {self.reason}"
+        return f"{len(self.paths)} files have changed since {self.base[:9]}, {self.reason}"
 
 
 def code_of(text: str) -> list[str]:
     """The lines of C++ without comments and empty lines."""
     code = TOKEN.sub(lambda token: " " if token[0].startswith("/") else token[0], text)
     return [line.rstrip() for line in code.splitlines() if line.strip()]
+
+
+def git(root: Path, *arguments: str) -> str:
+    return subprocess.check_output(["git", "-c", "safe.directory=*", *arguments], cwd=root, text=True)
 
 
 def ask_git(root: Path, *arguments: str) -> str | None:
@@ -72,19 +81,29 @@ def guess(root: Path, head: str) -> Change:
     return Change(root, f"no commit is more than {WORK_HOURS} hours older than HEAD")
 
 
+def edited(root: Path) -> Change:
+    """Without a history, the files count that were written after the archive was unpacked."""
+    if os.environ.get("CI") == "true":
+        return Change(root, "continuous integration has no git history to compare with")
+    times = {path: (root / path).stat().st_mtime for path in tracked(root)}
+    unpacked = min(times.values()) + UNPACKING_S
+    paths = frozenset(path for path, written in times.items() if written > unpacked)
+    return Change(root, "as their times say", "unpacking", paths)
+
+
 def find(root: Path) -> Change:
-    """The result is only empty if TROUPE_BASE asks for that."""
+    """In a clone, the result is only empty if TROUPE_BASE asks for that."""
     head = ask_git(root, "rev-parse", "--verify", "HEAD") if (root / ".git").exists() else None
-    if not head:
-        raise NoHistoryError(f"{root} has no git history, so what has changed is unknown: use a clone, not an archive.")
     wanted = os.environ.get("TROUPE_BASE")
     if wanted == "none":
         return Change(root, "TROUPE_BASE is none")
     if wanted:
-        base = ask_git(root, "rev-parse", "--verify", "--end-of-options", f"{wanted}^{{commit}}")
+        base = head and ask_git(root, "rev-parse", "--verify", "--end-of-options", f"{wanted}^{{commit}}")
         if not base:
             raise NoHistoryError(f"TROUPE_BASE is '{wanted}', but this clone has no such commit.")
         return since(root, base, "which TROUPE_BASE names")
+    if not head:
+        return edited(root)
     change = guess(root, head)
     return change if change.paths or not change.base else Change(root, f"no file differs from {change.base[:8]}")
 

@@ -24,10 +24,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--root", type=pathlib.Path, default=pathlib.Path(__file__).resolve().parents[2])
     root = parser.parse_args().root
-    try:
-        found = findings(root, history.new_paths(root))
-    except history.NoHistoryError as error:
-        sys.exit(str(error))
+    found = findings(root, history.new_paths(root)) + history.stale_lines(root)
     for finding in found:
         print(finding)
     print(f"{len(found)} findings by {len(RULES)} rules", file=sys.stderr)

@@ -188,9 +188,9 @@ def language_of(file: Path) -> str | None:
     return next((name for program, name in INTERPRETERS.items() if re.match(rf"#!.*\b{program}\b", first_line)), None)
 
 
-def new_files(root: Path, baseline: str) -> dict[str, str | None]:
+def new_files(root: Path) -> dict[str, str | None]:
     """The files to lint, and the language of each."""
-    paths = sorted(history.new_paths(root, baseline))
+    paths = sorted(history.new_paths(root))
     return {path: language_of(root / path) for path in paths if not (root / path).is_symlink()}
 
 
@@ -222,16 +222,15 @@ def main() -> int:
     parser.add_argument("--only", nargs="+", choices=LINTERS, default=list(LINTERS), help="run only these linters")
     parser.add_argument("--format", action="store_true", help="only format the new C++ files in place")
     parser.add_argument("--root", type=Path, default=PROJECT, help="the checkout to lint")
-    parser.add_argument("--baseline", default=history.BASELINE, help="the commit whose files are old")
     arguments = parser.parse_args()
     root = arguments.root.resolve()
     try:
-        languages = new_files(root, arguments.baseline)
+        languages = new_files(root)
         if arguments.format:
             if files := [path for path, language in languages.items() if language == "c++"]:
                 run([*CLANG_FORMAT, "-i", *files], root)
             return 0
-    except (history.NoHistoryError, LintError) as error:
+    except LintError as error:
         sys.exit(str(error))
     changed = change.find_or_exit(root) if arguments.changed else None
     verdicts = []

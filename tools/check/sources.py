@@ -3,6 +3,7 @@
 import pathlib
 import re
 import subprocess
+import tempfile
 from dataclasses import dataclass, field
 
 # Fixtures break the rules on purpose, and the copies of earlier releases must stay as they are.
@@ -89,12 +90,15 @@ def blank(text):
 
 
 def tracked(root):
-    """Paths below root that git tracks, or every file when root is no checkout of its own (a fixture)."""
-    if (root / ".git").exists():
-        command = ["git", "-c", "safe.directory=*", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    """Paths below root that git tracks, or would track. An archive or a fixture gets an empty repository for that."""
+    git = ["git", "-c", "safe.directory=*"]
+    with tempfile.TemporaryDirectory() as empty:
+        if not (root / ".git").exists():
+            subprocess.run([*git, "init", "--quiet", "--bare", empty], check=True)
+            git += [f"--git-dir={empty}", "--work-tree=."]
+        command = [*git, "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
         listing = subprocess.run(command, cwd=root, check=True, stdout=subprocess.PIPE).stdout.decode()
-        return sorted({path for path in listing.split("\0") if path and (root / path).is_file()})
-    return sorted(str(path.relative_to(root)) for path in root.rglob("*") if path.is_file())
+    return sorted({path for path in listing.split("\0") if path and (root / path).is_file()})
 
 
 def load(root, new_paths=()):
