@@ -16,6 +16,7 @@ import re
 import sys
 import tempfile
 from collections.abc import Callable
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -45,6 +46,21 @@ def check_group(troupe: Path, work: Path, recorded: dict[str, Any]) -> None:
                 node.wait_until(f"read {set_text([*numbers, 1000, 1001])}")
 
 
+def check_approved(troupe: Path, work: Path, recorded: dict[str, Any]) -> None:
+    """Without a flag, the group still needs two approvals, and has kept the one that was given."""
+    with ExitStack() as stack:
+        nodes = [stack.enter_context(Node(troupe, work / "approved0"))]
+        for number in (1, 2):
+            nodes.append(stack.enter_context(Node(troupe, work / f"approved{number}", "--peer", nodes[0].address)))
+        expect([node.id for node in nodes], recorded["ids"])
+        nodes[1].wait_until("peers 3")
+        nodes[1].ask("add 1000")
+        nodes[0].wait_until(f"read {set_text([*recorded['numbers'], 1000])}")
+        expect(len(nodes[0].json("/api/v1/agreement")["members"]), 3)
+        nodes[1].ask(f"leave {nodes[2].id}")
+        eventually(lambda: expect(len(nodes[0].json("/api/v1/agreement")["members"]), 2))
+
+
 def check_cluster(troupe: Path, folder: Path, recorded: dict[str, Any]) -> None:
     renew_if_outdated(troupe, folder)
     with cluster(troupe, folder) as command:
@@ -60,6 +76,8 @@ def check_stored(troupe: Path, release: Path, work: Path) -> None:
     recorded = json.loads((release / "stored.json").read_text())
     unpack(release / "stored.tar.gz", work)
     check_group(troupe, work, recorded["group"])
+    if "approved" in recorded:
+        check_approved(troupe, work, recorded["approved"])
     for name, value in recorded.get("types", {}).items():
         with Node(troupe, work / name, "--type", name) as node:
             expect(node.ask(value["question"]), value["answer"])
@@ -106,8 +124,7 @@ def check_settings(troupe: Path, release: Path, work: Path) -> None:
     run(troupe, "config", "check", "--config", file)
     shown = json.loads(run(troupe, "config", "show", "--json", "--config", file))
     for key, value in re.findall(r"^(\S+) = (.*?)  #", file.read_text(), re.MULTILINE):
-        wanted = "off" if (key, value) == ("node.api", '""') else json.loads(value)
-        expect((key, shown[key]["value"]), (key, wanted))
+        expect((key, shown[key]["value"]), (key, json.loads(value)))
     with Node(troupe, work / "node", "--config", file) as node:
         node.ask("trust me", "add 1")
         node.wait_until("read {1}")

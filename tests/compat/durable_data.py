@@ -31,6 +31,8 @@ ACCOUNTS = [f"account/{quote(key, safe='')}" for key in ["zoë / 50%", "\0\n", "
 TILL = "account/till"
 HOUR_MS = 3_600_000
 FILE = b"a file beside the actors"
+MEMBERS = ["zoë / 50%", *(f"member {number}" for number in range(30))]
+WAITING_ORDERS = [f"order/waiting{number}" for number in range(3)]
 
 
 class Worker(DurableNode):
@@ -97,7 +99,7 @@ class Store:
 
 @contextmanager
 def postgres(work: Path) -> Iterator[Server]:
-    server = Server(work / "postgres", "-c", "fsync=off")
+    server = Server(work / "postgres")
     try:
         yield server
     finally:
@@ -194,12 +196,43 @@ def fill_rate_limiter(programs: Path, store: Store) -> dict[str, Any]:
     return {"calls": [], "woken": []}
 
 
+def fill_rooms(programs: Path, store: Store) -> dict[str, Any]:
+    """Leaves maps, logs and an index."""
+    rooms = programs / "rooms"
+    if store.is_cluster:
+        run(rooms, "cluster", "init", "--folder", store.folder, "--workers", "1")
+    with store.opened(rooms) as node:
+        for name in MEMBERS:
+            node.call("room/large/Join", {"name": name})
+            node.call("room/large/Say", {"name": name, "text": f"I am {name}"})
+        node.call("room/small/Join", {"name": "ada"})
+    if store.is_cluster:
+        shutil.rmtree(store.folder / "workers")
+    return {"calls": [], "woken": []}
+
+
+def fill_shop(programs: Path, store: Store) -> dict[str, Any]:
+    """Leaves flows that wait for an approval, and one that has ended."""
+    buy = {"item": "tea", "count": 2, "approve_within_ms": HOUR_MS}
+    with store.opened(programs / "shop", clock(FUTURE)) as node:
+        node.call("stock/tea/Restock", {"count": 100})
+        for order in [*WAITING_ORDERS, "order/paid"]:
+            expect(node.request("POST", f"{order}/Buy", buy, {"Prefer": "respond-async"})[0], 202)
+        eventually(lambda: expect(node.call("stock/tea/Count")["free"], 92))
+        node.call("order/paid/Approve")
+        eventually(lambda: expect(len(node.get("_flows")["flows"]), len(WAITING_ORDERS)))
+    return {"calls": [], "woken": []}
+
+
 FILLERS: dict[str, Callable[[Path, Store], dict[str, Any]]] = {
     "bank": fill_bank,
     "orders": fill_orders,
     "rate_limiter": fill_rate_limiter,
+    "rooms": fill_rooms,
+    "shop": fill_shop,
 }
 STORES = [*FILLERS, "bank-cluster", "bank-cluster-postgres", "orders-postgres"]
+STORES += ["rooms-cluster", "rooms-postgres", "shop-postgres"]
 
 
 def record_store(programs: Path, name: str, server: Server, work: Path) -> tuple[Store, dict[str, Any]]:
@@ -260,7 +293,29 @@ def use_rate_limiter(node: DurableNode, _: dict[str, Any]) -> None:
     expect(node.call("bucket/first/Take", {"tokens": 4}), {"left": 6})
 
 
-USES = {"bank": use_bank, "orders": use_orders, "rate_limiter": use_rate_limiter}
+def keys_by(node: DurableNode, query: str) -> list[str]:
+    return [actor["key"] for actor in node.get(query)["actors"]]
+
+
+def use_rooms(node: DurableNode, _: dict[str, Any]) -> None:
+    lines = node.call("room/large/Recent", {"count": 100})["lines"]
+    expect([line["text"] for line in lines], [f"I am {name}" for name in MEMBERS])
+    for number, name in enumerate(MEMBERS, len(MEMBERS) + 1):  # only a member may say something
+        expect(node.call("room/large/Say", {"name": name, "text": "again"})["number"], number)
+    expect(keys_by(node, "room?by=members&backward=true"), ["large", "small"])
+
+
+def use_shop(node: DurableNode, _: dict[str, Any]) -> None:
+    expect(keys_by(node, "order?by=status&is=Paid"), ["paid"])
+    expect(len(node.get("_flows")["flows"]), len(WAITING_ORDERS))
+    for order in WAITING_ORDERS:
+        node.call(f"{order}/Approve")
+    eventually(lambda: expect(node.get("_flows")["flows"], []))
+    expect(len(keys_by(node, "order?by=status&is=Paid")), len(WAITING_ORDERS) + 1)
+    expect(node.call("stock/tea/Count")["free"], 92)
+
+
+USES = {"bank": use_bank, "orders": use_orders, "rate_limiter": use_rate_limiter, "rooms": use_rooms, "shop": use_shop}
 
 
 def check_store(troupe: Path, program: Path, store: Store, recorded: dict[str, Any]) -> None:

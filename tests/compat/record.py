@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Records what a release stores and offers in releases/COMMIT (docs/reference/compatibility.md).
 
-record.py TROUPE COMMIT, where TROUPE is the program that was built from that commit. The examples bank, orders and
-rate_limiter must lie beside it.
+record.py TROUPE COMMIT, where TROUPE is the program that was built from that commit. The examples of durable actors
+must lie beside it.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import shutil
 import sys
 import tempfile
 import time
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -61,9 +62,27 @@ def record_group(troupe: Path, work: Path) -> dict[str, Any]:
     return {"ids": [first.id, second.id], "numbers": numbers, "files": files}
 
 
+def record_approved(troupe: Path, work: Path) -> dict[str, Any]:
+    """Three members under the rule `approved`. One has asked that the last one leaves, which takes two."""
+    flags = ("--group-changes", "approved")
+    with ExitStack() as stack:
+        nodes = [stack.enter_context(Node(troupe, work / "approved0", *flags))]
+        for number in (1, 2):
+            nodes.append(stack.enter_context(Node(troupe, work / f"approved{number}", *flags, "--peer", nodes[0].address)))
+        for node in nodes:
+            node.wait_until("peers 3")
+            node.ask(*(f"trust {founder.id}" for founder in nodes))
+        nodes[0].ask("add 5", f"leave {nodes[2].id}")
+        for node in nodes:
+            node.wait_until("read {5}")
+        time.sleep(SETTLE_S)
+        return {"ids": [node.id for node in nodes], "numbers": [5]}
+
+
 def record_type(troupe: Path, work: Path, name: str) -> dict[str, str]:
     commands, question = TYPES[name]
-    with Node(troupe, work / name, "--type", name, "--config", checkpoint_every(2, work)) as node:
+    flags = ["--type", name, *(["--opening-balance", "100"] if name == "at2" else [])]
+    with Node(troupe, work / name, *flags, "--config", checkpoint_every(2, work)) as node:
         node.ask("trust me")
         expect(node.ask(*commands), "")
         time.sleep(SETTLE_S)
@@ -87,6 +106,7 @@ def record_cluster(troupe: Path, folder: Path) -> dict[str, Any]:
 def record_stored(troupe: Path, release: Path, work: Path) -> None:
     recorded = {
         "group": record_group(troupe, work),
+        "approved": record_approved(troupe, work),
         "types": {name: record_type(troupe, work, name) for name in TYPES},
         "cluster": record_cluster(troupe, work / "cluster"),
     }

@@ -33,9 +33,9 @@ def main() -> None:
         wrapper = Path(work, "troupe")
         wrapper.write_text(WRAPPER.format(troupe=troupe))
         wrapper.chmod(0o700)
-        check = [sys.executable, "-B", HERE / "check.py", "surface", wrapper, HERE / "releases/01d6d71"]
+        check = [sys.executable, "-B", HERE / "check.py", "surface", wrapper, HERE / "releases/451e352"]
         done = subprocess.run(check, capture_output=True, text=True, check=False)
-    expect(done.stderr.splitlines()[-2:], ["AssertionError: gone since 01d6d71:", "flag node --no-repl"])
+    expect(done.stderr.splitlines()[-2:], ["AssertionError: gone since 451e352:", "flag node --no-repl"])
     expect(done.returncode, 1)
 
 
