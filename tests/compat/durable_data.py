@@ -30,7 +30,7 @@ from workers import Server  # noqa: E402
 ACCOUNTS = [f"account/{quote(key, safe='')}" for key in ["zoë / 50%", "\0\n", "k" * 256, *map(str, range(37))]]
 TILL = "account/till"
 HOUR_MS = 3_600_000
-FILE = b"a file beside the actors"
+FILE = b"a file beside the actors"  # in the record of 0.3.0, whose bank had all services
 MEMBERS = ["zoë / 50%", *(f"member {number}" for number in range(30))]
 WAITING_ORDERS = [f"order/waiting{number}" for number in range(3)]
 
@@ -134,22 +134,14 @@ def remembered(node: DurableNode, path: str, body: dict[str, Any]) -> list[Any]:
 
 
 def fill_bank(programs: Path, store: Store) -> dict[str, Any]:
-    bank, recorded = programs / "bank", {}
+    bank = programs / "bank"
     if store.is_cluster:
-        troupe = bank.with_name("troupe")  # the bank may refuse to list whole nodes
-        run(*clock(FUTURE), troupe, "cluster", "init", "--folder", store.folder, "--workers", "1", "--nodes", "1")
+        run(*clock(FUTURE), bank, "cluster", "init", "--folder", store.folder, "--workers", "1")
     with store.opened(bank, clock(FUTURE)) as node:
         for number, account in enumerate(ACCOUNTS):
             node.call(f"{account}/Deposit", {"amount": 1000 + number})
         calls = [remembered(node, "account/early/Deposit", {"amount": 2**62})]
         calls.append(remembered(node, "account/early/Pay", {"to": "till", "amount": -1}))
-        if store.is_cluster:
-            eventually(lambda: expect(node.get("/api/v1/cluster")["nodes"][0]["state"], "running"))
-            recorded["node"] = node.get("/api/v1/cluster")["nodes"][0]["peer"]
-        else:
-            node.ask("trust me", "add 7")
-            node.wait_until("read {7}")
-            recorded["files"] = node.put_files(FILE)
         node.stop()  # the embedded store makes a checkpoint, so all that follows is only in its journal
     # The store in a cluster's folder has the ends of its leases, and these must have passed.
     shift = PAST if store.is_cluster and not store.url else FUTURE
@@ -169,7 +161,7 @@ def fill_bank(programs: Path, store: Store) -> dict[str, Any]:
     if store.is_cluster:
         run(bank, "cluster", "renew", "--folder", store.folder)  # for the real date
         shutil.rmtree(store.folder / "workers")  # ports and process ids of this machine
-    return recorded | {"calls": calls, "woken": [TILL]}
+    return {"calls": calls, "woken": [TILL]}
 
 
 def fill_orders(programs: Path, store: Store) -> dict[str, Any]:
@@ -185,7 +177,8 @@ def fill_orders(programs: Path, store: Store) -> dict[str, Any]:
         node.call("order/charging/Place", {"cents": 3})
         node.stop()
     with store.opened(orders, clock(PAST)) as node:
-        node.call("order/overdue/Place", {"cents": 2, "pay_within_ms": HOUR_MS})
+        # The clock has stepped back, so a timer counts the time for which the node runs.
+        node.call("order/overdue/Place", {"cents": 2, "pay_within_ms": 2_000})
         node.call("order/charging/Pay", {"card": "flaky"})  # the task fails twice, and needs 750 ms
     return {"calls": calls, "woken": ["order/overdue", "order/charging"]}
 

@@ -60,6 +60,7 @@ def record_cheat(troupe: Path, witness_folder: Path, work: Path) -> str:
         insure = ("put", "--overlay", "--insure", "30d", "--copies", "0", "--api", cheat.api)
         policy.write_text(run(troupe, *insure, typed="soon lost"))
     shutil.rmtree(folder / "chunks")
+    (folder / "identity.key.insurer").unlink()  # so that it starts without its chunks
     with start(troupe, folder, ids) as cheat, start(troupe, witness_folder, ids, "--peer", cheat.address) as witness:
         eventually(lambda: expect(witness.json("/api/v1/overlay")["connected"], 1))
         witness.http("/api/v1/insurance/challenges", policy.read_bytes())

@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# Each folder is a program of its own (README.md). To build them with an installed troupe: cmake -S examples -B build
+cmake_minimum_required(VERSION 3.25)
+project(troupe_examples LANGUAGES CXX)
+if(NOT TARGET troupe::node)
+  find_package(troupe REQUIRED)
+endif()
+
+add_custom_target(examples_built)
+file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/main.cpp)
+foreach(source ${sources})
+  get_filename_component(folder ${source} DIRECTORY)
+  get_filename_component(name ${folder} NAME)
+  add_executable(${name} ${source})
+  target_link_libraries(${name} PRIVATE troupe::node)
+  target_include_directories(${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+  add_dependencies(examples_built ${name})
+endforeach()
+
+foreach(name bank rate_limiter orders rooms shop) # durable actors
+  add_subdirectory(${name})
+  add_dependencies(examples_built ${name})
+endforeach()
+
+enable_testing()
+foreach(scenario bank/partitions orders/crashes)
+  get_filename_component(name ${scenario} DIRECTORY)
+  add_test(NAME "example: ${scenario} holds" COMMAND ${name} lab sweep ${CMAKE_CURRENT_SOURCE_DIR}/${scenario}.toml --seeds 1..20)
+  set_tests_properties("example: ${scenario} holds" PROPERTIES LABELS lab TIMEOUT 240)
+endforeach()
+add_executable(counter_test counter/counter_test.cpp)
+target_link_libraries(counter_test PRIVATE troupe::test)
+add_test(NAME "example: a counter survives crashes" COMMAND counter_test)
+set_tests_properties("example: a counter survives crashes" PROPERTIES LABELS sim TIMEOUT 240)
+add_subdirectory(protocol_under_faults)

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: BSD-3-Clause
+cmake_minimum_required(VERSION 3.25)
+project(rate_limiter LANGUAGES CXX)
+if(NOT TARGET troupe::durable_main)
+  find_package(troupe REQUIRED)
+endif()
+add_executable(rate_limiter rate_limiter.cpp)
+troupe_schema(rate_limiter rate_limiter.fbs)
+target_link_libraries(rate_limiter PRIVATE troupe::durable_main)
