@@ -2,6 +2,7 @@
 // Where the controller puts the shards, and what the workers' leases cost the store.
 #include "actors/durable/leases/lease_keeper.hpp"
 #include "actors/durable/store/memory_store.hpp"
+#include "node/version.hpp"
 
 #include <catch2/catch.hpp>
 #include <fmt/format.h>
@@ -255,6 +256,10 @@ TEST_CASE("leases: a worker releases a shard that it has without knowing", "[uni
   REQUIRE(cluster.records.claim("1", name, while_member).value().at(0).epoch != 0);
   cluster.pass(lease_term + 2s);
   CHECK(cluster.held() == 256);
+}
+
+TEST_CASE("plan: each release has a protocol of its own", "[unit][durable]") {
+  CHECK_THAT(program_version(), Catch::StartsWith("troupe 0." + std::to_string(cluster_protocol) + "."));
 }
 
 TEST_CASE("leases: a worker does not start while one of another release has a running lease",
