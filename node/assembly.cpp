@@ -12,6 +12,7 @@
 #include "node/api/event_feed.hpp"
 #include "node/config/check_config.hpp"
 #include "node/config/check_start.hpp"
+#include "node/config/default_folder.hpp"
 #include "node/config/insurer_mark.hpp"
 #include "node/config/network_settings.hpp"
 #include "node/peer_layer.hpp"
@@ -24,6 +25,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iostream>
 
 namespace troupe {
 namespace {
@@ -60,9 +62,21 @@ expected<std::vector<service>, explained> services_of(const node::options& with)
   return all;
 }
 
+void choose_folder(node::options& with) {
+  // A worker of a cluster gives its nodes the actors of its own store.
+  if (std::ranges::count(with.services, durable::service_name, &service::name) > 0 ||
+      !use_default_folder(with.config, with.kinds.empty() ? this_program().kinds : with.kinds))
+    return;
+  // Not to the log, which a program need not have.
+  std::cerr << fmt::format("{}: the data is in {} (set node.data for another folder)\n",
+                           program_invocation_short_name,
+                           std::filesystem::absolute(with.config.data).string());
+}
+
 } // namespace
 
 expected<std::unique_ptr<assembly>, explained> assembly::make(runtime& on, node::options with) {
+  choose_folder(with);
   const auto& config = with.config;
   const auto listed = services_of(with);
   if (!listed)

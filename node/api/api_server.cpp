@@ -9,6 +9,7 @@
 #include "node/api/node_routes.hpp"
 #include "node/api/openapi.hpp"
 #include "node/api/page_routes.hpp"
+#include "node/api/usual_port.hpp"
 #include "node/catalog.hpp"
 #include "node/config/check_config.hpp"
 #include "node/repl/actor_names.hpp"
@@ -29,8 +30,6 @@ namespace {
 using all_nodes = std::vector<node*>;
 using transport::http_address;
 using transport::http_server;
-
-const http_address usual_address{"127.0.0.1", 4080};
 
 std::string status_of(const node& of) {
   boost::json::object services;
@@ -172,12 +171,12 @@ http_handler traced(const node_context& by, http_handler serve, std::shared_ptr<
   };
 }
 
-/// Programs may be older than these routes, and have routes of their own in their place.
+/// A program may have routes of its own in place of these (docs/reference/http-api.md).
 bool gives_way(const api_route& route, const std::vector<api_route>& embedders) {
-  const bool is_recent =
+  const bool is_replaceable =
     route.path == "/api/v1/openapi.json" || route.path.starts_with("/api/v1/agreement") ||
     (route.method == "GET" && (route.path == "/api/v1/pubsub/*" || route.path == "/api/v1/broadcast"));
-  return is_recent &&
+  return is_replaceable &&
          std::ranges::any_of(embedders, [&](const api_route& own) { return takes_requests_of(route, own); });
 }
 
@@ -237,6 +236,8 @@ transport::http_limits limits_for(const node& host) {
 expected<std::shared_ptr<transport::server_certificate>, explained>
 checked_access(const api_server::options& with, const node_context& context) {
   node_config config;
+  config.api = with.address;
+  config.api_behind_proxy = with.is_behind_proxy;
   config.api_token = with.token;
   config.api_read_token = with.read_token;
   config.api_call_token = with.call_token;
@@ -248,6 +249,67 @@ checked_access(const api_server::options& with, const node_context& context) {
     return nullptr;
   return transport::server_certificate::load(
     with.certificate, with.key, [context](const std::string& line) { context.line(log_level::warn, line); });
+}
+
+/// A token that is set for the node must count, even if the program has not passed it on.
+void take_settings(api_server::options& with, const node_config& config) {
+  with.is_behind_proxy |= config.api_behind_proxy;
+  if (with.token.empty() && with.read_token.empty() && with.call_token.empty())
+    std::tie(with.token, with.read_token, with.call_token) =
+      std::tie(config.api_token, config.api_read_token, config.api_call_token);
+  if (with.certificate.empty() && with.key.empty())
+    std::tie(with.certificate, with.key) = std::tie(config.api_certificate, config.api_key);
+}
+
+/// Lets another worker of the cluster see that this one has the port.
+void name_cluster(std::vector<guarded_route>& routes, const std::string& cluster) {
+  auto& serve =
+    std::ranges::find(routes, "/livez", [](const auto& each) { return each.route.path; })->route.serve;
+  serve = [serve, cluster](const http_request& asked, const http_reply& reply) {
+    serve(asked, [reply, cluster](http_response answer) {
+      answer.headers.emplace_back(cluster_header, cluster);
+      reply(std::move(answer));
+    });
+  };
+}
+
+/// Commands go to the usual port. If a node with actors moved away from it, they would change another store.
+expected<void, explained> may_leave_usual_port(const node& host, const std::string& cluster) {
+  if (durable::kinds_running_on(host).empty() || (!cluster.empty() && is_usual_port_with(cluster)))
+    return {};
+  return unexpected(explained{fmt::format(
+    "another process has {}, where commands would look for these actors (stop that process, or give this "
+    "one another address with --api; 127.0.0.1:0 picks a free port)",
+    usual_api_address.text())});
+}
+
+/// Returns all routes of the API, before any of them is traced or refused.
+std::vector<guarded_route> collect_routes(const node_sources& sources, node& host,
+                                          api_server::options& with) {
+  auto routes = node_routes(sources);
+  if (!with.cluster.empty())
+    name_cluster(routes, with.cluster);
+  for (const auto& one : host.services())
+    for (auto each : one.parts.routes) {
+      each.path = fmt::format("/api/v1/{}{}", one.name, each.path);
+      routes.push_back({std::move(each)});
+    }
+  if (durable::runs_kinds_in_cluster(host))
+    serve_cuts_as_snapshots(routes);
+  const auto document = std::make_shared<std::string>();
+  routes.push_back({{"/api/v1/openapi.json", [document](const http_request&, const http_reply& reply) {
+                       reply(json_response(*document));
+                     }}});
+  std::erase_if(routes, [&](const guarded_route& one) { return gives_way(one.route, with.routes); });
+  for (auto& each : with.routes)
+    routes.push_back({.route = std::move(each), .is_embedders = true});
+  if (const auto further = linked_catalog().further_routes)
+    for (auto& group : further(host))
+      add_unless_taken(routes, group.prefix, std::move(group.routes));
+  for (auto& each : page_routes(with.front_page))
+    routes.push_back(std::move(each));
+  *document = openapi_document(routes, durable::kinds_running_on(host), !with.token.empty());
+  return routes;
 }
 
 } // namespace
@@ -266,19 +328,18 @@ api_server::options api_server::options_of(const node_config& config) {
           .read_token = config.api_read_token,
           .call_token = config.api_call_token,
           .certificate = config.api_certificate,
-          .key = config.api_key};
+          .key = config.api_key,
+          .is_behind_proxy = config.api_behind_proxy};
 }
 
 expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shared, std::vector<node*> nodes,
                                                                    options with) {
   const bool any = with.address == "auto";
   auto at =
-    any ? expected<http_address, explained>{usual_address} : transport::parse_http_address(with.address);
+    any ? expected<http_address, explained>{usual_api_address} : transport::parse_http_address(with.address);
   if (!at)
     return unexpected(at.error());
-  if (!at->loopback() && with.token.empty())
-    return unexpected(
-      explained{fmt::format("the API on {} needs a token: set node.api_token", with.address)});
+  take_settings(with, nodes.front()->config());
   const auto certificate = checked_access(with, nodes.front()->links().context.named("api"));
   if (!certificate)
     return unexpected(certificate.error());
@@ -288,27 +349,7 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
   auto sources = sources_of(shared, nodes, counted);
   if (with.ready)
     sources.ready = [of_nodes = sources.ready, further = with.ready] { return of_nodes() && further(); };
-  auto routes = node_routes(sources);
-  for (const auto& one : nodes.front()->services())
-    for (auto each : one.parts.routes) {
-      each.path = fmt::format("/api/v1/{}{}", one.name, each.path);
-      routes.push_back({std::move(each)});
-    }
-  if (durable::runs_kinds_in_cluster(*nodes.front()))
-    serve_cuts_as_snapshots(routes);
-  const auto document = std::make_shared<std::string>();
-  routes.push_back({{"/api/v1/openapi.json", [document](const http_request&, const http_reply& reply) {
-                       reply(json_response(*document));
-                     }}});
-  std::erase_if(routes, [&](const guarded_route& one) { return gives_way(one.route, with.routes); });
-  for (auto& each : with.routes)
-    routes.push_back({.route = std::move(each), .is_embedders = true});
-  if (const auto further = linked_catalog().further_routes)
-    for (auto& group : further(*nodes.front()))
-      add_unless_taken(routes, group.prefix, std::move(group.routes));
-  for (auto& each : page_routes(with.front_page))
-    routes.push_back(std::move(each));
-  *document = openapi_document(routes, durable::kinds_running_on(*nodes.front()), !with.token.empty());
+  auto routes = collect_routes(sources, *nodes.front(), with);
   for (auto& guarded : routes) {
     auto& route = guarded.route;
     if (route.stores && !with.cannot_store.empty())
@@ -332,7 +373,9 @@ expected<std::unique_ptr<api_server>, explained> api_server::start(runtime& shar
   const auto limits = limits_for(*nodes.front());
   auto server = http_server::listen(at->host, at->port, handler, limits, counted, how);
   if (!server && any)
-    server = http_server::listen(at->host, 0, handler, limits, counted, how);
+    server = may_leave_usual_port(*nodes.front(), with.cluster).and_then([&] {
+      return http_server::listen(at->host, 0, handler, limits, counted, how);
+    });
   if (!server)
     return unexpected(server.error());
   at->port = (*server)->port();

@@ -10,9 +10,11 @@ namespace troupe {
 class api_server {
 public:
   struct options {
-    /// `host:port`, or "auto": 127.0.0.1:4080, or a free port if that is taken.
+    /// `host:port`, or "auto": 127.0.0.1:4080. If that is taken, a node without durable actors takes a free
+    /// port.
     std::string address = "auto";
-    std::string token = {};             ///< required unless the address is on loopback
+    /// Required unless the address is on loopback. If it is empty, the tokens of the first node count.
+    std::string token = {};
     std::vector<api_route> routes = {}; ///< in addition to those of the nodes; with full paths
     std::function<bool()> ready = nullptr; ///< a further condition of /readyz; it must not block
     std::string front_page = "/";          ///< the file of the web page that is shown first
@@ -24,6 +26,8 @@ public:
     /// With these two PEM files, the API speaks only TLS. They may be replaced while it runs.
     std::string certificate = {};
     std::string key = {};
+    bool is_behind_proxy = false; ///< Beyond loopback, the API takes tokens without TLS.
+    std::string cluster = {};     ///< The id of the cluster whose actors this API serves, if there is one.
   };
 
   /// Returns the address, the tokens and the files for TLS that the settings name.

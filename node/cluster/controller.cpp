@@ -5,6 +5,7 @@
 #include "actors/store/posix_file.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/api/page_routes.hpp"
+#include "node/api/usual_port.hpp"
 #include "node/cluster/cluster_routes.hpp"
 #include "node/cluster/controller_actor.hpp"
 #include "node/cluster/folder_probe.hpp"
@@ -23,8 +24,6 @@ namespace {
 
 using transport::http_server;
 
-const http_address usual_api{"127.0.0.1", 4080};
-
 /// Two controllers would take the workers' nodes from each other.
 expected<store::unique_fd, explained> lock_cluster(const std::filesystem::path& folder) {
   const auto path = folder / "controller.lock";
@@ -38,8 +37,7 @@ expected<store::unique_fd, explained> lock_cluster(const std::filesystem::path& 
       : fmt::format("{} cannot be locked: {}", path.string(), store::error_text(why))});
 }
 
-/// The controller takes the settings of the workers' API. It ignores node.api_token if that is the only one,
-/// as scripts for earlier releases send it no token.
+/// The controller takes the settings of the workers' API.
 expected<node_config, explained> controller_settings(const std::filesystem::path& folder) {
   config_sources from;
   if (const auto file = folder / "node.toml"; std::filesystem::exists(file))
@@ -48,10 +46,7 @@ expected<node_config, explained> controller_settings(const std::filesystem::path
   auto loaded = load_config(from);
   if (!loaded)
     return unexpected(loaded.error().front());
-  auto& config = loaded->config;
-  if (config.api_read_token.empty() && config.api_call_token.empty() && config.api_certificate.empty())
-    config.api_token.clear();
-  return std::move(config);
+  return std::move(loaded->config);
 }
 
 } // namespace
@@ -83,7 +78,8 @@ struct controller::impl {
 
 expected<void, explained> controller::impl::serve_api(const options& with, const node_context& context) {
   const bool any = with.api == "auto";
-  auto at = any ? expected<http_address, explained>{usual_api} : transport::parse_http_address(with.api);
+  auto at =
+    any ? expected<http_address, explained>{usual_api_address} : transport::parse_http_address(with.api);
   if (!at)
     return unexpected(at.error());
   if (!at->loopback())

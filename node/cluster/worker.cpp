@@ -189,6 +189,11 @@ expected<void, explained> worker::impl::start_own_node(runtime& on, const node_c
     options.services.push_back(durable::clustered_service(
       with.kinds.value_or(this_program().kinds),
       {{with.name, 0, address, host_name(), machine_id()}, door, *records, changed, *expects}));
+  } else if (const auto of_program = std::ranges::find(services(), durable::service_name, &service::name);
+             of_program != services().end()) {
+    // Without a store, the worker's own node could keep no actor.
+    options.services.push_back(
+      {of_program->name, of_program->settings, [](auto&&...) { return std::optional<service_parts>{}; }});
   }
   return node::start(on, std::move(options)).map([&](std::unique_ptr<node> started) {
     own = std::move(started);
@@ -329,6 +334,7 @@ expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options 
     serving.ready = answer_probe;
     serving.front_page = cluster_page_path;
     serving.cannot_store = keeps_no_files;
+    serving.cluster = parts.through->cluster();
     auto api = api_server::start(on, {parts.own.get()}, std::move(serving));
     if (!api)
       return unexpected(api.error());

@@ -87,10 +87,19 @@ std::vector<listening_place> listening_places(const node_config& config) {
 
 std::vector<std::pair<const char*, std::string>> api_access_mistakes(const node_config& config) {
   std::vector<std::pair<const char*, std::string>> mistakes;
+  if (const auto at = transport::parse_http_address(config.api); at && !at->loopback()) {
+    if (config.api_token.empty())
+      mistakes.emplace_back("node.api",
+                            "is not a loopback address: set node.api_token, or listen on 127.0.0.1");
+    else if (config.api_certificate.empty() && !config.api_behind_proxy)
+      mistakes.emplace_back("node.api",
+                            "is not a loopback address, so its tokens need TLS: set node.api_certificate and "
+                            "node.api_key, or node.api_behind_proxy if a proxy or the network encrypts");
+  }
   for (const auto& [key, token] : {std::pair{"node.api_read_token", config.api_read_token},
                                    {"node.api_call_token", config.api_call_token}}) {
     if (!token.empty() && config.api_token.empty())
-      mistakes.emplace_back(key, "needs node.api_token: without it, everybody may do everything");
+      mistakes.emplace_back(key, "needs node.api_token: without it, the API checks no token");
     else if (!token.empty() && token == config.api_token)
       mistakes.emplace_back(key, "must differ from node.api_token");
   }
@@ -124,6 +133,8 @@ std::vector<explained> check_config(const loaded_config& loaded) {
   if (config.connections_low > config.connections_high)
     complain("peers.connections_low",
              "is above peers.connections_high: peers would be dialled and closed again");
+  if (config.in_memory && !config.data.empty())
+    complain("node.in_memory", "contradicts node.data: leave one of them out");
   if (config.network.empty() || config.network.size() > 64)
     complain("node.network", "must have 1 to 64 bytes");
   for (const auto& [key, what] : api_access_mistakes(config))
@@ -133,8 +144,6 @@ std::vector<explained> check_config(const loaded_config& loaded) {
   } else if (config.api != "auto" && config.api != "off") {
     if (const auto at = transport::parse_http_address(config.api); !at)
       complain("node.api", at.error().text);
-    else if (!at->loopback() && config.api_token.empty())
-      complain("node.api", "is not a loopback address: set node.api_token, or listen on 127.0.0.1");
   }
   if (const auto at = transport::parse_http_address(config.gateway);
       !at && config.gateway != "off" && !config.gateway.empty())

@@ -35,7 +35,9 @@ std::vector<node_setting> node_settings() {
     {"node.relay", one("relay", "carry connections for nodes that nobody can dial").with_flag("-"),
      &node_config::relay},
     {"node.data",
-     one("data", "data directory; empty: use a new key and store nothing").with_flag("DIR").as_path(),
+     one("data", "data directory; empty: PROGRAM-data with stored kinds, or else a new key and no storage")
+       .with_flag("DIR")
+       .as_path(),
      &node_config::data},
     {"node.in_memory",
      one("in_memory", "without a data directory, keep actors and files in memory, and lose them at the end")
@@ -57,7 +59,9 @@ std::vector<node_setting> node_settings() {
 std::vector<node_setting> http_settings() {
   return {
     {"node.api",
-     one("api", "host:port of the HTTP API; auto: 127.0.0.1:4080, or a free port if that is taken; off: none")
+     one("api", "host:port of the HTTP API; auto: 127.0.0.1:4080, or without durable actors a free port if "
+                "that is taken; "
+                "off: none")
        .with_flag("HOST:PORT"),
      &node_config::api},
     {"node.api_token", one("api_token", "bearer token of the API").as_secret(), &node_config::api_token},

@@ -64,8 +64,6 @@ expected<std::unique_ptr<public_port>, explained> public_port::start(const servi
     with->key.empty() ? nullptr : transport::server_certificate::load(with->certificate, with->key, warn);
   if (!certificate)
     return failed("cannot start: " + certificate.error().text);
-  if (!*certificate && !at.loopback() && !with->behind_proxy)
-    warn("the public port has no certificate, so tokens travel as plain text");
   if (open_routes(durable::kinds_running_on(node), hooks).empty())
     warn("no actor can be called on the public port, as no kind has `opens`");
 

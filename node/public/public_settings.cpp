@@ -43,7 +43,8 @@ expected<void, explained> check_public_section(const section_values& values) {
   const auto wrong = [](const std::string& why) { return unexpected(explained{"public." + why}); };
   if (!with.is_on())
     return {};
-  if (const auto at = transport::parse_http_address(with.listen); !at)
+  const auto at = transport::parse_http_address(with.listen);
+  if (!at)
     return wrong("listen: " + at.error().text);
   if (with.certificate.empty() != with.key.empty())
     return wrong("certificate and public.key are needed together");
@@ -64,6 +65,10 @@ expected<void, explained> check_public_section(const section_values& values) {
                              with.keys.empty()            ? "keys"
                              : with.tokens.issuer.empty() ? "issuer"
                                                           : "audience"));
+  if (!with.keys.empty() && !at->loopback() && with.key.empty() && !with.behind_proxy)
+    return wrong(
+      "listen is not a loopback address, so tokens need TLS: set public.certificate and public.key, "
+      "or public.behind_proxy if a proxy ends TLS");
   if (const auto usable = check_key_source(with.keys); !usable)
     return wrong("keys: " + usable.error().text);
   return with.site.empty() ? expected<void, explained>{} : check_site(with);
@@ -113,8 +118,7 @@ void add_public_section(std::vector<service>& to) {
     setting{"blocked", "subjects that get 403, and addresses whose callers without a token do",
             std::vector<std::string>{}}
       .as_path(),
-    setting{"behind_proxy", "tell callers without a token apart by the last address in X-Forwarded-For",
-            false},
+    setting{"behind_proxy", "a proxy ends TLS, and adds the caller's address to X-Forwarded-For", false},
     setting{"shares_port", "let several workers of one machine listen on this port", false},
     setting{"calls_s", "requests a second of one subject; a burst may have 5 times as many", number{200}}
       .range(1, 1'000'000'000),

@@ -107,17 +107,20 @@ class Machine:
         except OSError as failure:
             raise AssertionError(f"{failure}\n{self.log.read_text()}") from failure
 
-    def wait_for(self, path: str, status: int = 200, port: int = 4080, token: str = "") -> None:
+    def wait_for(self, path: str, status: int = 200, port: int = 4080, token: str = "", scheme: str = "HTTP") -> None:
         login = {"Authorization": f"Bearer {token}"} if token else {}
-        connection = http.client.HTTPConnection(self.address, port, timeout=PATIENCE_S)
+        plain = http.client.HTTPConnection(self.address, port, timeout=PATIENCE_S)
+        connection = self.secure(port) if scheme == "HTTPS" else plain
         eventually(lambda: expect(self.exchange(connection, "GET", path, None, login)[0], status))
 
-    def public(self, port: int, *request: Any) -> bytes:
+    def secure(self, port: int) -> http.client.HTTPConnection:
         """Trusts only the newest certificate."""
         trust = ssl.create_default_context(cafile=self.case.tls / "tls.crt")
         trust.check_hostname = False
-        connection = http.client.HTTPSConnection(self.address, port, timeout=PATIENCE_S, context=trust)
-        status, body = self.exchange(connection, *request)
+        return http.client.HTTPSConnection(self.address, port, timeout=PATIENCE_S, context=trust)
+
+    def public(self, port: int, *request: Any) -> bytes:
+        status, body = self.exchange(self.secure(port), *request)
         assert status == 200, (status, body)
         return body
 
@@ -230,7 +233,7 @@ class Kubernetes(Case):
 
     def probe(self, pod: Machine, kind: str, status: int = 200) -> None:
         request = self.container[f"{kind}Probe"]["httpGet"]
-        pod.wait_for(request["path"], status, self.ports[request["port"]])
+        pod.wait_for(request["path"], status, self.ports[request["port"]], scheme=request["scheme"])
 
     def test_the_pods_form_a_cluster_and_know_their_store(self) -> None:
         public = self.ports[self.service["spec"]["ports"][0]["targetPort"]]
@@ -239,8 +242,8 @@ class Kubernetes(Case):
             for kind in ("startup", "readiness", "liveness"):
                 self.probe(pod, kind)
             expect(pod.chat(public), number)
-            pod.wait_for("/metrics", 401)
-            pod.wait_for("/metrics", token=(self.folder / "read.token").read_text())
+            pod.wait_for("/metrics", 401, scheme="HTTPS")
+            pod.wait_for("/metrics", token=(self.folder / "read.token").read_text(), scheme="HTTPS")
         first = pods[0]
         status = first.local(values(GUIDE, "kubectl exec rooms-0 -- rooms ")[0]).split()
         store = f"TROUPE_DURABLE_STORE={first.variables['TROUPE_DURABLE_STORE']}"

@@ -4,6 +4,7 @@
 #include "actors/durable/leases/lease_job.hpp"
 #include "actors/durable/store/postgres_store.hpp"
 #include "node/cluster/cluster_file.hpp"
+#include "node/cluster/folder_probe.hpp"
 #include "node/cluster/worker.hpp"
 #include "node/program.hpp"
 #include "tools/process/machine_clock.hpp"
@@ -105,21 +106,27 @@ std::vector<json::object> read_worker_files(const cluster_options& options) {
   return all;
 }
 
-/// A controller on this machine takes orders without a certificate, as in earlier releases. Nothing if none
-/// answers, or if it wants TLS or a token.
-std::optional<expected<json::object, explained>> cluster_line::ask_by_http(const std::string& order,
-                                                                           const std::string& subject) const {
-  const auto at = find_controller(options_);
-  if (!at || !options_.join.empty() || at->host != cluster::host_name())
-    return std::nullopt;
-  const auto status = ask_node({at->api, {}, false}, "GET", "/cluster").and_then(object_in);
-  const auto known = cluster::read_cluster_file(options_.folder);
-  if (!status || !known || !status->contains("cluster") || text_in(*status, "cluster") != known->id)
-    return std::nullopt; // another program may have the port by now
-  if (order == "status")
-    return status;
-  const auto path = subject.empty() ? "/cluster/" + order : fmt::format("/cluster/{}/{}", order, subject);
-  return ask_node({at->api, {}, false}, "POST", path).and_then(object_in);
+fs::path file_of_processes(const cluster_options& options) {
+  return fs::path{options.folder} / "processes.json";
+}
+
+std::optional<std::string> api_of_cluster(const cluster_options& options) {
+  const auto api_of = [&](const std::string& worker) {
+    const auto known = read_object(file_of_worker(options, worker));
+    return known.contains("api_url") ? text_in(known, "api_url") : "";
+  };
+  for (const auto& worker : cluster::probing_processes(options.folder))
+    if (auto url = api_of(worker); !url.empty())
+      return url;
+  const auto started = read_object(file_of_processes(options));
+  const auto is_alive = [](const json::value& each) {
+    return is_running(
+      background_process{each.at("pid").to_number<int>(), each.at("started").to_number<std::uint64_t>()});
+  };
+  if (auto url = api_of("worker-1"); !url.empty() && started.contains("processes") &&
+                                     std::ranges::any_of(started.at("processes").as_array(), is_alive))
+    return url;
+  return std::nullopt;
 }
 
 expected<std::vector<std::string>, explained> cluster_line::find_addresses() const {
@@ -182,8 +189,6 @@ cluster_line::call(const std::function<void(const cluster::client&, cluster::cli
 }
 
 expected<json::object, explained> cluster_line::ask(const std::string& order, const std::string& subject) {
-  if (auto answer = client_ ? std::nullopt : ask_by_http(order, subject))
-    return *std::move(answer);
   const auto give = [&](const cluster::client& to, const auto& done) { to.administer(order, subject, done); };
   auto answer = call(give);
   if (!answer && client_ && order == "status") // the controller may have ended just then

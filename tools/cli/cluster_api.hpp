@@ -38,6 +38,10 @@ expected<running_controller, explained> find_controller(const cluster_options& o
 /// address of its API, and the type of its store.
 std::filesystem::path file_of_worker(const cluster_options& options, const std::string& worker);
 std::vector<boost::json::object> read_worker_files(const cluster_options& options);
+/// Lists the processes that `cluster up` has started. `cluster down` removes it.
+std::filesystem::path file_of_processes(const cluster_options& options);
+/// Returns the URL of a worker's API if the cluster is up on this machine, even while that worker restarts.
+std::optional<std::string> api_of_cluster(const cluster_options& options);
 
 /// The way of a command to the controller: directly, or through any worker with a store.
 class cluster_line {
@@ -54,8 +58,6 @@ public:
   const std::vector<std::string>& addresses() const { return addresses_; }
 
 private:
-  std::optional<expected<boost::json::object, explained>> ask_by_http(const std::string& order,
-                                                                      const std::string& subject) const;
   expected<std::vector<std::string>, explained> find_addresses() const;
 
   cluster_options options_;

@@ -34,7 +34,7 @@ void add_listen(const cluster_command& to) {
   to.first->add_option("--listen", to.second->listen, "where workers and services connect to")
     ->type_name("HOST:PORT")
     ->capture_default_str();
-  to.first->add_option("--api", to.second->api, "where it serves the page; auto: port 4080, or a free one")
+  to.first->add_option("--api", to.second->api, "where it serves the page and calls; auto: port 4080")
     ->type_name("HOST:PORT")
     ->capture_default_str();
 }

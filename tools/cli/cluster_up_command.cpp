@@ -37,10 +37,6 @@ constexpr std::chrono::seconds cluster_start_limit{60};
 constexpr child_process::seconds cluster_stop_limit{20};
 constexpr std::chrono::milliseconds between_looks{50};
 
-fs::path file_of_processes(const cluster_options& options) {
-  return fs::path{options.folder} / "processes.json";
-}
-
 struct started_process {
   std::string name;
   background_process process;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/api/surroundings.hpp"
 #include "node/config/check_start.hpp"
+#include "node/config/default_folder.hpp"
 #include "node/peer_layer.hpp"
 #include "node/program.hpp"
 #include "node/public/public_settings.hpp"
@@ -40,6 +41,8 @@ expected<loaded_config, std::vector<explained>> read_settings(const config_optio
   auto sources = options.sources;
   sources.variables = environment_variables();
   auto loaded = load_config(sources);
+  if (loaded && use_default_folder(loaded->config, this_program().kinds))
+    loaded->origins["node.data"] = default_folder_origin;
   if (loaded)
     for (const auto& line : loaded->warnings)
       complain("warning: " + line);

@@ -114,8 +114,11 @@ void accept_typed_values(CLI::App& command) {
 }
 
 void add_api_options(CLI::App& command, api_options& to) {
-  command.add_option("--api", to.api, "address of the node's HTTP API; with TLS: https://HOST:PORT")
-    ->type_name("HOST:PORT")
+  command
+    .add_option("--api", to.api,
+                "the node's HTTP API; auto: the cluster that is up in ./cluster, or else 127.0.0.1:4080")
+    ->type_name("URL|HOST:PORT")
+    ->envname("TROUPE_NODE_API")
     ->capture_default_str();
   add_access_options(command, to);
 }

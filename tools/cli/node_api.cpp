@@ -7,6 +7,9 @@
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
 #include "messages/crypto/sha256.hpp"
+#include "node/api/usual_port.hpp"
+#include "node/program.hpp"
+#include "tools/cli/cluster_api.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/progress_line.hpp"
 #include "tools/process/pause.hpp"
@@ -23,11 +26,26 @@ namespace {
 
 namespace json = boost::json;
 
+/// The answer stays the same for the whole command, so that all its requests reach one node.
+const std::string& automatic_api() {
+  static const auto found =
+    (this_program().kinds.empty() ? std::nullopt : api_of_cluster({})).value_or(usual_api_address.text());
+  return found;
+}
+
+/// The variable of a node may name all addresses of this machine.
+std::string dialled_host(const std::string& host) {
+  return host == "0.0.0.0" ? "127.0.0.1" : host == "::" ? "::1" : host;
+}
+
 } // namespace
 
 expected<transport::http_address, explained> api_address_of(const api_options& options) {
   constexpr std::string_view secure = "https://";
-  auto text = typed::canonical_host_port(options.api);
+  const auto given = typed::lower_case(typed::trimmed(options.api));
+  const auto& url = given == "auto" ? automatic_api() : options.api;
+  const bool may_be_plain = typed::lower_case(typed::trimmed(url)).starts_with("http://");
+  auto text = typed::canonical_host_port(url);
   const bool is_tls = text.starts_with(secure);
   if (is_tls) {
     text.erase(0, secure.size());
@@ -38,9 +56,17 @@ expected<transport::http_address, explained> api_address_of(const api_options& o
     if (text.ends_with(']') || text.find(':') == std::string::npos)
       text += ":443";
   }
-  return transport::parse_http_address(text).map([&](const auto& at) {
-    return transport::http_address{at.host, at.port, options.token, is_tls, options.ca_file};
-  });
+  const auto parsed = transport::parse_http_address(text);
+  if (!parsed)
+    return parsed;
+  const transport::http_address at{dialled_host(parsed->host), parsed->port, options.token, is_tls,
+                                   options.ca_file};
+  if (!at.token.empty() && !at.loopback() && !is_tls && !may_be_plain)
+    return unexpected(
+      explained{fmt::format("the token would cross the network as plain text: write https://{0}, "
+                            "or http://{0} if the network encrypts it",
+                            at.text())});
+  return at;
 }
 
 std::string refusal(const http_response& answer) {

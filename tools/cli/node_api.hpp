@@ -17,7 +17,7 @@
 namespace troupe::cli {
 
 struct api_options {
-  std::string api = "127.0.0.1:4080";
+  std::string api = "auto";
   std::string token;
   bool json = false;
   std::uint64_t max_price = 0; ///< goes with each request for a file of the block store
@@ -26,7 +26,8 @@ struct api_options {
 
 constexpr auto ca_file_variable = "TROUPE_CA_FILE";
 
-/// `options.api` is HOST:PORT, http://HOST:PORT, or https://HOST with or without a port.
+/// `options.api` is "auto", HOST:PORT, http://HOST:PORT, or https://HOST with or without a port. Fails if the
+/// token would cross a network as plain text, unless the user has asked for that with http://.
 expected<transport::http_address, explained> api_address_of(const api_options& options);
 
 constexpr std::chrono::seconds answer_limit{30}; // a large export takes some seconds

@@ -6,6 +6,8 @@
 #include "actors/trace/trace_interface.hpp"
 #include "node/api/api_server.hpp"
 #include "node/api/gateway.hpp"
+#include "node/api/usual_port.hpp"
+#include "node/config/default_folder.hpp"
 #include "node/console/console.hpp"
 #include "node/program.hpp"
 #include "node/public/public_port.hpp"
@@ -142,6 +144,13 @@ void say_addresses(const std::vector<multiaddr>& addresses, const node_config& c
       fmt::format("[P2P] no --data directory: {}nothing is stored", has_key ? "" : "a fresh key, and "));
 }
 
+void say_api(const api_server& api, const node_config& config, console& out) {
+  out.say("[API] " + api.url());
+  if (config.api == "auto" && !api.url().ends_with(usual_api_address.text()))
+    out.say(fmt::format("another process has port {}, so commands only reach this node with --api {}",
+                        usual_api_address.port, api.url()));
+}
+
 /// If the database stays away, the start of the node says so.
 void wait_for_database(const node_config& config, const repl::stop_signal& stop, console& out) {
   const auto is_stopped = [&stop] {
@@ -189,7 +198,7 @@ expected<int, explained> run(const config_options& options, const node_config& c
   if (!api)
     return unexpected(api.error());
   if (*api)
-    out->say("[API] " + (*api)->url());
+    say_api(**api, config, *out);
   const signal_watch dumps{SIGUSR1, [&] {
                              trace::write_dump(running, [out](const expected<std::string, explained>& file) {
                                out->say(file ? "[TRACE] wrote " + *file : "[TRACE] " + file.error().text);
@@ -240,6 +249,9 @@ int run_node(const config_options& options) {
   const auto loaded = load_settings(options);
   if (!loaded)
     return refuse(loaded.error());
+  if (loaded->origins.at("node.data") == default_folder_origin)
+    complain(fmt::format("the data is in {} (--data names another folder, and --in-memory stores nothing)",
+                         std::filesystem::absolute(loaded->config.data).string()));
   keep_freed_memory();
   const auto code = run(options, loaded->config);
   if (code)

@@ -7,6 +7,7 @@
 #include "messages/codec/traceparent.hpp"
 #include "messages/crypto/random.hpp"
 #include "node/api/api_server.hpp"
+#include "node/config/config_loader.hpp"
 #include "node/repl/line_source.hpp"
 #include "tools/testbed/overlay_testbed.hpp"
 #include "tools/testbed/testbed.hpp"
@@ -38,6 +39,19 @@ public:
     complain(fmt::format("testbed: {}: {}", actor, line));
   }
 };
+
+/// The peers have settings of their own, but the API checks the tokens that variables set for every node.
+expected<std::unique_ptr<api_server>, explained> serve_api(runtime& shared, std::vector<node*> peers,
+                                                           const std::string& address,
+                                                           std::vector<api_route> routes = {}) {
+  const auto loaded = load_config({.file = {}, .variables = environment_variables(), .flags = {}});
+  if (!loaded)
+    return unexpected(loaded.error().front());
+  auto with = api_server::options_of(loaded->config);
+  with.address = address;
+  with.routes = std::move(routes);
+  return api_server::start(shared, std::move(peers), std::move(with));
+}
 
 double ms_since(clock::time_point begun) {
   return std::chrono::duration<double, std::milli>(clock::now() - begun).count();
@@ -113,7 +127,7 @@ private:
       return unexpected(made.error());
     bed_ = std::move(*made);
     setup_ms_ = ms_since(begun);
-    auto serving = api_server::start(bed_->shared(), bed_->peers(), {.address = options_.api});
+    auto serving = serve_api(bed_->shared(), bed_->peers(), options_.api);
     if (!serving)
       return unexpected(serving.error());
     api_ = std::move(*serving);
@@ -219,8 +233,7 @@ private:
   expected<void, explained> serve() {
     if (const auto first = bed_.add(); !first)
       return unexpected(first.error());
-    auto serving =
-      api_server::start(bed_.shared(), {&bed_.first()}, {.address = options_.api, .routes = bed_.routes()});
+    auto serving = serve_api(bed_.shared(), {&bed_.first()}, options_.api, bed_.routes());
     if (!serving)
       return unexpected(serving.error());
     api_ = std::move(*serving);

@@ -33,6 +33,7 @@ node_config testbed_config() {
   node_config made;
   made.network = "troupe-testbed";
   made.introductions = false;
+  made.in_memory = true;
   made.services["agreement.type"] = std::string{"none"};
   return made;
 }

@@ -18,6 +18,8 @@ spec:
       terminationGracePeriodSeconds: 30 # above --stop-delay and the 9 s that a call may take
       automountServiceAccountToken: false
       enableServiceLinks: false
+      hostAliases: # lets commands in a pod reach its API under the name in the certificate
+        - {ip: 127.0.0.1, hostnames: [rooms.example]}
       securityContext:
         runAsNonRoot: true
         fsGroup: 10001 # lets the user of the image read the secrets
@@ -55,6 +57,9 @@ spec:
             - name: TROUPE_NODE_API_READ_TOKEN
               valueFrom:
                 secretKeyRef: {name: rooms, key: read-token}
+            # Other pods can reach the operator's API, so its tokens need TLS.
+            - {name: TROUPE_NODE_API_CERTIFICATE, value: /etc/rooms/tls/tls.crt}
+            - {name: TROUPE_NODE_API_KEY, value: /etc/rooms/tls/tls.key}
             # Take these three from your OpenID provider. The image has the other settings of the public port.
             - {name: TROUPE_PUBLIC_ISSUER, value: "https://login.example/"}
             - {name: TROUPE_PUBLIC_AUDIENCE, value: rooms}
@@ -64,16 +69,16 @@ spec:
             - {name: api, containerPort: 4080}
             - {name: cluster, containerPort: 4100}
           startupProbe:
-            httpGet: {path: /livez, port: api}
+            httpGet: {path: /livez, port: api, scheme: HTTPS}
             periodSeconds: 2
             failureThreshold: 30
           readinessProbe:
-            httpGet: {path: /readyz, port: api}
+            httpGet: {path: /readyz, port: api, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
           livenessProbe: # slow, so that the worker's own watchdog comes first
-            httpGet: {path: /livez, port: api}
+            httpGet: {path: /livez, port: api, scheme: HTTPS}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
