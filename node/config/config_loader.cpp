@@ -6,9 +6,9 @@
 #include "messages/codec/typed_text.hpp"
 #include "node/config/check_config.hpp"
 #include "node/config/nearest_word.hpp"
+#include "node/config/toml_text.hpp"
 
 #include <fmt/format.h>
-#include <toml++/toml.h>
 
 #include <algorithm>
 #include <optional>
@@ -19,6 +19,8 @@ namespace troupe {
 namespace {
 
 constexpr std::string_view prefix = "TROUPE_";
+/// A file with more is probably the wrong one, and each hint for an unknown key takes time.
+constexpr std::size_t file_problems_max = 50;
 
 /// In pods next to a service called troupe, Kubernetes sets TROUPE_PORT, TROUPE_SERVICE_HOST,
 /// TROUPE_PORT_4001_TCP_ADDR and more; next to one called troupe-node, also TROUPE_NODE_PORT.
@@ -55,25 +57,27 @@ public:
 
 private:
   void read_file(const std::string& path) {
-    const auto text = store::read_text_file(path);
+    const auto text = store::read_text_file(path, toml_bytes_max);
     if (!text)
       return complain(path, text.error().text);
-    toml::table root;
-    try {
-      root = toml::parse(*text);
-    } catch (const toml::parse_error& error) {
-      return complain(fmt::format("{}:{}", path, error.source().begin.line),
-                      fmt::format("is not valid TOML: {}", error.description()));
-    }
-    for (const auto& [section, content] : root) {
+    const auto root = parse_toml(*text, path);
+    if (!root)
+      return problems_.push_back(root.error());
+    for (const auto& [section, content] : *root) {
+      if (problems_.size() >= file_problems_max)
+        break;
       const auto* table = content.as_table();
       if (!table) {
         unknown_key(path, section.str(), content.source().begin.line);
         continue;
       }
       for (const auto& [name, value] : *table)
-        take_file_value(path, fmt::format("{}.{}", section.str(), name.str()), value);
+        if (problems_.size() < file_problems_max)
+          take_file_value(path, fmt::format("{}.{}", section.str(), name.str()), value);
     }
+    if (problems_.size() >= file_problems_max)
+      complain(path,
+               fmt::format("was not read beyond {} mistakes: is it the right file?", file_problems_max));
   }
 
   void take_file_value(const std::string& path, const std::string& key, const toml::node& value) {

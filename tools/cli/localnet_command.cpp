@@ -3,6 +3,7 @@
 // of them are on an agreed list, so they also use the broadcast tree. Their addresses and process ids are in
 // FOLDER/localnet.json.
 #include "actors/store/key_file.hpp"
+#include "actors/store/text_file.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/process/background.hpp"
@@ -64,14 +65,14 @@ expected<void, explained> write_list(const localnet_options& options, const std:
 }
 
 expected<std::vector<local_node>, explained> read_list(const localnet_options& options) {
-  std::ifstream file{list_of(options)};
-  if (!file)
+  if (std::error_code failed; !fs::exists(list_of(options), failed))
     return unexpected(explained{
       fmt::format("there is no network in {} (start one with: troupe localnet up)", options.folder)});
-  std::stringstream text;
-  text << file.rdbuf();
+  const auto text = store::read_text_file(list_of(options).string());
+  if (!text)
+    return unexpected(explained{fmt::format("{} {}", list_of(options).string(), text.error().text)});
   try {
-    const auto whole = json::parse(text.str());
+    const auto whole = json::parse(*text);
     std::vector<local_node> all;
     for (const auto& each : whole.at("nodes").as_array()) {
       const auto& one = each.as_object();

@@ -2,6 +2,7 @@
 #include "tools/lab/scenario/scenario_loader.hpp"
 
 #include "actors/store/text_file.hpp"
+#include "node/config/toml_text.hpp"
 #include "tools/lab/scenario/scenario_fields.hpp"
 #include "tools/lab/scenario/toml/toml_reader.hpp"
 
@@ -10,10 +11,7 @@
 namespace troupe::lab {
 namespace {
 
-/// Limits the number of full stops in a line. toml++ 3.3 makes a nested table for every part of a dotted key
-/// and destroys them recursively, so a long key could overflow the stack. Valid keys have one full stop at
-/// most. With toml++'s own limit of 256 nested values, the depth stays below 8,192.
-constexpr std::size_t dotted_max = 32;
+static_assert(scenario_bytes_max == toml_bytes_max);
 
 auto bad_scenario(const std::string& file, std::string_view what) {
   return unexpected(std::vector{explained{fmt::format("{}: {}", file, what)}});
@@ -21,19 +19,6 @@ auto bad_scenario(const std::string& file, std::string_view what) {
 
 auto bad_scenario(const std::string& file, std::uint32_t line, std::string_view what) {
   return bad_scenario(fmt::format("{}:{}", file, line), what);
-}
-
-/// The first line with too many full stops, or 0.
-std::uint32_t dotted_line(std::string_view text) {
-  std::uint32_t line = 1;
-  std::size_t dots = 0;
-  for (const char c : text) {
-    dots = c == '\n' ? 0 : dots + (c == '.' ? 1 : 0);
-    if (dots > dotted_max)
-      return line;
-    line += c == '\n' ? 1 : 0;
-  }
-  return 0;
 }
 
 /// Returns an error if the file has an unsupported format version.
@@ -55,23 +40,14 @@ std::optional<problem> wrong_format(const toml::table& root) {
 } // namespace
 
 expected<scenario, std::vector<explained>> parse_scenario(std::string_view text, const std::string& file) {
-  if (text.size() > scenario_bytes_max)
-    return bad_scenario(file,
-                        fmt::format("is larger than {} bytes: is this a scenario?", scenario_bytes_max));
-  if (const auto line = dotted_line(text); line != 0)
-    return bad_scenario(file, line, fmt::format("more than {} full stops in one line: break it", dotted_max));
-  toml::table root;
-  try {
-    root = toml::parse(text);
-  } catch (const toml::parse_error& error) {
-    return bad_scenario(file, error.source().begin.line,
-                        fmt::format("is not valid TOML: {}", error.description()));
-  }
-  if (const auto wrong = wrong_format(root))
+  const auto root = parse_toml(text, file);
+  if (!root)
+    return unexpected(std::vector{root.error()});
+  if (const auto wrong = wrong_format(*root))
     return bad_scenario(file, wrong->line, wrong->text);
   scenario result;
   result.file = file;
-  toml_reader reader{root};
+  toml_reader reader{*root};
   describe(reader, result);
   const auto problems = reader.finish();
   if (problems.empty())

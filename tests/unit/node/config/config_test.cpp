@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/config/check_config.hpp"
 #include "node/config/config_loader.hpp"
+#include "node/config/toml_text.hpp"
 #include "tools/process/child_process.hpp"
 
 #include <catch2/catch.hpp>
@@ -23,6 +24,13 @@ std::string first_problem(const config_sources& from) {
   const auto loaded = load_config(from);
   REQUIRE_FALSE(loaded);
   return loaded.error().front().text;
+}
+
+std::string repeated(std::string_view part, std::size_t times) {
+  std::string all;
+  while (times-- > 0)
+    all += part;
+  return all;
 }
 
 } // namespace
@@ -50,6 +58,52 @@ TEST_CASE("config: flags override variables and variables override the file", "[
   REQUIRE(loaded->origins.at("node.log") == "--log");
   REQUIRE(loaded->origins.at("node.network") == "TROUPE_NODE_NETWORK");
   REQUIRE(loaded->origins.at("agreement.anti_entropy") == file.path + ":5");
+}
+
+TEST_CASE("config: nesting has one limit in each spelling", "[unit][config]") {
+  const auto spellings = [](std::size_t levels) {
+    const auto dots = repeated("a.", levels - 1) + "a";
+    return std::vector<std::string>{dots + ".a = 1",
+                                    repeated("'a' . ", levels) + "a = 1",
+                                    "[" + dots + "]",
+                                    "[[" + dots.substr(2) + "]]",
+                                    "a = {" + dots + " = 1}",
+                                    "a = " + repeated("[\n", levels) + repeated("]", levels),
+                                    "a = " + repeated("{b = 1, a = ", levels) + "1" + repeated("}", levels),
+                                    R"(a = {b = "\"#", c = '\', d = """x"""", e = ''''x''''', f = "", )" +
+                                      dots + " = 1}"};
+  };
+  for (const auto& text : spellings(toml_levels_max))
+    CHECK(parse_toml(text, "f").has_value());
+  for (const auto levels : {toml_levels_max + 1, std::size_t{100'000}})
+    for (const auto& text : spellings(levels)) {
+      const config_file file{"# it's a comment\n" + text};
+      CHECK_THAT(first_problem({file.path, {}, {}}), Catch::Contains("is nested more than 32 levels deep"));
+    }
+}
+
+TEST_CASE("config: strings, comments and neighbours are no nesting", "[unit][config]") {
+  const auto noise = repeated(".[{", 100);
+  for (const auto& text : {"a = \"" + noise + '"', "a = '" + noise + "'", "a = '''\n'" + noise + "'''",
+                           R"(a = """\""")" + noise + R"(""")", "# " + noise,
+                           "a = [" + repeated("[1.5], {b.c = 1}, ", 100) + "]"})
+    CHECK(parse_toml(text, "f").has_value());
+}
+
+TEST_CASE("config: a file has limits of bytes, entries and mistakes", "[unit][config]") {
+  const auto problems_with = [](const std::string& text) {
+    const config_file file{text};
+    return load_config({file.path, {}, {}}).error();
+  };
+  CHECK_THAT(problems_with(std::string(toml_bytes_max + 1, '#')).at(0).text,
+             Catch::Contains("is larger than 2097152 bytes"));
+  CHECK_THAT(problems_with(repeated("[[a]]\n", toml_entries_max)).at(0).text,
+             Catch::Contains("has more than 100000 keys"));
+  std::string keys;
+  for (int i = 0; i < 1'000; ++i)
+    keys += "key" + std::to_string(i) + " = 1\n";
+  for (const auto* section : {"", "[node]\n"})
+    CHECK(problems_with(section + keys).size() == 51);
 }
 
 TEST_CASE("config: an unknown key is an error with its line and a hint", "[unit][config]") {

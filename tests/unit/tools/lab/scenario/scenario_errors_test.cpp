@@ -314,15 +314,16 @@ TEST_CASE("scenario errors: a file has a limited size", "[unit][lab]") {
   CHECK(errors_of(text).empty());
   text += 'x';
   CHECK(parse_scenario(text, "f").error().at(0).text ==
-        "f: is larger than 2097152 bytes: is this a scenario?");
+        "f: is larger than 2097152 bytes: is it the right file?");
 }
 
 TEST_CASE("scenario errors: a key with too many parts is refused before parsing", "[unit][lab]") {
   std::string key;
   for (int i = 0; i < 500'000; ++i)
     key += "a.";
-  CHECK(errors_of(with_head(key + "a = 1\n")) == lines{"6: more than 32 full stops in one line: break it"});
-  CHECK(errors_of(with_head("# ................................\n")).empty()); // 32
+  CHECK(errors_of(with_head(key + "a = 1\n")) ==
+        lines{"6: is nested more than 32 levels deep (each bracket, brace and dot of a key is a level)"});
+  CHECK(errors_of(with_head("# " + key + "\n")).empty());
 }
 
 } // namespace scenario_errors_test
