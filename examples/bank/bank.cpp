@@ -9,6 +9,8 @@ struct account {
   bank::AccountT state;
 
   bank::AccountT on(const bank::DepositT& deposit, troupe::turn&) {
+    if (deposit.amount < 0)
+      throw troupe::refused{"the amount must not be negative"};
     if (std::abs(static_cast<double>(state.total) + static_cast<double>(deposit.amount)) > 9e18)
       throw troupe::refused{"the balance would overflow"};
     state.total += deposit.amount;

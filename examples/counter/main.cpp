@@ -34,10 +34,13 @@ std::vector<api_route> routes(const agreement::group& group) {
 
 int main(int count, char** arguments) {
   const int number = count == 2 ? std::atoi(arguments[1]) : 1;
+  if (number < 1 || number > 99) {
+    std::cerr << "usage: counter NUMBER, from 1 to 99\n";
+    return 2;
+  }
   node_config config;
   config.listen = {"/ip4/127.0.0.1/tcp/" + std::to_string(9100 + number)};
   config.data = "counter-" + std::to_string(number); // a folder, so that a restarted process knows everything
-  config.services["agreement.group_changes"] = std::string{"approved"}; // form_group gives the approvals
   if (number != 1)
     config.peers = {"127.0.0.1:9101"};
 
@@ -56,5 +59,5 @@ int main(int count, char** arguments) {
     return 1;
   }
   std::cout << (*server)->url() << "/visits" << std::endl;
-  form_group(**self, number == 1, 9101);
+  form_group(**self, number, "counter-members");
 }

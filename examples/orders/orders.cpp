@@ -48,8 +48,10 @@ struct order {
   }
 
   // A real one would call a payment service here, with task.id() as its idempotency key. It may block.
+  // It never gives up by itself: a try without an answer may have charged the card, and a refusal would let
+  // the order expire, or be paid again.
   static shop::ChargedT run(const shop::ChargeT& charge, troupe::task& task) {
-    if (charge.card == "declined" || task.failures() >= 5)
+    if (charge.card == "declined")
       throw troupe::refused{"the card could not be charged"};
     if (charge.card == "flaky" && task.failures() < 2)
       throw std::runtime_error{"the payment service does not answer"}; // so the task runs again

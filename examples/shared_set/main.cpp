@@ -57,7 +57,6 @@ int main(int count, char** arguments) {
   if (number != 1)
     config.peers = {"127.0.0.1:" + std::to_string(node_ports + 1)};
   config.data = "set-" + std::to_string(number); // a folder, so that a restarted process knows everything
-  config.services["agreement.group_changes"] = std::string{"approved"}; // form_group gives the approvals
 
   runtime threads;
   const auto self = node::start(threads, {.config = config});
@@ -73,5 +72,5 @@ int main(int count, char** arguments) {
     return fail(server.error());
   std::cout << (*server)->url() << "/items" << std::endl;
 
-  form_group(**self, number == 1, node_ports + 1);
+  form_group(**self, number, "set-members");
 }

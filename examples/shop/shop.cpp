@@ -23,6 +23,7 @@ struct stock {
 
 struct order {
   static constexpr auto kind = "order";
+  static constexpr unsigned version = 2;
   using takes = troupe::messages<shop::BuyT, shop::ApproveT, shop::ShowT>;
   using tasks = troupe::messages<shop::ChargeT>;
   static constexpr troupe::index by_status{"status", &shop::OrderT::status};
@@ -44,6 +45,9 @@ struct order {
       co_await troupe::any(approval, limit);
       if (!approval.is_done())
         throw troupe::refused{"not approved"};
+      if (flow.version() >= 2) // A flow that version 1 took past this place has no such step.
+        flow.with("use approval", use_approval);
+      // The charge has no time limit, so only the provider refuses it, and then the card was not charged.
       auto charge = flow.start(shop::ChargeT{.count = buy.count});
       co_await charge;
       flow.with("paid", mark_paid, buy.count);
@@ -52,6 +56,13 @@ struct order {
       flow.send<stock>(buy.item, shop::ReleaseT{.count = buy.count});
       throw;
     }
+  }
+
+  // An order is approved for one purchase. Otherwise its buyer could go on buying with that approval.
+  static void use_approval(order& self, troupe::turn&) {
+    if (self.state.is_used || self.state.status == shop::Status::Paid)
+      throw troupe::refused{"this order has had its purchase"};
+    self.state.is_used = true;
   }
 
   static void mark_paid(order& self, troupe::turn&, unsigned count) {

@@ -32,7 +32,7 @@ struct stock {
 
 struct order {
   static constexpr auto kind = "order";
-  static constexpr unsigned version = 2;
+  static constexpr unsigned version = 3;
   using takes = troupe::messages<shop::BuyT, shop::ApproveT, shop::ShowT>;
   using tasks = troupe::messages<shop::ChargeT>;
   static constexpr troupe::index by_status{"status", &shop::OrderT::status};
@@ -40,7 +40,7 @@ struct order {
   shop::OrderT state;
 
   static troupe::waits<shop::ReceiptT> on(shop::BuyT buy, troupe::flow<order>& flow) {
-    if (flow.version() >= 2 || is_release("unguarded"))
+    if (flow.version() >= 3 || is_release("unguarded"))
       flow.send<stock>("audit", shop::RestockT{.count = 1});
     auto held = flow.ask<stock>(buy.item, shop::HoldT{.count = buy.count});
     co_await held;
@@ -55,6 +55,7 @@ struct order {
         throw std::runtime_error{"the till is jammed"};
       if (is_release("crashing"))
         std::abort();
+      flow.with("use approval", [](order& self, troupe::turn&) { self.state.is_used = true; });
       auto charge = flow.start(shop::ChargeT{.count = buy.count});
       co_await charge;
       flow.with("paid", mark_paid, buy.count);

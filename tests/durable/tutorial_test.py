@@ -55,8 +55,9 @@ def shrunk_history(shrink: str, swept: str, failure: str) -> str:
 def follow_bank() -> None:
     blocks = partial(blocks_of, "docs/tutorial-durable-actors.md")
     [schema], [project], [program, check, fix] = blocks("fbs"), blocks("cmake", "project("), blocks("cpp")
+    begin = "on(const bank::DepositT& deposit, troupe::turn&) {\n"
     # So the first program needs no build here.
-    for name, text in (("bank.fbs", schema), ("bank.cpp", program)):
+    for name, text in (("bank.fbs", schema), ("bank.cpp", program.replace(begin, begin + fix))):
         expect(re.sub(r"\A(//.*\n)+", "", (REPOSITORY / "examples/bank" / name).read_text()), text)
 
     program = program[: program.index("int main(")] + check
@@ -72,7 +73,6 @@ def follow_bank() -> None:
     expect_lines(shown, printed)
     assert "Deposit" in shrunk_history(shrink, printed, "was overdrawn")
 
-    begin = "on(const bank::DepositT& deposit, troupe::turn&) {\n"
     expect(program.count(begin), 1)
     Path("bank.cpp").write_text(program.replace(begin, begin + fix))
     shell(sweep)
