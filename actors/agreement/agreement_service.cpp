@@ -11,11 +11,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <charconv>
 
 namespace troupe::agreement {
 namespace {
 
 constexpr std::string_view none = "none";
+constexpr std::size_t lane_name_max = 64; // bytes; peers refuse a session that has a longer one
 
 /// A data type that the embedding program brings.
 using own_type = std::optional<known_data_type>;
@@ -38,15 +40,22 @@ std::vector<setting> table(const own_type& own) {
       .one_of(type_names(own))
       .with_flag("TYPE"),
     setting{"opening_balance",
-            "for type at2: what each account opens with, the same on all members; 0: any balance, and debts "
-            "cannot be settled",
+            "for type at2: what each account opens with, the same on all members; a new group needs it; 0: "
+            "as the data directory says",
             number{0}}
       .range(0, INT64_MAX)
       .with_flag("AMOUNT"),
-    setting{"group_changes",
-            "who can change the group: any one member (open), or more than a third of them (approved)",
-            std::string{"open"}}
-      .one_of({"open", "approved"})
+    setting{
+      "any_opening_balance",
+      "for type at2: let each member open its account with any balance, and so make money; debts cannot "
+      "be settled",
+      false},
+    setting{
+      "group_changes",
+      "who can change the group: more than a third of the members (approved), or any one of them (open); "
+      "auto: as the data directory says, and approved for a new one",
+      std::string{"auto"}}
+      .one_of({"auto", "approved", "open"})
       .with_flag("RULE"),
     setting{"approve_joins", "peer ids whose join this node approves as soon as another member asks for it",
             std::vector<std::string>{}},
@@ -86,11 +95,34 @@ std::string signed_name(const std::string& network, std::string_view type) {
   return type == default_data_type ? network : fmt::format("{}/{}", network, type);
 }
 
-known_data_type type_of(const section_values& with, const own_type& own) {
+/// The name_with_rules() of the directory's group, or empty. check_recorded_type() reports a damaged file.
+std::string recorded_type(const store::data_directory& data) {
+  return data.recorded(store::purpose::type).value_or(std::nullopt).value_or("");
+}
+
+/// Takes a name_with_rules() apart. The result refers to that text, and can make no value.
+known_data_type split_rules(std::string_view name) {
+  constexpr std::string_view with_balance = "at2-";
+  known_data_type parts{name, nullptr, nullptr};
+  parts.needs_approval = name.ends_with(approval_suffix);
+  parts.name.remove_suffix(parts.needs_approval ? approval_suffix.size() : 0);
+  if (name.starts_with(with_balance))
+    std::from_chars(name.data() + with_balance.size(), name.data() + name.size(), parts.opening_balance);
+  if (parts.opening_balance > 0)
+    parts.name = "at2";
+  return parts;
+}
+
+/// A rule that the settings leave out is that of `kept`, the name_with_rules() of the node's group so far.
+known_data_type type_of(const section_values& with, const own_type& own, std::string_view kept) {
   const auto& name = with.text("type");
+  const auto& rule = with.text("group_changes");
+  const auto before = split_rules(kept);
   auto type = own && own->name == name ? *own : **find_data_type(name);
+  type.needs_approval = rule == "auto" ? kept.empty() || before.needs_approval : rule == "approved";
   type.opening_balance = with.number("opening_balance");
-  type.needs_approval = with.text("group_changes") == "approved";
+  if (type.opening_balance == 0 && !with.flag("any_opening_balance") && before.name == name)
+    type.opening_balance = before.opening_balance;
   return type;
 }
 
@@ -99,10 +131,6 @@ expected<std::set<membership::reconfig>, explained> approved_in_advance(const se
   std::set<membership::reconfig> changes;
   for (const auto& [key, kind] : {std::pair{"approve_joins", join}, {"approve_leaves", leave}})
     for (const auto& item : with.list(key)) {
-      if (with.text("group_changes") != "approved")
-        return unexpected(explained{fmt::format(
-          "agreement.{} is only for a group whose changes need approval (add --group-changes approved)",
-          key)});
       const auto who = parse_peer_id(typed::canonical_id(typed::trimmed(item)));
       if (!who || !who->ed25519_key())
         return unexpected(explained{fmt::format(
@@ -113,40 +141,68 @@ expected<std::set<membership::reconfig>, explained> approved_in_advance(const se
   return changes;
 }
 
+/// An open group would ignore the lists, and so admit nodes that the operator believes to be kept out.
+expected<void, explained> check_lists(const section_values& with, bool needs_approval) {
+  for (const auto* key : {"approve_joins", "approve_leaves"})
+    if (!needs_approval && !with.list(key).empty())
+      return unexpected(explained{fmt::format(
+        "agreement.{} is only for a group whose changes need approval, and this group is open", key)});
+  return {};
+}
+
 expected<void, explained> check_rules(const section_values& with) {
-  if (with.number("opening_balance") > 0 && with.text("type") != "at2")
-    return unexpected(explained{"agreement.opening_balance is only for accounts (add --type at2)"});
+  const bool has_balance = with.number("opening_balance") > 0;
+  if (has_balance && with.flag("any_opening_balance"))
+    return unexpected(explained{"give agreement.opening_balance or agreement.any_opening_balance, not both"});
+  if ((has_balance || with.flag("any_opening_balance")) && with.text("type") != "at2")
+    return unexpected(explained{fmt::format(
+      "agreement.{}opening_balance is only for accounts (add --type at2)", has_balance ? "" : "any_")});
+  if (const auto fits = check_lists(with, with.text("group_changes") != "open"); !fits)
+    return fits;
   return approved_in_advance(with).map([](const auto&) {});
+}
+
+expected<void, explained> check_new_group(const section_values& with, const known_data_type& type) {
+  if (type.name == "at2" && type.opening_balance == 0 && !with.flag("any_opening_balance"))
+    return unexpected(explained{
+      "a new group of accounts needs an opening balance: give all members the same --opening-balance AMOUNT "
+      "(with agreement.any_opening_balance = true, each member can open its account with as much as it "
+      "likes)"});
+  if (const auto lane = brb::lane_name(brb::voting_protocol_id, type.name_with_rules());
+      lane.size() > lane_name_max)
+    return unexpected(explained{fmt::format("the name of the data type {} must be {} bytes shorter",
+                                            type.name, lane.size() - lane_name_max)});
+  return {};
 }
 
 expected<void, explained> check_recorded_type(const store::data_directory& data,
                                               const known_data_type& type) {
-  const auto recorded = data.recorded(store::purpose::type).value_or(std::nullopt).value_or("");
+  const auto recorded = recorded_type(data);
   if (recorded.empty() || recorded == type.name_with_rules())
     return data.expect(store::purpose::type, type.name_with_rules());
-  const auto other_rules = [&](const std::string& flags) {
-    return unexpected(explained{fmt::format("the data directory {} cannot be used: its group has other rules "
-                                            "(start with {}, or choose another directory)",
-                                            data.path().string(), flags)});
+  const auto refused = [&](std::string_view why, std::string_view remedy) {
+    return unexpected(explained{
+      fmt::format("the data directory {} cannot be used: {} (start {}, or choose another directory)",
+                  data.path().string(), why, remedy)});
   };
-  const bool has_approval = recorded.ends_with(approval_suffix);
-  if (has_approval != type.needs_approval)
-    return other_rules(has_approval ? "--group-changes approved" : "--group-changes open");
-  const auto plain = recorded.substr(0, recorded.size() - (has_approval ? approval_suffix.size() : 0));
-  constexpr std::string_view with_balance = "at2-";
-  if (const bool has_balance = plain.starts_with(with_balance); has_balance || plain == type.name)
-    return other_rules("--type at2 --opening-balance " +
-                       (has_balance ? plain.substr(with_balance.size()) : "0"));
-  if (has_approval)
-    return other_rules("--type " + plain);
-  return data.expect(store::purpose::type, type.name_with_rules());
+  const auto kept = split_rules(recorded);
+  if (kept.name != type.name)
+    return refused(fmt::format("it holds data of the type {}, not {}", kept.name, type.name),
+                   fmt::format("with --type {}", kept.name));
+  constexpr std::string_view other_rules = "its group has other rules";
+  if (kept.needs_approval != type.needs_approval)
+    return refused(other_rules,
+                   kept.needs_approval ? "with --group-changes approved" : "with --group-changes open");
+  return refused(other_rules, kept.opening_balance == 0
+                                ? "without --opening-balance"
+                                : fmt::format("with --opening-balance {}", kept.opening_balance));
 }
 
 brb::agreement_options options_of(const service_links& links, const section_values& with,
-                                  const own_type& own) {
+                                  const known_data_type& type) {
   brb::agreement_options options;
   options.self = links.self;
-  options.type = type_of(with, own);
+  options.type = type;
   options.network = signed_name(links.network, options.type.name_with_rules());
   options.manual_anti_entropy = with.text("anti_entropy") == "manual";
   options.members_soft_max = with.number("members_max");
@@ -211,6 +267,17 @@ load_memory(const brb::agreement_options& options, const std::string& network, s
   return memory;
 }
 
+/// What a single dishonest member can do under the rules of this group.
+std::vector<std::string> risks_of(const known_data_type& type) {
+  std::vector<std::string> all;
+  if (!type.needs_approval)
+    all.emplace_back("the group is open: any one member can change this group, and so take it over (a group "
+                     "that is founded in new data directories needs approval)");
+  if (type.name == "at2" && type.opening_balance == 0)
+    all.emplace_back("the group has no opening balance: each member can open its account with any amount");
+  return all;
+}
+
 std::vector<metric> metrics_of(const brb::replica_counters& now) {
   return {counter("overloaded_total", "votes, packets and commands refused because a queue was full",
                   now.overloaded),
@@ -256,6 +323,13 @@ service_parts parts_of(const service_links& links, const brb::options_ptr& optio
   };
   parts.commands =
     console_commands(links, of, brb::lane_name(brb::protocol_id, options->type.name_with_rules()));
+  if (const auto risks = risks_of(options->type); !risks.empty())
+    parts.commands.push_back({.name = "health",
+                              .usage = "help: health expects no arguments",
+                              .help = "show what one member can do to this group",
+                              .run = [risks](const auto&, const console_answer& done) {
+                                done(fmt::format("{}", fmt::join(risks, "\n")));
+                              }});
   parts.conditions = console_conditions(of);
   parts.routes = group_routes(of);
   parts.save = save_with(of, options->memory);
@@ -278,15 +352,25 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust, c
   made.check = check_rules;
   made.fits = [own](const store::data_directory& data,
                     const section_values& with) -> expected<void, explained> {
-    return with.text("type") == none ? expected<void, explained>{}
-                                     : check_recorded_type(data, type_of(with, own));
+    if (with.text("type") == none)
+      return {};
+    const auto kept = recorded_type(data);
+    const auto type = type_of(with, own, kept);
+    return check_recorded_type(data, type).and_then([&] { return check_lists(with, type.needs_approval); });
   };
   made.make = [adjust = std::move(adjust),
                own](const service_links& links, const section_values& with,
                     stored_state& stored) -> expected<std::optional<service_parts>, explained> {
     if (with.text("type") == none)
       return std::nullopt;
-    auto options = options_of(links, with, own);
+    auto kept = stored.directory ? recorded_type(*stored.directory) : "";
+    // A release that recorded no type had no rules either.
+    if (stored.directory && kept.empty() && !stored.promises.records.empty())
+      kept = with.text("type");
+    const auto type = type_of(with, own, kept);
+    if (const auto complete = check_new_group(with, type); kept.empty() && !complete)
+      return unexpected(complete.error());
+    auto options = options_of(links, with, type);
     if (adjust)
       adjust(options);
     if (!options.memory) {
@@ -296,10 +380,9 @@ service agreement_service(std::function<void(brb::agreement_options&)> adjust, c
       options.memory = std::move(*memory);
     }
     // A smaller group tolerates no faulty member under either rule.
-    if (!options.type.needs_approval && options.memory->members.view.voters().size() >= 4)
-      stored.remarks.push_back(
-        "[MBR] any one member can change this group, and so take it over: only a group "
-        "that is founded with --group-changes approved prevents that");
+    if (options.memory->members.view.voters().size() >= 4)
+      for (const auto& risk : risks_of(options.type))
+        stored.remarks.push_back("[MBR] " + risk);
     return parts_of(links, std::make_shared<const brb::agreement_options>(std::move(options)));
   };
   return made;

@@ -12,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include <netdb.h>
@@ -22,17 +23,31 @@ namespace {
 
 constexpr std::size_t agent_version_max = 256; // bytes; the identify service demands it
 
+/// A service only checks its settings against a directory that exists, so this finds what a new node lacks.
+expected<void, explained> check_first_start(const node_config& config, const std::vector<service>& services) {
+  const auto group = std::ranges::find(services, "agreement", &service::name);
+  if (group == services.end())
+    return {};
+  const auto with = section_of(*group, config.services);
+  if (with.text("type") != "at2" || with.number("opening_balance") > 0 || with.flag("any_opening_balance"))
+    return {};
+  return unexpected(explained{
+    "a new group of accounts needs an opening balance: give all members the same --opening-balance AMOUNT "
+    "(with agreement.any_opening_balance = true, each member can open its account with as much as it "
+    "likes)"});
+}
+
 expected<void, explained> check_key_and_data(const node_config& config,
                                              const std::vector<service>& services) {
   const auto key = read_configured_key(config);
   if (!key)
     return unexpected(key.error());
   if (config.data.empty())
-    return {};
+    return check_first_start(config, services);
   const auto data = store::data_directory::inspect(config.data, *key);
   if (!data)
     return unexpected(data.error());
-  return *data ? check_purpose(**data, config, services) : expected<void, explained>{};
+  return *data ? check_purpose(**data, config, services) : check_first_start(config, services);
 }
 
 /// Empty if the node has no key yet.

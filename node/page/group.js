@@ -49,7 +49,7 @@ function rule_text({members, group_changes}) {
     return "This node is in no group yet. Name the founders with the command trust.";
   if (group_changes === "approved")
     return `A join or leave needs the approval of ${several(Math.floor(members.length / 3) + 1, "member")}.`;
-  return "Any one member can change this group, and so take it over. A group that is founded with --group-changes approved prevents that.";
+  return "Any one member can change this group, and so take it over. A group that is founded in new data directories needs approval.";
 }
 
 export async function refresh() {

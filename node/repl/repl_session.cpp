@@ -23,6 +23,24 @@ std::vector<peer_status> peers_of(node& of) {
   return ask<std::vector<peer_status>>([&](auto done) { of.peers(done); });
 }
 
+/// Several services can have something to say about health. A later one speaks first, so that the verdict of
+/// the overlay stays the first line.
+void add_command(std::vector<console_command>& all, console_command added) {
+  const auto known = std::ranges::find(all, added.name, &console_command::name);
+  if (added.name != "health" || known == all.end())
+    return all.push_back(std::move(added));
+  added.run = [first = added.run, second = known->run](const auto& words, const console_answer& done) {
+    first(words, [=](const expected<std::string, explained>& head) {
+      if (!head)
+        return done(head);
+      second(words, [=](const expected<std::string, explained>& rest) {
+        done(rest.map([&](const std::string& lines) { return *head + '\n' + lines; }));
+      });
+    });
+  };
+  *known = std::move(added);
+}
+
 } // namespace
 
 session::session(node& on, console& out, std::function<bool()> stopped)
@@ -31,7 +49,8 @@ session::session(node& on, console& out, std::function<bool()> stopped)
   if (on.links().peers)
     conditions_.push_back(peers_condition());
   for (const auto& one : on.services()) {
-    commands_.insert(commands_.end(), one.parts.commands.begin(), one.parts.commands.end());
+    for (const auto& command : one.parts.commands)
+      add_command(commands_, command);
     conditions_.insert(conditions_.end(), one.parts.conditions.begin(), one.parts.conditions.end());
   }
 }

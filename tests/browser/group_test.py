@@ -11,12 +11,12 @@ from pathlib import Path
 from browser import Browser, find_chromium
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "system"))
-from groups_test import APPROVED, GroupCase  # noqa: E402
+from groups_test import GroupCase  # noqa: E402
 
 
 class Page(GroupCase):
     def test_an_operator_approves_a_request(self):
-        ann, bob, _, leaver = self.found(*APPROVED)
+        ann, bob, _, leaver = self.found()
         with Browser("127.0.0.1") as browser:
             browser.open(f"http://{ann.api}/#/group")
             browser.wait("document.body.innerText.includes('No member asks for a change')")

@@ -152,7 +152,7 @@ class Agreement(WithNodes):
         self.assertIn("may still happen", answer["error"])
 
     def test_refusals_and_malformed_commands(self) -> None:
-        node = self.node("node", "--type", "at2")
+        node = self.node("node", "--type", "at2", "--opening-balance", "10")
         node.ask("trust me")
         expect(self.post(node, "ask", "balance", node.id)[0], 409)
         expect(self.post(node, "execute", "open", 10), (200, {}))

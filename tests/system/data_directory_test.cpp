@@ -71,8 +71,8 @@ std::string listening_at(const node_process& node) {
 TEST_CASE("data directory: one of another type is refused after its first start", "[system][data]") {
   temporary_directory directory;
   const auto data = directory.path() + "/n";
-  REQUIRE(node_run({"--data", data, "--type", "at2"}).code == 0);
-  REQUIRE(contents_of(data + "/type") == "troupe type at2\n");
+  REQUIRE(node_run({"--data", data, "--type", "at2", "--opening-balance", "5"}).code == 0);
+  REQUIRE(contents_of(data + "/type") == "troupe type at2-5+approved\n");
   refused_untouched(data, "orswot", "it holds data of the type at2, not orswot (start with --type at2", 2);
   refused_untouched(data, "tree", "it holds data of the type at2, not tree", 2);
   REQUIRE(node_run({"--data", data, "--type", "at2"}).code == 0);
@@ -82,7 +82,10 @@ TEST_CASE("data directory: an older one accepts the given type unless its promis
           "[system][data]") {
   temporary_directory directory;
   const auto data = directory.path() + "/n";
-  REQUIRE(node_run({"--data", data, "--type", "at2"}, "trust me\nwait voting 1\nopen 5\n").code == 0);
+  const auto no_rules = directory.path() + "/no-rules.toml"; // as in the release that recorded no type
+  std::ofstream{no_rules}
+    << "[agreement]\ntype = 'at2'\ngroup_changes = 'open'\nany_opening_balance = true\n";
+  REQUIRE(node_run({"--data", data, "--config", no_rules}, "trust me\nwait voting 1\nopen 5\n").code == 0);
   fs::remove(data + "/type");
   refused_untouched(data, "orswot", "its promises are those of --type at2, not orswot");
   REQUIRE_FALSE(fs::exists(data + "/type"));
@@ -90,10 +93,11 @@ TEST_CASE("data directory: an older one accepts the given type unless its promis
   REQUIRE(contents_of(data + "/type") == "troupe type at2\n");
 
   const auto empty = directory.path() + "/empty";
-  REQUIRE(node_run({"--data", empty, "--type", "at2"}).code == 0);
+  REQUIRE(node_run({"--data", empty, "--config", no_rules}).code == 0);
   fs::remove(empty + "/type");
+  refused_untouched(empty, "at2", "needs an opening balance");
   REQUIRE(node_run({"--data", empty, "--type", "tree"}).code == 0);
-  REQUIRE(contents_of(empty + "/type") == "troupe type tree\n");
+  REQUIRE(contents_of(empty + "/type") == "troupe type tree+approved\n");
 }
 
 TEST_CASE("data directory: one of another network is refused, an older one by its signatures",

@@ -18,7 +18,8 @@ using test::node_process;
 namespace {
 
 struct pair_of_nodes {
-  explicit pair_of_nodes(const std::string& type) : a({"--type", type}), b({"--type", type}) {
+  explicit pair_of_nodes(const std::string& type, const std::string& balance = "0")
+    : a({"--type", type, "--opening-balance", balance}), b({"--type", type, "--opening-balance", balance}) {
     const auto name_a = a.actor();
     const auto name_b = b.actor();
     b.type("peer " + a.address());
@@ -67,17 +68,17 @@ TEST_CASE("types: two nodes agree on a register", "[system][types]") {
 }
 
 TEST_CASE("types: two nodes agree on accounts", "[system][types]") {
-  pair_of_nodes nodes("at2");
+  pair_of_nodes nodes("at2", "100");
   const auto b = nodes.b.actor();
   nodes.a.type("open 100");
-  nodes.b.type("open 5");
-  pair_of_nodes::reads(nodes.a, "balance " + b, "5");
+  nodes.b.type("open 100");
+  pair_of_nodes::reads(nodes.a, "balance " + b, "100");
   nodes.a.type("transfer " + b + " 60");
   REQUIRE(nodes.a.reply("transfer " + b + " 60", "[CLI]") ==
           "[CLI] Error executing datatype op: InsufficientFunds");
-  pair_of_nodes::reads(nodes.b, "balance me", "65");
+  pair_of_nodes::reads(nodes.b, "balance me", "160");
   pair_of_nodes::reads(nodes.a, "balance me", "40");
-  pair_of_nodes::reads(nodes.b, "balance", b + ": 65");
+  pair_of_nodes::reads(nodes.b, "balance", b + ": 160");
 }
 
 TEST_CASE("types: two nodes agree on a tree", "[system][types]") {
@@ -100,7 +101,7 @@ TEST_CASE("types: a command of another type is refused with that type's name", "
 
 TEST_CASE("types: nodes of different types stay connected and each agrees on its own data",
           "[system][types]") {
-  node_process bank({"--type", "at2"});
+  node_process bank({"--type", "at2", "--opening-balance", "5"});
   node_process set;
   set.type("peer " + bank.address());
   for (auto* each : {&bank, &set}) {
@@ -118,7 +119,7 @@ TEST_CASE("types: nodes of different types stay connected and each agrees on its
 
 TEST_CASE("types: a join of a node of another type fails and says what to check", "[system][types]") {
   node_process set;
-  node_process bank({"--type", "at2", "--peer", set.address()});
+  node_process bank({"--type", "at2", "--opening-balance", "5", "--peer", set.address()});
   set.await("peers 2");
   set.type("trust me");
   const auto join = "join " + bank.actor();

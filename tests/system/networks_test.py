@@ -95,7 +95,8 @@ class Settings(NodesCase):
             f'node.announce = ["/ip4/192.0.2.7/tcp/1/p2p/{self.start().id}"]': "the id of another node",
             'peers.deny_addresses = ["10.0.0.0/33"]': "is no network",
             'peers.local_networks = ["office"]': "is no network",
-            'agreement.approve_joins = ["me"]': "add --group-changes approved",
+            'agreement.approve_joins = ["me"]': "is not the id of a troupe node",
+            'agreement = {group_changes = "open", approve_joins = ["me"]}': "this group is open",
             'transport.muxers = ["spdy"]': "give yamux, mplex or both",
             "transport.security = []": "give tls, noise or both",
         }

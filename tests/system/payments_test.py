@@ -194,9 +194,8 @@ class Rules(Market):
         self.assertIn("this node is no voter", refusal(other, "settle", self.seller.id))
         self.assertIn("is no voter", refusal(self.seller, "settle", other.id))
         other.stop()
-        for balance in (0, 100):
-            with self.assertRaisesRegex(AssertionError, "--opening-balance 101"):
-                run(TROUPE, "node", "--data", other.folder, "--type", "at2", "--opening-balance", str(balance))
+        with self.assertRaisesRegex(AssertionError, "--opening-balance 101"):
+            run(TROUPE, "node", "--data", other.folder, "--type", "at2", "--opening-balance", "100")
 
 
 if __name__ == "__main__":

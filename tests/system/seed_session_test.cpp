@@ -180,6 +180,8 @@ TEST_CASE("example session: the README of the original is repeated line by line"
                                        "[BRB] handling packet from i:",
                                        "[BRB] request for validation",
                                        "[BRB] proof of agreement: Msg {",
+                                       "[MBR] i:B has joined the group",
+                                       "[MBR] this node has joined the group",
                                        "session up with i:",
                                        "consenting to join the group of i:",
                                        "operation-1 ended: normal"};

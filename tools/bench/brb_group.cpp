@@ -152,8 +152,9 @@ std::optional<double> brb_group::join() {
       return std::nullopt;
   }
   const auto begun = std::chrono::steady_clock::now();
-  if (!said(0, "propose " + *address))
-    return std::nullopt;
+  for (std::size_t i = 0; i <= joiner / 3; ++i) // More than a third of the members have to approve.
+    if (!said(i, "propose " + *address))
+      return std::nullopt;
   return read_as_others(joiner, begun);
 }
 

@@ -145,7 +145,6 @@ private:
     config.services.insert_or_assign("broadcast.members", std::string{"voting"});
     config.services.insert_or_assign("agreement.type",
                                      std::string{"orswot"}); // a program may have another default
-    config.services.insert_or_assign("agreement.group_changes", std::string{"approved"});
     config.listen = {addresses_[i]};
     std::filesystem::create_directories(config.data);
     auto made = node::start(runtime_, {config, std::make_shared<spectator>(i + 1, quiet_), {}});

@@ -35,8 +35,8 @@ SETTING_SECTIONS = {
     "node": "The identity, addresses, data directory and log of a node.",
     "peers": "How many peers a node stays connected to, and who may connect.",
     "transport": "Limits, encryption and multiplexing of connections.",
-    "agreement": "The voting group and its replicated data. All members need the same `type`, `opening_balance` and "
-    "`members_max`.",
+    "agreement": "The voting group and its replicated data. All members need the same `type`, `opening_balance`, "
+    "`group_changes` and `members_max`.",
     "pubsub": "Topics. All nodes of a topic need the same `signed`.",
     "broadcast": "Messages to all nodes. All members of a list need the same `tree`.",
     "overlay": "How nodes find each other.",

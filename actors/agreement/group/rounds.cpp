@@ -122,14 +122,19 @@ election::next_vote rounds::propose(signed_vote proposal) {
 
 election::next_vote rounds::advance() {
   const auto& members = view_.voters();
-  if (auto decision = sum_up(round_.precommits))
+  if (auto decision = sum_up(round_.precommits)) {
+    out_.log(info, "[MBR] Detected super majority over super majorities");
     return decision;
+  }
   // More than a third includes a correct member, so faulty ones cannot end a round early.
   if (const auto later = round_reached_by(approvals_needed(members.size())); later > round_.number)
     return change_round(*later);
   const bool has_precommitted = round_.precommits.contains(self_);
-  if (auto precommit = has_precommitted ? std::nullopt : sum_up(round_.prevotes))
+  if (auto precommit = has_precommitted ? std::nullopt : sum_up(round_.prevotes)) {
+    out_.log(info, "[MBR] Detected super majority");
+    out_.log(info, "[MBR] broadcasting super majority");
     return precommit;
+  }
 
   const auto choice = own_choice();
   // A member that is ahead may know of a change, and needs the rounds to go on until it leads.

@@ -273,9 +273,8 @@ void voting::decide(const signed_vote_ptr& vote) {
   resend_timer_.stop();
   for (const auto& change : vote->changes) {
     consents_.forget(change.who);
-    if (view_.needs_approval) // An open group prints the lines of brb_node_qp2p, which scripts compare.
-      out_.log(info, "[MBR] {} has {} the group", change.who == self_ ? "this node" : short_name(change.who),
-               change.kind == change_kind::join ? "joined" : "left");
+    out_.log(info, "[MBR] {} has {} the group", change.who == self_ ? "this node" : short_name(change.who),
+             change.kind == change_kind::join ? "joined" : "left");
   }
   if (told_decision_.size() > forced_max)
     told_decision_.clear();

@@ -122,6 +122,7 @@ TEST_CASE("node checkpoints: a joiner starts with a state", "[sim][brb]") {
     at.cluster.trust(4, voter);
   at.pass(5s);
   std::string answer = "none";
+  at.cluster.join(1, 4, [](const std::string&) {});
   at.cluster.join(0, 4, [&](const std::string& error) { answer = error; });
   at.pass(60s);
   REQUIRE(answer.empty());

@@ -226,7 +226,8 @@ private:
   std::string rejoin(const membership::view& now) {
     for (std::size_t i = 1; i < nodes; ++i)
       if (!now.is_member(cluster_.id(i), now.gen)) {
-        cluster_.join(0, i, [](const std::string&) {});
+        for (std::size_t by = 0; by < nodes; ++by)
+          cluster_.join(by, i, [](const std::string&) {});
         return cluster_.name(i) + " is no member; ";
       }
     return {};

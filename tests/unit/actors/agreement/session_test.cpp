@@ -22,7 +22,9 @@ std::vector<std::string> taken(agreement_node& node) {
 } // namespace
 
 TEST_CASE("session: two nodes print the same lines as the original and agree in the end", "[unit][brb]") {
-  agreement_cluster cluster(2);
+  auto type = data_types().front();
+  type.needs_approval = GENERATE(true, false);
+  agreement_cluster cluster(2, 0, 1, type);
   auto& a = cluster[0];
   auto& b = cluster[1];
   cluster.configure([](auto& options) { options.manual_anti_entropy = true; });
@@ -38,7 +40,8 @@ TEST_CASE("session: two nodes print the same lines as the original and agree in 
   REQUIRE(taken(a) == std::vector<std::string>{
                         "[BRB] handling packet from " + na + "->" + na, "[MBR] Detected super majority",
                         "[MBR] broadcasting super majority", "[BRB] handling packet from " + na + "->" + na,
-                        "[MBR] Detected super majority over super majorities"});
+                        "[MBR] Detected super majority over super majorities",
+                        "[MBR] " + nb + " has joined the group"});
   REQUIRE(a.members() == std::set<peer_id>{a.id, b.id});
   REQUIRE(b.members() == std::set<peer_id>{a.id});
   REQUIRE(membership::text(*a.view().history.begin()->second) ==
@@ -49,7 +52,8 @@ TEST_CASE("session: two nodes print the same lines as the original and agree in 
   REQUIRE(taken(b) == std::vector<std::string>{"consenting to join the group of " + na,
                                                "[BRB] handling packet from " + na + "->" + nb,
                                                "[MBR] Detected super majority over super majorities",
-                                               "[MBR] Adding vote to history"});
+                                               "[MBR] Adding vote to history",
+                                               "[MBR] this node has joined the group"});
   REQUIRE(b.members() == a.members());
   taken(a);
 

@@ -74,6 +74,30 @@ TEST_CASE("check of a start: a data directory that can be made is not made", "[u
   CHECK_THAT(problems_of(config), Contains("it is not troupe's"));
 }
 
+TEST_CASE("check of a start: only a new group of accounts needs an opening balance", "[unit][config]") {
+  const test::scratch_folder folder;
+  node_config config;
+  config.services = {{"agreement.type", std::string{"at2"}}};
+  CHECK_THAT(problems_of(config), Contains("--opening-balance") && Contains("agreement.any_opening_balance"));
+  config.data = folder.path() / "data";
+  CHECK_THAT(problems_of(config), Contains("needs an opening balance"));
+  config.services["agreement.any_opening_balance"] = true;
+  CHECK(problems_of(config).empty());
+  config.services["agreement.opening_balance"] = std::uint64_t{8};
+  CHECK_THAT(problems_of(config), Contains("not both"));
+
+  const std::string recorded = GENERATE("at2", "at2+approved", "at2-7", "at2-7+approved");
+  REQUIRE(store::data_directory::open(config.data).value().record(store::purpose::type, recorded));
+  config.services.erase("agreement.any_opening_balance");
+  CHECK_THAT(problems_of(config),
+             Contains(recorded.starts_with("at2-") ? "with --opening-balance 7" : "without"));
+  config.services.erase("agreement.opening_balance");
+  CHECK(problems_of(config).empty());
+  config.services["agreement.approve_leaves"] = std::vector<std::string>{"x"};
+  CHECK((problems_of(config).find("this group is open") == std::string::npos) ==
+        recorded.ends_with("+approved"));
+}
+
 TEST_CASE("check of a start: a directory in use must fit network, type and key", "[unit][config]") {
   const test::scratch_folder folder;
   node_config config;

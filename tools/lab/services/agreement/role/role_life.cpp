@@ -40,7 +40,7 @@ public:
 private:
   known_data_type type_of_group() const {
     auto type = data_types().front();
-    type.needs_approval = options().settings.contains(approval_setting);
+    type.needs_approval = !options().settings.contains(open_group_setting);
     return type;
   }
 

@@ -16,9 +16,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-bool needs_approval(const workload_spec& spec) {
+bool opens_group(const workload_spec& spec) {
   const auto* changes = spec.as<membership_spec>();
-  return changes && changes->approved;
+  return changes && !changes->approved;
 }
 
 class membership_workload final : public workload {
@@ -100,7 +100,7 @@ void membership_workload::approve(const change& what) {
 }
 
 void membership_workload::propose(const change& what) {
-  if (std::ranges::any_of(options_.what->workloads, needs_approval))
+  if (std::ranges::none_of(options_.what->workloads, opens_group))
     return approve(what);
   const auto by = somebody({members_.begin(), members_.end()});
   if (!by)
@@ -238,7 +238,7 @@ bool without_changes_of(workload_spec& from, node_index gone) {
   const bool idle = keys.join.empty() && keys.leave.empty();
   drop_node(keys.join, gone);
   drop_node(keys.leave, gone);
-  return idle || keys.approved || !keys.join.empty() || !keys.leave.empty();
+  return idle || !keys.approved || !keys.join.empty() || !keys.leave.empty();
 }
 
 } // namespace
@@ -263,8 +263,8 @@ workload_kind membership_kind() {
     .without = without_changes_of,
     .prepare =
       [](const workload_spec& spec, life_options& of) {
-        if (needs_approval(spec))
-          of.settings.insert_or_assign(approval_setting, std::string{"approved"});
+        if (opens_group(spec))
+          of.settings.insert_or_assign(open_group_setting, std::string{"open"});
       },
   };
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// [[workload]] of kind "membership": changes the voting group. A voter proposes joins and leaves, and repeats
+// [[workload]] of kind "membership": changes the voting group. Voters ask for joins and leaves, and repeat
 // those that have not happened in the quiet phase. Other algorithms have no votes, so the new group is
 // installed on one node after another.
 #pragma once
@@ -16,13 +16,13 @@ struct membership_spec {
   duration first{};                                ///< time of the first proposal
   duration every = std::chrono::seconds{1};        ///< between two proposals
   duration stagger = std::chrono::milliseconds{0}; ///< between two nodes, when a group is installed
-  bool approved = false;                           ///< whether the changes of the group need approval
+  bool approved = true;                            ///< false makes the group open, for all workloads
 
   friend bool operator==(const membership_spec&, const membership_spec&) = default;
 };
 
-/// The nodes of a run have this setting only if the changes of their group need approval.
-constexpr const char* approval_setting = "agreement.group_changes";
+/// The nodes of a run have this setting only if their group is open.
+constexpr const char* open_group_setting = "agreement.group_changes";
 
 workload_kind membership_kind();
 
