@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A bucket of tokens for each key. The kind has no `state`, so it lives in memory, and its calls need no
-// commit.
+// A bucket of tokens for each key. The kind lives in memory, so its calls need no commit, and a restart fills
+// all buckets.
 #include "rate_limiter_generated.h"
 #include <troupe/actor.hpp>
 
@@ -8,6 +8,7 @@
 
 struct bucket {
   static constexpr auto kind = "bucket";
+  static constexpr bool in_memory = true;
   using takes = troupe::messages<limits::TakeT>;
 
   static constexpr double capacity = 10;

@@ -69,6 +69,10 @@ check_each_mistake(
         "auto a = made<twice>;": "troupe: a message is both in",
         "struct deaf : account { using internal = troupe::messages<bank::AccountT>; };"
         "auto b = made<deaf>;": "troupe: a message in the kind's `internal` has no handler",
+        'struct lossy { static constexpr auto kind = "l"; using takes = troupe::messages<>; bank::AccountT state_; };'
+        "auto l = made<lossy>;": "write `static constexpr bool in_memory = true;`",
+        "struct torn : account { static constexpr bool in_memory = true; };"
+        "auto t = made<torn>;": "Remove those, or `in_memory`",
         "struct wide : account { using opens = takes; }; auto o = made<wide>;": "must say to whom",
         'struct loud : account { static constexpr troupe::stored_log<bank::PayT> l{"l", {.is_open = true}};'
         "using keeps = troupe::collections<l>; }; auto p = made<loud>;": "must say to whom",

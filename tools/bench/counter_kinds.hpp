@@ -34,6 +34,7 @@ struct open_counter : stored_counter {
 
 struct memory_counter {
   static constexpr auto kind = "memory-counter";
+  static constexpr bool in_memory = true;
   using takes = durable::messages<AddT, GetT>;
   CountT count;
 

@@ -18,6 +18,8 @@ namespace troupe::durable {
 
 template <class Kind>
 concept has_state = requires { &Kind::state; };
+template <class Kind>
+concept says_in_memory = requires { requires bool{Kind::in_memory}; };
 
 // ---- migrations (docs/decisions/0046-changes-of-schemas.md)
 
@@ -345,6 +347,13 @@ kind kind_of() {
     requires { typename Kind::takes; },
     "troupe: a kind of actor lists its messages, as in `using takes = troupe::messages<bank::DepositT>;`");
   static_assert(std::is_default_constructible_v<Kind>, "troupe: an actor is made without arguments");
+  // Without this, a state under another name would compile, and be lost at each restart.
+  constexpr bool is_stored = has_state<Kind> || decltype(keeps_of<Kind>())::collection_count > 0 || has_flows<Kind>;
+  static_assert(is_stored || says_in_memory<Kind>,
+                "troupe: this kind has no public member `state`, so nothing of it would be stored. Name its "
+                "data `state`, or write `static constexpr bool in_memory = true;` if a restart may lose it");
+  static_assert(!is_stored || !says_in_memory<Kind>,
+                "troupe: a kind with `state`, collections or flows is stored. Remove those, or `in_memory`");
   kind erased{Kind::kind, version_of<Kind>()};
   erased.make = make_actor<Kind>;
   [&]<class... Taken, class... Internal, class... Tasks>(messages<Taken...>, messages<Internal...>,
@@ -364,7 +373,7 @@ kind kind_of() {
     erased.save = [](const void* actor) { return state_codec::pack(static_cast<const Kind*>(actor)->state); };
     if constexpr (migrates_from_old_state<Kind>)
       erased.old_state_table = old_state_codec<Kind>::table;
-  } else if constexpr (decltype(keeps_of<Kind>())::collection_count > 0 || has_flows<Kind>) {
+  } else if constexpr (is_stored) {
     require_usable_migrate<Kind, done>();
     erased.state_table = done_table;
     erased.save = [](const void*) { return std::string{}; };

@@ -52,6 +52,7 @@ struct later_counter : counter_actor {
 
 struct memory_counter {
   static constexpr auto kind = "memory";
+  static constexpr bool in_memory = true;
   using takes = messages<NoteT>;
   NoteT sum;
 

@@ -15,6 +15,7 @@ namespace {
 /// Says with marks what it was sent.
 struct observer {
   static constexpr auto kind = "observer";
+  static constexpr bool in_memory = true;
   using takes = troupe::messages<careless::MixedT>;
 
   void on(const careless::MixedT& mixed, troupe::turn&) const {
@@ -55,6 +56,7 @@ struct person {
 
 struct shop {
   static constexpr auto kind = "shop";
+  static constexpr bool in_memory = true;
   using takes = troupe::messages<careless::PlaceT>;
 
   careless::TimeT on(const careless::PlaceT& place, troupe::turn&) { return {.ms = place.price->cents()}; }
@@ -62,6 +64,7 @@ struct shop {
 
 struct abyss {
   static constexpr auto kind = "abyss";
+  static constexpr bool in_memory = true;
   using takes = troupe::messages<careless::RecurseT>;
 
   /// The volatile variable keeps the compiler from turning the recursion into a loop.

@@ -52,6 +52,7 @@ struct till {
 // The bug of a fault: it has no stored state, so after a crash it gives out the same numbers again.
 struct tickets {
   static constexpr auto kind = "tickets";
+  static constexpr bool in_memory = true;
   using takes = troupe::messages<planted::AddT>;
   std::int64_t last = 0;
 

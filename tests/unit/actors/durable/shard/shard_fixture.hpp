@@ -69,6 +69,7 @@ struct careful_adder : adder {
 
 struct memory_adder {
   static constexpr auto kind = "memory";
+  static constexpr bool in_memory = true;
   using takes = messages<NoteT>;
   std::int64_t sum = 0;
 

@@ -141,6 +141,7 @@ std::shared_ptr<events> task_events;
 
 struct hanging {
   static constexpr auto kind = "hanging";
+  static constexpr bool in_memory = true;
   using takes = messages<>;
   using tasks = messages<probe::JobT>;
   static void run(const probe::JobT&, task&) {
@@ -150,6 +151,7 @@ struct hanging {
 };
 struct quick {
   static constexpr auto kind = "quick";
+  static constexpr bool in_memory = true;
   using takes = messages<>;
   using tasks = messages<probe::JobT>;
   static void run(const probe::JobT&, task&) {}
@@ -183,6 +185,7 @@ TEST_CASE("task pool: a kind gets its share while the tasks of another one hang"
 
 struct watchful {
   static constexpr auto kind = "watchful";
+  static constexpr bool in_memory = true;
   using takes = messages<>;
   using tasks = messages<probe::JobT>;
   static void run(const probe::JobT&, task& current) {
