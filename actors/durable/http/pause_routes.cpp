@@ -60,8 +60,11 @@ public:
           // Resuming the actor alone would report a success, and change nothing that its user can see.
           if (activity.is_kind_paused && !name.key.empty())
             return reply(rejection(409, "the actor's whole kind is paused (resume the kind first)"));
+          // The request also ends the waits of suspect letters, so the shard gets it in any case.
           if (!activity.is_paused && !name.key.empty())
-            return reply(json_response(R"({"was_paused":false})"));
+            return ask(shard_of(name, service->addresses.shards.size()),
+                       {.message = {.to = name}, .asks = call_request::action::resume},
+                       [this](const std::string&) { reply(json_response(R"({"was_paused":false})")); });
           change(name, call_request::action::resume);
         });
   }

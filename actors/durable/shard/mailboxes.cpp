@@ -22,11 +22,11 @@ bool mailboxes::take_list(const std::optional<std::string>& value) {
   return true;
 }
 
-/// In the mailbox of a kind, the messages of a paused or blocked actor stay in the store. Otherwise they
+/// In the mailbox of a kind, the messages of an actor that is paused, blocked or put off stay in the store. Otherwise they
 /// would fill the window, and hold up the kind's other actors.
 letter_queue& mailboxes::queue_of(const actor_name& owner, std::uint64_t id) {
-  const auto has_to_wait = [list = list_, blocked = blocked_](const letter& message) {
-    return list->paused.contains(message.to) || blocked->contains(message.to);
+  const auto has_to_wait = [list = list_, blocked = blocked_, put_off = put_off_](const letter& message) {
+    return list->paused.contains(message.to) || blocked->contains(message.to) || put_off->contains(message.to);
   };
   return queues_.try_emplace(id, mailbox_prefix(id), owner.key.empty() ? has_to_wait : letter_queue::filter{})
     .first->second;
@@ -44,6 +44,20 @@ void mailboxes::set_paused(const actor_name& name, bool is_paused) {
 
 void mailboxes::set_blocked(std::set<actor_name> names) {
   *blocked_ = std::move(names);
+  reload_those_of_kinds();
+}
+
+void mailboxes::put_off(const actor_name& actor) {
+  put_off_->insert(actor);
+  reload_those_of_kinds();
+}
+
+void mailboxes::end_waits() {
+  put_off_->clear();
+  reload_those_of_kinds();
+}
+
+void mailboxes::reload_those_of_kinds() {
   for (const auto& [owner, mailbox] : list_->by_owner)
     if (owner.key.empty())
       queues_.at(mailbox.id).reload();

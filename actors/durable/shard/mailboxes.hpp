@@ -44,6 +44,10 @@ public:
   /// Replaces the actors and kinds whose handlers are blocked. They are not stored.
   void set_blocked(std::set<actor_name> names);
   std::shared_ptr<const std::set<actor_name>> blocked() const { return blocked_; }
+  /// Holds the actor's messages back until end_waits(), as the first one has to wait. That is not stored.
+  void put_off(const actor_name& actor);
+  bool is_put_off(const actor_name& actor) const { return put_off_->contains(actor); }
+  void end_waits();
 
   const mailboxes_record& list() const { return *list_; }
   /// The same for filters, which have to see later changes, and must stay valid when this object moves.
@@ -56,9 +60,11 @@ private:
   using place = decltype(mailboxes_record::by_owner)::const_iterator;
   place find(const actor_name& actor) const;
   letter_queue& queue_of(const actor_name& owner, std::uint64_t id);
+  void reload_those_of_kinds();
 
   std::shared_ptr<mailboxes_record> list_ = std::make_shared<mailboxes_record>();
   std::shared_ptr<std::set<actor_name>> blocked_ = std::make_shared<std::set<actor_name>>();
+  std::shared_ptr<std::set<actor_name>> put_off_ = std::make_shared<std::set<actor_name>>();
   bool is_changed_ = false;
   std::map<std::uint64_t, letter_queue> queues_;
 };

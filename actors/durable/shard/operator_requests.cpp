@@ -117,6 +117,8 @@ call_outcome set_pause(const shard_moment& at, const actor_name& name, bool is_p
   const auto& paused = at.data.parked().list().paused;
   if (!is_paused && name.key.empty())
     at.data.resume_fill(name.kind);
+  if (!is_paused)
+    at.suspects.hurry(at.data, name);
   if (paused.contains(name) == is_paused)
     return {};
   // A whole kind can always be paused, as that is the way out when this limit is reached.
@@ -159,6 +161,7 @@ call_outcome remove_letter(const shard_moment& at, turn_scheduler& turns, const 
   } else {
     if (const auto turn = turns.turn_of(actor); turn && turn->key == key)
       turns.abandon_turn_of(at, actor, removed_text);
+    at.suspects.ended(at, {at.suspects.shard(), serial_in(key)});
     at.data.parked_handled(key);
   }
   if (!request.is_forced || removed.from != actor)

@@ -2,9 +2,15 @@
 // Counts the crashes that a stored letter may have caused, in the `suspects` of its shard's head
 // (docs/protocols/durable.md, "Letters that crash the process"). Pure.
 //
-// A fatal signal names its letter, and so does a handler that does not return. But a process can also end
-// without any sign, for example when the kernel kills it for its memory. The next process then retries the
-// waiting messages, timers and tasks alone, in these steps:
+// Only a fatal signal, or a call of exit(), names its letter, and only such crashes make a dead letter. A
+// process can also end without any sign, for example when the kernel kills it for its memory. The letters
+// that it had begun may be healthy, so they are never given up. Each counts the processes that have ended
+// during its tries, and from the third on waits for a random and growing time. So the crashes become rare,
+// and the other letters get to run without the culprit.
+//
+// Committing a try before each turn would be slow. So a try is only counted for a letter that has a count
+// already, for one that runs for long, and in a quarantine. That follows a process which has died soon after
+// its start, and tries the waiting messages, timers and tasks alone, in these steps:
 //
 // 1. The shard gets the retry permit, so that no other shard retries a letter meanwhile.
 // 2. It commits that it tries this letter. A count in memory would be lost in the crash that it should count.
@@ -15,18 +21,14 @@
 // A task may run for longer than the quarantine lasts. It is then stored as cleared, and waits out later
 // quarantines. Otherwise a task that hangs would hold the permit each time, and the culprit would never be
 // found.
-//
-// A task may also end the process only after minutes, as when it slowly uses up the memory. Nothing then
-// tells it from the other tasks that were running, so none becomes a dead letter. Instead each long task
-// counts the processes that have ended while it ran, and from the third on waits for a random and growing
-// time. So the crashes become rare, and the other tasks get to run without the culprit.
 #pragma once
 
 #include "actors/durable/shard/shard_moment.hpp"
 
 namespace troupe::durable {
 
-/// A letter becomes a dead letter once so many processes have ended because of it.
+/// After so many crashes that name it, a letter becomes a dead letter. After so many other ends of a process,
+/// it waits.
 constexpr std::uint16_t crashes_max = 3;
 
 class quarantine {
@@ -35,29 +37,35 @@ public:
 
   quarantine(shard_id id, std::uint64_t session) : id_(id), session_(session) {}
 
+  shard_id shard() const { return id_; }
+
   // ---- the counts
 
   /// Counts at most one try for each process. A process that tries a letter again, as after a failed commit,
   /// has evidently not crashed.
   void record_try(shard_data& data, letter_id letter) const;
+  /// Counts a crash that has named this letter.
+  static void record_crash(shard_data& data, letter_id letter);
   /// Takes back the tries of this process, because another letter is known to have crashed it.
   void forgive_tries(shard_data& data) const;
   /// Notes that this task has not caused the crashes, unless it has a count.
   static void clear(shard_data& data, letter_id task);
-  /// Whether crashes_max earlier processes have tried the letter, and none has finished it.
-  bool is_poison(const shard_data& data, letter_id letter) const;
+  /// Whether crashes_max crashes have named the letter.
+  static bool is_poison(const shard_data& data, letter_id letter);
   /// A message has got another id. Its count has to follow, or it would begin again with each move.
   void moved(shard_data& data, letter_id from, letter_id to);
-
-  // ---- long tasks
-
-  /// Counts this process for the task, unless the task ends first.
+  /// Counts this process for the task, unless the task ends first. This count outlasts clear().
   void record_long_run(shard_data& data, std::uint64_t serial) const {
     record_try(data, long_run_of(serial));
   }
-  /// Call this before a task is started. Returns how long the task has to wait instead, which it does once
-  /// for each process that has ended.
-  std::chrono::milliseconds take_delay(shard_data& data, std::uint64_t serial, const letter& task) const;
+
+  // ---- waiting
+
+  /// Returns whether the letter has to wait. The caller must then keep the letter out of its way, until
+  /// shard_data::end_waits() brings it back.
+  bool puts_off(const shard_moment& at, letter_id id, const letter& content);
+  /// Ends the waits of an actor's letters. A name with an empty key stands for a whole kind.
+  void hurry(shard_data& data, const actor_name& name);
 
   // ---- trying letters alone
 
@@ -100,6 +108,9 @@ private:
   /// The counts of long runs are apart from those of tries, under a shard that has no letters.
   static letter_id long_run_of(std::uint64_t serial) { return {UINT16_MAX, serial}; }
   bool is_suspect(const shard_moment& at, const letter& content) const;
+  void plan_wait(shard_data& data, letter_id count) const;
+  std::uint64_t due_ms_of(const shard_data& data, letter_id id) const;
+  bool admits_beside_others(const shard_moment& at, letter_id id, const letter& content);
 
   shard_id id_;
   std::uint64_t session_;
@@ -111,6 +122,9 @@ private:
   std::uint64_t job_ = 0; // The job that committing_try or committing_end waits for.
   letter_id tried_;
   bool is_task_ = false;
+  std::uint64_t committed_job_ = 0;
+  std::uint64_t retry_job_ = 0;             // The job with the last try outside of a quarantine.
+  std::map<letter_id, actor_name> waiting_; // The letters that were put off, with their actors.
 };
 
 } // namespace troupe::durable

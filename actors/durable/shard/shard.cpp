@@ -256,7 +256,7 @@ void shard::handle(process_crashed crash, time_point now) {
     return;
   suspects_.forgive_tries(data_);
   if (culprit)
-    suspects_.record_try(data_, *culprit);
+    quarantine::record_crash(data_, *culprit);
   // The next process need not try these tasks alone before it gets to the culprit.
   for (const auto& [key, work] : tasks_.started())
     quarantine::clear(data_, {options_.id, serial_in(key)});

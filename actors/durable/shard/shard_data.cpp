@@ -172,6 +172,12 @@ void shard_data::set_blocked(std::set<actor_name> names) {
   agenda_.reload();
 }
 
+void shard_data::end_waits() {
+  mailboxes_.end_waits();
+  agenda_.reload();
+  tasks_.reload();
+}
+
 // ---- changing
 
 head_record& shard_data::change_head() {

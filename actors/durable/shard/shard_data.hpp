@@ -71,6 +71,11 @@ public:
   /// Leaves the timers of these actors and kinds in the store. Otherwise they could fill the window of the
   /// agenda, and stall all later timers for as long as a handler is blocked.
   void set_blocked(std::set<actor_name> names);
+  // These two and skip_task() keep a letter that the quarantine has put off out of the way.
+  void put_off_messages(const actor_name& actor) { mailboxes_.put_off(actor); }
+  void skip_timer(const std::string& key) { agenda_.skip(key); }
+  /// Brings all such letters back. The quarantine puts those off again that still have to wait.
+  void end_waits();
   void begin_sweep(std::chrono::milliseconds pause) { sweep_.emplace(pause, head_->keys + uncounted_keys_); }
   /// Whether the loads that a new key_filter would have saved have cost as much as the sweep that builds it.
   bool wants_key_filter() const {

@@ -21,13 +21,13 @@ void task_starter::start_due(const shard_moment& at) {
     } else if (auto unsaved = unsaved_.extract(key)) {
       end(at, {key, std::move(unsaved.mapped())}, *work);
       next = window.upper_bound(key); // Ending a task can change the window anywhere.
-    } else if (at.suspects.is_poison(data, id)) {
+    } else if (quarantine::is_poison(data, id)) {
       at.suspects.ended(at, id);
       data.task_ended(key, *work);
       at.rules.add_dead_letter(data, *work,
-                               fmt::format("the process has ended {} times while it ran", crashes_max));
-    } else if (put_off(at, key, *work)) {
-      next = window.upper_bound(key);
+                               fmt::format("it has crashed the process {} times", crashes_max));
+    } else if (at.suspects.puts_off(at, id, *work)) {
+      data.skip_task(key);
     } else if (!load.is_full() && !data.tasks().is_cancelled(key, *work, now_ms) &&
                at.suspects.admits(at, id, *work)) {
       load = {load.tasks + 1, load.bytes + work->body.size(), at.now};
@@ -43,22 +43,6 @@ void task_starter::start_due(const shard_moment& at) {
       stalled_.insert(name);
   if (stalled_.size() != stalled_before)
     leave_stalled_out(data);
-}
-
-/// Returns whether the task is stored under a later time, as it may be what keeps ending the process.
-bool task_starter::put_off(const shard_moment& at, const std::string& key, const letter& work) {
-  const auto delay = at.suspects.take_delay(at.data, serial_in(key), work);
-  if (delay.count() == 0)
-    return false;
-  auto later = work;
-  later.time_ms = at.data.clock().time_ms() + static_cast<std::uint64_t>(delay.count());
-  at.data.retry_task(key, std::move(later));
-  at.out.hold(
-    note{note::level::warn,
-         fmt::format("the task {} of {} waits for {} s, as the process has ended several times while that "
-                     "task ran or waited for a thread",
-                     short_name_of(work.table), text_of(work.to), delay / std::chrono::seconds{1})});
-  return true;
 }
 
 void task_starter::watch(const shard_moment& at) {

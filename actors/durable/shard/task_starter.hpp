@@ -52,7 +52,6 @@ private:
     bool is_full() const { return tasks >= shard_tasks_max || bytes >= kind_bytes_max; }
   };
 
-  static bool put_off(const shard_moment& at, const std::string& key, const letter& work);
   void end_cancelled(const shard_moment& at);
   shared_letter release(const shard_moment& at, const std::string& key);
   void end(const shard_moment& at, task_ran ran, const letter& work);

@@ -73,7 +73,7 @@ bool turn_scheduler::has_work(const shard_data& data, const dispatcher& rules) c
          std::ranges::any_of(running_, &running_turn::may_resume) ||
          (!agenda.empty() && agenda.begin()->second->time_ms <= data.clock().time_ms()) ||
          std::ranges::any_of(data.parked().list().by_owner,
-                             [&](const auto& each) { return rules.is_active(data, each.first); });
+                             [&](const auto& each) { return rules.is_active(data, each.first) && !data.parked().is_put_off(each.first); });
 }
 
 bool turn_scheduler::is_busy(const actor_name& actor) const {
@@ -245,7 +245,7 @@ bool turn_scheduler::try_messages(const shard_moment& at, std::optional<turn_job
   stored_letter next{inbound_.queue().front().id, inbound_.queue().front().content};
   const auto& actor = next.content->to;
   if (!at.is_disk_full && at.rules.is_active(at.data, actor) && !is_busy(actor) &&
-      !at.data.parked().has_one(actor)) {
+      !at.data.parked().has_one(actor) && !at.suspects.puts_off(at, next.id, *next.content)) {
     if (!try_letter(at, std::move(next), job))
       return false;
   } else if (at.data.parked().is_full(actor)) {
@@ -278,14 +278,20 @@ bool turn_scheduler::try_mailboxes(const shard_moment& at, std::optional<turn_jo
   for (auto left = by_owner.size(); left > 0; --left) {
     last_mailbox_ = (last_mailbox_ + 1) % by_owner.size();
     const auto& [owner, mailbox] = *std::next(by_owner.begin(), static_cast<std::ptrdiff_t>(last_mailbox_));
-    if (!at.rules.is_active(at.data, owner) || is_busy(owner))
+    if (!at.rules.is_active(at.data, owner) || is_busy(owner) || parked.is_put_off(owner))
       continue;
     // In the mailbox of a kind, all messages of a busy actor are passed over, so each actor keeps its order.
     const auto& window = parked.queues().at(mailbox.id).window();
     const auto next =
       std::ranges::find_if(window, [&](const auto& each) { return !is_busy(each.second->to); });
-    if (next != window.end() &&
-        try_letter(at, {{id_, serial_in(next->first)}, next->second, next->first}, job))
+    if (next == window.end())
+      continue;
+    const stored_letter first{{id_, serial_in(next->first)}, next->second, next->first};
+    if (at.suspects.puts_off(at, first.id, *first.content)) {
+      at.data.put_off_messages(first.content->to); // The later ones must not overtake it.
+      return true;
+    }
+    if (try_letter(at, first, job))
       return true;
   }
   return false;
@@ -293,11 +299,17 @@ bool turn_scheduler::try_mailboxes(const shard_moment& at, std::optional<turn_jo
 
 /// A timer stays in the agenda until its turn ends. It does not fire twice, as its actor is busy until then.
 bool turn_scheduler::try_timers(const shard_moment& at, std::optional<turn_job>& job) {
-  for (const auto& [key, due] : at.data.agenda().window())
+  for (const auto& [key, due] : at.data.agenda().window()) {
     if (due->time_ms > at.data.clock().time_ms())
       break;
-    else if (!is_busy(due->to))
-      return try_letter(at, {{id_, serial_in(key)}, due, key}, job);
+    if (is_busy(due->to))
+      continue;
+    stored_letter timer{{id_, serial_in(key)}, due, key};
+    if (!at.suspects.puts_off(at, timer.id, *due))
+      return try_letter(at, std::move(timer), job);
+    at.data.skip_timer(timer.key);
+    return true;
+  }
   return false;
 }
 
@@ -310,8 +322,8 @@ bool turn_scheduler::try_letter(const shard_moment& at, stored_letter stored, st
   if (!at.suspects.admits(at, stored.id, *stored.content))
     return false;
   at.rules.begin_letter(at.data, stored.key, stored.content,
-                        at.suspects.is_poison(at.data, stored.id)
-                          ? fmt::format("the process has ended {} times while it was handled", crashes_max)
+                        quarantine::is_poison(at.data, stored.id)
+                          ? fmt::format("it has crashed the process {} times", crashes_max)
                           : "",
                         at.now, job);
   if (job)

@@ -31,8 +31,7 @@ public:
   /// A turn that takes so long is slow, so the further calls of its actor are set aside.
   static constexpr duration slow_after = std::chrono::milliseconds{1};
   static constexpr duration blocked_after = std::chrono::seconds{1};
-  /// A letter whose handler has run for so long counts as a crash, should the process end before the turn
-  /// does.
+  /// A letter whose handler has run for so long is a suspect, should the process die before the turn ends.
   static constexpr duration stuck_after = std::chrono::seconds{5};
 
   explicit turn_scheduler(shard_id id) : id_(id) {}

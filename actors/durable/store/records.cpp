@@ -233,12 +233,15 @@ std::string encode(const head_record& record) {
   for (const auto& [shard, serial] : record.received)
     received.emplace_back(serial, shard);
   std::vector<wire::DurableSuspect> suspects;
-  for (const auto& [id, suspect] : record.suspects)
+  std::vector<wire::DurableBlame> blames;
+  for (const auto& [id, suspect] : record.suspects) {
     suspects.emplace_back(id.second, suspect.session, id.first, suspect.tries);
+    blames.emplace_back(id.second, suspect.due_ms, id.first, suspect.crashes);
+  }
   return out.finish(wire::CreateDurableHeadDirect(
     out, record.serial, record.messages, record.tasks, record.dead_letters,
     received.empty() ? nullptr : &received, suspects.empty() ? nullptr : &suspects, record.time_ms,
-    record.unobserved_ms, record.keys, record.sweep_at_ms, record.flows, record.stuck_flows));
+    record.unobserved_ms, record.keys, record.sweep_at_ms, record.flows, record.stuck_flows, blames.empty() ? nullptr : &blames));
 }
 
 template <>
@@ -262,6 +265,11 @@ std::optional<head_record> decode(const std::string& value) {
           [&](const wire::DurableReceived& last) { record.received[last.shard()] = last.serial(); });
   each_of(root->suspects(), [&](const wire::DurableSuspect& suspect) {
     record.suspects[{suspect.shard(), suspect.serial()}] = {suspect.session(), suspect.tries()};
+  });
+  each_of(root->blames(), [&](const wire::DurableBlame& blame) {
+    auto& suspect = record.suspects[{blame.shard(), blame.serial()}];
+    suspect.crashes = blame.crashes();
+    suspect.due_ms = blame.due();
   });
   return record;
 }

@@ -140,8 +140,10 @@ struct answers_record {
 struct head_record {
   /// A stored message, timer or task that may have crashed a process. See shard/quarantine.hpp.
   struct suspect {
-    std::uint64_t session; ///< The process that tried the letter last. Each process counts as one try.
-    std::uint16_t tries;
+    std::uint64_t session = 0; ///< The process of the last try, or 0 once a later one has seen that try.
+    std::uint16_t tries = 0;   ///< The processes that have begun the letter, and not finished it.
+    std::uint16_t crashes = 0; ///< The crashes that have named the letter as their cause.
+    std::uint64_t due_ms = 0;  ///< The letter waits until this time of the shard.
   };
   /// Identifies a letter: the shard in whose store it is, and the serial that this shard gave it.
   using letter_id = std::pair<shard_id, std::uint64_t>;
@@ -168,8 +170,7 @@ inline bool covers(const std::set<actor_name>& names, const actor_name& actor) {
   return !names.empty() && (names.contains(actor) || names.contains({actor.kind, {}}));
 }
 
-/// Lists the mailboxes of a shard, and what is paused. It is no part of the head, because an earlier release
-/// would drop it when it writes the head, and the messages in the mailboxes would never be found again.
+/// Lists the mailboxes of a shard, and what is paused. Most shards have no such record.
 struct mailboxes_record {
   struct mailbox {
     std::uint64_t id; ///< The keys of the mailbox's messages begin with this number.
