@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <rocksdb/merge_operator.h>
 #include <rocksdb/write_batch.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -77,13 +78,21 @@ std::string commit_count::encoded() const {
   return big_endian(counted) + big_endian(last);
 }
 
-table_result<std::uint64_t> commit_mark::read(const std::filesystem::path& folder) {
-  const auto content = store::read_file(folder / file_name, 64);
+table_result<std::uint64_t> commit_mark::read_alone(const std::filesystem::path& file) {
+  const auto content = store::read_file(file, 64);
+  const auto named = "file `" + file.filename().string() + "`";
   if (!content && content.error() != ENOENT)
-    return file_failure("have a file `commits` that cannot be read", content.error());
+    return file_failure("have a " + named + " that cannot be read", content.error());
   if (!content || as_text(*content) != mark_content(number_in(as_text(*content))))
-    return found_damage("their file `commits` is missing, or has a wrong checksum");
-  const auto marked = number_in(as_text(*content));
+    return found_damage("their " + named + " is missing, or has a wrong checksum");
+  return number_in(as_text(*content));
+}
+
+table_result<std::uint64_t> commit_mark::read(const std::filesystem::path& folder) {
+  const auto in_file = read_alone(folder / file_name);
+  if (!in_file)
+    return in_file;
+  const auto marked = *in_file;
   auto begun = marked;
   // A log that cannot be read is left out here. Either a running node has just deleted it, or RocksDB will
   // report the error.
@@ -97,11 +106,14 @@ table_result<std::uint64_t> commit_mark::read(const std::filesystem::path& folde
   return begun > marked ? begun - 1 : marked;
 }
 
-table_result<commit_mark> commit_mark::open(const std::filesystem::path& folder, std::uint64_t last) {
-  auto file = store::open_file(folder / file_name, O_WRONLY | O_CREAT);
-  if (!file)
-    return file_failure("cannot be written", file.error());
-  commit_mark mark{*std::move(file)};
+table_result<commit_mark> commit_mark::open(const std::filesystem::path& file, std::uint64_t last) {
+  auto opened = store::open_file(file, O_RDWR | O_CREAT);
+  if (!opened)
+    return file_failure("cannot be written", opened.error());
+  // If root made the file and kept it, the owner of the store could no longer open that store.
+  if (struct stat owner{}; ::geteuid() == 0 && ::stat(file.parent_path().c_str(), &owner) == 0) [[maybe_unused]]
+    const auto changed = ::lchown(file.c_str(), owner.st_uid, owner.st_gid);
+  commit_mark mark{*std::move(opened)};
   int failed = mark.set(last);
   if (failed == 0 && ::fsync(mark.file_.get()) != 0)
     failed = errno;
@@ -114,6 +126,12 @@ int commit_mark::set(std::uint64_t last) const {
   const auto content = mark_content(last);
   const auto written = ::pwrite(file_.get(), content.data(), content.size(), 0);
   return written == std::ssize(content) ? 0 : written < 0 ? errno : ENOSPC;
+}
+
+std::uint64_t commit_mark::get() const {
+  auto content = mark_content(0);
+  const bool is_read = ::pread(file_.get(), content.data(), content.size(), 0) == std::ssize(content);
+  return is_read && content == mark_content(number_in(content)) ? number_in(content) : 0;
 }
 
 } // namespace troupe::durable

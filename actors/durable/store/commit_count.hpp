@@ -9,6 +9,8 @@
 // - The file `commits` has a copy of the number. If the last commits are lost, the number in the database
 //   falls behind that copy.
 //
+// A table of LMDB keeps such a file, too (see lmdb_table.hpp).
+//
 // The table owns these objects, and uses them on its thread.
 #pragma once
 
@@ -40,14 +42,19 @@ class commit_mark {
 public:
   static constexpr auto file_name = "commits";
 
-  /// Returns the number of the last commit that is known to be confirmed. After a power cut, the file may be
+  /// Returns the number in the file.
+  static table_result<std::uint64_t> read_alone(const std::filesystem::path& file);
+  /// Returns the number of the last commit of RocksDB that is known to be confirmed. After a power cut, the file may be
   /// some seconds behind, so this function also searches the logs of RocksDB.
   static table_result<std::uint64_t> read(const std::filesystem::path& folder);
   /// Opens the file, or creates it, and durably sets it to `last`.
-  static table_result<commit_mark> open(const std::filesystem::path& folder, std::uint64_t last);
+  static table_result<commit_mark> open(const std::filesystem::path& file, std::uint64_t last);
 
   /// The commit must be durable, or a power cut would look like damage. Returns a value of errno, or 0.
   int set(std::uint64_t last) const;
+  /// Returns what any process has set last, or 0 if that cannot be read.
+  std::uint64_t get() const;
+  bool is_at(const std::filesystem::path& file) const { return is_file_at(file_, file); }
 
 private:
   explicit commit_mark(store::unique_fd file) : file_(std::move(file)) {}

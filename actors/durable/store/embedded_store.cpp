@@ -9,6 +9,7 @@
 #include "actors/durable/store/old_journal.hpp"
 #include "actors/durable/store/rocks_store.hpp"
 #include "actors/durable/store/rocks_table.hpp"
+#include "messages/coding/crc32c.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -110,35 +111,36 @@ void remove_other_files(const fs::path& folder, store_format kept) {
   for (std::error_code ignored; const auto& name : files_in(folder))
     if (kept != store_format::rocksdb
           ? rocks_table::has_file(name) || name == reserve_file
-          : name == lmdb_table::file_name || name == "lock.mdb" || name == old_journal_file)
+          : name == lmdb_table::file_name || name == lmdb_table::mark_name || name == "lock.mdb" || name == old_journal_file)
       fs::remove(folder / name, ignored);
 }
 
-table_result<table_walker> view_table(const fs::path& folder, store_format format) {
+table_result<table_walker> view_table(const fs::path& folder, store_format format,
+                                      rocks_table::mode how = rocks_table::mode::reading) {
   if (format != store_format::rocksdb)
     return view_lmdb_store(folder);
-  return rocks_table::open(folder, rocks_table::mode::reading).map([](std::shared_ptr<rocks_table> table) {
+  return rocks_table::open(folder, how).map([](std::shared_ptr<rocks_table> table) {
     return table_walker{std::bind_front(&rocks_table::walk, std::move(table))};
   });
 }
 
 /// Writes the records in this format, and reads them again. The caller may be about to delete the originals.
 table_result<> create_table(const fs::path& folder, store_format format, const table_walker& records) {
-  const auto counted = [](const table_walker& table, std::uint64_t& count) -> table_walker {
-    return [table, &count](walked_keys keys, const record_visitor& visit) {
+  const auto summed = [](const table_walker& table, std::uint32_t& sum) -> table_walker {
+    return [table, &sum](walked_keys keys, const record_visitor& visit) {
       return table(keys, [&](std::string_view key, std::string_view value) {
-        count += value.empty() ? 0U : 1U;
+        sum = crc32c(as_bytes(value), crc32c(as_bytes(key), sum));
         return visit(key, value);
       });
     };
   };
-  std::uint64_t written = 0;
-  std::uint64_t read = 0;
+  std::uint32_t written = 0;
+  std::uint32_t read = 0;
   return (format != store_format::rocksdb ? lmdb_table::create
-                                          : rocks_table::create)(folder, counted(records, written))
+                                          : rocks_table::create)(folder, summed(records, written))
     .and_then([&] { return view_table(folder, format); })
     .and_then([&](const table_walker& made) {
-      return each_batch(counted(made, read), [](const record_changes&) { return table_result<>{}; });
+      return each_batch(summed(made, read), [](const record_changes&) { return table_result<>{}; });
     })
     .and_then([&] { return read == written ? table_result<>{} : folder_refused("were not written whole"); });
 }
@@ -219,7 +221,7 @@ expected<std::pair<store_format, table_walker>, explained> view_running_store(co
       explained{fmt::format("there are no durable actors in {}", folder.parent_path().string())});
   const auto try_view = [&] {
     return read_format(folder).and_then([&](store_format format) {
-      return view_table(folder, format).map([&](table_walker table) {
+      return view_table(folder, format, rocks_table::mode::reading_beside_writer).map([&](table_walker table) {
         return std::pair{format, std::move(table)};
       });
     });

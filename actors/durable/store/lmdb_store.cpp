@@ -102,15 +102,6 @@ private:
   std::function<table_result<>()> raise_format_;
 };
 
-/// LMDB would take a missing or empty data file for a new database, so all actors would silently be gone.
-table_result<> require_data_file(const std::filesystem::path& folder) {
-  std::error_code failed;
-  const auto size = std::filesystem::file_size(folder / lmdb_table::file_name, failed);
-  if (failed && failed != std::errc::no_such_file_or_directory)
-    return file_failure("cannot be opened", failed.value());
-  return failed || size == 0 ? found_damage("data.mdb is missing or empty") : table_result<>{};
-}
-
 } // namespace
 
 folder_lock::folder_lock(const store::unique_fd& folder) : folder_(folder.get()) {
@@ -127,10 +118,13 @@ table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem
                                                            store::unique_fd shared_lock,
                                                            std::shared_ptr<const node_clock> clock,
                                                            std::function<table_result<>()> raise_format) {
-  std::optional<folder_lock> lock{std::in_place, shared_lock};
-  auto table = require_data_file(folder).and_then([&] { return lmdb_table::open(folder); });
+  // This reads the whole table. Under the lock, it could let the leases of the other processes expire.
+  auto table = lmdb_table::open(folder);
   if (!table)
     return unexpected(table.error());
+  const folder_lock lock{shared_lock};
+  if (const auto marked = table->open_mark(); !marked)
+    return unexpected(marked.error());
   auto recent = replay_old_journal(read_old_journal(folder), std::bind_front(&lmdb_table::walk, &*table));
   if (!recent)
     return unexpected(recent.error());
@@ -141,17 +135,13 @@ table_result<std::shared_ptr<actor_store>> open_lmdb_store(const std::filesystem
   else if (shared_lock || written.error() != store::store_errc::no_space)
     return unexpected(
       table_error{written.error(), fmt::format("cannot be written: {}", describe(written.error()))});
-  // The check reads the whole table. Under the lock, it could let the leases of the other processes expire.
-  lock.reset();
-  return table->check().map([&]() -> std::shared_ptr<actor_store> {
-    return std::make_shared<lmdb_store>(*std::move(table), *std::move(recent), std::move(shared_lock),
-                                        std::move(clock), std::move(raise_format));
-  });
+  return std::make_shared<lmdb_store>(*std::move(table), *std::move(recent), std::move(shared_lock),
+                                      std::move(clock), std::move(raise_format));
 }
 
 table_result<table_walker> view_lmdb_store(const std::filesystem::path& folder) {
   const auto journal = read_old_journal(folder);
-  const auto table = require_data_file(folder).and_then([&] { return lmdb_table::view(folder); });
+  const auto table = lmdb_table::view(folder);
   if (!table)
     return unexpected(table.error());
   return replay_old_journal(journal, *table).map([&](record_changes recent) -> table_walker {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/store/lmdb_table.hpp"
 
+#include "actors/durable/store/records.hpp"
 #include "actors/store/lmdb/environment.hpp"
+#include "actors/store/lmdb/page_check.hpp"
 #include "actors/store/posix_file.hpp"
 #include "messages/coding/crc32c.hpp"
 
@@ -28,6 +30,14 @@ constexpr std::size_t first_map_size = 64U << 20U;
 constexpr std::size_t long_read_room = std::size_t{4} << 30U;
 constexpr std::size_t lmdb_key_max = 511;
 constexpr std::size_t checksum_size = sizeof(std::uint32_t);
+/// The seal is the last record. No walk shows it, so it is never copied to another table.
+constexpr std::string_view seal_key = all_keys.until;
+
+/// A table that an earlier release has written has no seal, which is read as zeros.
+struct lmdb_seal {
+  std::uint64_t commit = 0;  ///< The id of the transaction that has written the seal.
+  std::uint64_t key_sum = 0; ///< The sum of the checksums of all other keys, as of that transaction.
+};
 
 std::uint32_t checksum_of(std::string_view key, std::string_view value) {
   return crc32c(as_bytes(value), crc32c(as_bytes(key)));
@@ -43,43 +53,20 @@ std::string_view without_checksum(std::string_view key, std::string_view stored)
   return checksum == checksum_of(key, stored) ? stored : std::string_view{};
 }
 
-/// Counts the pages from number `first` on that are in LMDB's list of free pages. An error ends the count, so
+/// Counts the pages in LMDB's list of free pages. An error ends the count, so
 /// the caller takes the remaining pages for used ones.
-std::size_t free_pages_from(MDB_env* environment, std::size_t first) {
+std::size_t count_free_pages(MDB_env* environment) {
   constexpr MDB_dbi free_list = 0;
   std::size_t count = 0;
   if (const auto reading = lmdb::begin(environment, MDB_RDONLY))
     lmdb::walk(reading->get(), free_list, {}, [&](byte_view, byte_view list) {
       // The first number says how many page numbers follow it.
-      std::vector<std::size_t> numbers(list.size() / sizeof(std::size_t));
-      std::memcpy(numbers.data(), list.data(), numbers.size() * sizeof(std::size_t));
-      for (std::size_t i = 1; i < numbers.size() && i <= numbers.front(); ++i)
-        count += numbers[i] >= first ? 1U : 0U;
+      std::size_t length = 0;
+      std::memcpy(&length, list.data(), std::min(list.size(), sizeof length));
+      count += length;
       return true;
     });
   return count;
-}
-
-/// Returns whether the file lacks pages that are in use. LMDB would end the process when it reads one. A
-/// short file alone proves no damage: LMDB never writes the pages that it takes and frees in one commit, so a
-/// healthy file can lack free pages at its end. Such a file is extended; a damaged one keeps its size.
-bool is_cut_short(MDB_env* environment, const fs::path& folder) {
-  std::error_code failed;
-  const auto file = folder / lmdb_table::file_name;
-  const auto size = fs::file_size(file, failed);
-  const auto needed = lmdb::extent_of(environment);
-  if (failed || !needed)
-    return false;
-  const auto present = size / needed->page_size;
-  if (present >= needed->pages)
-    return false;
-  // The list of free pages may itself be in the missing part. LMDB reports zeros as damage, and does not
-  // crash.
-  fs::resize_file(file, needed->pages * needed->page_size, failed);
-  const bool is_whole = !failed && free_pages_from(environment, present) == needed->pages - present;
-  if (!is_whole)
-    fs::resize_file(file, size, failed);
-  return !is_whole;
 }
 
 /// Returns whether the record's checksum would be right if one bit of its key were different.
@@ -121,22 +108,54 @@ int check_search(MDB_txn* transaction, MDB_dbi table, std::string_view wanted) {
   return code == MDB_NOTFOUND ? 0 : code == 0 && is_wrong(true) ? MDB_CORRUPTED : code;
 }
 
-int put_all(MDB_txn* transaction, MDB_dbi table, const record_changes& changes) {
+/// Returns the stored value with its checksum. It is nullopt if there is no such record, and valid until the
+/// next change.
+expected<std::optional<std::string_view>, int> find_stored(MDB_txn* transaction, MDB_dbi table, std::string_view name) {
+  auto key = lmdb::value_of(as_bytes(name));
+  MDB_val stored{};
+  const int code = ::mdb_get(transaction, table, &key, &stored);
+  if (code == 0)
+    return as_text(lmdb::view_of(stored));
+  // A write that a damaged key has misled would leave the former value in the table as well.
+  if (const int failed = code == MDB_NOTFOUND ? check_search(transaction, table, name) : code)
+    return unexpected(failed);
+  return std::nullopt;
+}
+
+expected<lmdb_seal, int> read_seal(MDB_txn* transaction, MDB_dbi table) {
+  const auto stored = find_stored(transaction, table, seal_key);
+  if (!stored || !*stored)
+    return stored.map([](const auto&) { return lmdb_seal{}; });
+  const auto value = without_checksum(seal_key, **stored);
+  if (value.size() != sizeof(lmdb_seal))
+    return unexpected(MDB_CORRUPTED);
+  return lmdb_seal{number_in(value), number_in(value.substr(sizeof(std::uint64_t)))};
+}
+
+int put_record(MDB_txn* transaction, MDB_dbi table, std::string_view name, std::string_view value) {
+  auto key = lmdb::value_of(as_bytes(name));
+  MDB_val room{checksum_size + value.size(), nullptr};
+  if (const int failed = ::mdb_put(transaction, table, &key, &room, MDB_RESERVE))
+    return failed;
+  const auto checksum = checksum_of(name, value);
+  std::memcpy(room.mv_data, &checksum, checksum_size);
+  std::ranges::copy(value, static_cast<char*>(room.mv_data) + checksum_size);
+  return 0;
+}
+
+/// Keeps `key_sum` up to date.
+int put_all(MDB_txn* transaction, MDB_dbi table, const record_changes& changes, std::uint64_t& key_sum) {
   for (const auto& [name, value] : changes) {
-    // A write that a damaged key has misled would leave the former value in the table as well.
-    if (const int misled = check_search(transaction, table, name))
-      return misled;
+    const auto before = find_stored(transaction, table, name);
+    if (!before)
+      return before.error();
+    key_sum += value ? checksum_of(name, {}) : 0;
+    key_sum -= *before ? checksum_of(name, {}) : 0;
     auto key = lmdb::value_of(as_bytes(name));
-    MDB_val room{value ? checksum_size + value->size() : 0, nullptr};
-    const int failed = value ? ::mdb_put(transaction, table, &key, &room, MDB_RESERVE)
-                             : ::mdb_del(transaction, table, &key, nullptr);
-    if (failed != 0 && failed != MDB_NOTFOUND)
+    if (const int failed = value     ? put_record(transaction, table, name, *value)
+                           : *before ? ::mdb_del(transaction, table, &key, nullptr)
+                                     : 0)
       return failed;
-    if (value) {
-      const auto checksum = checksum_of(name, *value);
-      std::memcpy(room.mv_data, &checksum, checksum_size);
-      std::ranges::copy(*value, static_cast<char*>(room.mv_data) + checksum_size);
-    }
   }
   return 0;
 }
@@ -167,7 +186,7 @@ int walk_in(MDB_txn* transaction, MDB_dbi table, walked_keys keys, const record_
     is_damaged = (keys.is_backward ? key >= last : key <= last) ||
                  (value.empty() && has_wrong_key(key, as_text(stored)));
     last = key;
-    return !is_damaged && visit(key, value);
+    return !is_damaged && (key == seal_key || visit(key, value));
   };
   const int failed = keys.is_backward ? walk_backward(transaction, table, as_bytes(keys.until), take)
                                       : lmdb::walk(transaction, table, as_bytes(keys.from), take);
@@ -191,19 +210,79 @@ unexpected<table_error> lmdb_failure(std::string_view what, int code) {
                                 fmt::format("{}: {}", what, ::mdb_strerror(code))});
 }
 
-/// Fails if a record is missing, out of order, or under a damaged key.
-table_result<> check_keys(MDB_txn* transaction, MDB_dbi table) {
+struct key_totals {
   std::size_t count = 0;
-  int failed = walk_in(transaction, table, all_keys, [&](auto, auto) { return ++count > 0; });
-  if (failed == MDB_CORRUPTED)
-    return found_damage("data.mdb has a wrong key or page");
+  std::uint64_t sum = 0;
+};
+
+expected<key_totals, int> add_keys_up(MDB_txn* transaction, MDB_dbi table) {
+  key_totals totals;
+  const auto add = [&](std::string_view key, std::string_view) {
+    totals = {totals.count + 1, totals.sum + checksum_of(key, {})};
+    return true;
+  };
+  if (const int failed = walk_in(transaction, table, all_keys, add))
+    return unexpected(failed);
+  return totals;
+}
+
+/// Applies the changes, and seals them.
+int put_sealed(MDB_txn* transaction, MDB_dbi table, const record_changes& changes) {
+  const std::uint64_t commit = ::mdb_txn_id(transaction);
+  auto seal = read_seal(transaction, table);
+  if (seal && seal->commit + 1 != commit) // The last commit has no seal, so the sum is unknown.
+    seal = add_keys_up(transaction, table).map([](key_totals keys) { return lmdb_seal{0, keys.sum}; });
+  if (const int failed = seal ? put_all(transaction, table, changes, seal->key_sum) : seal.error())
+    return failed;
+  return put_record(transaction, table, seal_key, big_endian(commit) + big_endian(seal->key_sum));
+}
+
+/// Fails if a page or a key is damaged, or if a record or a commit is missing. `marked` must have been read
+/// before the transaction began, as another process may have moved the mark since.
+table_result<> check_table(const fs::path& folder, MDB_txn* transaction, MDB_dbi table,
+                           const table_result<std::uint64_t>& marked) {
+  if (!lmdb::has_intact_pages(folder / lmdb_table::file_name))
+    return found_damage("data.mdb has a wrong key or page, or is too short");
+  const auto seal = read_seal(transaction, table);
+  const auto keys = seal.and_then([&](lmdb_seal) { return add_keys_up(transaction, table); });
   MDB_stat about{};
-  if (failed == 0)
-    failed = ::mdb_stat(transaction, table, &about);
-  if (failed != 0)
+  if (const int failed = keys ? ::mdb_stat(transaction, table, &about) : keys.error())
+    return failed == MDB_CORRUPTED ? found_damage("data.mdb has a wrong key or page") : lmdb_failure("cannot be read", failed);
+  const bool is_sealed = seal->commit != 0 && seal->commit == ::mdb_txn_id(transaction);
+  if (keys->count + (seal->commit != 0 ? 1 : 0) != about.ms_entries || (is_sealed && keys->sum != seal->key_sum))
+    return found_damage("data.mdb has a wrong key, or lacks a record");
+  if (seal->commit < marked.value_or(0))
+    return found_damage("data.mdb lacks some commits");
+  // Another process may just have made the mark, and sealed its first commit.
+  return is_sealed && !marked ? commit_mark::read_alone(folder / lmdb_table::mark_name).map([](std::uint64_t) {}) : table_result<>{};
+}
+
+/// A table that has passed all checks, with the transaction that has made them.
+struct checked_table {
+  lmdb::environment opened;
+  lmdb::transaction transaction = nullptr;
+  MDB_dbi table = 0;
+};
+
+table_result<checked_table> open_checked(const fs::path& folder, unsigned flags) {
+  const auto file = folder / lmdb_table::file_name;
+  // LMDB would take a missing or empty file for a new database, so all actors would silently be gone.
+  if (const auto readable = store::open_file(file, O_RDONLY); !readable && readable.error() != ENOENT)
+    return file_failure("cannot be opened", readable.error());
+  if (!lmdb::has_intact_head(file))
+    return found_damage("data.mdb is missing, or has a wrong head");
+  const auto marked = commit_mark::read_alone(folder / lmdb_table::mark_name);
+  auto opened = lmdb::open(folder, flags, first_map_size);
+  if (!opened)
+    return lmdb_failure("cannot be opened", opened.error());
+  checked_table read{*std::move(opened)};
+  auto begun = lmdb::begin(read.opened.get(), MDB_RDONLY);
+  while (!begun && begun.error() == MDB_MAP_RESIZED && ::mdb_env_set_mapsize(read.opened.get(), 0) == 0)
+    begun = lmdb::begin(read.opened.get(), MDB_RDONLY);
+  if (const int failed = begun ? ::mdb_dbi_open(begun->get(), nullptr, 0, &read.table) : begun.error())
     return lmdb_failure("cannot be read", failed);
-  return count == about.ms_entries ? table_result<>{}
-                                   : found_damage("data.mdb has a wrong key, or lacks a record");
+  read.transaction = *std::move(begun);
+  return check_table(folder, read.transaction.get(), read.table, marked).map([&] { return std::move(read); });
 }
 
 } // namespace
@@ -221,62 +300,47 @@ struct lmdb_table::long_read {
 };
 
 table_result<lmdb_table> lmdb_table::open(const fs::path& folder) {
-  auto opened = lmdb::open(folder, 0, first_map_size);
-  if (!opened)
-    return lmdb_failure("cannot be opened", opened.error());
-  if (is_cut_short(opened->get(), folder))
-    return found_damage("data.mdb is too short");
+  auto checked = open_checked(folder, 0);
+  if (!checked)
+    return unexpected(checked.error());
+  checked->transaction.reset();
   // If a commit of the previous process failed, LMDB may have taken it back only in the system's cache.
   // Without this sync, that commit could return after a power cut.
-  if (const int failed = ::mdb_env_sync(opened->get(), 1))
+  if (const int failed = ::mdb_env_sync(checked->opened.get(), 1))
     return lmdb_failure("cannot be synced", failed);
-  return lmdb_table{folder, *std::move(opened)};
+  return lmdb_table{folder, std::move(checked->opened)};
 }
 
-table_result<> lmdb_table::check() {
-  table_result<> checked;
-  const int failed = transact(MDB_RDONLY, [&](MDB_txn* transaction, MDB_dbi table) {
-    checked = check_keys(transaction, table);
-    return 0;
-  });
-  return failed == 0 ? checked : lmdb_failure("cannot be read", failed);
+table_result<> lmdb_table::open_mark() {
+  const auto file = folder_ / mark_name;
+  auto opened = commit_mark::open(file, commit_mark::read_alone(file).value_or(0));
+  if (opened)
+    mark_ = *std::move(opened);
+  else if (opened.error().code != store_errc::no_space) // A full disk must not keep a store from being read.
+    return unexpected(opened.error());
+  return {};
 }
 
 table_result<> lmdb_table::create(const fs::path& folder, const table_walker& records) {
-  return open(folder).and_then([&](lmdb_table table) {
-    return each_batch(records, [&](const record_changes& batch) {
-      return table.write(batch).map_error([](store_errc code) {
-        return table_error{code, fmt::format("cannot be written: {}", describe(code))};
-      });
+  auto opened = lmdb::open(folder, 0, first_map_size);
+  if (!opened)
+    return lmdb_failure("cannot be opened", opened.error());
+  lmdb_table table{folder, *std::move(opened)};
+  const auto add = [&](const record_changes& batch) {
+    return table.write(batch).map_error([](store_errc code) {
+      return table_error{code, fmt::format("cannot be written: {}", describe(code))};
     });
-  });
+  };
+  // The first commit syncs a table without records. The mark is opened again because that syncs it.
+  return table.open_mark()
+    .and_then([&] { return add({}); })
+    .and_then([&] { return each_batch(records, add); })
+    .and_then([&] { return table.open_mark(); });
 }
 
 table_result<table_walker> lmdb_table::view(const fs::path& folder) {
-  struct reading {
-    lmdb::environment opened;
-    lmdb::transaction transaction = nullptr;
-    MDB_dbi table = 0;
-  };
-  auto opened = lmdb::open(folder, MDB_RDONLY, first_map_size);
-  if (!opened)
-    return lmdb_failure("cannot be opened", opened.error());
-  const auto read = std::make_shared<reading>(reading{*std::move(opened)});
-  // is_cut_short() could tell whether the missing pages are in use, but it has to change the file for that.
-  const auto needed = lmdb::extent_of(read->opened.get());
-  if (std::error_code failed;
-      needed && fs::file_size(folder / file_name, failed) < needed->pages * needed->page_size)
-    return unexpected(table_error{store_errc::record_damaged,
-                                  "may be damaged: data.mdb is too short (the next start of a node extends "
-                                  "the file, or says that it is damaged)"});
-  auto begun = lmdb::begin(read->opened.get(), MDB_RDONLY);
-  while (!begun && begun.error() == MDB_MAP_RESIZED && ::mdb_env_set_mapsize(read->opened.get(), 0) == 0)
-    begun = lmdb::begin(read->opened.get(), MDB_RDONLY);
-  if (const int failed = begun ? ::mdb_dbi_open(begun->get(), nullptr, 0, &read->table) : begun.error())
-    return lmdb_failure("cannot be read", failed);
-  read->transaction = *std::move(begun);
-  return check_keys(read->transaction.get(), read->table).map([&]() -> table_walker {
-    return [read](walked_keys keys, const record_visitor& visit) {
+  return open_checked(folder, MDB_RDONLY).map([](checked_table checked) -> table_walker {
+    return [read = std::make_shared<checked_table>(std::move(checked))](walked_keys keys, const record_visitor& visit) {
       return result_of_walk(walk_in(read->transaction.get(), read->table, keys, visit));
     };
   });
@@ -310,6 +374,7 @@ int lmdb_table::begin(unsigned flags, MDB_txn*& begun) {
 
 /// Runs `work` in a transaction, and commits a writing one if `work` returns 0. Returns the first error code.
 int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_dbi)>& work) {
+  const auto marked = mark_ ? mark_->get() : 0;
   MDB_txn* begun = nullptr;
   int failed = begin(flags, begun);
   if (failed != 0)
@@ -317,8 +382,10 @@ int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_d
   lmdb::transaction transaction{begun};
   MDB_dbi table = 0;
   failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
-  if (failed == 0)
-    failed = work(begun, table);
+  if (failed == 0) {
+    const auto seal = read_seal(begun, table);
+    failed = !seal ? seal.error() : seal->commit < marked ? MDB_CORRUPTED : work(begun, table);
+  }
   return failed != 0 || flags == MDB_RDONLY ? failed : lmdb::commit(std::move(transaction));
 }
 
@@ -357,12 +424,19 @@ expected<table_walker, explained> lmdb_table::freeze() {
 }
 
 actor_store::result<> lmdb_table::write(const record_changes& changes) {
+  // If the folder was removed or replaced, the commit would go to a file that no start reads.
+  if (mark_ && !mark_->is_at(folder_ / mark_name))
+    return unexpected(store_errc::io_failed);
   // A backup that was killed leaves its entry in LMDB's table of readers. Until that entry is cleared, no
   // freed page is used again, and the file grows with each commit.
   if (int cleared = 0; environment_)
     static_cast<void>(::mdb_reader_check(environment_.get(), &cleared));
+  std::uint64_t commit = 0;
   const auto apply_all = [&](MDB_txn* transaction, MDB_dbi table) {
-    return put_all(transaction, table, changes);
+    commit = ::mdb_txn_id(transaction);
+    // A seal without its mark would look as if that file had been lost.
+    std::uint64_t unused = 0;
+    return mark_ ? put_sealed(transaction, table, changes) : put_all(transaction, table, changes, unused);
   };
   const auto before = last_transaction();
   int failed = transact(0, apply_all);
@@ -373,7 +447,8 @@ actor_store::result<> lmdb_table::write(const record_changes& changes) {
     failed = transact(0, apply_all);
   }
   if (failed == 0) {
-    extend_file();
+    if (mark_) // If the mark cannot be set, it only lags behind, as it may after a power cut.
+      mark_->set(commit);
     return {};
   }
   const bool is_full = lmdb::is_disk_full(failed) || (failed == EIO && !can_grow());
@@ -396,19 +471,9 @@ bool lmdb_table::reserve(std::size_t size) {
     return true;
   if (::fallocate(file, FALLOC_FL_KEEP_SIZE, static_cast<off_t>(end), static_cast<off_t>(size)) != 0 &&
       lmdb::is_disk_full(errno))
-    return free_pages_from(environment_.get(), 0) * used->page_size + std::max(allocated_, end) >= end + size;
+    return count_free_pages(environment_.get()) * used->page_size + std::max(allocated_, end) >= end + size;
   allocated_ = end + size;
   return true;
-}
-
-/// Adds the free pages that LMDB has left out at the end of the file. view() would take their lack for
-/// damage. No other process may write meanwhile.
-void lmdb_table::extend_file() const {
-  std::error_code failed;
-  const auto file = folder_ / file_name;
-  if (const auto needed = lmdb::extent_of(environment_.get());
-      needed && fs::file_size(file, failed) < needed->pages * needed->page_size)
-    fs::resize_file(file, needed->pages * needed->page_size, failed);
 }
 
 /// Returns the number of the latest commit, or nullopt if the table cannot be read.

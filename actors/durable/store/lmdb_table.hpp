@@ -2,9 +2,14 @@
 // The file data.mdb of a store of format 1: records in the order of their keys, each with a checksum. Other
 // processes may use the file at the same time. All calls block, and only one thread at a time may make them.
 // A result of type `int` is 0 or an error code of LMDB.
+//
+// LMDB trusts its file. One wrong bit in its head takes it back by a commit, and a wrong key hides a record.
+// So each commit also stores a seal, which has the number of that commit and a sum of all keys, and then
+// copies the number to the file data.commits. A transaction whose seal is behind that file has lost a commit
+// (docs/protocols/durable.md, "Format 1").
 #pragma once
 
-#include "actors/durable/store/table.hpp"
+#include "actors/durable/store/commit_count.hpp"
 
 #include <filesystem>
 #include <functional>
@@ -18,17 +23,19 @@ namespace troupe::durable {
 class lmdb_table {
 public:
   static constexpr auto file_name = "data.mdb";
+  static constexpr auto mark_name = "data.commits";
 
   /// Makes the file, which must be missing, and fills it durably.
   static table_result<> create(const std::filesystem::path& folder, const table_walker& records);
+  /// Reads and checks all pages and keys, because no later search could tell that a record is gone. Other
+  /// processes may write meanwhile. view() makes the same checks.
   static table_result<lmdb_table> open(const std::filesystem::path& folder);
   /// Opens the file only to read it, and returns a walker over the table as it is now. While that walker
   /// exists, other processes use no freed page again.
   static table_result<table_walker> view(const std::filesystem::path& folder);
 
-  /// Reads and counts all keys, because no later search could tell that a record is gone. view() does so,
-  /// too.
-  table_result<> check();
+  /// Call this before the first write(). As for write(), no other process may write meanwhile.
+  table_result<> open_mark();
   actor_store::result<> walk(walked_keys keys, const record_visitor& visit);
   /// Applies the changes in one transaction, and syncs it. The error no_space means that nothing was written.
   /// After any other error, the whole transaction may have been committed.
@@ -54,10 +61,10 @@ private:
   int transact(unsigned flags, const std::function<int(MDB_txn*, unsigned table)>& work);
   std::optional<std::size_t> last_transaction();
   bool can_grow() const;
-  void extend_file() const;
 
   std::filesystem::path folder_;
   environment environment_; ///< An error closes the environment, and the next transaction opens it again.
+  std::optional<commit_mark> mark_; ///< Empty if a full disk has had no room for the file.
   std::shared_ptr<long_read> long_read_;
   std::size_t allocated_ = 0; ///< The offset up to which reserve() has allocated the file.
 };

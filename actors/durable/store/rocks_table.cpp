@@ -38,11 +38,14 @@ table_result<> rocks_result(const rocksdb::Status& status) {
 }
 
 table_result<rocks_database> open_database(const rocksdb::Options& options,
-                                           const std::filesystem::path& folder, bool for_writing) {
+                                           const std::filesystem::path& folder, rocks_table::mode how) {
+  using enum rocks_table::mode;
   rocksdb::DB* opened = nullptr;
   try {
-    const auto status = for_writing ? rocksdb::DB::Open(options, folder, &opened)
-                                    : rocksdb::DB::OpenForReadOnly(options, folder, &opened);
+    // A secondary only needs a folder of its own for its info log, and the options have none.
+    const auto status = how == reading ? rocksdb::DB::OpenForReadOnly(options, folder, &opened)
+                        : how == reading_beside_writer ? rocksdb::DB::OpenAsSecondary(options, folder, "", &opened)
+                        : rocksdb::DB::Open(options, folder, &opened);
     if (!status.ok())
       return rocks_failure("cannot be opened", status);
   } catch (const std::bad_alloc&) {
@@ -272,18 +275,20 @@ private:
   std::size_t unpaid_bytes_ = 0;
 };
 
-table_result<open_table::parts> open_for_reading(const std::filesystem::path& folder) {
+table_result<open_table::parts> open_for_reading(const std::filesystem::path& folder, rocks_table::mode how) {
   // The mark is read first. A running node could otherwise move it beyond the commits that were read.
   const auto confirmed = commit_mark::read(folder);
   if (!confirmed)
     return unexpected(confirmed.error());
-  const auto usual = rocks_options(folder);
+  auto usual = rocks_options(folder);
   auto strict = usual;
   strict.wal_recovery_mode = rocksdb::WALRecoveryMode::kAbsoluteConsistency;
-  auto database = open_database(strict, folder, false);
+  auto database = open_database(strict, folder, how);
   const bool is_unfinished = !database;
+  // A secondary only passes over a torn commit without these checks. check_commits() notices any other gap.
+  usual.paranoid_checks = how == rocks_table::mode::reading;
   if (is_unfinished)
-    database = open_database(usual, folder, false);
+    database = open_database(usual, folder, how);
   if (!database)
     return unexpected(database.error());
   return check_commits(**database, *confirmed).map([&](std::uint64_t last) {
@@ -297,12 +302,12 @@ table_result<> open_for_writing(open_table::parts& table, const std::filesystem:
                                 rocksdb::Options options) {
   table.database = nullptr;
   options.listeners = {table.errors};
-  return open_database(options, folder, true)
+  return open_database(options, folder, rocks_table::mode::writing)
     .and_then([&](rocks_database opened) {
       table.database = std::move(opened);
       return check_commits(*table.database, table.last_commit);
     })
-    .and_then([&](std::uint64_t last) { return commit_mark::open(folder, table.last_commit = last); })
+    .and_then([&](std::uint64_t last) { return commit_mark::open(folder / commit_mark::file_name, table.last_commit = last); })
     .map([&](commit_mark mark) { table.mark = std::move(mark); });
 }
 
@@ -312,10 +317,10 @@ table_result<std::unique_ptr<rocks_table>> rocks_table::open(const std::filesyst
   // Even a writer checks the table without changing it. Opening it for writing deletes the files that a
   // damaged manifest fails to list, and drops the rest of a damaged log, so nothing could be rescued
   // afterwards.
-  auto table = open_for_reading(folder);
+  auto table = open_for_reading(folder, how == mode::reading_beside_writer ? how : mode::reading);
   if (!table)
     return unexpected(table.error());
-  if (how != mode::reading) {
+  if (how == mode::writing || how == mode::writing_without_compactions) {
     auto options = rocks_options(folder);
     options.disable_auto_compactions = how == mode::writing_without_compactions;
     if (const auto opened = open_for_writing(*table, folder, options); !opened)
@@ -353,7 +358,7 @@ table_result<> rocks_table::create(const std::filesystem::path& folder, const ta
     .and_then([&] { return table.flush(); })
     .and_then([&] { return table.write({}); })
     .and_then([&] { return table.flush(); })
-    .and_then([&] { return commit_mark::open(folder, table.last_commit()).map([](const commit_mark&) {}); });
+    .and_then([&] { return commit_mark::open(folder / commit_mark::file_name, table.last_commit()).map([](const commit_mark&) {}); });
 }
 
 bool rocks_table::is_in_use(const std::filesystem::path& folder) {

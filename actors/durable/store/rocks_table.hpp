@@ -17,8 +17,10 @@ namespace troupe::durable {
 class rocks_table {
 public:
   enum class mode : std::uint8_t {
-    /// Changes no file, and shows the records of one moment. Another process may be writing.
+    /// Changes no file. No process may write meanwhile, as RocksDB does not define what happens then.
     reading,
+    /// Changes no file, and shows the records of one moment, although another process may be writing.
+    reading_beside_writer,
     writing,
     /// For a table with a damaged file. Each compaction of that file would fail, and stop all writes.
     writing_without_compactions,

@@ -12,6 +12,7 @@
 #include <array>
 #include <bit>
 #include <cstring>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -72,29 +73,42 @@ Struct struct_in(byte_view from, std::size_t offset = 0) {
 
 class page_check {
 public:
+  enum class tree_kind : std::uint8_t { free_pages, databases, records };
+
   page_check(int file, const std::function<bool(byte_view, byte_view)>& is_valid)
     : file_(file), is_valid_(&is_valid) {}
 
-  bool check_all() {
+  /// Returns the later one of the two meta pages, unless they are damaged.
+  std::optional<meta_page> check_head() {
     constexpr std::size_t page_size_min = 512;
-    const auto first = struct_in<meta_page>(read(0, sizeof(meta_page)));
-    page_size_ = first.free_pages.page_size;
-    const auto second = struct_in<meta_page>(read(page_size_, sizeof(meta_page)));
+    // A commit of another process can tear a read, but hardly two of them in the same way.
+    bytes head;
+    for (auto again = read_head(); again != head; again = read_head())
+      head = again;
+    const auto first = struct_in<meta_page>(head);
+    const auto second = struct_in<meta_page>(head, sizeof(meta_page));
     const auto& latest = second.transaction > first.transaction ? second : first;
+    const bool is_new = latest.transaction == 0 && first.last_page == 1 && second.last_page == 1;
     if (!std::has_single_bit(page_size_) || page_size_ < page_size_min || latest.version != 1 ||
         second.free_pages.page_size != page_size_ || first.transaction % 2 != 0 ||
-        std::min(first.transaction, second.transaction) + 1 != latest.transaction)
+        (!is_new && std::min(first.transaction, second.transaction) + 1 != latest.transaction))
+      return std::nullopt;
+    return latest;
+  }
+
+  /// `main` says what the unnamed database has.
+  bool check_all(tree_kind main) {
+    const auto latest = check_head();
+    if (!latest)
       return false;
-    last_page_ = latest.last_page;
-    if (!check_tree(latest.free_pages, tree_kind::free_pages) ||
-        !check_tree(latest.databases, tree_kind::databases))
+    last_page_ = latest->last_page;
+    if (!check_tree(latest->free_pages, tree_kind::free_pages) || !check_tree(latest->databases, main))
       return false;
     std::ranges::sort(seen_);
     return seen_.size() + 1 == last_page_ && std::ranges::adjacent_find(seen_) == seen_.end();
   }
 
 private:
-  enum class tree_kind : std::uint8_t { free_pages, databases, records };
   struct node {
     node_head head;
     byte_view key;
@@ -112,6 +126,15 @@ private:
     if (::pread(file_, content.data(), content.size(), static_cast<off_t>(offset)) != std::ssize(content))
       content.clear();
     return content;
+  }
+
+  /// Returns both meta pages, and notes the sizes of a page and of the file.
+  bytes read_head() {
+    file_size_ = static_cast<std::size_t>(std::max<off_t>(::lseek(file_, 0, SEEK_END), 0));
+    auto both = read(0, sizeof(meta_page));
+    page_size_ = struct_in<meta_page>(both).free_pages.page_size;
+    std::ranges::copy(read(page_size_, sizeof(meta_page)), std::back_inserter(both));
+    return both;
   }
 
   bool note_page(std::size_t number) {
@@ -212,7 +235,7 @@ private:
 
   int file_;
   const std::function<bool(byte_view, byte_view)>* is_valid_;
-  std::size_t file_size_ = static_cast<std::size_t>(std::max<off_t>(::lseek(file_, 0, SEEK_END), 0));
+  std::size_t file_size_ = 0;
   std::size_t page_size_ = 0;
   std::size_t last_page_ = 0;
   std::vector<std::size_t> seen_; // The numbers of the pages that are in a tree or free.
@@ -223,7 +246,17 @@ private:
 bool is_intact(const std::filesystem::path& file,
                const std::function<bool(byte_view key, byte_view value)>& is_valid) {
   const auto opened = open_file(file, O_RDONLY);
-  return opened && page_check{opened->get(), is_valid}.check_all();
+  return opened && page_check{opened->get(), is_valid}.check_all(page_check::tree_kind::databases);
+}
+
+bool has_intact_head(const std::filesystem::path& file) {
+  const auto opened = open_file(file, O_RDONLY);
+  return opened && page_check{opened->get(), nullptr}.check_head();
+}
+
+bool has_intact_pages(const std::filesystem::path& file) {
+  const auto opened = open_file(file, O_RDONLY);
+  return opened && page_check{opened->get(), [](byte_view, byte_view) { return true; }}.check_all(page_check::tree_kind::records);
 }
 
 } // namespace troupe::store::lmdb
