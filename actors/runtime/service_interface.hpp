@@ -123,6 +123,9 @@ struct api_route {
   /// A success promises that the node keeps a file or a record. A server whose node cannot do so refuses the
   /// request (api_server::options::cannot_store).
   bool stores = false;
+  /// `serve` honours the header Idempotency-Key, or refuses it. For all other routes but those of GET, the
+  /// server refuses that header, as the client would wrongly believe that a repeat is safe.
+  bool takes_idempotency_key = false;
 };
 
 /// Returns the route with api_route::stores set.

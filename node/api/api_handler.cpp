@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "node/api/api_handler.hpp"
 
+#include "actors/durable/http/call_headers.hpp"
 #include "actors/runtime/sure_answer.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
@@ -221,6 +222,8 @@ private:
                    const http_reply& reply) const {
     if (!route.takes_any_bytes && asked.raw_path.find("%00") != std::string::npos)
       return reply(http_error(400, "malformed target"));
+    if (route.method != "GET" && !route.takes_idempotency_key && durable::has_idempotency_key(asked))
+      return reply(with_effect(http_error(400, durable::unwanted_key_text), false));
     std::optional<http_request> tidied;
     if (!asked.query.empty() || path != asked.path) {
       auto query = checked_query(asked.query, route, parameters_);

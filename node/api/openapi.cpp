@@ -66,7 +66,7 @@ public:
       auto& parameters = call.at("parameters").as_array();
       parameters.clear();
       parameters.push_back(component("parameters/key"));
-      if (kind.is_stored()) { // other kinds ignore the key, and match no ETag
+      if (kind.is_stored()) { // other kinds refuse the key, and match no ETag
         parameters.push_back(component("parameters/idempotency_key"));
         parameters.push_back(component("parameters/if_match"));
       }

@@ -54,9 +54,9 @@ export interface WaitOptions {
 }
 
 export interface CallOptions extends WaitOptions {
-  /** 1 to 256 printable ASCII characters. The default is a random key. */
+  /** 1 to 256 printable ASCII characters. The default is a random key. A kind in memory refuses a key of yours with 400. */
   idempotencyKey?: string;
-  /** With false, a message that may have happened is not sent again. Kinds in memory need this: they ignore the key. */
+  /** With false, a message that may have happened is not sent again. For a kind in memory, it never is. */
   repeat?: boolean;
   /** Gets the id of the flow as soon as it has begun, unless the flow ends at once. */
   onFlow?: (flow: string) => void;

@@ -193,13 +193,15 @@ class OpenRequest {
 /** A request with one answer. */
 class Call extends OpenRequest {
   #lastError;
+  #isInMemory = false;
 
-  /** @param {{text: string, actor: string, idempotencyKey?: string, flow?: string}} what */
+  /** @param {{text: string, actor: string, idempotencyKey?: string, keyless?: string, flow?: string}} what */
   constructor(client, what, options) {
     super(client, options);
     this.text = what.text;
     this.actor = what.actor;
     this.idempotencyKey = what.idempotencyKey;
+    this.keyless = what.keyless; // the text without the key, unless the page has chosen that key
     this.flow = what.flow;
     this.changes = !what.text.startsWith("GET ");
     // This never goes back to false: the refusal of a repeat says nothing about an attempt whose answer was lost.
@@ -210,16 +212,26 @@ class Call extends OpenRequest {
   }
 
   get #mayRepeat() {
-    return this.options.repeat !== false || !this.mayHaveHappened || Boolean(this.flow);
+    return (this.options.repeat !== false && !this.#isInMemory) || !this.mayHaveHappened || Boolean(this.flow);
   }
 
   answered(status, body) {
     if (status === 200) return this.end(this.resolve, body);
     if (status === 202) return this.#awaitFlow(body.flow);
+    if (body?.in_memory && this.keyless) return this.#dropKey();
     this.mayHaveHappened ||= this.changes && (body?.may_have_happened ?? status >= 500);
     this.#lastError = errorOf(status, body);
     if (isBusy(status) && this.#mayRepeat) this.repeatLater();
     else this.fail(this.#lastError);
+  }
+
+  // A kind in memory refuses all keys, so no attempt so far has had an effect, and no later one may be repeated blindly.
+  #dropKey() {
+    this.text = this.keyless;
+    this.keyless = this.idempotencyKey = undefined;
+    this.mayHaveHappened = false;
+    this.#isInMemory = true;
+    this.client.send(this);
   }
 
   #awaitFlow(flow) {
@@ -307,11 +319,12 @@ class Actor {
     const idempotencyKey = String(options.idempotencyKey ?? randomKey());
     if (!/^[ -~]{1,256}$/.test(idempotencyKey))
       throw new TroupeError(400, "an idempotency key has 1 to 256 printable ASCII characters");
-    // For these characters, JSON quotes as RFC 8941 does. Without quotes, a comma would make two keys.
-    const head = `${options.onFlow ? "BEGIN" : "POST"} ${this.#path}/${segment(message)} ${JSON.stringify(idempotencyKey)}`;
+    const head = `${options.onFlow ? "BEGIN" : "POST"} ${this.#path}/${segment(message)}`;
     // slice() can cut an emoji in half, which the server would refuse.
     const json = JSON.stringify(body, (_, value) => (typeof value === "bigint" ? String(value) : value?.toWellFormed?.() ?? value));
-    return this.#ask({text: `${head}\n${json}`, idempotencyKey}, options);
+    const keyless = options.idempotencyKey == null ? `${head}\n${json}` : undefined;
+    // For these characters, JSON quotes as RFC 8941 does. Without quotes, a comma would make two keys.
+    return this.#ask({text: `${head} ${JSON.stringify(idempotencyKey)}\n${json}`, idempotencyKey, keyless}, options);
   }
 
   async result(flow, options = {}) {

@@ -403,9 +403,9 @@ class RateLimiter(Case):
     def test_buckets_live_in_memory(self):
         node = self.node
         expect(node.call("bucket/ada/Take"), {"left": 9})
-        expect(node.call("bucket/bob/Take", {"tokens": 10}, once="ignored"), {"left": 0})
+        expect(node.call("bucket/bob/Take", {"tokens": 10}), {"left": 0})
         # A bucket needs a minute to fill.
-        self.assert_error(node.post("bucket/bob/Take", {"tokens": 10}, once="ignored"), 409, "too many requests")
+        self.assert_error(node.post("bucket/bob/Take", {"tokens": 10}), 409, "too many requests")
         self.assert_error(node.post("bucket/bob/Take", {"tokens": -1}), 400, "tokens")
         expect(node.get("bucket")["actors"], [])
         expect(node.get("bucket/bob")["state"], None)

@@ -282,6 +282,9 @@ class Access(PublicCase):
         self.assert_error(self.ask(BOB, "POST", "desk/ada/Receipt", None, ONCE), 403)
         expect((self.node.get("desk")["actors"], self.node.metric("idempotency_keys")), ([], 0))
 
+    def test_cancelling_a_flow_takes_no_idempotency_key(self):
+        self.assert_error(self.ask("ada", "DELETE", "desk/ada/_flows/1", None, ONCE), 400, "Idempotency-Key")
+
     def test_each_subject_has_its_own_idempotency_keys(self):
         expect(self.node.call("desk/common/Receipt", None, "k"), {"free": 1})
         tokens = (ADA, BOB, self.key.token("ada"), BOB)
@@ -402,10 +405,10 @@ class Web(PublicCase):
             self.assertIn("https://", json.load(plain.getresponse())["error"])
 
     def test_a_webhook_needs_its_signature_and_happens_once(self):
-        def send(secret, sort="paid", event="7", form=lambda mac: "sha256=" + mac.hex()):
+        def send(secret, sort="paid", event="7", form=lambda mac: "sha256=" + mac.hex(), headers=None):
             body = f'{{ "id": {event},\r\n "type": "{sort}", "data": {{"sum": 12}}, "more": "é"}}'.encode()
             signature = form(hmac.digest(secret, body, "sha256"))
-            return self.ask(None, "POST", "/hooks/payment?key=ada", body, {"X-Signature": signature})
+            return self.ask(None, "POST", "/hooks/payment?key=ada", body, {"X-Signature": signature} | (headers or {}))
 
         self.assert_error(send(b""), 403)
         self.enterContext(patch.dict(os.environ, TROUPE_DESK_SECRET="s"))
@@ -418,6 +421,10 @@ class Web(PublicCase):
             expect(answer[1]["may_have_happened"], False)
         self.node.wait_for_line("(/hooks/payment has answered 403)")
         expect(self.node.get("desk/ada/_logs/news")["entries"], [{"number": 1, "value": {"id": ":12"}}])
+        # The program names no key for this sort, so that of the sender counts.
+        expect([send(b"s", "slow", headers=ONCE) for _ in range(2)], [(202, {})] * 2)
+        self.assert_error(send(b"s", "slow", headers={"Idempotency-Key": ""}), 400, "empty")
+        expect(self.node.get("desk/common")["flows"], 2)
 
 
 class Cluster(PublicCase):

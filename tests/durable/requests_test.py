@@ -115,8 +115,36 @@ class InMemory(WithHeaders):
         for method, path in (("POST", "bucket/ada/Take"), ("GET", "bucket/ada"), ("DELETE", "bucket/ada")):
             self.assert_no_effect(self.send(method, path, "If-Match: *"), 412)
 
+    def test_an_idempotency_key_is_refused(self):
+        answer = self.send("POST", "bucket/ada/Take", "Idempotency-Key: k")
+        self.assert_no_effect(answer, 400, "in memory")
+        self.assertIs(answer[1]["in_memory"], True)
+        self.assertIn("in memory", self.node.failing_command("call", "bucket", "ada", "Take", "--idempotency-key", "k"))
+        expect(self.node.call("bucket/ada/Take"), {"left": 9})
+
 
 class Repeats(Bank):
+    def test_a_key_under_another_name_is_refused(self):
+        for name in ("X-Idempotency-Key", "Idempotency_Key"):
+            self.assert_no_effect(self.deposit(f"{name}: k"), 400, "only counts in the header")
+        self.assert_no_effect(self.send("POST", "account/ada/Deposit?idempotency_key=k"), 400, "only counts")
+        expect(self.total(), 0)
+
+    def test_a_route_that_keeps_no_keys_refuses_them(self):
+        self.deposit()
+        for method, path in (
+            ("PUT", "_paused/account"),
+            ("POST", "dead-letters/resend?all=true"),
+            ("DELETE", "dead-letters/1-1"),
+            ("DELETE", "account/ada/_work?all=true"),
+            ("DELETE", "account/ada/_flows/1"),
+            ("DELETE", "account/ada?work=true"),
+        ):
+            for header in ("Idempotency-Key: k", "Idempotency-Key: "):
+                with self.subTest(path=path, header=header):
+                    self.assert_no_effect(self.send(method, path, header), 400, "Idempotency-Key")
+        expect(self.total(), 1)
+
     def test_all_ways_to_write_a_key_are_the_same_key(self):
         for value in ("a\\b", r'"a\\b"', r'"a\\b";try=2', r'"a\\b"; late;by="x,y"'):
             expect(self.deposit(f"Idempotency-Key: {value}")[:2], (200, {"total": 1}))

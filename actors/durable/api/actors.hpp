@@ -11,6 +11,7 @@
 #include "messages/types/completion_asio.hpp"
 
 #include <functional>
+#include <optional>
 
 namespace troupe {
 class service_host;
@@ -66,6 +67,12 @@ public:
                                     std::function<void(const expected<log_page, call_error>&)> take) const;
 
 private:
+  template <class Kind>
+  friend class actor_ref;
+
+  /// Ends a call with `invalid`, on the thread on which call() would end it.
+  void refuse(const char* why, std::function<void(call_outcome)> done) const;
+
   std::shared_ptr<call_client> service_; // null if the node has no kinds
 };
 
@@ -84,8 +91,8 @@ public:
   /// repeat a call whose outcome it does not know. For 24 hours, the same message with the same key gets the
   /// first answer again, and the handler does not run. Another message with that key fails with `key_reused`.
   ///
-  /// The key has at most 256 bytes, and only counts for this actor. An empty key counts as none, and a kind
-  /// without a state ignores the key.
+  /// The key has 1 to 256 bytes, and only counts for this actor. With any other key, or for a kind in
+  /// memory, ask() fails with `invalid`.
   actor_ref once(std::string idempotency_key) const {
     auto keyed = *this;
     keyed.idempotency_key_ = std::move(idempotency_key);
@@ -110,8 +117,10 @@ public:
                           {Kind::kind, key_},
                           std::string{codec<Message>::table},
                           codec<Message>::pack(message)},
-                         idempotency_key_};
-    return send<answer_of<Kind, Message>>(std::move(request), timeout, std::forward<Token>(token));
+                         idempotency_key_.value_or("")};
+    // An empty key would count as none, and each repeat would take effect.
+    return send<answer_of<Kind, Message>>(std::move(request), timeout, std::forward<Token>(token),
+                                          idempotency_key_ == "" ? "the idempotency key is empty" : nullptr);
   }
 
   /// Goes on waiting for the flow of an ask() that has ended with `running`. `flow_id` is that error's
@@ -148,12 +157,18 @@ public:
   }
 
 private:
+  /// With a `mistake`, the call fails with that text, and is not sent.
   template <class Answer, class Token>
-  auto send(call_request request, std::chrono::nanoseconds timeout, Token&& token) const {
+  auto send(call_request request, std::chrono::nanoseconds timeout, Token&& token,
+            const char* mistake = nullptr) const {
     return complete_with<expected<Answer, call_error>>(
-      std::forward<Token>(token), [all = all_, request = std::move(request), timeout](auto done) mutable {
-        all.call(std::move(request), timeout,
-                 [done = std::move(done)](call_outcome outcome) mutable { done(decoded<Answer>(outcome)); });
+      std::forward<Token>(token),
+      [all = all_, request = std::move(request), timeout, mistake](auto done) mutable {
+        auto take = [done = std::move(done)](call_outcome outcome) mutable {
+          done(decoded<Answer>(outcome));
+        };
+        mistake != nullptr ? all.refuse(mistake, std::move(take))
+                           : all.call(std::move(request), timeout, std::move(take));
       });
   }
 
@@ -173,7 +188,7 @@ private:
 
   actors all_;
   std::string key_;
-  std::string idempotency_key_;
+  std::optional<std::string> idempotency_key_;
 };
 
 } // namespace troupe::durable

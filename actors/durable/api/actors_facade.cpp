@@ -80,6 +80,13 @@ void actors::call(call_request&& request, duration timeout, std::function<void(c
     service_->call(std::move(request), timeout, std::move(done));
 }
 
+void actors::refuse(const char* why, std::function<void(call_outcome)> done) const {
+  if (!service_)
+    done(unexpected(no_kinds_error()));
+  else
+    service_->call_back(std::move(done), unexpected(call_error{call_errc::invalid, why}));
+}
+
 subscription actors::follow(actor_name actor, std::string log, log_position after, page_taker take) const {
   if (!service_)
     take(unexpected(no_kinds_error()));

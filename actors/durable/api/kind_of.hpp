@@ -19,7 +19,9 @@ namespace troupe::durable {
 template <class Kind>
 concept has_state = requires { &Kind::state; };
 template <class Kind>
-concept says_in_memory = requires { requires bool{Kind::in_memory}; };
+concept says_in_memory = requires {
+  requires bool { Kind::in_memory };
+};
 
 // ---- migrations (docs/decisions/0046-changes-of-schemas.md)
 
@@ -348,7 +350,8 @@ kind kind_of() {
     "troupe: a kind of actor lists its messages, as in `using takes = troupe::messages<bank::DepositT>;`");
   static_assert(std::is_default_constructible_v<Kind>, "troupe: an actor is made without arguments");
   // Without this, a state under another name would compile, and be lost at each restart.
-  constexpr bool is_stored = has_state<Kind> || decltype(keeps_of<Kind>())::collection_count > 0 || has_flows<Kind>;
+  constexpr bool is_stored =
+    has_state<Kind> || decltype(keeps_of<Kind>())::collection_count > 0 || has_flows<Kind>;
   static_assert(is_stored || says_in_memory<Kind>,
                 "troupe: this kind has no public member `state`, so nothing of it would be stored. Name its "
                 "data `state`, or write `static constexpr bool in_memory = true;` if a restart may lose it");

@@ -104,10 +104,23 @@ std::optional<std::vector<std::string_view>> entity_tags_in(std::string_view res
 
 } // namespace
 
+bool has_idempotency_key(const http_request& request) {
+  // The names that other services use.
+  return std::ranges::any_of(request.headers,
+                             [](const auto& field) {
+                               const std::string_view name = field.first;
+                               return name == "idempotency-key" || name == "x-idempotency-key" ||
+                                      name == "idempotency_key" || name == "idempotencykey";
+                             }) ||
+         request.has_parameter("idempotency_key") || request.has_parameter("idempotency-key");
+}
+
 expected<std::string, explained> idempotency_key_of(const http_request& request) {
+  if (!has_idempotency_key(request))
+    return std::string{};
   const auto lines = header_lines(request, "idempotency-key");
   if (lines.empty())
-    return std::string{};
+    return unexpected(explained{"an idempotency key only counts in the header Idempotency-Key"});
   auto rest = lines.front();
   if (lines.size() > 1 || is_list_of_keys(rest))
     return unexpected(

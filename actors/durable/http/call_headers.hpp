@@ -13,6 +13,11 @@ namespace troupe::durable {
 constexpr std::size_t entity_tags_max = 16;
 constexpr std::size_t entity_tag_max = 64;
 
+constexpr auto unwanted_key_text =
+  "this request cannot be made to happen at most once: send it without an Idempotency-Key";
+
+/// Whether the request has that header, however empty or malformed, or one that is meant to be it.
+bool has_idempotency_key(const http_request& request);
 /// Returns the idempotency key, or "" if the request has none. A value in quotes is a String of RFC 8941,
 /// whose parameters are ignored. Any other value is the key as it stands.
 expected<std::string, explained> idempotency_key_of(const http_request& request);

@@ -11,6 +11,7 @@
 #include "actors/durable/http/call_headers.hpp"
 #include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
+#include "actors/durable/shard/dispatcher.hpp"
 #include "actors/durable/shard/shared_status.hpp"
 #include "actors/durable/snapshot/cut_reader.hpp"
 #include "actors/runtime/trace/active_trace.hpp"
@@ -75,10 +76,14 @@ std::optional<call_request> call_for(actor_name to, call_request::action asks, c
                       .if_match = *std::move(if_match)};
 }
 
-/// Returns whether a client may send the call again without a second effect. A kind without a state ignores
-/// idempotency keys, so its calls are never safe to repeat.
-bool is_repeatable(const kind& of, const call_request& call) {
-  return call.asks == call_request::action::inspect || (of.is_stored() && !call.idempotency_key.empty());
+/// Returns whether a client may send the call again without a second effect.
+bool is_repeatable(const call_request& call) {
+  return call.asks == call_request::action::inspect || !call.idempotency_key.empty();
+}
+
+api_route taking_keys(api_route route) {
+  route.takes_idempotency_key = true;
+  return route;
 }
 
 bool is_trace_due(time_point now) {
@@ -177,7 +182,7 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
     call_for(actor, deletes ? call_request::action::forget : call_request::action::inspect, request, reply);
   if (!call)
     return;
-  const bool can_repeat = is_repeatable(*of, *call);
+  const bool can_repeat = is_repeatable(*call);
   const auto answer = [=](const call_outcome& outcome) {
     if (!outcome)
       return reply(response_to(outcome.error(), can_repeat));
@@ -247,12 +252,18 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
     call_for({std::move(segments[0]), std::move(segments[1])}, call_request::action::handle, request, reply);
   if (!wanted)
     return;
+  if (!of->is_stored() && !wanted->idempotency_key.empty()) {
+    // The shard would refuse the key, too. This field tells troupe.js to leave out a key of its own making.
+    auto refused = rejection(400, key_in_memory_text);
+    refused.body.insert(refused.body.rfind('}'), R"(, "in_memory": true)");
+    return reply(std::move(refused));
+  }
   wanted->message.by = by;
   wanted->message.table = handler->table;
   const auto permit =
     handler->begin_flow != nullptr ? permit_to_wait(*service, request, by != nullptr) : nullptr;
   wanted->is_detached = handler->begin_flow != nullptr && !permit;
-  const bool can_repeat = is_repeatable(*of, *wanted);
+  const bool can_repeat = is_repeatable(*wanted);
   auto ask = [=, reply = reply,
               call = *std::move(wanted)](const expected<std::string, http_response>& text) mutable {
     if (!text)
@@ -287,8 +298,9 @@ std::vector<api_route> durable_routes(const worker_pointer& service) {
     {"", overview},
     route_of(service, "GET", "/*", serve_keys, {"after", "limit", "by", "is", "from", "until", "backward"}),
     route_of(service, "GET", "/*/*", serve_actor),
-    route_of(service, "DELETE", "/*/*", serve_actor, {"work", "after"}),
-    route_of(service, "POST", "/*/*/*", [](const auto&... given) { serve_call_by(nullptr, given...); })};
+    taking_keys(route_of(service, "DELETE", "/*/*", serve_actor, {"work", "after"})),
+    taking_keys(
+      route_of(service, "POST", "/*/*/*", [](const auto&... given) { serve_call_by(nullptr, given...); }))};
   for (auto* const further :
        {work_routes, collection_routes, flow_routes, pause_routes, dead_letter_routes, cut_routes})
     std::ranges::move(further(service), std::back_inserter(routes));

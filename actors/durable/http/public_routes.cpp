@@ -2,6 +2,7 @@
 #include "actors/durable/http/public_interface.hpp"
 
 #include "actors/durable/calls/client_interface.hpp"
+#include "actors/durable/http/call_headers.hpp"
 #include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/http/routes_interface.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
@@ -36,6 +37,12 @@ void deliver_webhook(const worker_pointer& service, const webhook& hook, const w
   auto call = hook.read(request);
   if (!call)
     return reply(json_response("{}"));
+  if (call->idempotency_key.empty()) { // The program names no key, but the sender may have asked for one.
+    auto asked = idempotency_key_of({.query = request.query, .headers = request.headers});
+    if (!asked)
+      return reply(rejection(400, asked.error().text));
+    call->idempotency_key = *std::move(asked);
+  }
   const bool has_key = !call->idempotency_key.empty();
   if (has_key) // Two senders may number their events alike.
     call->idempotency_key = to_hex(sha256({as_bytes(hook.name + '/'), as_bytes(call->idempotency_key)}));
@@ -74,6 +81,8 @@ void public_routes::serve(const std::shared_ptr<const caller>& who, const http_r
   if (std::ranges::count(request.headers, "if-match", &http_fields::value_type::first) > 0 ||
       request.has_parameter("force"))
     return reply(rejection(400, "If-Match and force are only for operators"));
+  if (request.method == "DELETE" && has_idempotency_key(request))
+    return reply(rejection(400, unwanted_key_text));
   try {
     if (!of->allows(*who, segments[1]))
       throw refused{forbidden_text};

@@ -9,6 +9,7 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
+#include "actors/durable/http/call_headers.hpp"
 #include "actors/durable/snapshot/cut_reader.hpp"
 #include "messages/codec/percent_encoding.hpp"
 
@@ -339,7 +340,7 @@ void serve_removal_of_many(const worker_pointer& service, const http_request& re
 
 void delete_with_work(const worker_pointer& service, const http_request& request, const http_reply& reply) {
   // The request takes many commits, so neither header could keep its promise.
-  if (!request.header("idempotency-key").empty() || !request.header("if-match").empty())
+  if (has_idempotency_key(request) || !request.header("if-match").empty())
     return reply(rejection(400, "with work=true, the request takes neither Idempotency-Key nor If-Match"));
   if (auto actor = actor_in_path(request, reply); actor && has_no_condition(request, "stored work", reply) &&
                                                   kind_for(*service, actor->kind, reply) != nullptr)

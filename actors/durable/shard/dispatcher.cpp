@@ -259,6 +259,9 @@ std::optional<dispatcher::call_result> dispatcher::begin_call(shard_data& data, 
       call_error{call_errc::unavailable, "the worker that has the actor does not open this message", true})};
   if (!is_in_memory(request.message.to))
     return begin_once(data, call, has_room, now, job);
+  // Answers that were kept in memory would be lost in just the crash after which a caller repeats its call.
+  if (!request.idempotency_key.empty())
+    return call_result{call_failed(call_errc::invalid, key_in_memory_text)};
   if (data.is_paused(request.message.to))
     return call_result{actor_paused()};
   if (!request.if_match.empty())

@@ -16,6 +16,8 @@
 namespace troupe::durable {
 
 constexpr auto damaged_state_text = "its stored state is damaged: restore a backup, or delete the actor";
+constexpr auto key_in_memory_text =
+  "a kind in memory cannot recognise a repeated call: call it without an idempotency key";
 
 class dispatcher {
 public:

@@ -22,11 +22,12 @@ bool mailboxes::take_list(const std::optional<std::string>& value) {
   return true;
 }
 
-/// In the mailbox of a kind, the messages of an actor that is paused, blocked or put off stay in the store. Otherwise they
-/// would fill the window, and hold up the kind's other actors.
+/// In the mailbox of a kind, the messages of an actor that is paused, blocked or put off stay in the store.
+/// Otherwise they would fill the window, and hold up the kind's other actors.
 letter_queue& mailboxes::queue_of(const actor_name& owner, std::uint64_t id) {
   const auto has_to_wait = [list = list_, blocked = blocked_, put_off = put_off_](const letter& message) {
-    return list->paused.contains(message.to) || blocked->contains(message.to) || put_off->contains(message.to);
+    return list->paused.contains(message.to) || blocked->contains(message.to) ||
+           put_off->contains(message.to);
   };
   return queues_.try_emplace(id, mailbox_prefix(id), owner.key.empty() ? has_to_wait : letter_queue::filter{})
     .first->second;

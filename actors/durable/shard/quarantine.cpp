@@ -99,13 +99,14 @@ bool quarantine::puts_off(const shard_moment& at, letter_id id, const letter& co
   const auto due_ms = due_ms_of(at.data, id);
   const auto now_ms = at.data.clock().time_ms();
   if (due_ms > now_ms && waiting_.try_emplace(id, content.to).second)
-    at.out.hold(note{note::level::warn,
-                     fmt::format("the {} {} of {} waits for {} s, as the process has ended several times while "
-                                 "it was under way (`durable resume` ends the wait)",
-                                 content.role == letter_role::task    ? "task"
-                                 : content.role == letter_role::timer ? "timer"
-                                                                      : "message",
-                                 short_name_of(content.table), text_of(content.to), (due_ms - now_ms) / 1'000)});
+    at.out.hold(
+      note{note::level::warn,
+           fmt::format("the {} {} of {} waits for {} s, as the process has ended several times while "
+                       "it was under way (`durable resume` ends the wait)",
+                       content.role == letter_role::task    ? "task"
+                       : content.role == letter_role::timer ? "timer"
+                                                            : "message",
+                       short_name_of(content.table), text_of(content.to), (due_ms - now_ms) / 1'000)});
   return due_ms > now_ms;
 }
 

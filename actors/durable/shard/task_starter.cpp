@@ -24,8 +24,7 @@ void task_starter::start_due(const shard_moment& at) {
     } else if (quarantine::is_poison(data, id)) {
       at.suspects.ended(at, id);
       data.task_ended(key, *work);
-      at.rules.add_dead_letter(data, *work,
-                               fmt::format("it has crashed the process {} times", crashes_max));
+      at.rules.add_dead_letter(data, *work, fmt::format("it has crashed the process {} times", crashes_max));
     } else if (at.suspects.puts_off(at, id, *work)) {
       data.skip_task(key);
     } else if (!load.is_full() && !data.tasks().is_cancelled(key, *work, now_ms) &&

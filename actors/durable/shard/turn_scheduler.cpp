@@ -72,8 +72,9 @@ bool turn_scheduler::has_work(const shard_data& data, const dispatcher& rules) c
   return !calls_.empty() || !inbound_.queue().empty() ||
          std::ranges::any_of(running_, &running_turn::may_resume) ||
          (!agenda.empty() && agenda.begin()->second->time_ms <= data.clock().time_ms()) ||
-         std::ranges::any_of(data.parked().list().by_owner,
-                             [&](const auto& each) { return rules.is_active(data, each.first) && !data.parked().is_put_off(each.first); });
+         std::ranges::any_of(data.parked().list().by_owner, [&](const auto& each) {
+           return rules.is_active(data, each.first) && !data.parked().is_put_off(each.first);
+         });
 }
 
 bool turn_scheduler::is_busy(const actor_name& actor) const {

@@ -111,7 +111,8 @@ table_result<commit_mark> commit_mark::open(const std::filesystem::path& file, s
   if (!opened)
     return file_failure("cannot be written", opened.error());
   // If root made the file and kept it, the owner of the store could no longer open that store.
-  if (struct stat owner{}; ::geteuid() == 0 && ::stat(file.parent_path().c_str(), &owner) == 0) [[maybe_unused]]
+  if (struct stat owner{}; ::geteuid() == 0 && ::stat(file.parent_path().c_str(), &owner) == 0)
+    [[maybe_unused]]
     const auto changed = ::lchown(file.c_str(), owner.st_uid, owner.st_gid);
   commit_mark mark{*std::move(opened)};
   int failed = mark.set(last);

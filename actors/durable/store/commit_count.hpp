@@ -44,8 +44,8 @@ public:
 
   /// Returns the number in the file.
   static table_result<std::uint64_t> read_alone(const std::filesystem::path& file);
-  /// Returns the number of the last commit of RocksDB that is known to be confirmed. After a power cut, the file may be
-  /// some seconds behind, so this function also searches the logs of RocksDB.
+  /// Returns the number of the last commit of RocksDB that is known to be confirmed. After a power cut, the
+  /// file may be some seconds behind, so this function also searches the logs of RocksDB.
   static table_result<std::uint64_t> read(const std::filesystem::path& folder);
   /// Opens the file, or creates it, and durably sets it to `last`.
   static table_result<commit_mark> open(const std::filesystem::path& file, std::uint64_t last);

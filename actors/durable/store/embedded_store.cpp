@@ -109,9 +109,9 @@ std::set<std::string> files_in(const fs::path& folder) {
 /// Removes what a conversion has left behind: the files that are not of the format `kept`.
 void remove_other_files(const fs::path& folder, store_format kept) {
   for (std::error_code ignored; const auto& name : files_in(folder))
-    if (kept != store_format::rocksdb
-          ? rocks_table::has_file(name) || name == reserve_file
-          : name == lmdb_table::file_name || name == lmdb_table::mark_name || name == "lock.mdb" || name == old_journal_file)
+    if (kept != store_format::rocksdb ? rocks_table::has_file(name) || name == reserve_file
+                                      : name == lmdb_table::file_name || name == lmdb_table::mark_name ||
+                                          name == "lock.mdb" || name == old_journal_file)
       fs::remove(folder / name, ignored);
 }
 
@@ -221,9 +221,8 @@ expected<std::pair<store_format, table_walker>, explained> view_running_store(co
       explained{fmt::format("there are no durable actors in {}", folder.parent_path().string())});
   const auto try_view = [&] {
     return read_format(folder).and_then([&](store_format format) {
-      return view_table(folder, format, rocks_table::mode::reading_beside_writer).map([&](table_walker table) {
-        return std::pair{format, std::move(table)};
-      });
+      return view_table(folder, format, rocks_table::mode::reading_beside_writer)
+        .map([&](table_walker table) { return std::pair{format, std::move(table)}; });
     });
   };
   // Files that a node writes or deletes while they are opened here can look damaged. So the damage only

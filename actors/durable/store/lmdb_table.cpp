@@ -110,7 +110,8 @@ int check_search(MDB_txn* transaction, MDB_dbi table, std::string_view wanted) {
 
 /// Returns the stored value with its checksum. It is nullopt if there is no such record, and valid until the
 /// next change.
-expected<std::optional<std::string_view>, int> find_stored(MDB_txn* transaction, MDB_dbi table, std::string_view name) {
+expected<std::optional<std::string_view>, int> find_stored(MDB_txn* transaction, MDB_dbi table,
+                                                           std::string_view name) {
   auto key = lmdb::value_of(as_bytes(name));
   MDB_val stored{};
   const int code = ::mdb_get(transaction, table, &key, &stored);
@@ -247,14 +248,18 @@ table_result<> check_table(const fs::path& folder, MDB_txn* transaction, MDB_dbi
   const auto keys = seal.and_then([&](lmdb_seal) { return add_keys_up(transaction, table); });
   MDB_stat about{};
   if (const int failed = keys ? ::mdb_stat(transaction, table, &about) : keys.error())
-    return failed == MDB_CORRUPTED ? found_damage("data.mdb has a wrong key or page") : lmdb_failure("cannot be read", failed);
+    return failed == MDB_CORRUPTED ? found_damage("data.mdb has a wrong key or page")
+                                   : lmdb_failure("cannot be read", failed);
   const bool is_sealed = seal->commit != 0 && seal->commit == ::mdb_txn_id(transaction);
-  if (keys->count + (seal->commit != 0 ? 1 : 0) != about.ms_entries || (is_sealed && keys->sum != seal->key_sum))
+  if (keys->count + (seal->commit != 0 ? 1 : 0) != about.ms_entries ||
+      (is_sealed && keys->sum != seal->key_sum))
     return found_damage("data.mdb has a wrong key, or lacks a record");
   if (seal->commit < marked.value_or(0))
     return found_damage("data.mdb lacks some commits");
   // Another process may just have made the mark, and sealed its first commit.
-  return is_sealed && !marked ? commit_mark::read_alone(folder / lmdb_table::mark_name).map([](std::uint64_t) {}) : table_result<>{};
+  return is_sealed && !marked
+           ? commit_mark::read_alone(folder / lmdb_table::mark_name).map([](std::uint64_t) {})
+           : table_result<>{};
 }
 
 /// A table that has passed all checks, with the transaction that has made them.
@@ -340,7 +345,8 @@ table_result<> lmdb_table::create(const fs::path& folder, const table_walker& re
 
 table_result<table_walker> lmdb_table::view(const fs::path& folder) {
   return open_checked(folder, MDB_RDONLY).map([](checked_table checked) -> table_walker {
-    return [read = std::make_shared<checked_table>(std::move(checked))](walked_keys keys, const record_visitor& visit) {
+    return [read = std::make_shared<checked_table>(std::move(checked))](walked_keys keys,
+                                                                        const record_visitor& visit) {
       return result_of_walk(walk_in(read->transaction.get(), read->table, keys, visit));
     };
   });

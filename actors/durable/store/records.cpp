@@ -241,7 +241,8 @@ std::string encode(const head_record& record) {
   return out.finish(wire::CreateDurableHeadDirect(
     out, record.serial, record.messages, record.tasks, record.dead_letters,
     received.empty() ? nullptr : &received, suspects.empty() ? nullptr : &suspects, record.time_ms,
-    record.unobserved_ms, record.keys, record.sweep_at_ms, record.flows, record.stuck_flows, blames.empty() ? nullptr : &blames));
+    record.unobserved_ms, record.keys, record.sweep_at_ms, record.flows, record.stuck_flows,
+    blames.empty() ? nullptr : &blames));
 }
 
 template <>

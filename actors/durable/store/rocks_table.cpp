@@ -44,8 +44,9 @@ table_result<rocks_database> open_database(const rocksdb::Options& options,
   try {
     // A secondary only needs a folder of its own for its info log, and the options have none.
     const auto status = how == reading ? rocksdb::DB::OpenForReadOnly(options, folder, &opened)
-                        : how == reading_beside_writer ? rocksdb::DB::OpenAsSecondary(options, folder, "", &opened)
-                        : rocksdb::DB::Open(options, folder, &opened);
+                        : how == reading_beside_writer
+                          ? rocksdb::DB::OpenAsSecondary(options, folder, "", &opened)
+                          : rocksdb::DB::Open(options, folder, &opened);
     if (!status.ok())
       return rocks_failure("cannot be opened", status);
   } catch (const std::bad_alloc&) {
@@ -307,7 +308,9 @@ table_result<> open_for_writing(open_table::parts& table, const std::filesystem:
       table.database = std::move(opened);
       return check_commits(*table.database, table.last_commit);
     })
-    .and_then([&](std::uint64_t last) { return commit_mark::open(folder / commit_mark::file_name, table.last_commit = last); })
+    .and_then([&](std::uint64_t last) {
+      return commit_mark::open(folder / commit_mark::file_name, table.last_commit = last);
+    })
     .map([&](commit_mark mark) { table.mark = std::move(mark); });
 }
 
@@ -358,7 +361,10 @@ table_result<> rocks_table::create(const std::filesystem::path& folder, const ta
     .and_then([&] { return table.flush(); })
     .and_then([&] { return table.write({}); })
     .and_then([&] { return table.flush(); })
-    .and_then([&] { return commit_mark::open(folder / commit_mark::file_name, table.last_commit()).map([](const commit_mark&) {}); });
+    .and_then([&] {
+      return commit_mark::open(folder / commit_mark::file_name, table.last_commit())
+        .map([](const commit_mark&) {});
+    });
 }
 
 bool rocks_table::is_in_use(const std::filesystem::path& folder) {

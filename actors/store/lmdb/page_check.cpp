@@ -256,7 +256,8 @@ bool has_intact_head(const std::filesystem::path& file) {
 
 bool has_intact_pages(const std::filesystem::path& file) {
   const auto opened = open_file(file, O_RDONLY);
-  return opened && page_check{opened->get(), [](byte_view, byte_view) { return true; }}.check_all(page_check::tree_kind::records);
+  return opened && page_check{opened->get(), [](byte_view, byte_view) { return true; }}.check_all(
+                     page_check::tree_kind::records);
 }
 
 } // namespace troupe::store::lmdb

@@ -124,12 +124,11 @@ public:
 
   /// The outcome is there once the call has ended.
   template <class Kind = counter_actor, class Message = NoteT>
-  auto begin(const std::string& key, const Message& message, const std::string& idempotency_key = {},
-             duration timeout = 5s) {
+  auto begin(const std::string& key, const Message& message,
+             const std::optional<std::string>& idempotency_key = {}, duration timeout = 5s) {
     auto outcome = std::make_shared<std::optional<note_outcome>>();
-    actors{*this}
-      .at<Kind>(key)
-      .once(idempotency_key)
+    const auto actor = actors{*this}.at<Kind>(key);
+    (idempotency_key ? actor.once(*idempotency_key) : actor)
       .ask(message, timeout, [outcome](const note_outcome& answer) {
         CHECK_FALSE(outcome->has_value());
         *outcome = answer;
@@ -137,7 +136,8 @@ public:
     return outcome;
   }
   template <class Kind = counter_actor, class Message = NoteT>
-  note_outcome ask(const std::string& key, const Message& message, const std::string& idempotency_key = {}) {
+  note_outcome ask(const std::string& key, const Message& message,
+                   const std::optional<std::string>& idempotency_key = {}) {
     const auto outcome = begin<Kind>(key, message, idempotency_key);
     for (on.pass(0s); !*outcome;)
       on.pass(10ms);

@@ -114,6 +114,14 @@ TEST_CASE("durable: an idempotency key gets the first answer for 24 hours", "[ac
   CHECK(now.ask("a", NoteT{"", 2}, "key")->number == 2);
 }
 
+TEST_CASE("durable: an idempotency key that cannot be honoured fails its call", "[actor][durable]") {
+  scene now;
+  CHECK(code_of(now.ask("a", NoteT{"", 1}, "")) == call_errc::invalid);
+  CHECK(now.number("a") == 0);
+  CHECK(code_of(now.ask<memory_counter>("a", NoteT{"", 1}, "key")) == call_errc::invalid);
+  CHECK(now.ask<memory_counter>("a", NoteT{"", 2})->number == 2);
+}
+
 TEST_CASE("durable: more messages than fit into the memory arrive once and in order", "[actor][durable]") {
   scene now;
   std::vector<std::int64_t> sums;

@@ -322,7 +322,8 @@ void send_call(const durable::actors& through, const durable::call_record& call,
   if (!is_admitted(call))
     return done(unexpected(durable::call_error{durable::call_errc::refused, durable::forbidden_text}));
   const auto* const handler = simulated_handler(call.message);
-  const bool has_key = call.is_repeated && handler != nullptr && !handler->is_const;
+  const bool has_key = call.is_repeated && handler != nullptr && !handler->is_const &&
+                       durable::find_kind(simulated_kinds(), call.message.to.kind)->is_stored();
   through.call({call.message, has_key ? std::to_string(index) : ""}, timeout, std::move(done));
 }
 
