@@ -34,6 +34,11 @@ duration repeated_for(const attempt& call, time_point now) {
   return 2 * std::min<duration>(call.deadline - now, call_timeout_max);
 }
 
+/// The asker of a dead letter has got a refusal, and must get no second answer if that letter is sent again.
+bool awaits_answer(const letter& handled) {
+  return handled.role == letter_role::question && !handled.is_answered;
+}
+
 bool goes_on(const call_outcome& outcome) {
   return !outcome && outcome.error().code == call_errc::running;
 }
@@ -159,7 +164,7 @@ void dispatcher::end_flows(shard_data& data, turn_job& ended) {
       continue;
     // answer_letter() turns a refused `send` into a dead letter, which a cancellation should not leave
     // behind. An actor that has used `ask` needs its answer in any case.
-    if (!flow.start.from.kind.empty() && (!flow.is_cancelled || flow.start.role == letter_role::question))
+    if (!flow.start.from.kind.empty() && (!flow.is_cancelled || awaits_answer(flow.start)))
       answer_letter(data, flow.start, flow.answer_table, *flow.outcome);
     flow.start.body.clear();
     data.keep_result(flow, std::max<duration>(keys_kept_, std::chrono::milliseconds{flow.kept_ms}));
@@ -401,7 +406,7 @@ void dispatcher::end_letter(shard_data& data, const std::string& key, turn_job& 
 
 void dispatcher::answer_letter(shard_data& data, const letter& handled, std::string_view table,
                                call_outcome outcome) {
-  const bool is_question = handled.role == letter_role::question;
+  const bool is_question = awaits_answer(handled);
   if (outcome && is_question)
     return_to(data, handled.from, handled, table, *std::move(outcome));
   else if (!outcome && is_question && outcome.error().code == call_errc::refused &&

@@ -39,7 +39,7 @@ public:
       if (!kept || !kept->is_counted_key || (cached != nullptr && cached->is_dirty))
         continue;
       if (const auto expiry_ms = clock.expiry_of(*kept); expiry_ms > clock.time_ms()) {
-        first_expiry_ms_ = left_++ == 0 ? expiry_ms : std::min(first_expiry_ms_, expiry_ms);
+        first_expiry_ms_ = first_expiry_ms_ == 0 ? expiry_ms : std::min(first_expiry_ms_, expiry_ms);
         continue;
       }
       next.commit.changes[key] = std::nullopt;
@@ -49,8 +49,6 @@ public:
     rest_.from = page.next;
     if (rest_.from != rest_.until)
       return true;
-    // The release 0.3.0 drops the count when it writes a head. With a count of 0, no sweep would follow.
-    head.keys = std::max(head.keys, left_);
     head.sweep_at_ms = std::max(first_expiry_ms_, clock.time_ms() + pause_ms_);
     return false;
   }
@@ -63,8 +61,7 @@ private:
   std::uint64_t pause_ms_;
   key_filter seen_;
   std::uint64_t uncounted_ = 0;
-  std::uint64_t left_ = 0; // The keys that have not expired.
-  std::uint64_t first_expiry_ms_ = 0;
+  std::uint64_t first_expiry_ms_ = 0; // 0 until a key is found that has not expired.
 };
 
 } // namespace troupe::durable

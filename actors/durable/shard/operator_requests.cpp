@@ -53,9 +53,8 @@ call_outcome end_dead_letter(shard_data& data, const call_request& request, time
     if (restarts) {
       data.restart_timer(*actor, std::move(again));
     } else {
-      // The actor no longer has this timer and would ignore it, so it comes back as a message. So does a
-      // question that must get no answer, as earlier releases do not know that flag.
-      if (again.role == letter_role::timer || (again.role == letter_role::question && again.is_answered))
+      // The actor no longer has this timer and would ignore it, so it comes back as a message.
+      if (again.role == letter_role::timer)
         again.role = letter_role::message;
       data.send(std::move(again));
     }

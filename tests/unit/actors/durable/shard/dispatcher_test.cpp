@@ -136,8 +136,6 @@ TEST_CASE("dispatcher: a sweep erases the keys that have expired, and no other",
   on.add(1'001, {"refuse", 1}, "young");
   on.add(1'002, {"", 1}); // the record of a session
   on.pass(1h);
-  if (GENERATE(false, true)) // as the release 0.3.0 does
-    on.data.change_head().keys = 0;
   on.data.begin_sweep(20min);
   on.disk.settle(on.data);
   on.restart();
