@@ -18,7 +18,6 @@ import sys
 import tempfile
 import threading
 import time
-from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
@@ -31,7 +30,6 @@ SKIPPED = 77
 CALLERS = 8
 # The search for an order doubles with each payment that an account gets. So the calls move on to other accounts.
 GROUP_CALLS, GROUP_ACCOUNTS = 60, 3
-DEATHS_MAX = 3  # a message becomes a dead letter when so many processes have ended while they handled it
 
 
 @dataclass
@@ -117,16 +115,6 @@ def kill_while_starting(bank: Path, data: Path) -> None:
         expect(process.wait(), -9)
 
 
-def check_dead_letters(letters: list[dict], payments: list[Operation], kills: int) -> None:
-    """The bank cannot tell our kills from crashes that a message causes, so by chance it may blame a message. But it
-    only begins to count after the first kill, and it blames each further kill on at most one message."""
-    assert len(letters) <= max(kills - 1, 0) // DEATHS_MAX, f"{kills} kills cannot explain {letters}"
-    for letter in letters:
-        expect(letter["reason"], f"the process has ended {DEATHS_MAX} times while it was handled")
-    dead = Counter((letter["from"]["key"], letter["to"]["key"], letter["body"]["amount"]) for letter in letters)
-    expect(dead - Counter((each.account, each.to, each.amount) for each in payments), Counter())
-
-
 def read_totals(node: DurableNode, wanted: dict[str, int]) -> list[Operation]:
     """Reads each account, and checks that it has the wanted total."""
     reads = [Operation(account, "Balance") for account in sorted(wanted)]
@@ -137,14 +125,13 @@ def read_totals(node: DurableNode, wanted: dict[str, int]) -> list[Operation]:
     return reads
 
 
-def finish(node: DurableNode, load: Load, wait_for_messages: Callable[[], None], kills: int = 0) -> list[Operation]:
-    """Checks that each call has happened once. Returns the whole history, which ends with a read of each account.
-
-    `kills` is how often a process may have ended while it tried a message again after a crash."""
+def finish(node: DurableNode, load: Load, wait_for_messages: Callable[[], None]) -> list[Operation]:
+    """Checks that each call has happened once. Returns the whole history, which ends with a read of each account."""
     with closing(node.connect()) as connection:
         for operation in load.unanswered():
             operation.try_once(connection)
     expect(load.unanswered(), [])
+    node.request("DELETE", "_paused/account")  # by chance, a message that was under way at several kills may wait
     wait_for_messages()
 
     changes = [operation for operation in load.history if operation.once]
@@ -157,17 +144,7 @@ def finish(node: DurableNode, load: Load, wait_for_messages: Callable[[], None],
         wanted[each.account] -= each.amount
         wanted[each.to] += each.amount
 
-    # Before the test has repaired anything, each payment must have arrived once or be a dead letter, and never both.
-    letters = node.dead_letters()
-    check_dead_letters(letters, payments, kills)
-    arrived = dict(wanted)
-    for letter in letters:
-        arrived[letter["to"]["key"]] -= letter["body"]["amount"]
-    read_totals(node, arrived)
-    for letter in letters:
-        print("sent again:", letter)
-        node.call(f"dead-letters/{letter['id']}/resend")
-    wait_for_messages()
+    read_totals(node, wanted)
     expect(node.dead_letters(), [])
     settled = time.monotonic_ns()
 
@@ -227,7 +204,7 @@ def main(bank: Path, kills: int) -> int:
             else:
                 load.run_and_kill(bank, data)
         with DurableNode(bank, data) as node:
-            history = finish(node, load, node.wait_for_messages, kills)
+            history = finish(node, load, node.wait_for_messages)
         if not has_go():
             print("no Go >= 1.24: the history is not checked for linearizability")
             return 1 if os.environ.get("CI") == "true" else SKIPPED

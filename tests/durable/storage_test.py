@@ -300,7 +300,8 @@ class Migration(Storage):
             with self.start("disk/old") as node:
                 node.wait_for_line("(the migration has failed)")
                 expect(node.get("account/late")["state"]["total"], 5)
-            expect(sorted(file.name for file in store.iterdir()), ["data.mdb", "format", "journal", "lock.mdb"])
+            names = sorted(file.name for file in store.iterdir())
+            expect(names, ["data.commits", "data.mdb", "format", "journal", "lock.mdb"])
             (disk / "other").unlink()
         self.check(self.start("disk/old"), store, 2)
 

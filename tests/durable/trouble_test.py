@@ -22,7 +22,7 @@ class Trouble(Case):
 
 
 class DeadLetters(Trouble):
-    def test_a_message_that_crashes_the_process(self):
+    def test_a_message_that_gets_the_process_killed_waits(self):
         cause = self.folder / "cause"
         cause.touch()
         self.count("sender")
@@ -39,18 +39,13 @@ class DeadLetters(Trouble):
                     process.kill()
 
         node = self.node = self.start()
-        node.wait_for_line("(Crash for notebook victim is a dead letter)")
-        eventually(lambda: expect([self.count(key) for key in ("a", "b", "c", "d", "victim")], [2] * 5))
-        [letter] = node.dead_letters()
-        expect((letter["role"], letter["from"]["key"], letter["to"]["key"]), ("message", "sender", "victim"))
-        expect((letter["message"], letter["body"]), ("Crash", {"while_exists": str(cause)}))
-        self.assertIn("the process has ended", letter["reason"])
+        node.wait_for_line("(the message Crash of notebook victim waits for)")
+        eventually(lambda: expect([self.count(key) for key in ("a", "b", "c", "d", "victim")], [2, 2, 2, 2, 1]))
+        expect(node.dead_letters(), [])
 
         cause.unlink()
-        expect(node.command("durable", "dead", "resend", letter["id"]), "")
+        expect(node.request("DELETE", "_paused/notebook/victim")[0], 200)
         eventually(lambda: expect(self.count("victim"), 102))
-        expect(node.dead_letters(), [])
-        self.assertIn("no such dead letter", node.failing_command("durable", "dead", "resend", letter["id"]))
 
     def test_a_task_that_overflows_its_stack(self):
         self.crash_by_a_task({})
@@ -76,7 +71,9 @@ class DeadLetters(Trouble):
 
         node = self.node = self.start()
         node.wait_for_line("(Overflow for notebook culprit is a dead letter)")
-        expect([(letter["role"], letter["to"]["key"]) for letter in node.dead_letters()], [("task", "culprit")])
+        [letter] = node.dead_letters()
+        expect((letter["role"], letter["to"]["key"]), ("task", "culprit"))
+        expect(letter["reason"], "it has crashed the process 3 times")
         expect(self.count("innocent"), 1)
 
     def test_refused_messages_are_listed_and_deleted(self):
@@ -94,7 +91,10 @@ class DeadLetters(Trouble):
 
         expect(node.command("durable", "dead", "delete", letters[0]["id"]), "")
         expect(node.dead_letters(), letters[1:])
+        self.assertIn("no such dead letter", node.failing_command("durable", "dead", "resend", letters[0]["id"]))
         self.assertIn("no such dead letter", node.failing_command("durable", "dead", "delete", letters[0]["id"]))
+        expect(node.command("durable", "dead", "resend", letters[1]["id"]), "")
+        self.assertNotIn(letters[1]["id"], [each["id"] for each in node.dead_letters()])
 
 
 class Blocking(Trouble):

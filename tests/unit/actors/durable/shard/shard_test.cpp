@@ -146,38 +146,6 @@ TEST_CASE("shard: once a scan has met damage, its calls fail at once", "[unit][d
   CHECK_FALSE(one.job.has_value());
 }
 
-TEST_CASE("shard: a long task waits longer and longer if processes keep ending while it runs",
-          "[unit][durable]") {
-  stored_shard disk;
-  {
-    running_shard first{disk};
-    first.call(add(1, 0, "task"));
-    first.settle();
-  }
-  const bool has_crashed = GENERATE(true, false);
-  std::uint64_t wall_ms = 1'000'000;
-  for (std::uint64_t ends = 0; ends <= 5; ++ends) {
-    running_shard one{disk, 2 + ends, 0s, kinds<adder>, wall_ms, {}, has_crashed};
-    const auto waits =
-      std::chrono::milliseconds{std::max(disk.letters(task_prefix).at(0).time_ms, wall_ms) - wall_ms};
-    const auto longest = has_crashed && ends >= 3 ? 1min * (1 << 2 * (ends - 3)) : 0min;
-    CHECK((waits >= std::chrono::milliseconds{longest} / 4 && waits <= longest));
-    one.pass(waits);
-    one.settle();
-    const auto key = one.only<task_due>().key;
-    one.pass(5s);
-    one.feed(lease_renewed{one.epoch, one.now + 3s});
-    one.settle();
-    wall_ms = one.wall_ms;
-    if (ends == 5) {
-      one.feed(task_ran{key, codec<NoteT>::pack({})});
-      one.settle();
-    }
-  }
-  CHECK(disk.letters(dead_prefix).empty());
-  CHECK(decode<head_record>(disk.records.at({head_prefix}))->suspects.empty());
-}
-
 TEST_CASE("shard: a call that has waited beyond its deadline is never begun", "[unit][durable]") {
   stored_shard disk;
   running_shard one{disk};
@@ -371,31 +339,6 @@ TEST_CASE("shard: a task that crashes three processes becomes a dead letter, and
   CHECK(disk.letters(outbox_prefix).at(0).table == refusal_table);
 }
 
-TEST_CASE("shard: a task that ends three processes without a signal is found beside one that hangs",
-          "[unit][durable]") {
-  stored_shard disk;
-  running_shard first{disk};
-  first.call(add(1, 0, "task"));
-  first.call(attempt_of(2, letter_with(NoteT{"task", 0}, {"careful", "poison"})));
-  first.settle();
-  for (std::uint64_t session = 2; session <= 5; ++session) {
-    running_shard one{disk, session, 10s};
-    REQUIRE(one.take<task_due>().empty());
-    one.feed(retry_permit_given{});
-    one.settle();
-    CHECK(one.only<task_due>().work->to.key == (session == 2 ? "a" : "poison"));
-    if (session > 2)
-      continue;
-    one.pass(10s); // The first task is cleared, as the process has survived it.
-    one.feed(lease_renewed{one.epoch, one.now + 3s});
-    one.settle();
-  }
-  running_shard last{disk, 6};
-  CHECK(last.only<task_due>().work->to.key == "a");
-  REQUIRE(disk.letters(dead_prefix).size() == 1);
-  CHECK(disk.letters(dead_prefix).front().to.key == "poison");
-}
-
 TEST_CASE("shard: a call that has crashed one process is not run by the next one", "[unit][durable]") {
   const auto call =
     attempt_of(1, GENERATE(letter_with(NoteT{"", 1}), letter_with(PeekT{})), GENERATE("", "key"));
@@ -561,22 +504,6 @@ TEST_CASE("shard: after a crash, a letter needs the permit and a committed try",
   one.end_job();
   CHECK_FALSE(one.only<retry_permit_wanted>().is_wanted);
   CHECK(disk.sum() == 1);
-}
-
-TEST_CASE("shard: a letter that three processes have died of becomes a dead letter", "[unit][durable]") {
-  stored_shard disk;
-  for (std::uint64_t session = 1; session <= 4; ++session) {
-    running_shard one{disk, session, 10s};
-    one.feed(from_neighbour({1}));
-    one.settle();
-    one.feed(retry_permit_given{});
-    one.end_job();
-    CHECK(one.turns == (session <= 3 ? 1U : 0U));
-    if (session == 4) // the others die before their turn is committed
-      one.settle();
-  }
-  CHECK(disk.letters(dead_prefix).size() == 1);
-  CHECK(disk.sum() == 0);
 }
 
 TEST_CASE("shard: a damaged head fails all calls, and is not overwritten", "[unit][durable]") {

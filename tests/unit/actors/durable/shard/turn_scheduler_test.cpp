@@ -192,21 +192,6 @@ TEST_CASE("turns: a turn that outlives its epoch has no effect, and is not begun
   CHECK(disk.sum() == 5);
 }
 
-TEST_CASE("turns: a message whose handler never returns becomes a dead letter", "[unit][durable]") {
-  const auto runs_for = GENERATE(4s, 5s);
-  stored_shard disk;
-  for (std::uint64_t session = 1; session <= 3; ++session) {
-    blocked_shard stuck{disk, session};
-    stuck.take_and_settle(from_neighbour({1}));
-    REQUIRE(stuck.blocked.size() == 1);
-    stuck.pass(runs_for);
-    stuck.settle();
-  }
-  const running_shard last{disk, 4};
-  CHECK(disk.letters(dead_prefix).size() == (runs_for == 5s ? 1U : 0U));
-  CHECK(disk.sum() == (runs_for == 5s ? 0 : 1));
-}
-
 TEST_CASE("turns: the large timer of a blocked actor holds up no later timer", "[unit][durable]") {
   stored_shard disk;
   running_shard before{disk};
