@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What only the stores in a folder do: they survive kills, notice damage, and are copied and converted.
+#include "actors/durable/store/lmdb_table.hpp"
 #include "actors/durable/store/rocks_table.hpp"
+#include "actors/store/lmdb/page_check.hpp"
 #include "actors/store/posix_file.hpp"
 #include "tests/system/store_scene.hpp"
+
+#include <unistd.h>
 
 #include <atomic>
 #include <future>
@@ -70,6 +74,9 @@ TEST_CASE("embedded store: only a commit that was not confirmed may be torn", "[
   SECTION("a torn commit is gone as a whole, and the next one takes its place") {
     std::ofstream{now.folder / "commits"} << mark;
     now.damage(log, "last");
+    const auto files = now.file_sizes();
+    CHECK(back_up(now.folder, now.data.path() + "/copy"));
+    CHECK(now.file_sizes() == files);
     now.reopen(now.folder);
     CHECK_THAT(*now.log, Catch::Contains("unfinished or damaged last commit"));
     CHECK(now.load("a") == "first");
@@ -163,7 +170,8 @@ TEST_CASE("embedded store: no flipped bit gives a wrong record", "[system][durab
       stream.seekp(static_cast<std::streamoff>(at)).put(static_cast<char>(byte ^ bit));
     };
     flip();
-    const auto table = rocks_table::open(now.folder, rocks_table::mode::reading);
+    const auto table = rocks_table::open(
+      now.folder, round % 2 == 0 ? rocks_table::mode::reading : rocks_table::mode::reading_beside_writer);
     bool is_noticed = !table;
     for (auto each = model.begin(); table && each != model.end(); ++each) {
       const auto value = (*table)->find(table_key(1, each->first)).value();
@@ -349,6 +357,98 @@ TEST_CASE("shared store: a key that is damaged while it is open hides no record"
   CHECK(refused >= records.size());
 }
 
+TEST_CASE("shared store: a lost commit is noticed, also while it is open", "[system][durable]") {
+  store_scene now{"shared"};
+  const auto epoch = now.claim("a").epoch;
+  const auto earlier = content_of(now.folder / "data.mdb");
+  const auto earlier_mark = content_of(now.folder / "data.commits");
+  for (const auto* value : {"first", "second"})
+    REQUIRE(now.commit(epoch, {{"k", value}}) == commit_outcome::done);
+  SECTION("the file has gone back") {
+    std::fstream{now.folder / "data.mdb", std::ios::in | std::ios::out} << earlier;
+    CHECK_FALSE(now.store->load(1, std::array{std::string{"k"}}));
+    CHECK(now.commit(epoch, {{"k", "third"}}) != commit_outcome::done);
+    CHECK_THAT(now.refusal(), Catch::Contains("lacks some commits"));
+    CHECK_FALSE(back_up(now.folder, now.data.path() + "/copy"));
+  }
+  SECTION("the folder was replaced") {
+    fs::rename(now.folder, now.data.path() + "/old");
+    fs::copy(now.data.path() + "/old", now.folder);
+    CHECK(now.commit(epoch, {{"k", "third"}}) != commit_outcome::done);
+  }
+  SECTION("a mark that a power cut has left behind is no damage") {
+    std::ofstream{now.folder / "data.commits"} << earlier_mark;
+    now.reopen(now.folder);
+    CHECK(now.load("k") == "second");
+  }
+}
+
+TEST_CASE("shared store: no flipped bit gives a wrong record", "[system][durable]") {
+  store_scene now{"shared"};
+  const auto epoch = now.claim("a").epoch;
+  std::map<std::string, std::string> model;
+  for (std::size_t round = 0; round < 3; ++round) {
+    record_changes changes;
+    for (std::size_t i = round; i < 60; ++i) {
+      const auto key = "k" + std::to_string(i);
+      changes[key] = model[key] = std::to_string(round) + std::string(i == 30 ? 5'000 : 60, 'x');
+    }
+    REQUIRE(now.commit(epoch, changes) == commit_outcome::done);
+  }
+  now.store = nullptr;
+  const auto file = now.folder / "data.mdb";
+  const auto page_size = static_cast<std::size_t>(::getpagesize());
+  constexpr std::size_t head_bits = 8 * 152;
+  random_stream rng{1};
+  // All bits of the two heads, and then some of the other pages.
+  for (std::size_t round = 0; round < 2 * head_bits + 1'000; ++round) {
+    const auto place = round < 2 * head_bits ? round / head_bits * 8 * page_size + round % head_bits
+                                             : rng.below(8 * fs::file_size(file));
+    INFO("bit " << place % 8 << " at " << place / 8);
+    const auto flip = [&] {
+      std::fstream stream{file, std::ios::in | std::ios::out | std::ios::binary};
+      const auto at = static_cast<std::streamoff>(place / 8);
+      const auto byte = static_cast<unsigned>(stream.seekg(at).get());
+      stream.seekp(at).put(static_cast<char>(byte ^ 1U << place % 8));
+    };
+    flip();
+    std::size_t right = 0;
+    const auto count = [&](std::string_view key, std::string_view value) {
+      const auto wanted = model.find(std::string{key.substr(2)});
+      right += wanted != model.end() && (value.empty() || value == wanted->second) ? 1U : 0U;
+      return true;
+    };
+    if (const auto view = lmdb_table::view(now.folder);
+        view && (*view)(all_keys, count) && right != model.size())
+      FAIL("a record is wrong or missing");
+    flip();
+  }
+  CHECK(now.refusal().empty());
+}
+
+TEST_CASE("shared store: a healthy file passes the checks while another process writes",
+          "[system][durable]") {
+  const store_scene now{"shared"};
+  const auto epoch = now.claim("a").epoch;
+  random_stream rng{1};
+  const auto commit = [&] {
+    record_changes changes;
+    for (auto left = rng.below(60); left > 0; --left)
+      changes["k" + std::to_string(rng.below(300))] =
+        rng.below(2) == 0 ? std::nullopt
+                          : std::optional{std::string(1 + rng.below(1U << rng.below(17)), 'x')};
+    REQUIRE(now.commit(epoch, changes) == commit_outcome::done);
+  };
+  for (int round = 0; round < 10; ++round) {
+    auto checked = std::async(std::launch::async, [&, view = now.store->freeze().value()] {
+      return store::lmdb::has_intact_pages(now.folder / "data.mdb");
+    });
+    for (int i = 0; i < 10; ++i)
+      commit();
+    REQUIRE(checked.get());
+  }
+}
+
 TEST_CASE("shared store: damage is found", "[system][durable]") {
   store_scene now{"shared"};
   REQUIRE(now.commit(now.claim("a").epoch, {{"good", "whole"}, {"key", "the needle"}}) ==
@@ -369,6 +469,15 @@ TEST_CASE("shared store: damage is found", "[system][durable]") {
   SECTION("a file that was cut") {
     fs::resize_file(now.folder / "data.mdb", GENERATE(0U, 8192U));
     CHECK_THAT(now.refusal(), Catch::Contains("restore a backup"));
+  }
+  SECTION("a key with several wrong bits, which keeps its place") {
+    auto content = content_of(now.folder / "data.mdb");
+    std::ofstream{now.folder / "data.mdb"} << content.replace(content.find("key"), 3, "kit");
+    CHECK_THAT(now.refusal(), Catch::Contains("wrong key"));
+  }
+  SECTION("a lost count of commits") {
+    fs::remove(now.folder / "data.commits");
+    CHECK_THAT(now.refusal(), Catch::Contains("`data.commits` is missing"));
   }
   CHECK_THAT(back_up(now.folder, now.data.path() + "/copy").error().text, Catch::Contains("damaged"));
 }
