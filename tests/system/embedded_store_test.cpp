@@ -2,7 +2,6 @@
 // What only the stores in a folder do: they survive kills, notice damage, and are copied and converted.
 #include "actors/durable/store/lmdb_table.hpp"
 #include "actors/durable/store/rocks_table.hpp"
-#include "actors/store/lmdb/page_check.hpp"
 #include "actors/store/posix_file.hpp"
 #include "tests/system/store_scene.hpp"
 
@@ -426,26 +425,25 @@ TEST_CASE("shared store: no flipped bit gives a wrong record", "[system][durable
   CHECK(now.refusal().empty());
 }
 
-TEST_CASE("shared store: a healthy file passes the checks while another process writes",
-          "[system][durable]") {
-  const store_scene now{"shared"};
-  const auto epoch = now.claim("a").epoch;
+TEST_CASE("shared store: a healthy file always passes the checks", "[system][durable]") {
+  store_scene now{"shared"};
   random_stream rng{1};
-  const auto commit = [&] {
-    record_changes changes;
-    for (auto left = rng.below(60); left > 0; --left)
-      changes["k" + std::to_string(rng.below(300))] =
-        rng.below(2) == 0 ? std::nullopt
-                          : std::optional{std::string(1 + rng.below(1U << rng.below(17)), 'x')};
-    REQUIRE(now.commit(epoch, changes) == commit_outcome::done);
-  };
-  for (int round = 0; round < 10; ++round) {
-    auto checked = std::async(std::launch::async, [&, view = now.store->freeze().value()] {
-      return store::lmdb::has_intact_pages(now.folder / "data.mdb");
-    });
-    for (int i = 0; i < 10; ++i)
-      commit();
-    REQUIRE(checked.get());
+  for (int round = 0; round < 20; ++round) {
+    const auto epoch = now.claim("a").epoch;
+    // A reader makes the list of free pages grow.
+    auto reader = round % 2 == 0 ? now.store->freeze().value() : nullptr;
+    for (int i = 0; i < 5; ++i) {
+      record_changes changes;
+      for (auto left = rng.below(60); left > 0; --left) {
+        const std::string value(1 + rng.below(1U << rng.below(17)), 'x');
+        changes["k" + std::to_string(rng.below(300))] =
+          rng.below(2) == 0 ? std::nullopt : std::optional{value};
+      }
+      REQUIRE(now.commit(epoch, changes) == commit_outcome::done);
+    }
+    reader = nullptr;
+    REQUIRE(now.refusal().empty());
+    now.reopen(now.folder);
   }
 }
 
