@@ -283,7 +283,7 @@ class Access(PublicCase):
         expect((self.node.get("desk")["actors"], self.node.metric("idempotency_keys")), ([], 0))
 
     def test_cancelling_a_flow_takes_no_idempotency_key(self):
-        self.assert_error(self.ask("ada", "DELETE", "desk/ada/_flows/1", None, ONCE), 400, "Idempotency-Key")
+        self.assert_error(self.ask(ADA, "DELETE", "desk/ada/_flows/1", None, ONCE), 400, "Idempotency-Key")
 
     def test_each_subject_has_its_own_idempotency_keys(self):
         expect(self.node.call("desk/common/Receipt", None, "k"), {"free": 1})

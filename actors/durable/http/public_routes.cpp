@@ -38,7 +38,7 @@ void deliver_webhook(const worker_pointer& service, const webhook& hook, const w
   if (!call)
     return reply(json_response("{}"));
   if (call->idempotency_key.empty()) { // The program names no key, but the sender may have asked for one.
-    auto asked = idempotency_key_of({.query = request.query, .headers = request.headers});
+    auto asked = idempotency_key_of({"POST", "", request.query, request.headers});
     if (!asked)
       return reply(rejection(400, asked.error().text));
     call->idempotency_key = *std::move(asked);
