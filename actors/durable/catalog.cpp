@@ -51,7 +51,7 @@ expected<catalog_records, catalog_error> stored_records(const std::vector<kind>&
   if (!values)
     return catalog_unusable(describe(values.error()));
   if (values->back())
-    return unexpected(catalog_error{{unfinished_copy_text}});
+    return unexpected(catalog_error{{objection_to_copied(*values->back())}});
   return *values;
 }
 

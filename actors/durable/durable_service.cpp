@@ -50,8 +50,9 @@ open_own_store(const std::filesystem::path& folder, const std::vector<kind>& kin
 }
 
 expected<std::shared_ptr<actor_store>, explained>
-open_store(const std::string& url, const std::vector<kind>& kinds, const service_links& links,
+open_store(const section_values& with, const std::vector<kind>& kinds, const service_links& links,
            const stored_state& state, std::optional<store_expectation>& expects) {
+  const auto& url = with.text("store");
   if (url.empty() && state.directory == nullptr)
     return std::make_shared<memory_store>(links.context.clock);
   // A node that switched to the database silently would seem to have lost all the actors in its folder.
@@ -67,10 +68,11 @@ open_store(const std::string& url, const std::vector<kind>& kinds, const service
   if (url.empty())
     return open_own_store(state.directory->path() / embedded_store_folder, kinds, links.context, warn);
   if (state.directory == nullptr)
-    return open_postgres_store(url, links.context.clock, warn);
+    return open_postgres_store(url, links.context.clock, warn, {{}, with.flag("accept_loss")});
   return store_expectation::of(state.directory->path(), {}).and_then([&](store_expectation noted) {
-    return open_postgres_store(url, links.context.clock, warn,
-                               expects.emplace(std::move(noted)).objection_to_empty());
+    return open_postgres_store(
+      url, links.context.clock, warn,
+      {expects.emplace(std::move(noted)).objection_to_empty(), with.flag("accept_loss")});
   });
 }
 
@@ -104,16 +106,20 @@ expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, 
     return unexpected(known.error());
   if (const auto alike = check_releases(records); !alike)
     return unexpected(alike.error());
-  // A worker only checks its kinds here, and enters them when it gets shards. Entering newer versions now
-  // would lock out the older workers that still serve.
-  if (const auto fit = fit_kinds(kinds, records)
-                         .and_then([&] { return check_open_flows(kinds, records, context, breaks_flows); })
-                         .and_then([&] {
-                           return cluster.link ? expected<void, catalog_error>{}
-                                               : enter_kinds(kinds, records, owner);
-                         });
+  if (const auto fit = fit_kinds(kinds, records).and_then([&] {
+        return check_open_flows(kinds, records, context, breaks_flows);
+      });
       !fit)
     return unexpected<explained>(fit.error());
+  // A program that is refused must not have migrated the store, or the previous one could not start again.
+  if (const auto migrated = migrate_postgres_store(records); !migrated)
+    return unexpected(migrated.error());
+  // A worker enters its kinds when it gets shards. Entering newer versions now would lock out the older
+  // workers that still serve.
+  if (const auto entered =
+        cluster.link ? expected<void, catalog_error>{} : enter_kinds(kinds, records, owner);
+      !entered)
+    return unexpected<explained>(entered.error());
   return cluster.expects ? cluster.expects->settle(records, owner, context) : store_identity{};
 }
 
@@ -206,8 +212,7 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
   auto around = make_surroundings(kinds, links, simulated.has_value());
   if (!around)
     return unexpected(around.error());
-  auto records =
-    cluster.store ? cluster.store : open_store(with.text("store"), kinds, links, state, cluster.expects);
+  auto records = cluster.store ? cluster.store : open_store(with, kinds, links, state, cluster.expects);
   if (!records)
     return unexpected(records.error());
   const auto identity =
@@ -334,6 +339,7 @@ service clustered_service(std::vector<kind> kinds, cluster_options cluster,
              "cores (1 to 4)",
              number{0}}
        .range(0, shared_routes::routers_max),
+     setting{"accept_loss", "use a database that can lose answered calls, such as one without fsync", false},
      setting{"break_flows",
              "start even if this program cannot replay some open flows, which then become stuck", false}},
     [kinds, cluster, simulated](const service_links& links, const section_values& with,

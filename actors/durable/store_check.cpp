@@ -90,7 +90,7 @@ private:
     // Each key of the catalog begins with a printable ASCII character, so this range covers them all.
     return each_record(catalog_shard, {"", "\x7f", checked_page_bytes}, [&](auto& key, auto& value) {
       if (key == unfinished_copy_key)
-        report_.refusals.emplace_back(unfinished_copy_text);
+        report_.refusals.push_back(objection_to_copied(value));
       else if (const auto* of = find_kind(kinds_, key))
         check_layout(*of, decode<kind_record>(value));
     });

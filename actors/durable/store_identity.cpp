@@ -8,6 +8,7 @@
 #include "messages/crypto/random.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
@@ -55,6 +56,21 @@ expected<store_identity, explained> give_store_to(actor_store& store, const std:
     });
 }
 
+expected<store_identity, explained> name_new_store(actor_store& store, const std::string& owner) {
+  store_identity made;
+  const auto outcome = change_catalog(store, owner, [&]() -> expected<record_changes, catalog_error> {
+    const auto found = read_identity(store).map_error(identity_unreadable);
+    if (!found || !found->id.empty())
+      return unexpected(
+        catalog_error{found ? explained{fmt::format("the store {} is there already", printable(found->id))}
+                            : found.error()});
+    return identity_record(made);
+  });
+  if (outcome && *outcome == commit_outcome::done)
+    return made;
+  return unexpected(outcome ? explained{"the store does not take its id"} : explained{outcome.error().text});
+}
+
 expected<store_expectation, explained> store_expectation::of(const std::filesystem::path& folder,
                                                              std::string cluster, bool takes_new_store) {
   store_expectation made{folder / file_name, std::move(cluster)};
@@ -68,7 +84,13 @@ expected<store_expectation, explained> store_expectation::of(const std::filesyst
     if (made.noted_.empty())
       return unexpected(
         explained{fmt::format("{} has no id of a store {}", made.file_.string(), made.advice())});
+  } else {
+    // Only a write tells: permissions say nothing of a full disk, and little of a network file system.
+    const auto probe = fmt::format("{}.{:016x}", made.file_.string(), seed_from_system());
+    made.note_error_ = store::create_whole(probe, as_bytes(std::string_view{"\n"}));
+    ::unlink(probe.c_str());
   }
+  made.takes_new_store_ = takes_new_store;
   return made;
 }
 
@@ -78,6 +100,11 @@ std::string store_expectation::advice() const {
 }
 
 std::string store_expectation::objection_to_empty() const {
+  if (note_error_ != 0 && !takes_new_store_)
+    return fmt::format(
+      "it is empty, and {} cannot be written to tell a new store from a lost one: {} (restore "
+      "its backup; if it is meant to be new, run `durable create` once{})",
+      file_.string(), store::error_text(note_error_), cluster_.empty() ? "" : ", or give --new-store once");
   return noted_.empty()
            ? ""
            : fmt::format("it is empty, but this folder has used the store {} {}", noted_, advice());
@@ -96,6 +123,13 @@ expected<store_identity, explained> store_expectation::checked_identity(actor_st
                             found->id.empty() ? "an empty store, or a backup that the release 0.3.0 wrote"
                                               : "another store, " + printable(found->id),
                             advice())});
+  if (found && found->id.empty() && !objection_to_empty().empty()) {
+    // A store without an id may have actors all the same, as a copy of a single node's store has.
+    const auto catalog = store.scan(catalog_shard, {"", "\x7f", 1}).map_error(identity_unreadable);
+    if (!catalog || catalog->records.empty())
+      return unexpected(catalog ? explained{"the store cannot be used: " + objection_to_empty()}
+                                : catalog.error());
+  }
   return found;
 }
 
@@ -135,10 +169,8 @@ expected<store_identity, explained> store_expectation::settle(actor_store& store
           return unexpected(catalog_error{identity.error()});
         identity->cluster = identity->cluster.empty() ? cluster_ : identity->cluster;
         if (identity->id.empty() && !cluster_.empty())
-          context.line(
-            log_level::warn,
-            "this store is new, or comes from the release 0.3.0 (if the cluster has run before, check "
-            "--store)");
+          context.line(log_level::warn,
+                       "this store has no id yet (if the cluster has run before, check --store)");
         return identity_record(*identity);
       },
       [&, until = context.clock->now() + 2 * lease_term] { return context.clock->now() < until; });
@@ -149,7 +181,8 @@ expected<store_identity, explained> store_expectation::settle(actor_store& store
     if (*outcome != commit_outcome::done)
       return unexpected(explained{"the store does not take its id"});
   }
-  if (const int failed = identity && identity->id != noted_ ? write_note(identity->id, owner) : 0)
+  if (const int failed =
+        identity && identity->id != noted_ && note_error_ == 0 ? write_note(identity->id, owner) : 0)
     context.line(
       log_level::warn,
       fmt::format("{} cannot be written: {} (without that file, a later start accepts an empty store; it "

@@ -2,7 +2,7 @@
 // Keeps a process from running on the wrong store (docs/guides/clusters.md, "A cluster knows its store"). A
 // store has a random id, and names the cluster that it belongs to. A process notes that id in its folder.
 // Without the note, a database that has come back empty would pass for a new one, and all actors would seem
-// to have no state.
+// to have no state. So a process that cannot write its note does not make a new store.
 //
 // The identity is a record of the catalog, so copies and backups keep it. The functions block.
 #pragma once
@@ -24,13 +24,16 @@ actor_store::result<store_identity> read_identity(actor_store& store);
 expected<store_identity, explained> give_store_to(actor_store& store, const std::string& cluster,
                                                   const std::string& owner);
 
+/// Gives a new store its id, so that processes which cannot note it accept the store. Fails if it has an id.
+expected<store_identity, explained> name_new_store(actor_store& store, const std::string& owner);
+
 /// What a process expects of its store.
 class store_expectation {
 public:
   static constexpr auto file_name = "store.id";
 
   /// Reads the note in `folder`. `cluster` is empty for a node that runs alone. With `takes_new_store`, the
-  /// note does not count.
+  /// note does not count, and need not be writable.
   static expected<store_expectation, explained> of(const std::filesystem::path& folder, std::string cluster,
                                                    bool takes_new_store = false);
 
@@ -54,6 +57,8 @@ private:
   std::filesystem::path file_;
   std::string cluster_;
   std::string noted_;
+  bool takes_new_store_ = false;
+  int note_error_ = 0; // The value of errno if there is no note, and none can be written.
 };
 
 } // namespace troupe::durable

@@ -121,6 +121,13 @@ expected<node_config, explained> config_of(const worker::options& with, const st
   return config;
 }
 
+/// The store is opened before the service reads its settings. A program without kinds has no such settings.
+bool accepts_loss(const node_config& config) {
+  const auto given = config.services.find("durable.accept_loss");
+  return given != config.services.end() ? given->second == setting_value{true}
+                                        : durable::accepts_loss_by_variable();
+}
+
 } // namespace
 
 struct worker::impl {
@@ -177,7 +184,7 @@ expected<void, explained> worker::impl::start_own_node(runtime& on, const node_c
                : durable::open_postgres_store(
                    with.store, context.clock,
                    [context](const std::string& line) { context.line(log_level::warn, line); },
-                   noted.objection_to_empty());
+                   {noted.objection_to_empty(), accepts_loss(options.config)});
     });
     if (const auto opened = records.and_then([&](const auto&) { return open_gateway(on, context); }); !opened)
       return opened;

@@ -93,6 +93,11 @@ durable_test("a database goes back in time" database_test.py $<TARGET_FILE_DIR:b
 durable_test("several connections commit" database_test.py $<TARGET_FILE_DIR:bank> Writers)
 durable_test("a worker knows its store" database_test.py $<TARGET_FILE_DIR:bank> Identity)
 durable_test("databases as they are run" database_test.py $<TARGET_FILE_DIR:bank> Servers)
+durable_test("a database that can lose commits" database_test.py $<TARGET_FILE_DIR:bank> Risks)
+durable_test("the tables of a database" database_test.py $<TARGET_FILE_DIR:bank> Tables)
+durable_test("25 flipped bits in PostgreSQL" flipped_bits_test.py $<TARGET_FILE:bank> 25)
+durable_test("1,000 flipped bits in PostgreSQL" flipped_bits_test.py $<TARGET_FILE:bank> 1000)
+set_tests_properties("durable: 1,000 flipped bits in PostgreSQL" PROPERTIES LABELS full TIMEOUT 3600)
 durable_test("a cluster is operated" cluster_test.py $<TARGET_FILE_DIR:bank> Operations)
 durable_test("snapshots of a cluster and of a node" snapshot_test.py $<TARGET_FILE_DIR:bank> Clusters.test_local_store OneNode
              Clusters.test_workers_with_only_durable_actors SlowStore)

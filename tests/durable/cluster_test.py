@@ -446,6 +446,8 @@ class Operations(ClusterCase):
         command("down")
         url = self.start_server().url
         eventually(lambda: expect(run(self.bank, "durable", "copy", folder, url), "actors copied: 12\n"))
+        with self.assertRaisesRegex(AssertionError, "were moved"):
+            run(self.bank, "durable", "check", "--data", folder)
         call = up("--store", url)
         expect([call(key, "Balance")["total"] for key in range(12)], [5] * 12)
         command("down")

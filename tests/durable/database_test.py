@@ -29,6 +29,9 @@ class DatabaseCase(ClusterCase):
         expect(worker.start(self.bank).process.wait(PATIENCE_S), 1)
         return worker.log.read_text()[worker.log_start :]
 
+    def accept_loss(self):
+        self.enterContext(patch.dict(os.environ, TROUPE_DURABLE_ACCEPT_LOSS="true"))
+
     def lone_worker(self, url, name="own"):
         (self.folder / name).mkdir()
         flags = ("--listen", f"127.0.0.1:{free_port()}", *LOOPBACK[2:])
@@ -36,7 +39,7 @@ class DatabaseCase(ClusterCase):
         self.addCleanup(lambda: worker.kill())
         return worker
 
-    def start_pooler(self, server):
+    def start_pooler(self, server, more=""):
         """Returns a function that gives the URL of the pool with a mode."""
         program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin")
         settings = server.folder / "pool.ini"
@@ -45,6 +48,7 @@ class DatabaseCase(ClusterCase):
         settings.write_text(
             f"[databases]\n{''.join(pools)}"
             + f"[pgbouncer]\nunix_socket_dir = {server.folder}\nauth_type = trust\nauth_file = {server.folder}/users\n"
+            + more
         )
         owner = (server.folder / "data").stat()  # the pooler refuses to run as root, too
         pool = subprocess.Popen([program, "-q", settings], user=owner.st_uid, group=owner.st_gid)
@@ -92,6 +96,7 @@ class Rollbacks(DatabaseCase):
 
     def test_promoting_a_standby_that_lags_conserves_the_money(self):
         promotions = int(os.environ.get("PROMOTIONS", "2"))
+        self.accept_loss()
         self.server = self.start_server("-c", "fsync=off", name="a")
         folders = [self.folder / "a", self.folder / "b"]
         workers = self.start_workers(store=f"{self.server.url},{folders[1]}")
@@ -221,7 +226,7 @@ class Identity(DatabaseCase):
         worker.call("account/ada/Deposit", {"amount": 5})
         worker.stop()
         dump = run("pg_dump", self.server.url)
-        self.server.sql("DROP TABLE troupe_format, troupe_leases, troupe_records")
+        self.server.sql("DROP TABLE troupe_format, troupe_leases, troupe_records, troupe_witnesses")
         self.assertIn("it is empty, but this folder has used the store", self.refusal_of(worker))
         expect(self.server.sql("SELECT count(*) FROM pg_tables WHERE tablename LIKE 'troupe%'"), "0")
         self.server.sql(dump)
@@ -244,8 +249,8 @@ class Identity(DatabaseCase):
     def test_running_workers_wait_while_the_store_is_empty(self):
         (worker,) = self.start_workers(1)
         worker.call("account/ada/Deposit", {"amount": 5})
-        dump = run("pg_dump", "--data-only", "--table", "troupe_records", self.server.url)
-        self.server.sql("TRUNCATE troupe_leases, troupe_records")
+        dump = run("pg_dump", "--data-only", "--table", "troupe_records|troupe_witnesses", self.server.url)
+        self.server.sql("TRUNCATE troupe_leases, troupe_records, troupe_witnesses")
         worker.wait_for_line("(the store is empty or another one now)")
         self.server.sql(dump)
         expect(eventually(lambda: worker.call("account/ada/Balance")), {"total": 5})
@@ -262,6 +267,23 @@ class Identity(DatabaseCase):
         stranger.obey("adopt", "--store", self.server.url)
         expect(stranger.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 5})
         self.assertIn("belongs to another cluster", self.refusal_of(worker))
+
+    def test_a_worker_that_cannot_note_its_store_creates_none(self):
+        server = self.start_server()
+        worker = self.lone_worker(server.url)
+        read_only = 'mount --bind "$0" "$0"; mount -o remount,ro,bind "$0"; exec "$@"'
+        worker.prefix = ("unshare", "-m" if os.geteuid() == 0 else "-rm", "sh", "-ec", read_only, worker.folder)
+        self.assertIn("durable create", self.refusal_of(worker))
+        expect(server.sql("SELECT count(*) FROM pg_tables WHERE tablename LIKE 'troupe%'"), "0")
+        run(self.bank, "durable", "create", "--store", server.url)
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5}), {"total": 5})
+        worker.stop()
+        with self.assertRaisesRegex(AssertionError, "has a store already"):
+            run(self.bank, "durable", "create", "--store", server.url)
+        server.sql("TRUNCATE troupe_leases, troupe_records, troupe_witnesses")
+        self.assertIn("durable create", self.refusal_of(worker))
+        worker.flags += ("--new-store",)
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 0})
 
     def test_a_single_node_refuses_an_empty_store_too(self):
         server = self.start_server()
@@ -351,6 +373,16 @@ class Servers(DatabaseCase):
         worker.store = url("session")
         expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5}), {"total": 5})
 
+    def test_a_pool_for_transactions_that_goes_round_is_refused(self):
+        url = self.start_pooler(self.start_server(), "server_round_robin = 1\n")("transaction")
+        eventually(lambda: run("psql", "-Xc", "SELECT", url))
+        worker = self.lone_worker(url)
+        for size in (2, 3):
+            with ThreadPoolExecutor(size) as clients:
+                list(clients.map(lambda _: run("psql", "-Xc", "SELECT pg_sleep(0.3)", url), range(size)))
+            self.assertIn("pooler in transaction mode", self.refusal_of(worker))
+            expect({run("psql", "-XAtc", "SHOW enable_seqscan", url) for _ in range(size)}, {"on\n"})
+
     def test_status_knows_of_a_full_disk(self):
         workers = self.start_workers(2)
         self.server.sql("""
@@ -375,19 +407,139 @@ class Servers(DatabaseCase):
         worker.stop()
         (worker.folder / "store.id").unlink()
         self.server.sql("""
-            TRUNCATE troupe_leases, troupe_records;
-            INSERT INTO troupe_leases VALUES ('shard-65534', 'killed', 1, now() + interval '3 s', false)""")
+            TRUNCATE troupe_leases, troupe_records, troupe_witnesses;
+            INSERT INTO troupe_leases VALUES ('shard-65534', 'killed', 1, now() + interval '3 s', false, NULL, 1)""")
         expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5}), {"total": 5})
 
     def test_an_idempotency_key_takes_at_most_200_bytes_beside_its_answer(self):
+        self.accept_loss()
         self.server = self.start_server("-c", "fsync=off")
+        self.server.set_data_checksums(True)
         (worker,) = self.start_workers(1, store=self.server.url)
-        size = lambda: int(self.server.sql("SELECT pg_total_relation_size('troupe_records')"))  # noqa: E731
+        sizes = "SELECT pg_total_relation_size('troupe_records') + pg_total_relation_size('troupe_witnesses')"
+        size = lambda: int(self.server.sql(sizes))  # noqa: E731
         before, count = size(), 5000
         with ThreadPoolExecutor(8) as callers:
             list(callers.map(lambda key: worker.call("account/ada/Balance", once=f"key-{key}"), range(count)))
         eventually(lambda: expect(worker.metric("idempotency_keys"), count))
         self.assertLessEqual((size() - before) / count, 200)
+
+
+class Risks(DatabaseCase):
+    def test_a_server_that_can_lose_commits_needs_the_operator_to_accept_that(self):
+        server = self.start_server()
+        worker = self.lone_worker(server.url)
+        switch = lambda name, value: server.sql(f"ALTER SYSTEM SET {name} = {value}; SELECT pg_reload_conf()")  # noqa: E731
+        for name in ("fsync", "full_page_writes"):
+            switch(name, "off")
+            self.assertRegex(self.refusal_of(worker), f"{name} is off.*durable.accept_loss")
+            switch(name, "on")
+        worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5})
+        switch("fsync", "off")
+        worker.wait_for_line("(fsync is off)", worker.log_start)
+        eventually(lambda: expect(worker.text("/readyz")[0], 503))
+        worker.kill()
+        switch("fsync", "on")
+        server.sql("ALTER TABLE troupe_records SET UNLOGGED")
+        self.assertIn("troupe_records is unlogged", self.refusal_of(worker))
+        switch("fsync", "off")
+        (worker.folder / "node.toml").write_text("[durable]\naccept_loss = true\n")
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 1}), {"total": 6})
+
+    def test_each_standby_in_the_url_must_be_synchronous(self):
+        server = self.start_server("-c", "wal_level=logical")
+        server.sql("SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
+        follow = ["pg_recvlogical", "-d", server.url, "--slot", "changes", "--start", "-f", "/dev/null"]
+        self.addCleanup(self.enterContext(subprocess.Popen(follow)).kill)
+        eventually(lambda: expect(server.sql("SELECT count(*) FROM pg_stat_replication"), "1"))
+        worker = self.lone_worker(f"{server.url},{server.folder}/.")  # two names of one server
+        worker.start(self.bank).wait_until_ready().stop()
+        self.assertNotIn("standby", worker.log.read_text())
+
+        both = worker.store = f"{server.url},{self.folder}/standby"
+        self.assertIn("not synchronous", self.refusal_of(worker))  # although it is down
+        self.addCleanup(server.new_standby(self.folder / "standby").kill)
+        eventually(lambda: expect(server.sql("SELECT count(*) FROM pg_stat_replication"), "2"))
+        self.assertIn("durable.accept_loss", self.refusal_of(worker))
+        worker.store = server.url
+        worker.start(self.bank).wait_for_line("(an asynchronous standby)", worker.log_start)
+        worker.wait_until_ready().stop()
+
+        server.sql("ALTER SYSTEM SET synchronous_standby_names = 'FIRST 1 (walreceiver)'; SELECT pg_reload_conf()")
+        worker.store = f"{both},{self.folder}/third"
+        self.assertIn("not synchronous", self.refusal_of(worker))
+        worker.store = both
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5}), {"total": 5})
+
+
+class Tables(DatabaseCase):
+    def setUp(self):
+        super().setUp()
+        self.server = self.start_server()
+        self.server.sql("CREATE ROLE bank LOGIN; CREATE ROLE shop LOGIN; GRANT CREATE ON SCHEMA public TO bank, shop")
+
+    def worker_of(self, role):
+        return self.lone_worker(self.server.url.replace("//postgres", f"//{role}"), role)
+
+    def total_after_deposit(self, worker):
+        total = worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 1})["total"]
+        worker.stop()
+        return total
+
+    def test_each_role_finds_its_own_tables(self):
+        bank, shop = self.worker_of("bank"), self.worker_of("shop")
+        expect(self.total_after_deposit(bank), 1)
+        self.assertIn("in the schema public belong to the role bank", self.refusal_of(shop))
+        self.server.sql("CREATE SCHEMA AUTHORIZATION bank; CREATE SCHEMA AUTHORIZATION shop")
+        self.server.sql("GRANT ALL ON troupe_format TO shop")  # Then they may be the tables that it has used.
+        self.assertIn("belong to the role bank", self.refusal_of(shop))
+        expect([self.total_after_deposit(each) for each in (bank, shop, bank, shop)], [2, 1, 3, 2])
+        tables = "SELECT schemaname, tableowner, count(*) FROM pg_tables WHERE tablename ~ '^troupe' GROUP BY 1, 2"
+        expect(set(self.server.sql(tables).split()), {"public|bank|4", "shop|shop|4"})
+
+    def test_other_roles_have_no_rights_on_new_or_restored_tables(self):
+        self.server.sql("ALTER DEFAULT PRIVILEGES FOR ROLE bank GRANT ALL ON TABLES TO shop")
+        worker = self.worker_of("bank")
+        rights = """
+            SELECT count(*) FROM pg_class
+            WHERE relname ~ '^troupe' AND has_any_column_privilege('shop', oid, 'SELECT')"""
+        grants = ("", "GRANT ALL ON troupe_leases TO PUBLIC", "GRANT SELECT (key) ON troupe_records TO shop")
+        for total, grant in enumerate(grants):
+            self.server.sql(grant)
+            expect((self.total_after_deposit(worker), self.server.sql(rights)), (total + 1, "0"))
+
+    def test_witnesses_are_only_kept_where_pages_have_no_checksums(self):
+        worker = self.worker_of("bank")
+        counts = "SELECT (SELECT count(*) FROM troupe_witnesses) * 100 / count(*) FROM troupe_records"
+        expect((self.total_after_deposit(worker), self.server.sql(counts)), (1, "100"))
+        self.server.set_data_checksums(True)
+        expect((self.total_after_deposit(worker), self.server.sql(counts)), (2, "0"))
+        self.server.set_data_checksums(False)
+        expect((self.total_after_deposit(worker), self.server.sql(counts)), (3, "100"))
+
+    def test_tables_are_not_migrated_under_a_running_process_or_by_a_refused_one(self):
+        worker = self.worker_of("bank")
+        self.total_after_deposit(worker)
+        self.server.sql("""
+            DROP TABLE troupe_witnesses; ALTER TABLE troupe_records DROP checksum;
+            ALTER TABLE troupe_leases DROP claimant; ALTER TABLE troupe_format DROP has_witnesses;
+            UPDATE troupe_format SET version = 3""")
+        self.assertIn("belongs to another cluster", self.refusal_of(self.lone_worker(worker.store)))
+        run(self.bank, "durable", "check", "--store", worker.store)
+        expect(self.server.sql("SELECT version FROM troupe_format"), "3")
+
+        renew = "UPDATE troupe_leases SET owner = 'old', expires = now() + interval '3 s' WHERE name = 'controller'"
+        self.server.sql(renew)
+        with subprocess.Popen(["psql", "-Xq", self.server.url], stdin=subprocess.PIPE, text=True) as old:
+            old.stdin.write(f"{renew} \\watch 0.2\n")
+            old.stdin.flush()
+            try:
+                with self.assertRaisesRegex(AssertionError, "old of an earlier release still uses them"):
+                    run(self.bank, "durable", "migrate", "--store", self.server.url)
+            finally:
+                old.kill()
+        run(self.bank, "durable", "migrate", "--store", self.server.url)  # as the administrator
+        expect(self.total_after_deposit(worker), 2)
 
 
 if __name__ == "__main__":

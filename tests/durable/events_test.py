@@ -305,7 +305,7 @@ class Cluster(Rooms):
                 expect(got, [(None, *each) for each in enumerate(said, 1)])
         for worker in workers:
             expect(keys(worker, "is=1"), [str(room) for room in rooms])
-        expect(server.sql("SELECT version FROM troupe_format"), "3")
+        expect(server.sql("SELECT version FROM troupe_format"), "4")
 
 
 if __name__ == "__main__":

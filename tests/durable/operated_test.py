@@ -141,7 +141,7 @@ class Work(Operated):
 
 class Moves(Operated):
     def test_a_worker_gives_up_the_tasks_of_a_shard_that_has_moved(self):
-        server = Server(self.folder / "server", "-c", "fsync=off")
+        server = Server(self.folder / "server")
         self.addCleanup(server.kill)
         original = make_folder(self.program, self.folder / "cluster")
         flags = ("--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", "--workers", "2")

@@ -80,6 +80,9 @@ class Postgres(Case):
         self.embedded.stop()
         expect(json.loads(run(self.program, *copy, "--json")), {"actors": 2})
         self.assertIn("name an empty one", self.complaint(*copy))
+        self.assertIn("moved already", self.complaint(*copy[:-1], self.folder / "second"))
+        self.assertIn("were moved", self.complaint("durable", "pause", "account", "--data", self.embedded.folder))
+        self.assertIn("were moved", self.complaint("node", "--api", "off", "--data", self.embedded.folder))
         both = ("node", "--api", "off", "--data", self.embedded.folder, "--store", self.url)
         self.assertIn("move its folder `durable` away", self.complaint(*both))
 
@@ -89,7 +92,10 @@ class Postgres(Case):
         back = ("durable", "copy", self.url, self.folder / "back")
         self.assertIn("another process uses it", self.complaint(*back))
         node.stop()
+        run(self.program, "durable", "copy", "--keep-source", self.url, self.folder / "clone")
+        expect(self.start("clone").totals(), {"ada": 3, "bob": 3})
         run(self.program, *back)
+        self.assertIn("were moved", self.complaint("node", "--api", "off", "--data", node.folder, "--store", self.url))
         expect(self.start("back").totals(), {"ada": 3, "bob": 3})
 
     def test_processes_that_start_together_all_run(self):
@@ -100,16 +106,16 @@ class Postgres(Case):
     def test_no_message_has_the_password(self):
         for url in (f"{self.url}/nothing", "postgresql://u:a@s3cret@h/db", "postgresql://u:s3cret%@h",
                     "postgresql://u:s3cret/x@h/db", "mysql://u:s3cret@h/db", "postgresql://u@h/db&password=s3cret",
-                    "postgresql:/u:s3cret@h/db", "host=h password=s3cret"):  # fmt: skip
+                    "postgresql:/u:s3cret@h/db", "host=h password=s3cret",
+                    "postgresql://u:a/b?s3cret=c@h/db"):  # fmt: skip
             self.assertIn("PostgreSQL", self.complaint("node", "--api", "off", "--store", url))
             self.complaint("durable", "copy", url, self.folder / "copy")
         self.assertNotIn("s3cret", run(self.program, "config", "show", "--store", self.url))
 
-    def test_a_setting_that_can_lose_commits_is_logged(self):
-        self.server.kill()
-        self.server.command += ["-c", "fsync=off"]
-        self.server.start()
-        self.start_on_postgres("node").wait_for_line("(fsync is off)")
+    def test_a_parameter_for_another_driver_is_named(self):
+        start = ("node", "--api", "off", "--store")
+        self.assertIn("parameter pgbouncer", self.complaint(*start, f"{self.url}&pgbouncer=true"))
+        self.complaint(*start, "postgresql://h/db?password=a&s3cret=b")
 
 
 if __name__ == "__main__":

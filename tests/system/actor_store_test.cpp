@@ -6,12 +6,21 @@
 #include "actors/durable/store/store_copy.hpp"
 #include "tests/system/store_scene.hpp"
 
+#include <fmt/format.h>
+
 #include <future>
 
 #include <sys/wait.h>
 #include <unistd.h>
 
 namespace actor_store_test {
+
+constexpr auto save_tables_sql = R"(
+  CREATE TABLE leases AS TABLE troupe_leases; CREATE TABLE records AS TABLE troupe_records;
+  CREATE TABLE witnesses AS TABLE troupe_witnesses)";
+constexpr auto go_back_sql = R"(
+  TRUNCATE troupe_leases, troupe_records, troupe_witnesses; INSERT INTO troupe_leases TABLE leases;
+  INSERT INTO troupe_records TABLE records; INSERT INTO troupe_witnesses TABLE witnesses)";
 
 TEST_CASE("actor store: a lease has one owner until it expires or is released", "[system][durable]") {
   store_scene now{GENERATE("embedded", "shared", "memory", "simulated", "postgres")};
@@ -113,11 +122,10 @@ TEST_CASE("postgres store: one that has gone back ends all epochs, also those th
   for (int i = 0; i < commits; ++i) // within one row of bookmarks, and across several
     REQUIRE(now.commit(epoch, {{"k", "kept"}}) == commit_outcome::done);
   CHECK(admin.run("SELECT name FROM troupe_leases WHERE name LIKE 'bookmark/%'").value().size() == 2);
-  REQUIRE(admin.run_script("CREATE TABLE saved AS TABLE troupe_leases"));
+  REQUIRE(admin.run_script(save_tables_sql));
   REQUIRE(now.commit(epoch, {{"k", "lost"}}) == commit_outcome::done);
   const auto with_message = now.store->history()->own().marks;
-  REQUIRE(admin.run_script("TRUNCATE troupe_leases; INSERT INTO troupe_leases TABLE saved; "
-                           "UPDATE troupe_records SET value = 'kept'"));
+  REQUIRE(admin.run_script(go_back_sql));
 
   const std::array others_commit{shard_commit{2, of_other, {{"k", "of b"}}}};
   CHECK(other->commit(others_commit).at(0) == commit_outcome::done); // it has lost nothing
@@ -144,10 +152,9 @@ TEST_CASE("postgres store: each writer notices the lost commit of another one", 
   };
   const auto epoch = now.claim("a").epoch;
   REQUIRE(commit(third, epoch, "kept") == commit_outcome::done);
-  REQUIRE(admin.run_script("CREATE TABLE saved AS TABLE troupe_leases"));
+  REQUIRE(admin.run_script(save_tables_sql));
   REQUIRE(commit(second, epoch, "lost") == commit_outcome::done);
-  REQUIRE(admin.run_script("TRUNCATE troupe_leases; INSERT INTO troupe_leases TABLE saved; "
-                           "UPDATE troupe_records SET value = 'kept'"));
+  REQUIRE(admin.run_script(go_back_sql));
 
   CHECK(commit(third, epoch, "late") == commit_outcome::unknown);
   constexpr auto newest_sql =
@@ -215,15 +222,104 @@ TEST_CASE("postgres store: a large group is fenced shard by shard, by any writer
   }
 }
 
-TEST_CASE("postgres store: the tables of format 1 are migrated", "[system][durable]") {
+TEST_CASE("postgres store: earlier formats are read as they are, and migrated", "[system][durable]") {
   store_scene now{"postgres"};
-  CHECK(now.commit(now.claim("a").epoch, {{"k", "old"}}) == commit_outcome::done);
-  REQUIRE(now.server->connect().run_script(
-    "ALTER TABLE troupe_leases DROP note; UPDATE troupe_format SET version = 1"));
-  now.store = open_postgres_store(now.server->url, now.clock, [](const auto&) {}).value();
-  CHECK(now.load("k") == "old");
-  CHECK(now.store->annotate("a", lease_of(1), "a note"));
-  CHECK(now.store->notes("shard-", lease_state::running).value().size() == 1);
+  auto admin = now.server->connect();
+  for (const int format : {1, 2, 3}) {
+    const auto old_epoch = now.claim("a").epoch;
+    REQUIRE(now.commit(old_epoch, {{"k", "old"}, {"l", std::string(100'000, 'l')}}) == commit_outcome::done);
+    REQUIRE(admin.run_script(fmt::format(R"(
+      DROP TABLE troupe_witnesses; ALTER TABLE troupe_records DROP checksum; ALTER TABLE troupe_leases DROP claimant {};
+      ALTER TABLE troupe_format DROP has_witnesses; UPDATE troupe_format SET version = {})",
+                                         format == 1 ? ", DROP note" : "", format)
+                               .c_str()));
+    const std::array ranges{shard_range{1, {"a", "z", SIZE_MAX}}};
+    CHECK(view_postgres_store(now.server->url, now.clock).value()->scan(ranges).value()[0].records.size() ==
+          2);
+    now.store = open_postgres_store(now.server->url, now.clock, [](const auto&) {}).value();
+    CHECK(now.load("k") == "old");
+    REQUIRE(migrate_postgres_store(*now.store));
+    CHECK(now.load("k") == "old");
+    CHECK(now.store->scan(1, ranges[0].keys).value().records.size() == 2);
+    CHECK(now.store->annotate("a", lease_of(1), "a note"));
+    CHECK(now.store->notes("shard-", lease_state::running).value().size() == 1);
+    // A frozen process of the earlier release has lost its epoch, and its claim names no claimant.
+    CHECK(
+      admin
+        .ask(
+          fmt::format("SELECT FROM troupe_leases WHERE name = 'shard-1' AND epoch = {}", old_epoch).c_str())
+        .value()
+        .empty());
+    CHECK_FALSE(admin.run_script(
+      "INSERT INTO troupe_leases VALUES ('shard-1', 'old', 1, now(), false) ON CONFLICT DO NOTHING"));
+    REQUIRE(admin.run_script("DELETE FROM troupe_records WHERE key = 'k'"));
+    CHECK(now.load("k") == "");
+  }
+}
+
+TEST_CASE("postgres store: damage never passes for a record, or for its absence", "[system][durable]") {
+  store_scene now{"postgres"};
+  auto admin = now.server->connect();
+  const auto epoch = now.claim("a").epoch;
+  const auto is_damaged = [&](const key_range& range, shard_id shard = 1) {
+    const auto page = now.store->scan(shard, range);
+    return !page && page.error() == store::store_errc::record_damaged;
+  };
+  for (const std::string key : {"b", "c", "d"})
+    for (const std::string damage :
+         {"UPDATE troupe_records SET value = 'other'", "UPDATE troupe_records SET value = ''",
+          "UPDATE troupe_records SET checksum = 'abcd'", "UPDATE troupe_records SET key = 'x'",
+          "UPDATE troupe_records SET shard = 2", "DELETE FROM troupe_records", "DELETE FROM troupe_witnesses",
+          "UPDATE troupe_records r SET (value, checksum) = (SELECT value, checksum FROM records WHERE key = "
+          "r.key)"}) {
+      INFO(damage << " " << key);
+      REQUIRE(admin.run_script("TRUNCATE troupe_records; DROP TABLE IF EXISTS records"));
+      REQUIRE(now.commit(epoch, {{"b", "old"}, {"c", "old"}, {"d", "old"}}) == commit_outcome::done);
+      REQUIRE(admin.run_script("CREATE TABLE records AS TABLE troupe_records"));
+      REQUIRE(now.commit(epoch, {{"b", "new"}, {"c", "new"}, {"d", "new"}, {"m", "far"}}) ==
+              commit_outcome::done);
+      REQUIRE_FALSE(is_damaged({"a", "e", SIZE_MAX}));
+      REQUIRE(admin.run_script((damage + " WHERE key = '" + key + "'").c_str()));
+      CHECK(now.load(key) == "");
+      CHECK((now.load("m") == "far" && !now.load("absent")));
+      CHECK((is_damaged({"a", "e", SIZE_MAX}) && is_damaged({"a", "e", SIZE_MAX, 3, true})));
+      CHECK_FALSE(is_damaged({"m", "n", SIZE_MAX}));
+      REQUIRE(now.commit(epoch, {{key, std::nullopt}}) == commit_outcome::done);
+      CHECK((!now.load(key) && !is_damaged({"a", "e", SIZE_MAX})));
+    }
+  // An erased record that comes back is damage, too. Without the witnesses, a start takes the table as it is.
+  REQUIRE(admin.run_script("INSERT INTO troupe_records SELECT * FROM records WHERE key = 'd'"));
+  CHECK(now.load("d") == "");
+  REQUIRE(admin.run_script("DROP TABLE troupe_witnesses"));
+  REQUIRE(open_postgres_store(now.server->url, now.clock, [](const auto&) {}));
+  CHECK(now.load("d") == "old");
+}
+
+TEST_CASE("postgres store: a lease that is lost gives its epoch to no second process", "[system][durable]") {
+  const store_scene now{"postgres"};
+  const auto epoch = now.claim("a").epoch;
+  REQUIRE(now.server->connect().run_script("DELETE FROM troupe_leases WHERE name = 'shard-1'"));
+  const auto other = open_postgres_store(now.server->url, now.clock, [](const auto&) {}).value();
+  REQUIRE(other->claim("b", std::array{lease_of(1)}, 3min).value().at(0).epoch == epoch);
+  CHECK(now.commit(epoch, {{"k", "of a"}}) == commit_outcome::fenced);
+  CHECK(now.commit(epoch) == commit_outcome::fenced);
+  CHECK_FALSE(now.renew(epoch));
+}
+
+TEST_CASE("postgres store: a table with partitions and further columns loses no other record",
+          "[system][durable]") {
+  const store_scene now{"postgres"};
+  REQUIRE(now.server->connect().run_script(R"(
+    DROP TABLE troupe_records;
+    CREATE TABLE troupe_records (added date DEFAULT now(), checksum bytea, value bytea, key bytea, shard int,
+                                 PRIMARY KEY (shard, key)) PARTITION BY LIST (shard);
+    CREATE TABLE one PARTITION OF troupe_records FOR VALUES IN (1); CREATE TABLE rest PARTITION OF troupe_records DEFAULT)"));
+  const auto first = now.claim("a", 1).epoch, second = now.claim("a", 2).epoch;
+  REQUIRE(now.store->commit(
+            std::array{shard_commit{1, first, {{"k", "1"}}}, shard_commit{2, second, {{"k", "2"}}}}) ==
+          std::vector(2, commit_outcome::done));
+  REQUIRE(now.commit(first, {{"k", std::nullopt}}) == commit_outcome::done);
+  CHECK((!now.load("k", 1) && now.load("k", 2) == "2"));
 }
 
 TEST_CASE("actor store: each shard of a commit needs its own epoch", "[system][durable]") {
@@ -400,17 +496,25 @@ TEST_CASE("postgres store: a table that has grown is not read as a whole", "[sys
   const auto epoch = now.claim("a").epoch;
   auto admin = now.server->connect();
   REQUIRE(now.commit(epoch, {{"k", "small"}}) == commit_outcome::done);
-  REQUIRE(
-    admin.run_script("ALTER TABLE troupe_records SET (autovacuum_enabled = off); ANALYZE troupe_records"));
-  REQUIRE(now.load("k") == "small");
   REQUIRE(admin.run_script(
-    "INSERT INTO troupe_records SELECT 1, int4send(i), 'x' FROM generate_series(1, 50000) i"));
-  CHECK(now.store->load(1, std::vector<std::string>(20'000, "absent"))); // within the 5 s of a statement
+    "ALTER TABLE troupe_records SET (autovacuum_enabled = off); "
+    "ALTER TABLE troupe_witnesses SET (autovacuum_enabled = off); ANALYZE troupe_records, troupe_witnesses"));
+  REQUIRE(now.load("k") == "small");
+  REQUIRE(now.commit(epoch, {{"gone", std::nullopt}}) == commit_outcome::done);
+  REQUIRE(admin.run_script(
+    "INSERT INTO troupe_records SELECT 1, int4send(i), 'x', 'x' FROM generate_series(1, 50000) i; "
+    "INSERT INTO troupe_witnesses SELECT 1, int4send(i), 'x' FROM generate_series(1, 50000) i"));
+  // Both end within the 5 s of a statement.
+  CHECK(now.store->load(1, std::vector<std::string>(20'000, "absent")));
+  record_changes erasures;
+  for (std::uint64_t i = 0; i < 10'000; ++i)
+    erasures[serial_key('m', i)] = std::nullopt;
+  CHECK(now.commit(epoch, erasures) == commit_outcome::done);
 }
 
 TEST_CASE("postgres store: tables of a later release are refused", "[system][durable]") {
   const store_scene now{"postgres"};
-  REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 4"));
+  REQUIRE(now.server->connect().run_script("UPDATE troupe_format SET version = 5"));
   CHECK_THAT(open_postgres_store(now.server->url, now.clock, nullptr).error().text,
              Catch::Contains("use the newer one"));
 }
@@ -445,6 +549,63 @@ TEST_CASE("store copy: one that was cut short is marked, and the next one replac
   CHECK_FALSE(to.load("sgone"));
   CHECK(to.load("skept", 2) == "2");
   CHECK(enter_kinds({}, *to.store, "node"));
+}
+
+/// Fails each commit once it has made `commits_left` of them, as if the process had been killed.
+struct dying_store final : actor_store {
+  dying_store(actor_store& real, int& commits) : inner(real), commits_left(commits) {}
+  result<std::vector<claim_result>> claim(const std::string& owner, std::span<const std::string> names,
+                                          duration term) override {
+    return inner.claim(owner, names, term);
+  }
+  result<std::vector<bool>> renew(std::span<const lease> leases, duration term) override {
+    return inner.renew(leases, term);
+  }
+  result<> release(const std::string& owner, std::span<const std::string> names) override {
+    return inner.release(owner, names);
+  }
+  result<> annotate(const std::string&, const std::string&, const std::string&) override { return {}; }
+  result<std::vector<std::string>> notes(const std::string&, lease_state) override { return {}; }
+  result<std::vector<std::optional<std::string>>> load(shard_id shard,
+                                                       std::span<const std::string> keys) override {
+    return inner.load(shard, keys);
+  }
+  result<record_page> scan(shard_id shard, const key_range& range) override {
+    return inner.scan(shard, range);
+  }
+  std::vector<commit_outcome> commit(std::span<const shard_commit> commits) override {
+    return commits_left-- > 0 ? inner.commit(commits) : std::vector{commit_outcome::unknown};
+  }
+
+  actor_store& inner;
+  int& commits_left;
+};
+
+TEST_CASE("store copy: wherever a move ends, one store serves at most, and nothing is lost",
+          "[system][durable]") {
+  const auto serves = [](const store_scene& each) { return fit_kinds({}, *each.store).has_value(); };
+  const auto ignore = [](std::size_t) {};
+  bool is_whole = false;
+  for (int commits = 1; !is_whole; ++commits) {
+    INFO(commits);
+    const store_scene from{"memory"}, to{"memory"}, third{"memory"};
+    REQUIRE(from.commit(from.claim("a").epoch, {{"sada", "50"}}) == commit_outcome::done);
+    REQUIRE(change_catalog(*from.store, "a", [] { return record_changes{{"kind", "1"}}; }));
+    from.pass(1h);
+    int left = commits;
+    dying_store source{*from.store, left}, target{*to.store, left};
+    is_whole = copy_store(source, target, "first", ignore).has_value();
+    CHECK(serves(to) == is_whole);
+    if (!serves(from))
+      CHECK_THAT(copy_store(*from.store, *third.store, "other", ignore).error().text,
+                 Catch::Contains("--keep-source"));
+    CHECK(copy_store(*from.store, *to.store, "again", ignore).has_value() != is_whole);
+    CHECK((serves(to) && to.load("sada") == "50"));
+    CHECK_THAT(fit_kinds({}, *from.store).error().text, Catch::Contains("were moved"));
+    CHECK_FALSE(copy_store(*to.store, *from.store, "back", ignore));
+    CHECK(copy_store(*from.store, *third.store, "clone", ignore, copy_mode::clone).value() == 1);
+    CHECK((serves(third) && !serves(from)));
+  }
 }
 
 TEST_CASE("actor store: a full one in memory only takes what does not make it grow", "[system][durable]") {

@@ -36,6 +36,11 @@ public:
       ->check(refuse_empty_word);
     return *this;
   }
+  durable_command& with_database() {
+    with("--store", &durable_options::data, "URL", "the database of PostgreSQL");
+    command_->get_option("--store")->envname("TROUPE_DURABLE_STORE");
+    return *this;
+  }
   durable_command& with_kind() {
     return with_api().with("kind", &durable_options::kind, "KIND", "the kind of the actor");
   }
@@ -179,11 +184,18 @@ void add_durable(CLI::App& app, std::function<int()>& chosen) {
                   run_durable_check, chosen}
     .with("--data,--store", &durable_options::data, "STORE",
           "a data directory, the folder of a cluster, or a URL of PostgreSQL");
-  durable_command{durable, "copy", "copy all actors to another store, while no node uses either",
+  durable_command{durable, "copy", "move all actors to another store, while no node uses either",
                   run_durable_copy, chosen}
     .with("from", &durable_options::data, "STORE",
           "a data directory, the folder of a cluster, or a URL of PostgreSQL")
-    .with("to", &durable_options::copy, "STORE", "the same; it must have no durable actors");
+    .with("to", &durable_options::copy, "STORE", "the same; it must have no durable actors")
+    .with_flag("--keep-source", &durable_options::keeps_source, "make a clone: the source can still serve");
+  durable_command{durable, "create", "make a new store, for workers that cannot write to their folder",
+                  run_durable_create, chosen}
+    .with_database();
+  durable_command{durable, "migrate", "migrate the tables of an earlier release, as a start would",
+                  run_durable_migrate, chosen}
+    .with_database();
   add_work_commands(durable, chosen);
   add_flow_commands(durable, chosen);
   add_dead_commands(durable, chosen);

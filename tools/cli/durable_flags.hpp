@@ -29,6 +29,7 @@ struct durable_options : api_options {
   // for the commands that open a store themselves
   std::string data;
   std::string copy;
+  bool keeps_source = false;
 };
 int run_call(const durable_options& options);
 int run_durable_status(const durable_options& options);
@@ -54,6 +55,8 @@ int run_dead_delete(const durable_options& options);
 int run_durable_backup(const durable_options& options);
 int run_durable_check(const durable_options& options);
 int run_durable_copy(const durable_options& options);
+int run_durable_create(const durable_options& options);
+int run_durable_migrate(const durable_options& options);
 
 /// Sets `chosen` to the function of the given subcommand.
 void add_durable(CLI::App& app, std::function<int()>& chosen);

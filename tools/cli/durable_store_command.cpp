@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The commands that open a store themselves: `durable backup`, `check`, `copy` and `pause --data`, and
-// `cluster adopt`.
+// The commands that open a store themselves: `durable backup`, `check`, `copy`, `create`, `migrate` and
+// `pause --data`, and `cluster adopt`.
 #include "tools/cli/durable_flags.hpp"
 
+#include "actors/durable/catalog.hpp"
 #include "actors/durable/store/embedded_store.hpp"
 #include "actors/durable/store/postgres_store.hpp"
 #include "actors/durable/store/store_copy.hpp"
@@ -40,13 +41,36 @@ bool is_store_url(const std::string& place) {
          !place.starts_with("./");
 }
 
+/// A command that takes an existing store puts no actor at risk, so it accepts a server that can lose
+/// commits.
+expected<std::shared_ptr<durable::actor_store>, explained> open_database(const std::string& url,
+                                                                         bool must_exist) {
+  return durable::open_postgres_store(
+    url, std::make_shared<machine_clock>(), [](const std::string& line) { complain("durable: " + line); },
+    {must_exist ? "it has no tables of troupe" : "", must_exist || durable::accepts_loss_by_variable()});
+}
+
+/// Opens a database that is to be filled. One that is in use must not be migrated by mistake, as that would
+/// lock its release out.
+expected<std::shared_ptr<durable::actor_store>, explained> open_new_database(const std::string& url) {
+  auto records = open_database(url, false);
+  if (!records)
+    return records;
+  const auto catalog = (*records)->scan(durable::catalog_shard, {"", "\x7f", SIZE_MAX});
+  const auto is_marker = [](const auto& record) { return record.first == durable::unfinished_copy_key; };
+  if (catalog && !catalog->records.empty() && std::ranges::none_of(catalog->records, is_marker))
+    return unexpected(explained{"the database has a store already (name an empty one)"});
+  return records;
+}
+
 expected<opened_actor_store, explained> open_actor_store(const std::string& place, bool must_exist) {
   transport::raise_descriptor_limit(); // A store keeps all its files open.
   const auto warn = [](const std::string& line) { complain("durable: " + line); };
   if (is_store_url(place))
-    return durable::open_postgres_store(place, std::make_shared<machine_clock>(), warn,
-                                        must_exist ? "it has no tables of troupe" : "")
-      .map([](auto records) { return opened_actor_store{std::nullopt, std::move(records)}; });
+    return (must_exist ? open_database(place, true) : open_new_database(place)).and_then([](auto records) {
+      return durable::migrate_postgres_store(*records).map(
+        [&] { return opened_actor_store{std::nullopt, records}; });
+    });
   const auto folder = std::filesystem::path{place} / durable::embedded_store_folder;
   if (std::error_code ignored; must_exist && !std::filesystem::exists(folder, ignored))
     return unexpected(explained{"there are no durable actors in " + printable(place)});
@@ -60,6 +84,11 @@ expected<opened_actor_store, explained> open_actor_store(const std::string& plac
   return durable::open_embedded_store(folder, std::make_shared<machine_clock>(), warn).map([&](auto records) {
     return opened_actor_store{*std::move(directory), std::move(records)};
   });
+}
+
+/// Fails for an unfinished copy, and for the source of a move, where a change would have no effect.
+expected<void, explained> require_serving(durable::actor_store& records) {
+  return durable::fit_kinds({}, records).map_error([](const auto& why) { return explained{why.text}; });
 }
 
 std::string lease_owner(const char* command) {
@@ -159,8 +188,10 @@ int run_durable_check(const durable_options& options) {
 
 int run_stored_pause(const std::string& command, const durable_options& options, bool is_paused) {
   const auto changed = open_actor_store(options.data, true).and_then([&](const opened_actor_store& store) {
-    return durable::set_stored_pause(*store.records, lease_owner("pause"), {options.kind, options.key},
-                                     is_paused);
+    return require_serving(*store.records).and_then([&] {
+      return durable::set_stored_pause(*store.records, lease_owner("pause"), {options.kind, options.key},
+                                       is_paused);
+    });
   });
   if (!changed)
     return fail(command, changed.error().text);
@@ -175,7 +206,9 @@ int run_cluster_adopt(const cluster_options& options) {
   const auto adopted = cluster::read_cluster_file(options.folder).and_then([&](const auto& own) {
     return open_actor_store(is_embedded ? options.folder : options.store, true)
       .and_then([&](const auto& store) {
-        return durable::give_store_to(*store.records, own.id, lease_owner("adopt"));
+        return require_serving(*store.records).and_then([&] {
+          return durable::give_store_to(*store.records, own.id, lease_owner("adopt"));
+        });
       });
   });
   if (!adopted)
@@ -206,8 +239,9 @@ int run_durable_copy(const durable_options& options) {
   if (!target)
     return fail("durable copy", target.error().text);
   progress_line progress{options.json ? "" : "durable copy", 0};
-  const auto actors = durable::copy_store(*source->records, *target->records, lease_owner("copy"),
-                                          [&](std::size_t size) { progress.add(size); });
+  const auto actors = durable::copy_store(
+    *source->records, *target->records, lease_owner("copy"), [&](std::size_t size) { progress.add(size); },
+    options.keeps_source ? durable::copy_mode::clone : durable::copy_mode::move);
   progress.end();
   if (!actors)
     return fail("durable copy", actors.error().text);
@@ -215,6 +249,32 @@ int run_durable_copy(const durable_options& options) {
     std::cout << boost::json::object{{"actors", *actors}} << '\n';
   else
     std::cout << "actors copied: " << *actors << '\n';
+  return exit_ok;
+}
+
+int run_durable_create(const durable_options& options) {
+  const auto made = open_new_database(options.data).and_then([](const auto& records) {
+    return require_serving(*records)
+      .and_then([&] { return durable::migrate_postgres_store(*records); })
+      .and_then([&] { return durable::name_new_store(*records, lease_owner("create")); });
+  });
+  if (!made)
+    return fail("durable create", made.error().text);
+  if (options.json)
+    std::cout << boost::json::object{{"id", made->id}} << '\n';
+  else
+    std::cout << "made the store " << made->id << '\n';
+  return exit_ok;
+}
+
+int run_durable_migrate(const durable_options& options) {
+  const auto migrated = open_database(options.data, true).and_then([](const auto& records) {
+    const auto fit = durable::fit_kinds(this_program().kinds, *records);
+    return fit ? durable::migrate_postgres_store(*records) : unexpected(explained{fit.error().text});
+  });
+  if (!migrated)
+    return fail("durable migrate", migrated.error().text);
+  std::cout << (options.json ? "{}\n" : "the tables are up to date\n");
   return exit_ok;
 }
 

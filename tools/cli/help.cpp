@@ -76,6 +76,8 @@ constexpr command_example command_examples[] = {
   {"durable backup", "troupe durable backup --data state backup"},
   {"durable check", "troupe durable check --data state"},
   {"durable copy", "troupe durable copy state postgresql://localhost/actors"},
+  {"durable create", "troupe durable create --store postgresql://bank@db/bank"},
+  {"durable migrate", "troupe durable migrate --store postgresql://bank@db/bank"},
   {"durable dead", "troupe durable dead list"},
   {"durable dead list", "troupe durable dead list"},
   {"durable dead resend", "troupe durable dead resend \"$ID\"  # an id from `durable dead list`"},

@@ -25,13 +25,16 @@ constexpr auto lacking_sql = R"(
   WHERE (SELECT 1 FROM troupe_leases WHERE name >= low AND name < high AND epoch >= number ORDER BY name DESC LIMIT 1) IS NULL)";
 
 // Plain SQL cannot raise an error. So a lacking bookmark is turned into a text that is no number, which
-// undoes the whole statement.
+// undoes the whole statement. A server whose fsync has been turned off since the start divides by zero.
+constexpr std::string_view division_by_zero_state = "22012";
 constexpr std::string_view not_a_number_state = "22P02";
 constexpr auto marking_sql = R"(
   WITH {steps},
   marked AS (
-    INSERT INTO troupe_leases AS mark SELECT ${0}::text, NULL, ${1}::bigint, clock_timestamp(), false
-    WHERE CASE WHEN (SELECT 'the store has gone back in time, and lacks ' || low FROM ({lacking}) gone LIMIT 1)::bigint IS NULL
+    INSERT INTO troupe_leases AS mark (name, epoch, expires, was_abandoned, claimant)
+    SELECT ${0}::text, ${1}::bigint, clock_timestamp(), false, 0
+    WHERE CASE WHEN 1 / (current_setting('fsync')::bool OR ${3}::bigint = 1)::int = 1
+                AND (SELECT 'the store has gone back in time, and lacks ' || low FROM ({lacking}) gone LIMIT 1)::bigint IS NULL
                THEN EXISTS (SELECT FROM owned) END
     ON CONFLICT (name) DO UPDATE SET epoch = greatest(mark.epoch, excluded.epoch), expires = excluded.expires),
   moved_on AS (DELETE FROM troupe_leases WHERE name = ${2}::text AND EXISTS (SELECT FROM owned))
@@ -49,7 +52,8 @@ constexpr auto last_write_sql = R"(
 // On a full disk, a new process could not insert its first bookmark, and so would claim no lease. It takes a
 // spare row instead, as an update may use the room that the fill factor keeps free in each page.
 constexpr auto add_spare_rows_sql = R"(
-  INSERT INTO troupe_leases SELECT 'bookmarks-spare/' || number, NULL, 0, now(), false FROM generate_series(1, 32) number
+  INSERT INTO troupe_leases (name, epoch, expires, was_abandoned, claimant)
+  SELECT 'bookmarks-spare/' || number, 0, now(), false, 0 FROM generate_series(1, 32) number
   ON CONFLICT DO NOTHING)";
 constexpr auto take_spare_row_sql = R"(
   UPDATE troupe_leases SET name = $1::text, expires = clock_timestamp() WHERE name = (
@@ -85,11 +89,15 @@ std::string postgres_bookmarks::lacking(int parameters) {
 
 std::string postgres_bookmarks::marking(const char* steps, int parameters) {
   return fmt::format(fmt::runtime(marking_sql), parameters + 4, parameters + 5, parameters + 6,
-                     fmt::arg("steps", steps), fmt::arg("lacking", lacking(parameters)));
+                     parameters + 7, fmt::arg("steps", steps), fmt::arg("lacking", lacking(parameters)));
 }
 
 bool postgres_bookmarks::means_loss(const sql_error& error) {
   return error.state == not_a_number_state;
+}
+
+bool postgres_bookmarks::means_no_fsync(const sql_error& error) {
+  return error.state == division_by_zero_state;
 }
 
 void postgres_bookmarks::tidy_up(postgres_connection& connection) {
@@ -101,15 +109,16 @@ std::vector<std::string> postgres_bookmarks::add_required(std::vector<std::strin
   return with_bookmarks(std::move(parameters), history_.required());
 }
 
-postgres_bookmarks::marked_write postgres_bookmarks::mark(std::vector<std::string> parameters,
-                                                          time_point now) {
+postgres_bookmarks::marked_write postgres_bookmarks::mark(std::vector<std::string> parameters, time_point now,
+                                                          bool accepts_loss) {
   const auto checked = history_.required();
   const auto written = history_.next(writer_);
   if (!row_.starts_with(writer_name(written.writer))) // A new generation has begun.
     row_.clear();
   const auto row = !row_.empty() && now < full_until_ ? row_ : row_name(written);
   parameters = with_bookmarks(std::move(parameters), checked);
-  parameters.insert(parameters.end(), {row, big_endian(written.number), row == row_ ? "" : row_});
+  parameters.insert(parameters.end(), {row, big_endian(written.number), row == row_ ? "" : row_,
+                                       big_endian(accepts_loss ? 1 : 0)});
   return {std::move(parameters), checked, written, row};
 }
 

@@ -27,6 +27,7 @@ public:
   /// lacks a required bookmark. If there are such rows, the statement also leaves a new bookmark. See mark().
   static std::string marking(const char* steps, int parameters);
   static bool means_loss(const sql_error& error);
+  static bool means_no_fsync(const sql_error& error);
   /// Deletes the bookmarks of processes that ended long ago, and fills the spare rows up. A failure is
   /// ignored, as the next process tries again.
   static void tidy_up(postgres_connection& connection);
@@ -39,7 +40,8 @@ public:
   const bookmarks& history() const { return history_; }
 
   std::vector<std::string> add_required(std::vector<std::string> parameters) const;
-  marked_write mark(std::vector<std::string> parameters, time_point now);
+  /// Without `accepts_loss`, the statement also fails on a server without fsync.
+  marked_write mark(std::vector<std::string> parameters, time_point now, bool accepts_loss);
   /// The statement has returned rows.
   void confirm(const marked_write& done);
   /// For a while, the writer stays in its row, as an update needs no further room. If the first writer has

@@ -6,6 +6,7 @@
 #include "actors/durable/store/records.hpp"
 #include "messages/codec/utf8.hpp"
 #include "messages/crypto/random.hpp"
+#include "messages/types/assert.hpp"
 
 #include <fmt/format.h>
 #include <libpq-fe.h>
@@ -38,12 +39,14 @@ constexpr int permanent_pause_factor = 8;
 /// - Each statement is planned only once, perhaps while its table is empty. Sequential and bitmap scans are
 ///   off, or such a plan would stay in use after the table has grown.
 /// - Warnings must be sent, as only a warning says that a commit has not reached its replica.
+/// - Once the schema $1 is known, a table that is missing there must not be found in another one.
 constexpr auto session_settings_sql = R"(
   SELECT set_config(name, value, false) FROM (VALUES
     ('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END),
     ('default_transaction_isolation', 'read committed'), ('lock_timeout', '2s'), ('statement_timeout', '5s'),
     ('idle_in_transaction_session_timeout', '5s'), ('plan_cache_mode', 'force_generic_plan'), ('jit', 'off'),
-    ('enable_seqscan', 'off'), ('enable_bitmapscan', 'off'), ('client_min_messages', 'warning'))
+    ('enable_seqscan', 'off'), ('enable_bitmapscan', 'off'), ('client_min_messages', 'warning'),
+    ('search_path', coalesce(nullif($1::text, ''), current_setting('search_path'))))
   settings(name, value))";
 
 std::string sql_int32(std::size_t number) {
@@ -77,6 +80,42 @@ sql_error connection_error(std::string_view message) {
       });
   }
   return error;
+}
+
+using libpq_options = std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)>;
+
+libpq_options options_in(const std::string& url) {
+  return {::PQconninfoParse(url.c_str(), nullptr), ::PQconninfoFree};
+}
+
+std::string option_of(const libpq_options& options, std::string_view keyword) {
+  for (const auto* option = options.get(); option->keyword != nullptr; ++option)
+    if (keyword == option->keyword && option->val != nullptr)
+      return option->val;
+  return {};
+}
+
+std::vector<std::string> parts_between(char separator, std::string_view text) {
+  std::vector<std::string> parts;
+  for (const auto part : std::views::split(text, separator))
+    parts.emplace_back(part.begin(), part.end());
+  return parts;
+}
+
+/// Returns the name of a parameter of the URL that libpq does not know. The URLs of hosted servers often have
+/// some for other drivers. A name that could be a piece of the password is not returned.
+std::optional<std::string> unknown_parameter(const std::string& url) {
+  const auto query = url.find('?');
+  if (query == std::string::npos || url.find('@', query) != std::string::npos)
+    return std::nullopt;
+  for (const auto& parameter : parts_between('&', url.substr(query + 1))) {
+    const auto name = parameter.substr(0, parameter.find('='));
+    if (name == parameter || name.ends_with("password"))
+      break;
+    if (!options_in("postgresql://?" + name + "=1") && !options_in("postgresql://?" + parameter))
+      return printable(name, 60);
+  }
+  return std::nullopt;
 }
 
 } // namespace
@@ -113,21 +152,18 @@ expected<postgres_connection, explained> postgres_connection::to(const std::stri
               "percent-encode characters such as @, / and % in the password)"});
   if (!url.starts_with("postgresql://") && !url.starts_with("postgres://"))
     return malformed;
-  const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> options{
-    ::PQconninfoParse(url.c_str(), nullptr), ::PQconninfoFree};
+  const auto options = options_in(url);
+  if (const auto unknown = options ? std::nullopt : unknown_parameter(url))
+    return unexpected(explained{
+      fmt::format("the URL of PostgreSQL has the parameter {}, which libpq {} does not know (take it out)",
+                  *unknown, ::PQlibVersion() / 10'000)});
   if (!options)
     return malformed;
-  const auto value_of = [&](std::string_view keyword) {
-    for (const auto* option = options.get(); option->keyword != nullptr; ++option)
-      if (keyword == option->keyword && option->val != nullptr)
-        return std::string{option->val};
-    return std::string{};
-  };
-  const auto name = value_of("host") + "/" + value_of("dbname");
+  const auto name = option_of(options, "host") + "/" + option_of(options, "dbname");
   // A password with an unescaped special character can end up in the host, the database or the port. Refuse
   // such a URL, as error messages would print these parts.
   if (name.find_first_of("@=") != std::string::npos ||
-      value_of("port").find_first_not_of("0123456789,") != std::string::npos)
+      option_of(options, "port").find_first_not_of("0123456789,") != std::string::npos)
     return malformed;
   return postgres_connection{url, printable(name, 200), std::move(clock)};
 }
@@ -140,17 +176,49 @@ expected<void, sql_error> postgres_connection::connect() {
   if (now() < next_try_)
     return unexpected(refusal_);
   const auto opened =
-    log_in()
-      .and_then([this] { return keeps_sessions_ ? expected<void, sql_error>{} : refuse_pooler(); })
-      .and_then([this] { return finish(::PQsendQuery(link_.get(), session_settings_sql)); });
+    log_in().and_then([this] { return refuse_pooler(); }).and_then([this] { return set_up_session(); });
   if (opened) {
     pauses_.reset();
-    keeps_sessions_ = true;
+    keeps_sessions_ = is_behind_pooler_;
     return {};
   }
   refusal_ = opened.error();
   next_try_ = now() + pauses_.failed_after({}) * (refusal_.is_permanent ? permanent_pause_factor : 1);
   return disconnect(refusal_);
+}
+
+expected<void, sql_error> postgres_connection::set_up_session() {
+  const auto* const schema = schema_.c_str();
+  return finish(
+           ::PQsendQueryParams(link_.get(), session_settings_sql, 1, nullptr, &schema, nullptr, nullptr, 0))
+    .map([](const sql_rows&) {});
+}
+
+expected<void, sql_error> postgres_connection::use_schema(std::string schema) {
+  schema_ = std::move(schema);
+  return connect().and_then([this] { return set_up_session(); });
+}
+
+bool postgres_connection::has_more_standbys_than(std::size_t count) const {
+  // The open connection also knows the hosts that come from variables or from a file of services.
+  const libpq_options options{::PQconninfo(link_.get()), ::PQconninfoFree};
+  TROUPE_ASSERT(options != nullptr);
+  const std::array lists{parts_between(',', option_of(options, "host")),
+                         parts_between(',', option_of(options, "hostaddr")),
+                         parts_between(',', option_of(options, "port"))};
+  const auto hosts = std::max(lists[0].size(), lists[1].size());
+  if (hosts <= count + 1)
+    return false;
+  std::size_t standbys = 0;
+  for (std::size_t i = 0; i < hosts && standbys <= count; ++i) {
+    one_host only;
+    for (std::size_t part = 0; part < only.size(); ++part) // One port may stand for all hosts.
+      only[part] = lists[part].empty() ? "" : lists[part][std::min(i, lists[part].size() - 1)];
+    if (only[2].empty() && lists[2].size() > 1) // An empty port would leave the whole list in place.
+      only[2] = "5432";
+    standbys += twin().log_in(only) ? 0U : 1U; // Several names may lead to the primary.
+  }
+  return standbys > count;
 }
 
 /// The server sends nothing on an idle connection, except to end it. A statement on such a connection would
@@ -161,18 +229,21 @@ bool postgres_connection::was_closed_meanwhile() const {
          ::poll(&socket, 1, 0) > 0;
 }
 
-expected<void, sql_error> postgres_connection::log_in() {
+expected<void, sql_error> postgres_connection::log_in(const one_host& only) {
   const bool has_timeout = std::getenv("PGCONNECT_TIMEOUT") != nullptr; // NOLINT(concurrency-mt-unsafe)
-  // The URL is passed as `dbname`, and overrides the keywords before it, but not the one after it. So a user
+  // The URL is passed as `dbname`, and overrides the keywords before it, but not those after it. So a user
   // can change the times, but cannot choose a replica, which would return old states. Keepalives stop a
   // firewall from forgetting an idle connection, and end one that it has forgotten.
-  const std::array<std::array<const char*, 2>, 7> settings{{{"connect_timeout", has_timeout ? "" : "3"},
-                                                            {"keepalives_idle", "5"},
-                                                            {"keepalives_interval", "2"},
-                                                            {"keepalives_count", "3"},
-                                                            {"fallback_application_name", "troupe"},
-                                                            {"dbname", url_.c_str()},
-                                                            {"target_session_attrs", "read-write"}}};
+  const std::array<std::array<const char*, 2>, 10> settings{{{"connect_timeout", has_timeout ? "" : "3"},
+                                                             {"keepalives_idle", "5"},
+                                                             {"keepalives_interval", "2"},
+                                                             {"keepalives_count", "3"},
+                                                             {"fallback_application_name", "troupe"},
+                                                             {"dbname", url_.c_str()},
+                                                             {"host", only[0].c_str()},
+                                                             {"hostaddr", only[1].c_str()},
+                                                             {"port", only[2].c_str()},
+                                                             {"target_session_attrs", "read-write"}}};
   std::array<const char*, settings.size() + 1> keywords{};
   std::array<const char*, settings.size() + 1> values{};
   std::ranges::copy(std::views::elements<0>(settings), keywords.begin());
@@ -199,7 +270,8 @@ expected<sql_rows, sql_error> postgres_connection::ask_for_backend() {
 
 /// Fails if a pooler gives each transaction to any process of the server. Our settings would then stay with
 /// other clients, and be missing for us. A pooler that keeps one process for each client does no harm. Behind
-/// the other sort, two clients that take turns soon get the same process, or one of them gets another.
+/// the other sort, a client gets another process if the pool hands them out in turn or at random, and two
+/// clients get the same one if the pool prefers the last one.
 expected<void, sql_error> postgres_connection::refuse_pooler() {
   const auto own = ask_for_backend();
   if (!own)
@@ -208,19 +280,29 @@ expected<void, sql_error> postgres_connection::refuse_pooler() {
   is_behind_pooler_ = *own != sql_rows{{std::to_string(::PQbackendPID(link_.get()))}};
   if (!is_behind_pooler_)
     return {};
+  const auto refusal = unexpected(
+    sql_error{.text = "it is behind a pooler in transaction mode, which does not keep the settings of a "
+                      "session (connect to the server itself, or to a pool in session mode)",
+              .is_permanent = true});
+  const auto keeps_process = [&]() -> expected<void, sql_error> {
+    // Two questions in a row cannot fall into step with a pool that goes round.
+    for (int turn = 0; turn < 2; ++turn)
+      if (const auto again = ask_for_backend(); !again || *again != *own)
+        return again ? refusal : unexpected(again.error());
+    return {};
+  };
+  if (const auto kept = keeps_process(); !kept || keeps_sessions_)
+    return kept;
   auto other = twin();
   if (const auto opened = other.log_in(); !opened)
     return opened;
-  for (int turn = 0; turn < 4; ++turn) {
+  for (int turn = 0; turn < 8; ++turn) {
     const auto others = other.ask_for_backend();
-    const auto again = ask_for_backend();
-    if (!again || !others) // A pool for sessions may have no room for a second one.
-      return again.map([](const sql_rows&) {});
-    if (*others == *own || *again != *own)
-      return unexpected(
-        sql_error{.text = "it is behind a pooler in transaction mode, which does not keep the settings of a "
-                          "session (connect to the server itself, or to a pool in session mode)",
-                  .is_permanent = true});
+    if (others && *others == *own)
+      return refusal;
+    // A pool for sessions may have no room for a second one.
+    if (const auto kept = keeps_process(); !kept || !others)
+      return kept;
   }
   return {};
 }
@@ -228,7 +310,11 @@ expected<void, sql_error> postgres_connection::refuse_pooler() {
 // ---- statements
 
 expected<void, sql_error> postgres_connection::run_script(const char* sql) {
-  return connect().and_then([&] { return finish(::PQsendQuery(link_.get(), sql)); }).map([](const auto&) {});
+  return ask(sql).map([](const sql_rows&) {});
+}
+
+expected<sql_rows, sql_error> postgres_connection::ask(const char* sql) {
+  return connect().and_then([&] { return finish(::PQsendQuery(link_.get(), sql)); });
 }
 
 expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
@@ -321,7 +407,7 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
 /// silent for too long, or the connection is broken.
 bool postgres_connection::wait_for_socket(short events) {
   pollfd socket{::PQsocket(link_.get()), events, 0};
-  const int ready = ::poll(&socket, 1, server_silence_max_ms);
+  const int ready = ::poll(&socket, 1, is_patient_ ? -1 : server_silence_max_ms);
   return (ready > 0 || (ready < 0 && errno == EINTR)) && ::PQconsumeInput(link_.get()) != 0;
 }
 

@@ -11,6 +11,7 @@
 #include "actors/runtime/node_context.hpp"
 #include "messages/types/expected.hpp"
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -75,9 +76,16 @@ public:
     postgres_connection made{url_, name_, clock_};
     made.keeps_sessions_ = keeps_sessions_;
     made.is_behind_pooler_ = is_behind_pooler_;
+    made.schema_ = schema_;
     return made;
   }
   bool is_behind_pooler() const { return is_behind_pooler_; }
+
+  /// A patient connection waits for an answer for as long as the server's machine answers the keepalives.
+  void set_patient(bool is_patient) { is_patient_ = is_patient; }
+  /// Whether more than `count` hosts of the URL are standbys. One that is down counts, as it may come back as
+  /// a standby. The connection must be open, and this may connect to each host.
+  bool has_more_standbys_than(std::size_t count) const;
 
   // The following functions connect first if the connection is closed. An error does not mean that the
   // statement had no effect: the connection may have broken while the server went on to commit.
@@ -87,6 +95,11 @@ public:
   expected<sql_rows, sql_error> run(const char* sql, std::span<const std::string> parameters = {});
   /// Runs several statements without parameters in one transaction.
   expected<void, sql_error> run_script(const char* sql);
+  /// Like run_script(), but returns the rows of all statements, as text.
+  expected<sql_rows, sql_error> ask(const char* sql);
+  /// From now on, names only mean the tables of this schema, also for twins. `schema` is an identifier of
+  /// SQL.
+  expected<void, sql_error> use_schema(std::string schema);
 
   /// Returns the last warning of the server since the previous call, or an empty text.
   std::string take_warning() { return std::exchange(notices_->warning, {}); }
@@ -99,7 +112,10 @@ private:
 
   postgres_connection(std::string url, std::string name, std::shared_ptr<const node_clock> clock);
 
-  expected<void, sql_error> log_in();
+  /// The values of libpq's keywords host, hostaddr and port. Empty ones leave those of the URL.
+  using one_host = std::array<std::string, 3>;
+  expected<void, sql_error> log_in(const one_host& only = {});
+  expected<void, sql_error> set_up_session();
   bool was_closed_meanwhile() const;
   expected<void, sql_error> refuse_pooler();
   expected<sql_rows, sql_error> ask_for_backend();
@@ -112,6 +128,7 @@ private:
 
   std::string url_;
   std::string name_;
+  std::string schema_;
   std::shared_ptr<const node_clock> clock_;
   // On the heap because libpq keeps the address, and this object can move.
   std::unique_ptr<server_notices> notices_ = std::make_unique<server_notices>();
@@ -119,7 +136,8 @@ private:
   // The statements that are prepared on the open connection. Each is named after its index here.
   std::vector<const char*> prepared_;
   time_point used_at_{};
-  // Whether refuse_pooler() has passed. That check needs a further connection, so it is not repeated.
+  bool is_patient_ = false;
+  // Whether a pooler has passed the part of refuse_pooler() that needs a further connection.
   bool keeps_sessions_ = false;
   bool is_behind_pooler_ = false;
 

@@ -15,16 +15,20 @@ namespace troupe::durable::postgres_statements {
 //
 // All statements lock leases in the order of their names. Otherwise two statements could each hold a lease
 // that the other waits for. A lease with the term while_member has the end '-infinity'.
+//
+// The claimant is a random number of the process that has made the last claim, and must match as the epoch
+// must. A lease whose row is damaged or lost could otherwise give the same epoch to two processes. The CASE
+// keeps the planner from expecting a single lease, for which it would compare all leases with all given ones.
 
-// Takes the leases $1 for the owner $2, for $3 milliseconds, and returns those that it has won. The WHERE
-// clause of the update decides, as it is evaluated under the row's lock. It also locks the lease that another
-// one depends on, or that could be renewed meanwhile. The first NOT EXISTS only saves a write: ON CONFLICT
-// would lock the row of a lease that somebody else holds, even without updating it.
+// Takes the leases $1 for the owner $2, for $3 milliseconds, and returns those that it has won. $4 is the
+// claimant. The WHERE clause of the update decides, as it is evaluated under the row's lock. It also locks
+// the lease that another one depends on, or that could be renewed meanwhile. The first NOT EXISTS only saves
+// a write: ON CONFLICT would lock the row of a lease that somebody else holds, even without updating it.
 constexpr auto claim_steps = R"(
   owned AS (
-    INSERT INTO troupe_leases AS held
+    INSERT INTO troupe_leases AS held (name, owner, epoch, expires, was_abandoned, claimant)
     SELECT name, $2::text, 1,
-           CASE $3::bigint WHEN 0 THEN '-infinity' ELSE clock_timestamp() + $3 * interval '1 ms' END, false
+           CASE $3::bigint WHEN 0 THEN '-infinity' ELSE clock_timestamp() + $3 * interval '1 ms' END, false, $4::bigint
     FROM unnest($1::text[]) wanted(name)
     WHERE NOT EXISTS (
       SELECT FROM troupe_leases WHERE name = wanted.name COLLATE "C" AND owner <> $2
@@ -32,7 +36,8 @@ constexpr auto claim_steps = R"(
         SELECT owner FROM troupe_leases WHERE name >= 'worker/' AND name < 'worker0' AND expires > clock_timestamp()))))
     ORDER BY name COLLATE "C"
     ON CONFLICT (name) DO UPDATE
-    SET owner = $2, epoch = held.epoch + 1, expires = excluded.expires, was_abandoned = coalesce(held.owner <> $2, false)
+    SET owner = $2, epoch = held.epoch + 1, expires = excluded.expires, claimant = $4,
+        was_abandoned = coalesce(held.owner <> $2, false)
     WHERE CASE WHEN held.owner IS NULL OR held.owner = $2 THEN true
                WHEN held.expires > '-infinity' THEN held.expires <= clock_timestamp()
                ELSE NOT EXISTS (
@@ -46,7 +51,8 @@ constexpr auto renew_steps = R"(
   owned AS MATERIALIZED (
     SELECT place, name FROM troupe_leases
     JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
-    WHERE owner IS NOT NULL ORDER BY troupe_leases.name FOR UPDATE OF troupe_leases),
+    WHERE CASE claimant WHEN $4::bigint THEN owner END IS NOT NULL
+    ORDER BY troupe_leases.name FOR UPDATE OF troupe_leases),
   renewed AS (
     UPDATE troupe_leases
     SET expires = CASE $3::bigint WHEN 0 THEN '-infinity' ELSE clock_timestamp() + $3 * interval '1 ms' END
@@ -93,6 +99,19 @@ constexpr auto has_spare_connections_sql = R"(
     AND (rolconnlimit < 0 OR of_role <= 0.75 * rolconnlimit) AND (datconnlimit < 0 OR of_database <= 0.75 * datconnlimit))";
 
 // ---- records
+//
+// postgres_checksums.hpp explains the checksums and the witnesses. Each statement asks troupe_format whether
+// there are witnesses, as another process may add them while this one runs.
+
+constexpr auto checksum_term =
+  "substr(sha256(int4send(shard) || int4send(length(key)) || key || value), 1, 4)";
+
+// In front of load_sql or scan_sql, these steps let the tables of the formats 1 to 3 pass for current ones.
+// The placeholder is for checksum_term.
+constexpr auto earlier_format_steps = R"(
+  WITH troupe_records AS NOT MATERIALIZED (SELECT shard, key, value, {} AS checksum FROM troupe_records),
+       troupe_witnesses AS NOT MATERIALIZED (TABLE troupe_records),
+       troupe_format AS (SELECT false AS has_witnesses))";
 
 // Writes the changes of each commit whose lease still has the given epoch, and returns the places of those
 // commits.
@@ -104,23 +123,36 @@ constexpr auto has_spare_connections_sql = R"(
 // - If the claim has the lock first, this commit waits, then finds another epoch, and writes nothing.
 //
 // $1 and $2 have the lease and the epoch of each commit, and `place` is a commit's index in these arrays. $3
-// to $6 have one element for each change, where an empty value erases the record. IS TRUE makes the planner
-// run the IN as a hashed subplan instead of a join.
+// is the claimant. $4 to $8 have one element for each change, where an empty value erases the record. IS TRUE
+// makes the planner run the IN as a hashed subplan instead of a join.
+//
+// ANY and BETWEEN mean `=` here, but leave the planner only one plan, which looks each key up. With `=`, it
+// would read the whole table if that was small when the statement was prepared.
 constexpr auto commit_steps = R"(
   owned AS MATERIALIZED (
     SELECT place FROM troupe_leases
     JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
-    WHERE owner IS NOT NULL ORDER BY troupe_leases.name FOR SHARE OF troupe_leases),
+    WHERE CASE claimant WHEN $3::bigint THEN owner END IS NOT NULL
+    ORDER BY troupe_leases.name FOR SHARE OF troupe_leases),
   changes AS MATERIALIZED (
-    SELECT * FROM unnest($3::bigint[], $4::bigint[], $5::bytea[], $6::bytea[]) change(place, shard, key, value)
+    SELECT shard::int, key, value, checksum
+    FROM unnest($4::bigint[], $5::bigint[], $6::bytea[], $7::bytea[], $8::bytea[]) change(place, shard, key, value, checksum)
     WHERE (place IN (SELECT place FROM owned)) IS TRUE),
   written AS (
-    INSERT INTO troupe_records SELECT shard, key, value FROM changes WHERE value <> ''
-    ON CONFLICT (shard, key) DO UPDATE SET value = excluded.value),
+    INSERT INTO troupe_records (shard, key, value, checksum) SELECT * FROM changes WHERE value <> ''
+    ON CONFLICT (shard, key) DO UPDATE SET value = excluded.value, checksum = excluded.checksum),
   erased AS (
-    DELETE FROM troupe_records WHERE ctid = ANY(ARRAY(
-      SELECT (SELECT ctid FROM troupe_records WHERE shard = changes.shard::int AND key = changes.key)
-      FROM changes WHERE value = ''))))";
+    DELETE FROM troupe_records old USING changes
+    WHERE changes.value = '' AND old.shard = ANY(ARRAY[changes.shard]) AND old.key BETWEEN changes.key AND changes.key),
+  witnessed AS MATERIALIZED (
+    SELECT shard, key, checksum FROM changes WHERE EXISTS (SELECT FROM troupe_format WHERE has_witnesses)),
+  witnesses_written AS (
+    INSERT INTO troupe_witnesses (shard, key, checksum) SELECT * FROM witnessed WHERE checksum <> ''
+    ON CONFLICT (shard, key) DO UPDATE SET checksum = excluded.checksum),
+  witnesses_erased AS (
+    DELETE FROM troupe_witnesses old USING witnessed
+    WHERE witnessed.checksum = '' AND old.shard = ANY(ARRAY[witnessed.shard])
+      AND old.key BETWEEN witnessed.key AND witnessed.key))";
 
 // Checks the epochs of commits that have no changes. Such commits need no lock, as there is nothing that
 // could be written too late. Locking a row is itself a write, so it would make each read wait for a sync.
@@ -128,41 +160,56 @@ constexpr auto commit_steps = R"(
 constexpr auto check_epochs_sql = R"(
   SELECT place, (expires = '-infinity')::int FROM troupe_leases
   JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
-  WHERE owner IS NOT NULL AND NOT EXISTS ({}))";
+  WHERE CASE claimant WHEN $3::bigint THEN owner END IS NOT NULL
+    AND NOT EXISTS ({}))";
 
-// Returns one row for each key, in the order of the arrays. A missing record gives NULL. The second column is
-// 0 for a record that is left out, because the values before it in its shard have reached $3 bytes. OFFSET 0
-// keeps the planner from looking each record up once for its value and again for its size.
+// Returns one row for each key, in the order of the arrays: the value, its checksum, and that of its witness.
+// A missing record gives NULL. The last column is 0 for a record that is left out, because the values before
+// it in its shard have reached $3 bytes. LIMIT 1 keeps the planner from joining the whole table, and
+// damage that shows two versions of a row from shifting the rows behind it.
 constexpr auto load_sql = R"(
-  SELECT CASE WHEN fits THEN value END, fits::int FROM (
-    SELECT place, value, coalesce(sum(octet_length(value)) OVER earlier, 0) < $3::bigint AS fits FROM (
-      SELECT shard, place, (SELECT value FROM troupe_records WHERE shard = wanted.shard::int AND key = wanted.key)
-      FROM unnest($1::bigint[], $2::bytea[]) WITH ORDINALITY wanted(shard, key, place) OFFSET 0) found(shard, place, value)
+  SELECT CASE WHEN fits THEN value END, checksum, witness, fits::int FROM (
+    SELECT place, value, checksum, coalesce(sum(octet_length(value)) OVER earlier, 0) < $3::bigint AS fits,
+           CASE WHEN EXISTS (SELECT FROM troupe_format WHERE has_witnesses)
+                THEN (SELECT checksum FROM troupe_witnesses WHERE shard = wanted.shard::int AND key = wanted.key LIMIT 1)
+                ELSE checksum END AS witness
+    FROM unnest($1::bigint[], $2::bytea[]) WITH ORDINALITY wanted(shard, key, place)
+    LEFT JOIN LATERAL (
+      SELECT value, checksum FROM troupe_records WHERE shard = wanted.shard::int AND key = wanted.key LIMIT 1) found ON true
     WINDOW earlier AS (PARTITION BY shard ORDER BY place ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)) sized
   ORDER BY place)";
 
 // Returns one page for each range. A page has at most count_max records, and ends with the record that
 // reaches bytes_max. The first record is always included, or a scan could never get past a large one. The
-// last column says whether another record follows in the range, which takes reading one more. Only the half
-// of the union with the range's direction runs.
+// last column says whether another record follows in the range, which takes reading one more. Only the parts
+// with the range's direction run. The row with the number 0 has the checksums of the range's first witnesses.
 constexpr std::size_t page_records_max = 1'000;
 constexpr auto scan_sql = R"(
-  SELECT place, key, value, is_followed::int
+  SELECT place, number, key, value, checksum, is_followed::int
   FROM unnest($1::bigint[], $2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[], $6::bigint[])
        WITH ORDINALITY wanted(shard, low, high, bytes_max, count_max, is_backward, place),
   LATERAL (
-    SELECT key, value, sum(size) OVER by_key - size AS before, row_number() OVER by_key AS number,
+    SELECT key, value, checksum, sum(size) OVER by_key - size AS before, row_number() OVER by_key AS number,
            lead(key) OVER by_key IS NOT NULL AS is_followed
-    FROM (SELECT key, value, octet_length(key) + octet_length(value) AS size FROM troupe_records
+    FROM (SELECT key, value, checksum, octet_length(key) + octet_length(value) AS size FROM troupe_records
           WHERE is_backward = 0 AND shard = wanted.shard::int AND key >= low AND key < high
           ORDER BY key LIMIT count_max + 1) first
     WINDOW by_key AS (ORDER BY key ROWS UNBOUNDED PRECEDING)
     UNION ALL
-    SELECT key, value, sum(size) OVER by_key - size, row_number() OVER by_key, lead(key) OVER by_key IS NOT NULL
-    FROM (SELECT key, value, octet_length(key) + octet_length(value) AS size FROM troupe_records
+    SELECT key, value, checksum, sum(size) OVER by_key - size, row_number() OVER by_key, lead(key) OVER by_key IS NOT NULL
+    FROM (SELECT key, value, checksum, octet_length(key) + octet_length(value) AS size FROM troupe_records
           WHERE is_backward = 1 AND shard = wanted.shard::int AND key >= low AND key < high
           ORDER BY key DESC LIMIT count_max + 1) last
-    WINDOW by_key AS (ORDER BY key DESC ROWS UNBOUNDED PRECEDING)) page
-  WHERE number = 1 OR (before < bytes_max AND number <= count_max) ORDER BY place, number)";
+    WINDOW by_key AS (ORDER BY key DESC ROWS UNBOUNDED PRECEDING)
+    UNION ALL
+    SELECT NULL, NULL, CASE is_backward
+      WHEN 0 THEN (SELECT string_agg(checksum, '' ORDER BY key) FROM (
+        SELECT key, checksum FROM troupe_witnesses WHERE shard = wanted.shard::int AND key >= low AND key < high
+        ORDER BY key LIMIT count_max + 1) first)
+      ELSE (SELECT string_agg(checksum, '' ORDER BY key DESC) FROM (
+        SELECT key, checksum FROM troupe_witnesses WHERE shard = wanted.shard::int AND key >= low AND key < high
+        ORDER BY key DESC LIMIT count_max + 1) last) END, 0, 0, false
+    WHERE EXISTS (SELECT FROM troupe_format WHERE has_witnesses)) page
+  WHERE number <= 1 OR (before < bytes_max AND number <= count_max) ORDER BY place, number)";
 
 } // namespace troupe::durable::postgres_statements

@@ -4,9 +4,12 @@
 #include "actors/durable/store/postgres_store.hpp"
 
 #include "actors/durable/store/postgres_bookmarks.hpp"
+#include "actors/durable/store/postgres_checksums.hpp"
+#include "actors/durable/store/postgres_risks.hpp"
 #include "actors/durable/store/postgres_statements.hpp"
 #include "actors/durable/store/postgres_tables.hpp"
 #include "actors/durable/store/records.hpp"
+#include "messages/codec/typed_text.hpp"
 #include "messages/crypto/random.hpp"
 
 #include <fmt/format.h>
@@ -14,6 +17,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <cstdlib>
 #include <set>
 #include <shared_mutex>
 
@@ -25,11 +29,13 @@ using namespace postgres_statements;
 // A connection recognises its prepared statements by their addresses, so these are made once, and are never
 // destroyed: a node in a global variable still uses them during exit().
 struct statements {
-  std::string claim = postgres_bookmarks::marking(claim_steps, 3);
-  std::string renew = postgres_bookmarks::marking(renew_steps, 3);
+  std::string claim = postgres_bookmarks::marking(claim_steps, 4);
+  std::string renew = postgres_bookmarks::marking(renew_steps, 4);
   std::string annotate = postgres_bookmarks::marking(annotate_steps, 3);
-  std::string commit = postgres_bookmarks::marking(commit_steps, 6);
-  std::string check_epochs = fmt::format(check_epochs_sql, postgres_bookmarks::lacking(2));
+  std::string commit = postgres_bookmarks::marking(commit_steps, 8);
+  std::string check_epochs = fmt::format(check_epochs_sql, postgres_bookmarks::lacking(3));
+  std::string earlier_load = fmt::format(earlier_format_steps, checksum_term) + load_sql;
+  std::string earlier_scan = fmt::format(earlier_format_steps, checksum_term) + scan_sql;
 };
 const statements& sql_for() {
   static const auto* const all = new statements;
@@ -52,7 +58,17 @@ std::size_t index_in(const std::vector<std::string>& row) {
   return static_cast<std::size_t>(sql_number(row.front()) - 1);
 }
 
+explained unusable(const postgres_connection& connection, const sql_error& why) {
+  return {fmt::format("PostgreSQL at {} cannot be used: {}", connection.name(), why.text)};
+}
+
 struct shared_by_writers {
+  explicit shared_by_writers(table_format found, bool may_lose = false)
+    : format(found), accepts_loss(may_lose) {}
+
+  table_format format; ///< It only changes before there is a further writer.
+  const bool accepts_loss;
+  const std::string claimant = big_endian(seed_from_system());
   bookmarks history{random_stream{seed_from_system()}};
   /// Only the first writer begins a generation, and never during the commit of another writer. That commit
   /// could otherwise have the epochs of the old generation, without the bookmarks that reveal their loss.
@@ -67,8 +83,7 @@ struct shared_by_writers {
 class postgres_store final : public actor_store {
 public:
   postgres_store(postgres_connection connection, std::function<void(const std::string&)> warn,
-                 std::shared_ptr<shared_by_writers> shared = std::make_shared<shared_by_writers>(),
-                 std::size_t writer = 0)
+                 std::shared_ptr<shared_by_writers> shared, std::size_t writer = 0)
     : connection_(std::move(connection)), warn_(std::move(warn)), shared_(std::move(shared)),
       writer_(writer) {}
 
@@ -76,7 +91,7 @@ public:
                                           duration term) override {
     if (names.empty())
       return {};
-    return write(sql_for().claim, {sql_names(names), owner, sql_milliseconds(term)})
+    return write(sql_for().claim, {sql_names(names), owner, sql_milliseconds(term), shared_->claimant})
       .map([&](const sql_rows& rows) {
         std::map<std::string_view, claim_result> won;
         for (const auto& row : rows)
@@ -101,7 +116,8 @@ public:
     auto owned = term == while_member ? check_epochs(names.encoded(), epochs.encoded()) : sql_rows{};
     const auto has_own_end = [](const auto& row) { return sql_number(row[1]) == 0; };
     if (owned && (term != while_member || std::ranges::any_of(*owned, has_own_end)))
-      owned = write(sql_for().renew, {names.encoded(), epochs.encoded(), sql_milliseconds(term)});
+      owned = write(sql_for().renew,
+                    {names.encoded(), epochs.encoded(), sql_milliseconds(term), shared_->claimant});
     return owned.map([&](const sql_rows& rows) {
       std::vector<bool> renewed(leases.size());
       for (const auto& row : rows)
@@ -155,14 +171,27 @@ public:
       return {reads.size(), unexpected(pages.error())};
     std::vector<result<read_records>> results;
     auto next_value = values->begin();
-    auto next_page = pages->begin();
+    auto next_row = pages->begin();
+    std::size_t ranges = 0;
     for (const auto& each : reads) {
-      auto& found = *results.emplace_back();
-      for (std::size_t i = 0; i < each.loads.size(); ++i, ++next_value)
-        if (auto& value = next_value->front(); sql_number(next_value->back()) != 0)
-          found.values.push_back(value.empty() ? std::nullopt : std::optional{std::move(value)});
-      for (std::size_t i = 0; i < each.scans.size(); ++i)
-        found.pages.push_back(std::move(*next_page++));
+      read_records found;
+      for (const auto& key : each.loads)
+        if (auto& row = *next_value++; sql_number(row.back()) != 0)
+          found.values.push_back(checked_value(each.shard, key, row));
+      for (const auto& range : each.scans) {
+        const auto first = next_row;
+        next_row =
+          std::find_if(first, pages->end(), [&](const auto& row) { return index_in(row) != ranges; });
+        ++ranges;
+        if (auto page = checked_page(each.shard, range, {first, next_row}))
+          found.pages.push_back(*std::move(page));
+      }
+      const bool has_all_pages = found.pages.size() == each.scans.size();
+      if (!has_all_pages || std::ranges::count(found.values, std::optional{std::string{}}) > 0)
+        complain("damage",
+                 fmt::format("a record of shard {} is damaged or missing (restore a backup)", each.shard));
+      results.push_back(has_all_pages ? result<read_records>{std::move(found)}
+                                      : unexpected(store::store_errc::record_damaged));
     }
     return results;
   }
@@ -208,10 +237,18 @@ public:
     return connection_.connect().has_value();
   }
   void disconnect() override { connection_.close(); }
-  result<> raise_format() override {
-    return judge(raise_postgres_format(connection_)).map([](const sql_rows&) {});
-  }
   bookmarks* history() override { return &marks_.history(); }
+
+  expected<void, explained> migrate() {
+    if (shared_->format == table_format::current)
+      return {};
+    if (const auto migrated = migrate_tables(connection_, [this](const auto& line) { complain(line, line); });
+        !migrated)
+      return unexpected(unusable(connection_, migrated.error()));
+    shared_->format = table_format::current;
+    postgres_bookmarks::tidy_up(connection_);
+    return {};
+  }
 
 private:
   /// After a failover, the other connections may still lead to the former primary.
@@ -224,7 +261,7 @@ private:
   result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters) {
     if (writer_ == 0 && shared_->has_server_changed.exchange(false))
       connection_.close();
-    const auto sent = marks_.mark(std::move(parameters), connection_.now());
+    const auto sent = marks_.mark(std::move(parameters), connection_.now(), shared_->accepts_loss);
     auto rows = connection_.run(sql.c_str(), sent.parameters);
     if (rows && !rows->empty())
       marks_.confirm(sent);
@@ -246,7 +283,8 @@ private:
 
   /// If the store lacks a bookmark, no epoch counts as current. The claim that follows then reports the loss.
   result<sql_rows> check_epochs(std::string names, std::string epochs) {
-    return run(sql_for().check_epochs.c_str(), marks_.add_required({std::move(names), std::move(epochs)}));
+    return run(sql_for().check_epochs.c_str(),
+               marks_.add_required({std::move(names), std::move(epochs), shared_->claimant}));
   }
 
   /// Logs a line, unless one about the same subject was logged within a minute. A server may give the same
@@ -275,8 +313,9 @@ private:
       return *std::move(rows);
     }
     const auto& state = rows.error().state;
-    const auto text =
-      state == no_such_table ? "its tables are gone, so this process waits for a restore" : rows.error().text;
+    const auto text = state == no_such_table ? "its tables are gone, so this process waits for a restore"
+                      : postgres_bookmarks::means_no_fsync(rows.error()) ? refusal_of_no_fsync()
+                                                                         : rows.error().text;
     complain(text, text);
     if (state == data_corrupted || state == index_corrupted)
       return unexpected(store::store_errc::record_damaged);
@@ -312,7 +351,8 @@ private:
   /// Returns the parameters of commit_steps.
   std::vector<std::string> commit_parameters(std::span<const shard_commit> commits) const {
     using enum sql_array::of;
-    sql_array names{text}, epochs{bigint}, places{bigint}, shards{bigint}, keys{bytea}, values{bytea};
+    sql_array names{text}, epochs{bigint}, places{bigint}, shards{bigint}, keys{bytea}, values{bytea},
+      checksums{bytea};
     for (std::size_t i = 0; i < commits.size(); ++i) {
       names.add(lease_of(commits[i].shard));
       epochs.add(marks_.history().to_store(commits[i].epoch));
@@ -321,10 +361,11 @@ private:
         shards.add(commits[i].shard);
         keys.add(key);
         values.add(value ? std::string_view{*value} : std::string_view{});
+        checksums.add(value ? record_checksum(commits[i].shard, key, *value) : std::string{});
       }
     }
-    return {names.encoded(),  epochs.encoded(), places.encoded(),
-            shards.encoded(), keys.encoded(),   values.encoded()};
+    return {names.encoded(),  epochs.encoded(), shared_->claimant, places.encoded(),
+            shards.encoded(), keys.encoded(),   values.encoded(),  checksums.encoded()};
   }
 
   /// `owned` lists the commits whose epochs were current, so all others are fenced. After an error, the
@@ -342,8 +383,7 @@ private:
     return outcomes;
   }
 
-  /// Returns one row for each key of all reads, in their order. The row of a missing record has an empty
-  /// value.
+  /// Returns one row for each key of all reads, in their order.
   result<sql_rows> load_all(std::span<const shard_reads> reads) {
     sql_array shards{sql_array::of::bigint};
     sql_array keys{sql_array::of::bytea};
@@ -354,15 +394,18 @@ private:
         shards.add(each.shard);
         keys.add(key);
       }
-    return bytes_max > 0 ? run(load_sql, std::array{shards.encoded(), keys.encoded(), big_endian(bytes_max)})
+    const auto* const sql =
+      shared_->format == table_format::current ? load_sql : sql_for().earlier_load.c_str();
+    return bytes_max > 0 ? run(sql, std::array{shards.encoded(), keys.encoded(), big_endian(bytes_max)})
                          : sql_rows{};
   }
 
-  result<std::vector<record_page>> scan_all(std::span<const shard_reads> reads) {
+  /// Returns the rows of all ranges of all reads, in their order.
+  result<sql_rows> scan_all(std::span<const shard_reads> reads) {
     using enum sql_array::of;
     sql_array shards{bigint}, lows{bytea}, highs{bytea}, sizes{bigint}, counts{bigint}, directions{bigint};
-    std::vector<bool> is_backward;
-    std::vector<record_page> pages;
+    if (std::ranges::all_of(reads, [](const auto& each) { return each.scans.empty(); }))
+      return {};
     for (const auto& each : reads)
       for (const auto& range : each.scans) {
         shards.add(each.shard);
@@ -371,23 +414,10 @@ private:
         sizes.add(std::min<std::uint64_t>(range.bytes_max, INT64_MAX));
         counts.add(std::min(range.count_max, page_records_max));
         directions.add(std::uint64_t{range.is_backward});
-        is_backward.push_back(range.is_backward);
-        pages.push_back({{}, range.is_backward ? range.from : range.until});
       }
-    if (pages.empty())
-      return pages;
-    return run(scan_sql, std::array{shards.encoded(), lows.encoded(), highs.encoded(), sizes.encoded(),
-                                    counts.encoded(), directions.encoded()})
-      .map([&](sql_rows rows) {
-        for (auto row = rows.begin(); row != rows.end(); ++row) {
-          auto& page = pages.at(index_in(*row));
-          const bool is_last = row + 1 == rows.end() || index_in(row[1]) != index_in(*row);
-          if (is_last && sql_number(row->at(3)) != 0)
-            page.next = is_backward[index_in(*row)] ? row->at(1) : row->at(1) + '\0';
-          page.records.emplace_back(std::move(row->at(1)), std::move(row->at(2)));
-        }
-        return std::move(pages);
-      });
+    return run(shared_->format == table_format::current ? scan_sql : sql_for().earlier_scan.c_str(),
+               std::array{shards.encoded(), lows.encoded(), highs.encoded(), sizes.encoded(),
+                          counts.encoded(), directions.encoded()});
   }
 
   postgres_connection connection_;
@@ -406,9 +436,9 @@ private:
 class frozen_postgres final : public frozen_store {
 public:
   /// With `is_lost`, this is a reader for queries, which has no transaction.
-  explicit frozen_postgres(postgres_connection connection,
-                           std::shared_ptr<std::atomic<bool>> is_lost = nullptr)
-    : unopened_(std::move(connection)), is_lost_(std::move(is_lost)) {}
+  frozen_postgres(postgres_connection connection, table_format format,
+                  std::shared_ptr<std::atomic<bool>> is_lost = nullptr)
+    : unopened_(std::move(connection)), format_(format), is_lost_(std::move(is_lost)) {}
 
   bool has_failed() const override { return is_lost_ && *is_lost_; }
 
@@ -420,7 +450,9 @@ public:
           !begun)
         return unexpected(
           explained{fmt::format("PostgreSQL at {}: {}", unopened_.name(), begun.error().text)});
-      records_.emplace(std::move(unopened_), [this](const std::string& line) { trouble_ = line; });
+      records_.emplace(
+        std::move(unopened_), [this](const std::string& line) { trouble_ = line; },
+        std::make_shared<shared_by_writers>(format_));
     }
     std::vector<shard_reads> reads;
     for (const auto& range : ranges)
@@ -438,6 +470,7 @@ private:
   // The connection stays unopened until the first scan. freeze() runs while the store is locked, so
   // connecting there would hold up the commits.
   postgres_connection unopened_;
+  table_format format_;
   std::shared_ptr<std::atomic<bool>> is_lost_;
   std::optional<postgres_store> records_;
   std::string trouble_;
@@ -445,11 +478,11 @@ private:
 
 std::unique_ptr<frozen_store> postgres_store::open_reader() {
   *is_reader_lost_ = false;
-  return std::make_unique<frozen_postgres>(connection_.twin(), is_reader_lost_);
+  return std::make_unique<frozen_postgres>(connection_.twin(), shared_->format, is_reader_lost_);
 }
 
 expected<std::unique_ptr<frozen_store>, explained> postgres_store::freeze() {
-  return std::make_unique<frozen_postgres>(connection_.twin());
+  return std::make_unique<frozen_postgres>(connection_.twin(), shared_->format);
 }
 
 } // namespace
@@ -459,10 +492,10 @@ view_postgres_store(const std::string& url, std::shared_ptr<const node_clock> cl
   auto connection = postgres_connection::to(url, std::move(clock));
   if (!connection)
     return unexpected(connection.error());
-  if (const auto found = require_records(*connection); !found)
-    return unexpected(
-      explained{fmt::format("PostgreSQL at {} cannot be used: {}", connection->name(), found.error().text)});
-  return std::make_unique<frozen_postgres>(*std::move(connection));
+  const auto format = require_tables(*connection);
+  if (!format)
+    return unexpected(unusable(*connection, format.error()));
+  return std::make_unique<frozen_postgres>(*std::move(connection), *format);
 }
 
 std::optional<explained> why_postgres_is_away(const std::string& url,
@@ -479,20 +512,40 @@ std::string postgres_host(const std::string& url) {
   return connection ? connection->name().substr(0, connection->name().find_first_of(",/")) : "";
 }
 
+bool accepts_loss_by_variable() {
+  const auto* const value = std::getenv("TROUPE_DURABLE_ACCEPT_LOSS"); // NOLINT(concurrency-mt-unsafe)
+  return value != nullptr && typed::parse_switch(value).value_or(false);
+}
+
 expected<std::shared_ptr<actor_store>, explained>
 open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> clock,
-                    std::function<void(const std::string&)> warn, std::string_view if_empty) {
+                    std::function<void(const std::string&)> warn, const postgres_terms& terms) {
   auto connection = postgres_connection::to(url, std::move(clock));
   if (!connection)
     return unexpected(connection.error());
-  const auto warnings = prepare_database(*connection, if_empty);
-  if (!warnings)
-    return unexpected(explained{
-      fmt::format("PostgreSQL at {} cannot be used: {}", connection->name(), warnings.error().text)});
-  postgres_bookmarks::tidy_up(*connection);
+  const auto say = [&](const std::string& line) {
+    warn(fmt::format("PostgreSQL at {}: {}", connection->name(), line));
+  };
+  const auto warnings = terms.accepts_loss ? sql_rows{} : refuse_risky_server(*connection);
+  const auto format =
+    warnings.and_then([&](const auto&) { return prepare_tables(*connection, terms.if_empty, say); });
+  if (!format)
+    return unexpected(unusable(*connection, format.error()));
+  if (const auto logged =
+        terms.accepts_loss ? expected<void, sql_error>{} : refuse_unlogged_tables(*connection);
+      !logged)
+    return unexpected(unusable(*connection, logged.error()));
+  if (*format == table_format::current)
+    postgres_bookmarks::tidy_up(*connection);
   for (const auto& row : *warnings)
-    warn(fmt::format("PostgreSQL at {}: {}", connection->name(), row.front()));
-  return std::make_shared<postgres_store>(*std::move(connection), std::move(warn));
+    say(row.front());
+  return std::make_shared<postgres_store>(*std::move(connection), std::move(warn),
+                                          std::make_shared<shared_by_writers>(*format, terms.accepts_loss));
+}
+
+expected<void, explained> migrate_postgres_store(actor_store& store) {
+  auto* const database = dynamic_cast<postgres_store*>(&store);
+  return database == nullptr ? expected<void, explained>{} : database->migrate();
 }
 
 } // namespace troupe::durable

@@ -12,14 +12,24 @@
 
 namespace troupe::durable {
 
-/// Connects to the database, and creates or migrates the tables. Fails if the tables are those of a later
-/// release. If `if_empty` has a text, missing tables are not created, and that text says why.
+struct postgres_terms {
+  /// If this has a text, missing tables are not created, and that text says why.
+  std::string if_empty = {};
+  bool accepts_loss = false; ///< The setting durable.accept_loss.
+};
+/// Returns that setting for a command or a program that reads no settings of durable actors.
+bool accepts_loss_by_variable();
+
+/// Connects to the database, and creates the tables. Fails if the tables are those of a later release, or if
+/// the server can lose commits.
 ///
-/// `warn` gets a line for each setting of the server that can lose commits. The store keeps the function, and
-/// later calls it for each new error. No text contains the password.
+/// The store keeps `warn`, and later calls it for each new error. No text contains the password.
 expected<std::shared_ptr<actor_store>, explained>
 open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> clock,
-                    std::function<void(const std::string&)> warn, std::string_view if_empty = {});
+                    std::function<void(const std::string&)> warn, const postgres_terms& terms = {});
+/// Until this has succeeded, a store with the tables of an earlier release can only be read. So a program can
+/// check that it fits the store before it locks that release out. Does nothing for any other store.
+expected<void, explained> migrate_postgres_store(actor_store& store);
 
 /// Returns a view of the store in a transaction that may only read. Unlike open_postgres_store(), it creates
 /// and migrates no table.

@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""flipped_bits_test.py BANK FLIPS [SEED]: flips bits in the files of the store's tables and indexes in PostgreSQL.
+
+The server has no checksums of its own. The bank may then refuse to start, or fail calls, but each answer must be right.
+"""
+
+import collections
+import contextlib
+import http.client
+import os
+import random
+import shutil
+import signal
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from durable_node import DurableNode, exchange, run
+from workers import Server
+
+FLIPS_PER_START = 5  # Each start costs about a second. With many more, a refusal would hide most flips.
+KEPT = [f"k{number}" for number in range(60)]
+DELETED = [f"gone{number}" for number in range(10)]
+FILES = "SELECT pg_relation_filepath(oid) FROM pg_class WHERE relname LIKE '{}' ORDER BY relname"
+
+
+def fill(node):
+    """Leaves older versions of rows behind, and deleted ones, which a flip could bring back."""
+    for key in KEPT + DELETED:
+        node.call(f"account/{key}/Deposit", {"amount": 7}, once="first")
+        node.call(f"account/{key}/Deposit", {"amount": 7})
+    for key in DELETED:
+        assert node.request("DELETE", f"account/{key}")[0] == 200
+
+
+def ask(node, method, path, body=None, headers=None):
+    """Returns None for a failure. A call to a shard that cannot start gets no answer."""
+    with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(node.connect()) as connection:
+        connection.sock.settimeout(3)
+        status, answer = exchange(connection, method, path, body, headers)
+        return answer if status == 200 else None
+
+
+def answers_of(node):
+    """Returns the question, the answer and the right one."""
+
+    def of_actor(key):
+        path, once = f"account/{key}", {"Idempotency-Key": "first"}
+        return [
+            (f"balance of {key}", ask(node, "POST", f"{path}/Balance"), {"total": 14 if key in KEPT else 0}),
+            (f"repeat for {key}", ask(node, "POST", f"{path}/Deposit", {"amount": 7}, once), {"total": 7}),
+        ]
+
+    page = ask(node, "GET", "account?limit=1000")
+    listed = ("list", page and sorted(each["key"] for each in page["actors"]), sorted(KEPT))
+    with ThreadPoolExecutor(len(KEPT)) as callers:
+        return [listed, *(each for both in callers.map(of_actor, KEPT + DELETED) for each in both)]
+
+
+def outcome_of(bank, folder, url):
+    try:
+        node = DurableNode(bank, folder, "--store", url)
+    except RuntimeError:
+        return "refused"
+    with node:
+        answers = answers_of(node)
+        assert (node.process.poll() or 0) >= 0, f"the node has crashed: {node.log.read_text()[-2000:]}"
+    wrong = [each for each in answers if each[1] not in (None, each[2])]
+    assert not wrong, f"wrong answers: {wrong}"
+    return "some calls failed" if any(answer is None for _, answer, _ in answers) else "harmless"
+
+
+def used_bytes(file):
+    return [(file, at) for at, byte in enumerate(file.read_bytes()) if byte]
+
+
+def main(bank, flips, seed):
+    os.environ["TROUPE_DURABLE_ACCEPT_LOSS"] = "true"
+    draw, outcomes = random.Random(seed), collections.Counter()
+    with tempfile.TemporaryDirectory() as name, contextlib.ExitStack() as stack:
+        folder = Path(name)
+        server = Server(folder / "server", "-c", "fsync=off", "-c", "shared_buffers=8MB")
+        stack.callback(server.kill)
+        with DurableNode(bank, folder / "node", "--store", server.url) as node:
+            fill(node)
+            node.stop()
+        data, intact = server.folder / "data", folder / "intact"
+        # Half of the flips go to the records and their index, as these decide most answers.
+        groups = [server.sql(FILES.format(names)).split() for names in ("troupe%", "troupe_records%")]
+        server.kill(signal.SIGINT)
+        run("cp", "-a", data, intact)
+        places = [[place for name in group for place in used_bytes(data / name)] for group in groups]
+        for _ in range(flips // FLIPS_PER_START):
+            shutil.rmtree(data)
+            run("cp", "-a", intact, data)
+            flipped = [(*draw.choice(draw.choice(places)), 1 << draw.randrange(8)) for _ in range(FLIPS_PER_START)]
+            for file, at, bit in flipped:
+                content = bytearray(file.read_bytes())
+                content[at] ^= bit
+                file.write_bytes(content)
+            server.start()
+            try:
+                outcomes[outcome_of(bank, folder / "node", server.url)] += 1
+            except AssertionError as failure:
+                sys.exit(f"seed {seed}, after {dict(outcomes)}, with {flipped}: {failure}")
+            server.kill()
+    print(f"{flips} flipped bits in {outcomes.total()} starts: {dict(outcomes)}")
+    assert outcomes["refused"] < outcomes.total(), "no call was tried"
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]).resolve(), int(sys.argv[2]), int(sys.argv[3]) if len(sys.argv) > 3 else 1)
