@@ -17,6 +17,9 @@ struct context_state {
   service_pointer service;
   std::deque<std::optional<peer_context::part_read>>
     reads; ///< A slot for each read, empty until its part comes.
+  /// The files that the peer has asked about, by their aliases. Only the store's actor can resolve an alias,
+  /// and reads should not wait for its writes.
+  std::map<digest, content_id> resolved;
   std::optional<shell<peer_context, context_inside, std::reference_wrapper<context_state>>> core;
   static inline const char* name = "blocks-peer";
   context_state() = default;
@@ -44,14 +47,21 @@ struct context_state {
     tell_cashier(*service, {sales::release{peer, unsent.bytes}});
   }
   void operator()(const peer_context::look_up& order) {
-    store::ask<&library::holding>(
-      service->store, {order.file}, asker{self}, [this, order](const auto& found) {
+    store::ask<&library::holding_for>(
+      service->store, {order.file, peer}, asker{self}, [this, order](const auto& found) {
+        if (found && found->about)
+          remember(order.file, id_of(*found->about));
         if (!found) // the peer asks again
           core->context().line(log_level::error,
                                std::string{"a file cannot be looked up: "} + describe(found.error()));
         core->feed(found ? peer_context::found{order.file, found->about, found->parts}
                          : peer_context::found{order.file, {}, {}});
       });
+  }
+  void remember(const digest& alias, const content_id& file) {
+    if (resolved.size() >= peer_context::wanted_files_max) // Reads also work without it.
+      resolved.clear();
+    resolved.insert_or_assign(alias, file);
   }
   /// The machine needs the parts in the order in which it has asked for them. The reader can overtake a read
   /// that it has passed on to the store's actor.
@@ -64,12 +74,18 @@ struct context_state {
         core->feed(next);
       }
     };
-    const content_id id{content::manifest, order.file};
-    if (order.is_small)
-      store::ask_reader<&library::read_small, read_small_file>(*service, {id}, asker{self}, came, false);
+    if (const auto file = resolved.find(order.file); file != resolved.end() && !order.is_small)
+      store::ask_reader<&library::read, read_stored_part>(*service, {file->second, order.number}, asker{self},
+                                                          came, false);
     else
-      store::ask_reader<&library::read, read_stored_part>(*service, {id, order.number}, asker{self}, came,
-                                                          false);
+      store::ask<&library::read_for>(service->store, {order.file, peer, order.number, order.is_small},
+                                     asker{self}, came);
+  }
+
+  void take(const auto& input) { core->feed_from(peer, input); }
+  /// The machine only knows files by the aliases of its peer.
+  void take(const peer_context::news& news) {
+    core->feed_from(peer, peer_context::news{alias_of(news.file, peer), news.number});
   }
 };
 
@@ -81,8 +97,8 @@ context_inside::behavior_type context_actor(context_pointer self, node_context c
   state.service = service;
   auto& core =
     state.core.emplace(self, context, ticket_desk{}, peer_context{service->price}, std::ref(state));
-  return {[&core, peer](const context_input& came) {
-            std::visit([&](const auto& input) { core.feed_from(peer, input); }, came.input);
+  return {[&state](const context_input& came) {
+            std::visit([&](const auto& input) { state.take(input); }, came.input);
           },
           [&core](timer_fired fired) { core.wake(fired); }, resumes};
 }

@@ -42,6 +42,11 @@ explained why_nothing_comes(const std::optional<pending_parts>& parts, const par
   return {fmt::format("{} (start a node that has it, or connect to one, and try again)", why)};
 }
 
+std::optional<manifest> manifest_of(const digest& file, const wire::BlocksHave& have) {
+  const auto about = manifest_in(have);
+  return about && id_of(*about).hash == file ? about : std::nullopt;
+}
+
 bool may_have_parts(const part_sources& sources) {
   return std::ranges::any_of(
     sources, [](const auto& one) { return !one.second.has_answered || !one.second.has.empty(); });
@@ -90,8 +95,7 @@ void download::handle(const needed& what, time_point now) {
   limits_ = what.limits;
   if (pending_)
     pending_->want(wanted_);
-  if (what.number)
-    needed_ = what.number;
+  needed_ = what.number ? what.number : needed_;
   request_parts(now);
 }
 
@@ -126,7 +130,7 @@ void download::end(expected<void, explained> how, std::optional<blocks_errc> cau
   if (std::exchange(ended_, true))
     return;
   for (const auto& [who, at] : sources_)
-    effects_.push(send{who, cancel_frame(with_.file)});
+    effects_.push(send{who, cancel_frame(with_.alias)});
   effects_.push(ended{std::move(how), cause, has_stalled, needs_payment});
 }
 
@@ -143,7 +147,7 @@ void download::handle(const peer_came& who, time_point now) {
 
 void download::ask(const peer_id& who, source& at, time_point now) {
   at.asked_at = now;
-  effects_.push(send{who, want_frame(with_.file)});
+  effects_.push(send{who, want_frame(with_.alias)});
 }
 
 void download::handle(const peer_went& who, time_point now) {
@@ -188,7 +192,7 @@ void download::handle(const from_peer<wire::BlocksHave>& have, time_point now) {
     return;
   from->second.has_answered = true;
   from->second.price = have.message->price();
-  if (const auto about = about_ ? std::nullopt : manifest_in(*have.message)) {
+  if (const auto about = about_ ? std::nullopt : manifest_of(with_.file, *have.message)) {
     set_manifest(*about);
     progress_at_ = now;
     effects_.push(add_manifest{*about_});
@@ -258,7 +262,7 @@ void download::request_parts(time_point now) {
     auto& waiting = sources_.at(who).waiting;
     std::ranges::sort(waiting.end() - static_cast<std::ptrdiff_t>(numbers.size()), waiting.end(), {},
                       &request::number);
-    effects_.push(send{who, get_frame(with_.file, ranges_of(numbers), sources_.at(who).price)});
+    effects_.push(send{who, get_frame(with_.alias, ranges_of(numbers), sources_.at(who).price)});
   }
 }
 
@@ -284,7 +288,7 @@ void download::give_up(source& at, const std::vector<std::uint32_t>& numbers) {
 void download::take_back(const peer_id& who, source& at, std::vector<std::uint32_t> numbers) {
   give_up(at, numbers);
   std::ranges::sort(numbers);
-  effects_.push(send{who, cancel_frame(with_.file, ranges_of(numbers))});
+  effects_.push(send{who, cancel_frame(with_.alias, ranges_of(numbers))});
 }
 
 // ---- parts

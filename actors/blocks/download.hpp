@@ -54,6 +54,8 @@ public:
     random_stream rng;
     bool at_once = true;   ///< false: no part is requested until somebody needs one
     bool searches = false; ///< the user of this class answers `search`
+    /// What messages call the file: the alias of the node that downloads it.
+    digest alias = alias_of(file, {});
   };
 
   // ---- inputs, besides BlocksHave and BlocksRefusal

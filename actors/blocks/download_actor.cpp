@@ -56,7 +56,7 @@ struct download_state {
     };
     request_from<overlay::providers::sought>(
       service->links.caller, service->providers, search_limit,
-      overlay::providers::seek{folder.value_or(file)},
+      overlay::providers::seek{announced_as(folder.value_or(file))},
       [tell](const overlay::providers::sought& how) { tell(how.found > 0); },
       [tell](const std::string&) { tell(false); });
   }
@@ -213,10 +213,11 @@ download_inside::behavior_type download_actor(download_pointer self, node_contex
   state.is_probe = is_probe;
   state.owner = owner;
   state.service = service;
-  auto& core = state.core.emplace(self, context, ticket_desk{},
-                                  download{{file, found_within, progress_within,
-                                            context.rng.split("download"), false, bool{service->providers}}},
-                                  std::ref(state));
+  auto& core =
+    state.core.emplace(self, context, ticket_desk{},
+                       download{{file, found_within, progress_within, context.rng.split("download"), false,
+                                 bool{service->providers}, alias_of(file, service->links.self)}},
+                       std::ref(state));
   core.start();
   if (is_probe)
     core.feed(download::found{});

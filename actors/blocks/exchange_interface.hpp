@@ -15,7 +15,7 @@
 
 namespace troupe::blocks {
 
-inline const std::string exchange_protocol = "/troupe/blocks/1";
+inline const std::string exchange_protocol = "/troupe/blocks/2";
 constexpr std::size_t lane_bytes_max = 12u << 20; ///< that wait to be sent to a peer
 
 using store_actor = store::store_actor<
@@ -24,7 +24,7 @@ using store_actor = store::store_actor<
   &library::sync, &library::pin, &library::make_room_for_pin, &library::unpin, &library::collect_garbage,
   &library::free_space, &library::check_some, &library::add_entries, &library::add_whole_entries,
   &library::pin_entries, &library::full_status, &library::read_from, &library::make_room_for_download,
-  &library::check_room, &library::find, &library::read_small>;
+  &library::check_room, &library::find, &library::holding_for, &library::read_for>;
 
 /// Waits for a part of a file, which is downloaded if necessary. The download ends when it is complete, or
 /// when none of its readers exists any more.
@@ -65,6 +65,7 @@ struct running {
   std::uint64_t price = 0;                          ///< for each byte that this node serves
   std::shared_ptr<payment_desk> payments = nullptr; ///< null only in tests
   store::side_reader reader = {};
+  bool keeps_nothing = false; ///< see store::admit_to_keep
   /// For the metrics.
   mutable std::atomic<std::uint64_t> sent{0}, received{0}, duplicate{0}, control{0}, bans{0}, downloads{0},
     failed{0}, damaged{0};

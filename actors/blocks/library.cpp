@@ -456,6 +456,34 @@ expected<part_prefix, blocks_errc> library::read_from(const content_id& id, std:
   });
 }
 
+// ---- for peers
+
+expected<content_id, blocks_errc> library::resolve(const digest& alias, const peer_id& asker) {
+  const auto alike = checked(in_->collections(byte_view{alias}.first(sizeof(prefix_of(alias)))));
+  if (!alike)
+    return unexpected(alike.error());
+  for (const auto& candidate : *alike)
+    if (alias_of(candidate.id, asker) == alias)
+      return content_id{content::manifest, candidate.id};
+  return unexpected(blocks_errc::unknown_file);
+}
+
+expected<file_holding, blocks_errc> library::holding_for(const digest& alias, const peer_id& asker) {
+  const auto id = resolve(alias, asker);
+  if (!id && id.error() == blocks_errc::unknown_file)
+    return file_holding{};
+  return id.and_then([&](const content_id& found) { return holding(found.hash); });
+}
+
+expected<file_part, blocks_errc> library::read_for(const digest& alias, const peer_id& asker,
+                                                   std::uint64_t number, bool is_small) {
+  return resolve(alias, asker).and_then([&](const content_id& id) {
+    return is_small ? read_small(id) : read(id, number);
+  });
+}
+
+// ---- deleting
+
 expected<void, blocks_errc> library::remove(const content_id& id, std::uint64_t expires_ms) {
   return release(id, expires_ms, true).and_then([&] {
     return checked(in_->sync(store::sync_scope::log)); // a full disk may have no room for the index

@@ -81,6 +81,14 @@ public:
   /// before the first lost one behind that byte, and is only valid from that byte on.
   expected<part_prefix, blocks_errc> read_from(const content_id& id, std::uint64_t offset);
 
+  // ---- for peers, which name a file by an alias (see alias_of). With a false one, the file is unknown
+  expected<content_id, blocks_errc> resolve(const digest& alias, const peer_id& asker);
+  expected<file_holding, blocks_errc> holding_for(const digest& alias, const peer_id& asker);
+  /// Like read(), or like read_small() if the file is taken to be small.
+  expected<file_part, blocks_errc> read_for(const digest& alias, const peer_id& asker, std::uint64_t number,
+                                            bool is_small);
+
+  // ---- keeping and deleting
   /// Fails if the file is unknown. `expires_ms`: for entries that only a cached folder still lists.
   expected<void, blocks_errc> remove(const content_id& id, std::uint64_t expires_ms = never);
   /// If the file is a pinned folder: keeps the entries that are here, and makes room for those that its

@@ -69,6 +69,11 @@ struct network_state {
       std::ranges::find_if(keys, [&](const auto& entry) { return prefix_of(entry.first) == prefix; });
     return found == keys.end() ? std::nullopt : std::optional{found->first};
   }
+  /// The file that is being downloaded and that this answer of a peer is about.
+  std::optional<digest> downloaded_in(const auto& answer) const {
+    const auto file = downloaded(prefix_of(file_in(answer)));
+    return file && alias_of(*file, service->links.self) == file_in(answer) ? file : std::nullopt;
+  }
 
   void take(const peer::lane_credit& credit) {
     const bool is_open = credit.bytes > 0;
@@ -263,7 +268,7 @@ struct network_state {
       store::ask<&library::full_status>(
         service->store, {{content::manifest, file}}, asker{self}, [this, file](const auto& status) {
           if (status && is_whole(*status))
-            post(service->providers, overlay::providers::offer{{file}, false});
+            post(service->providers, overlay::providers::offer{{announced_as(file)}, false});
         });
       if (!probes.contains(file))
         post(download_of(file), download_input{*found}); // somebody may have put it here meanwhile
@@ -290,7 +295,7 @@ struct network_state {
       overlay::providers::offer complete{{}, true};
       for (const auto& file : all->files) {
         if (is_whole(file))
-          complete.files.push_back(file.id.hash);
+          complete.files.push_back(announced_as(file.id.hash));
         if (is_incomplete_pin(file))
           repair(service, file.id.hash, std::nullopt);
       }
@@ -320,17 +325,21 @@ struct network_state {
   void take(const peer_id& peer, const auto& request) { post(context_of(peer), context_input{request}); }
   void take(const peer_id& peer, const flat<wire::BlocksRefusal>& refusal) {
     small->feed(from_peer<wire::BlocksRefusal>{peer, refusal});
-    post(download_of(file_in(*refusal)), download_input{from_peer<wire::BlocksRefusal>{peer, refusal}});
+    if (const auto file = downloaded_in(*refusal))
+      post(download_of(*file), download_input{from_peer<wire::BlocksRefusal>{peer, refusal}});
   }
   void take(const peer_id& peer, const flat<wire::BlocksHave>& have) {
     if (have->price() > 0 && lanes.contains(peer))
       tell_cashier(*service, {purchases::price_seen{peer}});
-    if (keys.contains(file_in(*have)) && (have->manifest() || !ranges_in(have->parts()).empty()))
-      known.learn(file_in(*have), peer);
-    if (const auto folder = folder_of.find(file_in(*have));
+    const auto file = downloaded_in(*have);
+    if (!file)
+      return;
+    if (have->manifest() || !ranges_in(have->parts()).empty())
+      known.learn(*file, peer);
+    if (const auto folder = folder_of.find(*file);
         folder != folder_of.end() && have->price() == 0 && !ranges_in(have->parts()).empty())
       small->feed(small_entries::seen{peer, folder->second});
-    post(download_of(file_in(*have)), download_input{from_peer<wire::BlocksHave>{peer, have}});
+    post(download_of(*file), download_input{from_peer<wire::BlocksHave>{peer, have}});
   }
   template <class Table>
   void receive(const peer::received& how, const flat<Table>& message) {
@@ -366,7 +375,7 @@ network_inside::behavior_type network_actor(network_pointer self, node_context c
                          [service](auto& system, const auto& as, const peer_id& peer) {
                            return spawn_context(system, as, peer, service);
                          });
-  state.small.emplace(self, context, ticket_desk{}, small_entries{}, std::ref(state));
+  state.small.emplace(self, context, ticket_desk{}, small_entries{service->links.self}, std::ref(state));
   state.take(offer_all{});
   return peer::behavior_for<network_inside>(
     exchange_messages,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What one peer wants of this node, and what it is being sent: the serving half of Codex's engine, with its
-// BlockExcPeerCtx. All messages to the peer pass through here, as they share its credit. Pure. See
-// docs/protocols/blocks.md.
+// BlockExcPeerCtx. All messages to the peer pass through here, as they share its credit. It knows each file
+// by the alias that the peer has for it. Pure. See docs/protocols/blocks.md.
 #pragma once
 
 #include "actors/blocks/library.hpp"

@@ -33,7 +33,7 @@ void small_entries::request_more(source& from, time_point now) {
   for (; from.peer && from.open < from.window && !from.queued.empty(); from.queued.pop_front(), ++from.open) {
     auto& next = wanted_.at(prefix_of(from.queued.front()));
     next = {next.order, from.peer, now};
-    effects_.push(send{*from.peer, get_frame(next.order.file, {{0, 1}})});
+    effects_.push(send{*from.peer, get_frame(alias_of(next.order.file, self_), {{0, 1}})});
   }
   if (!std::exchange(is_timed_, true))
     effects_.push(arm{small_patience_timer, quick});
@@ -118,7 +118,7 @@ void small_entries::expire(timer_id timer, time_point now) {
   for (const auto& [prefix, open] : wanted_)
     if (open.asked && now - open.since >= patience) {
       late.push_back(prefix);
-      effects_.push(send{*open.asked, cancel_frame(open.order.file, {{0, 1}})});
+      effects_.push(send{*open.asked, cancel_frame(alias_of(open.order.file, self_), {{0, 1}})});
     }
   for (const auto prefix : late)
     give_up(wanted_.find(prefix), now + rest);

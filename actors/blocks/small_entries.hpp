@@ -62,6 +62,10 @@ public:
   };
   using effect = std::variant<arm, send, got, missed>;
 
+  small_entries() = default;
+  /// `self`: who asks. See alias_of.
+  explicit small_entries(const peer_id& self) : self_(self) {}
+
   void start(time_point) {}
   void handle(const seen& holder, time_point now);
   bool handle(const want& order, time_point now);
@@ -93,6 +97,7 @@ private:
   void complete(requests::iterator open, time_point now);
   void give_up(requests::iterator failed, time_point rests_until);
 
+  peer_id self_;
   std::map<digest, source> sources_; // by folder
   requests wanted_;
   std::vector<std::uint64_t> batch_; // The requests whose content has come, and is not checked yet.

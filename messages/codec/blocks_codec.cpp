@@ -51,7 +51,7 @@ part_ranges ranges_in(const flatbuffers::Vector<const wire::PartRange*>* field) 
 
 std::optional<manifest> manifest_in(const wire::BlocksHave& have) {
   const auto about = have.manifest() ? decode_manifest(bytes_in(have.manifest())) : std::nullopt;
-  return about && id_of(*about).hash == file_in(have) ? about : std::nullopt;
+  return about && prefix_of(id_of(*about).hash) == prefix_of(file_in(have)) ? about : std::nullopt;
 }
 
 bool is_valid(const part_ranges& ranges) {
@@ -64,6 +64,16 @@ bool is_valid(const part_ranges& ranges) {
 
 std::uint64_t prefix_of(const digest& file) {
   return flatbuffers::ReadScalar<std::uint64_t>(file.data());
+}
+
+digest alias_of(const digest& file, const peer_id& asker) {
+  auto alias = sha256({as_bytes("troupe/blocks/alias/v1"), file, asker.multihash()});
+  std::copy_n(file.begin(), sizeof(prefix_of(file)), alias.begin());
+  return alias;
+}
+
+digest announced_as(const digest& file) {
+  return sha256({as_bytes("troupe/blocks/announced/v1"), file});
 }
 
 chunk_ptr want_frame(const digest& file) {

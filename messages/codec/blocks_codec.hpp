@@ -58,11 +58,19 @@ enum class refusal : std::uint8_t {
   unpaid = 3,  ///< the price is wrong, or the credit is used up
 };
 
+/// What messages call a file when this peer asks for it, also in the answers. Whoever knows an address can
+/// read the file, so a question must not tell it. The alias proves that the asker knows it, and is of no use
+/// to anybody else. It begins with the prefix_of the address, by which the receiver finds the file.
+digest alias_of(const digest& file, const peer_id& asker);
+/// Under this hash, the overlay knows who has the file.
+digest announced_as(const digest& file);
+
+/// The alias of the file that a message is about.
 digest file_in(const auto& message) {
   return from_wire(*message.file());
 }
 part_ranges ranges_in(const flatbuffers::Vector<const wire::PartRange*>* field);
-/// Nothing if there is none, or if it is not that of the file.
+/// Nothing if there is none, or if its address begins differently from the alias.
 std::optional<manifest> manifest_in(const wire::BlocksHave& have);
 /// False if ranges overlap, are not ascending or go beyond the last possible part, or if there are more than
 /// ranges_max.
@@ -114,8 +122,8 @@ struct file_part {
   std::vector<digest> path;
 };
 
-/// The first 8 bytes. Pieces name their file by them, as a whole digest in each would add a third to the
-/// traffic besides content.
+/// The first 8 bytes, which an address shares with its aliases. Pieces name their file by them, as a whole
+/// digest in each would add a third to the traffic besides content.
 std::uint64_t prefix_of(const digest& file);
 std::vector<digest> path_in(byte_view joined);
 bytes joined(const std::vector<digest>& path);

@@ -143,7 +143,7 @@ void block_world::act(const std::shared_ptr<place<download>>& of, download::effe
     punish(of->owner, index_of(bad->who), bad->why, bad->cost);
   } else if (const auto* news = std::get_if<download::progress>(&what)) {
     for (const auto& [i, peer] : home.peers)
-      feed(peer, peer_context::news{of->file, news->number});
+      feed(peer, peer_context::news{blocks::alias_of(of->file, nodes_[i]->id), news->number});
   } else if (std::holds_alternative<download::duplicate>(what)) {
     ++duplicates;
   } else if (const auto* end = std::get_if<download::ended>(&what)) {
@@ -163,11 +163,10 @@ void block_world::act(const std::shared_ptr<place<peer_context>>& of, peer_conte
   if (auto* order = std::get_if<peer_context::send>(&what)) {
     send(of->owner, of->peer, std::move(order->what));
   } else if (const auto* question = std::get_if<peer_context::look_up>(&what)) {
-    const auto held = home.files.holding(question->file).value();
+    const auto held = home.files.holding_for(question->file, nodes_[of->peer]->id).value();
     answer(peer_context::found{question->file, held.about, held.parts});
   } else if (const auto* wanted = std::get_if<peer_context::read_part>(&what)) {
-    const blocks::content_id id{blocks::content::manifest, wanted->file};
-    auto part = wanted->is_small ? home.files.read_small(id) : home.files.read(id, wanted->number);
+    auto part = home.files.read_for(wanted->file, nodes_[of->peer]->id, wanted->number, wanted->is_small);
     auto number = wanted->number;
     if (part && home.lie)
       home.lie(number, *part);
@@ -207,7 +206,7 @@ content_id block_world::add(std::size_t i, std::size_t size, std::uint64_t seed)
   }
   const auto id = files.finish_upload(upload, "", "").value();
   for (const auto& [peer, at] : nodes_[i]->peers)
-    feed(at, peer_context::news{id.hash, std::nullopt});
+    feed(at, peer_context::news{blocks::alias_of(id.hash, nodes_[peer]->id), std::nullopt});
   return id;
 }
 
@@ -224,9 +223,11 @@ void block_world::copy(const content_id& id, std::size_t from, std::size_t to,
 void block_world::fetch(std::size_t i, const content_id& id) {
   auto& home = *nodes_[i];
   home.results.erase(id.hash);
-  const auto made = std::make_shared<place<download>>(place<download>{
-    i, download{{id.hash, std::chrono::seconds{5}, std::chrono::seconds{30}, random_stream{i + 1}}},
-    id.hash});
+  const auto made = std::make_shared<place<download>>(
+    place<download>{i,
+                    download{{id.hash, std::chrono::seconds{5}, std::chrono::seconds{30},
+                              random_stream{i + 1}, true, false, blocks::alias_of(id.hash, home.id)}},
+                    id.hash});
   home.downloads.insert_or_assign(id.hash, made);
   made->machine.start(now());
   for (const auto& [peer, at] : home.peers)

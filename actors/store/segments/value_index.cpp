@@ -213,9 +213,10 @@ expected<std::vector<std::pair<digest, std::uint32_t>>, store_errc> value_index:
     .map([&] { return std::move(made); });
 }
 
-expected<std::vector<value_index::collection_entry>, store_errc> value_index::collections() {
+expected<std::vector<value_index::collection_entry>, store_errc>
+value_index::collections(byte_view id_start) {
   std::vector<collection_entry> made;
-  return each(key_of(collection_kind),
+  return each(key_of(collection_kind, id_start),
               [&](const record& one) { made.push_back(collection_in(id_in(one.key), one.value)); })
     .map([&] { return std::move(made); });
 }

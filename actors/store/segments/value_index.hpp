@@ -49,7 +49,7 @@ public:
   expected<void, store_errc> each_value(const std::function<void(const digest&, const value&)>& visit);
   expected<std::vector<std::uint32_t>, store_errc> parts_of(const digest& collection);
   expected<std::vector<std::pair<digest, std::uint32_t>>, store_errc> all_parts();
-  expected<std::vector<collection_entry>, store_errc> collections();
+  expected<std::vector<collection_entry>, store_errc> collections(byte_view id_start = {});
   /// The ids of those whose time is over.
   expected<std::vector<digest>, store_errc> expired(std::uint64_t now_ms);
   /// Collections that have parts, but were never declared.

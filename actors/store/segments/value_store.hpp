@@ -113,7 +113,9 @@ public:
   expected<std::optional<collection_entry>, store_errc> find(const digest& id) {
     return index_.find_collection(id);
   }
-  expected<std::vector<collection_entry>, store_errc> collections() { return index_.collections(); }
+  expected<std::vector<collection_entry>, store_errc> collections(byte_view id_start = {}) {
+    return index_.collections(id_start);
+  }
 
   /// False if no value and no part is known to be lost, so that nobody has to look for such losses.
   bool has_losses() const { return has_losses_; }

@@ -24,7 +24,9 @@ struct remote_file {
     id = in.finish_upload(upload, name, "text/plain").value();
     about = in.find(id).value().about;
   }
-  chunk_ptr have() const { return have_frame(id.hash, about, {{0, parts_in(about)}}); }
+  /// That of the scene's node, which has no id.
+  digest alias() const { return alias_of(id.hash, {}); }
+  chunk_ptr have() const { return have_frame(alias(), about, {{0, parts_in(about)}}); }
   std::vector<chunk_ptr> part(std::uint32_t number) {
     return encode(id.hash, number, in.read(id, number).value());
   }

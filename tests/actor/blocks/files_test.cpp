@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The class for embedders, and the routes that use it, with the actors of one node.
+#include "messages/crypto/keys.hpp"
 #include "messages/types/fetched_body.hpp"
 #include "tests/actor/blocks/block_scene.hpp"
 
@@ -99,7 +100,40 @@ TEST_CASE("files: a file of a peer is found, read and announced", "[actor][block
   REQUIRE(now.got<wire::BlocksGet>().size() == 1);
   send_part(now, file, 0);
   CHECK(piece.value().value() == "text");
-  CHECK(now.offers.back().files == std::vector{file.id.hash});
+  CHECK(now.offers.back().files == std::vector{announced_as(file.id.hash)});
+}
+
+TEST_CASE("files: no question tells the address of a file", "[actor][blocks]") {
+  scene now;
+  const remote_file file{"text"};
+  now.open_lane();
+  auto reader = now.users().read(file.id);
+  reader->next([](const auto&) {});
+  const auto asked = file_in(*now.got<wire::BlocksWant>().at(0));
+  CHECK(asked != file.id.hash);
+  now.say(have_frame(asked, file.about, {{0, 1}}));
+  CHECK(file_in(*now.got<wire::BlocksGet>().at(0)) == asked);
+  reader = nullptr;
+  now.on.pass(1s);
+  CHECK(file_in(*now.got<wire::BlocksCancel>().at(0)) == asked);
+}
+
+TEST_CASE("files: what other nodes hear of a file is not enough to read it", "[actor][blocks]") {
+  scene now;
+  const auto file = now.put("text").value();
+  now.open_lane();
+  const auto announced = now.offers.back().files.at(0);
+  const auto overheard = alias_of(file.hash, key_pair::from_seed({42}).id());
+  const auto own = alias_of(file.hash, now.peer);
+  const auto name =
+    std::array{announced, overheard, alias_of(announced, now.peer), own}.at(GENERATE(0U, 1U, 2U, 3U));
+  now.say(get_frame(name, {{0, 1}})); // as for the small files of a folder
+  CHECK(now.got<wire::BlocksRefusal>().empty() == (name == own));
+  now.say(want_frame(name));
+  CHECK((now.got<wire::BlocksHave>().at(0)->manifest() != nullptr) == (name == own));
+  now.say(get_frame(name, {{0, 1}}));
+  CHECK(now.got<wire::BlocksRefusal>().empty() == (name == own));
+  CHECK(now.service->sent == (name == own ? 8 : 0));
 }
 
 TEST_CASE("files: a read error withdraws no announcements, and the node tries again", "[actor][blocks]") {
@@ -115,7 +149,7 @@ TEST_CASE("files: a read error withdraws no announcements, and the node tries ag
   now.on.pass(1min);
   REQUIRE(now.offers.size() == 1);
   CHECK(now.offers[0].all);
-  CHECK(now.offers[0].files == std::vector{file.hash});
+  CHECK(now.offers[0].files == std::vector{announced_as(file.hash)});
 }
 
 TEST_CASE("files: a reader that goes away ends its download", "[actor][blocks]") {
@@ -149,7 +183,7 @@ TEST_CASE("files: downloads whose addresses begin alike take turns", "[actor][bl
   now.on.pass(500ms);
   const auto wants = now.got<wire::BlocksWant>();
   REQUIRE_FALSE(wants.empty());
-  CHECK(file_in(*wants.back()) == alike.hash);
+  CHECK(file_in(*wants.back()) == alias_of(alike.hash, {}));
 }
 
 TEST_CASE("files: only so many can wait for one download", "[actor][blocks]") {
@@ -217,11 +251,11 @@ TEST_CASE("files: a download that stalls is 503, and one of a file that nobody h
     now.say(file.have());
   }
   SECTION("the peer does not know the file") {
-    now.say(have_frame(file.id.hash, {}, {}));
+    now.say(have_frame(file.alias(), {}, {}));
     status = 404;
   }
   SECTION("the peer only has the manifest") {
-    now.say(have_frame(file.id.hash, file.about, {}));
+    now.say(have_frame(file.alias(), file.about, {}));
     status = 404;
   }
   now.on.pass(1min);
@@ -256,7 +290,7 @@ TEST_CASE("files: a pin that has failed is tried again, with growing pauses", "[
   now.open_lane();
   now.users().pin(file.id, scene::keep_in(told));
   now.on.run();
-  now.say(have_frame(file.id.hash, file.about, {}));
+  now.say(have_frame(file.alias(), file.about, {}));
   now.on.pass(20min);
   REQUIRE_FALSE(told.value());
   CHECK(now.service->downloads > 4);
@@ -423,7 +457,7 @@ TEST_CASE("files: peers are served while a callback takes its time", "[actor][bl
   now.open_lane();
   std::size_t answers = 0;
   now.users().list([&](const auto&) {
-    now.say(want_frame(file.hash));
+    now.say(want_frame(alias_of(file.hash, now.peer)));
     answers = now.got<wire::BlocksHave>().size(); // all other actors run meanwhile
   });
   now.on.run();

@@ -32,6 +32,15 @@ struct scene : test::machine_probe<small_entries> {
   }
 };
 
+TEST_CASE_METHOD(scene, "small entries: a peer that had one entry learns no address of another", "[blocks]") {
+  REQUIRE(want(0));
+  CHECK(file_in(*test::only_frame<wire::BlocksGet>(take<small_entries::send>().at(0).frame)) ==
+        alias_of(file(0), {}));
+  pass(small_entries::patience);
+  CHECK(file_in(*test::only_frame<wire::BlocksCancel>(take<small_entries::send>().at(0).frame)) ==
+        alias_of(file(0), {}));
+}
+
 TEST_CASE_METHOD(scene, "small entries: the window grows with quick answers, up to its limit", "[blocks]") {
   for (std::size_t number = 0; number < small_entries::wanted_max; ++number)
     REQUIRE(want(number));

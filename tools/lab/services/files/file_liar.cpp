@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Nodes that exchange parts of files and do it badly. They claim to have all of each file that somebody
-// wants.
+// wants. The workload tells them the addresses, as a user might.
 #include "actors/blocks/exchange_interface.hpp"
 #include "actors/runtime/shell/spawn.hpp"
 #include "messages/codec/frame_writer.hpp"
@@ -33,7 +33,10 @@ constexpr std::array<std::string_view, 7> file_lies{"false-parts",   "false-proo
                                                     "drip-parts",    "greedy-reader", "never-pay",
                                                     "forge-payments"};
 
-using liar_front = peer::with_messages<peer::subscriber, exchange_messages>;
+struct told_addresses {
+  std::vector<digest> files;
+};
+using liar_front = peer::with_messages<peer::subscriber::extend<takes<told_addresses>>, exchange_messages>;
 using liar_inside = with_timers<liar_front>;
 
 struct liar_state {
@@ -43,6 +46,7 @@ struct liar_state {
     std::uint32_t sent = 0; ///< bytes
   };
   std::set<peer_id> peers;
+  std::map<std::uint64_t, digest> addresses;  ///< by the prefix that their aliases have
   std::map<digest, std::set<peer_id>> wanted; ///< by whom
   std::map<digest, manifest> known;
   std::map<peer_id, dripping> drips;
@@ -96,21 +100,26 @@ struct file_liar {
   void say(const peer_id& to, chunk_ptr what) const {
     send(self, peers, peer::send_frames{to, exchange_protocol, std::move(what)});
   }
+  /// Zeros if it was not told the address.
+  digest address_in(const auto& message) const {
+    const auto found = self->state.addresses.find(prefix_of(file_in(message)));
+    return found == self->state.addresses.end() ? digest{} : found->second;
+  }
   void claim(const peer_id& to, const manifest& about) const {
-    say(to, have_frame(id_of(about).hash, about, {{0, parts_of(about)}}, price));
+    say(to, have_frame(alias_of(id_of(about).hash, to), about, {{0, parts_of(about)}}, price));
   }
 
   void asked(const peer_id& by, const wire::BlocksWant& want) const {
-    const auto file = file_in(want);
+    const auto file = address_in(want);
     auto& state = self->state;
     if (const auto about = state.known.find(file); about != state.known.end())
       claim(by, about->second);
     if (state.wanted[file].insert(by).second && !state.known.contains(file))
       for (const auto& who : state.peers) // somebody knows what it is called and how long it is
-        say(who, want_frame(file));
+        say(who, want_frame(alias_of(file, own)));
   }
   void told(const wire::BlocksHave& have) const {
-    const auto file = file_in(have);
+    const auto file = address_in(have);
     const auto about = manifest_in(have);
     if (!about || !self->state.known.emplace(file, *about).second)
       return;
@@ -118,7 +127,7 @@ struct file_liar {
       claim(who, *about);
   }
   void asked(const peer_id& by, const wire::BlocksGet& get) const {
-    const auto file = file_in(get);
+    const auto file = address_in(get);
     const auto parts = ranges_in(get.parts());
     auto& state = self->state;
     const auto about = state.known.find(file);
@@ -144,11 +153,11 @@ struct file_liar {
     if (how == file_lie::greed)
       for (const auto& [file, about] : state.known)
         for (const auto& who : state.peers)
-          say(who, get_frame(file, {{0, 1'000'000 / part_blocks}}));
+          say(who, get_frame(alias_of(file, own), {{0, 1'000'000 / part_blocks}}));
     if (how == file_lie::no_payment)
       for (const auto& [file, about] : state.known)
         for (const auto& who : state.peers)
-          say(who, get_frame(file, {{0, parts_of(about)}}, price));
+          say(who, get_frame(alias_of(file, own), {{0, parts_of(about)}}, price));
     if (how == file_lie::forged_payment && !state.known.empty())
       for (const auto& who : state.peers)
         say(who, payment_frame(own, who, {total_max}, true));
@@ -188,6 +197,10 @@ liar_inside::behavior_type liar_actor(liar_self self, node_context context, cons
           [liar](const peer::received& from, const flat<wire::BlocksPayment>& frame) {
             liar.paid(from.from, *frame);
           },
+          [self](const told_addresses& told) {
+            for (const auto& file : told.files)
+              self->state.addresses[prefix_of(file)] = file;
+          },
           [self](const peer::joined& who) { self->state.peers.insert(who.peer); },
           [self](const peer::left& who) {
             self->state.peers.erase(who.peer);
@@ -221,6 +234,7 @@ public:
     });
   }
 
+  void tell(const std::vector<digest>& addresses) const { post(front_, told_addresses{addresses}); }
   void execute(const command&, answered done) override { done(no_answer); }
   void install(std::uint64_t, const std::set<node_index>&) override {}
   std::shared_ptr<node_status> ask() override { return std::make_shared<node_status>(); }
@@ -240,6 +254,11 @@ expected<std::unique_ptr<node_life>, explained> start_file_liar(life_options opt
 }
 
 } // namespace
+
+void tell_file_liar(node_life& liar, const std::vector<digest>& addresses) {
+  if (const auto* const of_files = dynamic_cast<const file_liar_life*>(&liar))
+    of_files->tell(addresses);
+}
 
 void add_file_liars(service_tables& to) {
   for (const auto name : file_lies)

@@ -3,6 +3,8 @@
 // checks of what the nodes then have, and nodes that send false parts or none.
 #pragma once
 
+#include "messages/crypto/sha256.hpp"
+#include "tools/lab/cluster/node_life.hpp"
 #include "tools/lab/run/observation.hpp"
 #include "tools/lab/services/services.hpp"
 
@@ -33,6 +35,8 @@ struct files_spec {
 workload_kind files_kind();
 /// Faulty nodes, which break the rules of the exchange.
 void add_file_liars(service_tables& to);
+/// Tells such a node the addresses of files, which no message does. Other nodes ignore it.
+void tell_file_liar(node_life& liar, const std::vector<digest>& addresses);
 std::unique_ptr<check> new_payment_check();
 
 /// A node has a whole file, or something is wrong with it.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/files/shared_files.hpp"
 
+#include "actors/blocks/entry_cutter.hpp"
 #include "actors/folders/folders_interface.hpp"
+#include "messages/codec/folder_pack.hpp"
 #include "node/tree/node_tree.hpp"
 #include "tools/lab/services/files/drawn_folder.hpp"
 #include "tools/lab/services/files/files.hpp"
@@ -12,13 +14,32 @@ namespace {
 
 constexpr duration again_after = std::chrono::milliseconds{500};
 
+/// Those of all entries and listings.
+std::vector<digest> addresses_in(const std::string& pack) {
+  std::vector<digest> all;
+  blocks::entry_cutter entries{[](const blocks::new_entries&) {}};
+  folders::folder_cutter folder{
+    folders::store_kind::blocks,
+    {[&](byte_view content) { entries.add(content); }, [&] { return all.emplace_back(entries.finish()); }}};
+  static_cast<void>(folder.add(pack)); // A node has taken it.
+  return all;
+}
+
 } // namespace
+
+void shared_files::tell_liars(file& one) {
+  for (node_index who = 0; one.id && who < nodes_->size(); ++who)
+    if (nodes_->lies(who) && life_of(who) != 0 && one.told_liars.insert(life_of(who)).second)
+      tell_file_liar(*nodes_->life(who),
+                     one.is_folder ? addresses_in(*one.content) : std::vector{one.id->hash});
+}
 
 void shared_files::pursue() {
   if (!nodes_)
     return;
   for (std::size_t i = 0; i < all_.size(); ++i) {
     auto& one = all_[i];
+    tell_liars(one);
     for (auto& [who, at] : one.copies) {
       const auto life = life_of(who);
       if (life == 0 || has(who, at) || at.asked_in == life || at_->now() < at.again_at ||

@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <memory>
+#include <set>
 
 namespace troupe::lab {
 
@@ -29,6 +30,7 @@ public:
     bool is_folder = false; ///< then the content is a pack
     std::uint64_t max_price = 0;
     std::optional<blocks::content_id> id{};
+    std::set<std::uint64_t> told_liars = {}; ///< the lives of those that know its addresses
     std::map<node_index, copy> copies; ///< of all nodes that should have it, also of `by`
   };
 
@@ -60,6 +62,7 @@ private:
   std::uint64_t life_of(node_index who) const {
     return nodes_ && nodes_->up(who) ? nodes_->life(who)->roots().front() : 0;
   }
+  void tell_liars(file& one);
   void put(std::size_t index);
   void get(std::size_t index, node_index who);
   void ended(std::size_t index, node_index who, std::uint64_t life, const outcome& how);
