@@ -32,15 +32,16 @@ using store_actor = store::store_actor<
   &chunk_store::put, &chunk_store::find_progress, &chunk_store::save_progress, &chunk_store::set_depth,
   &chunk_store::set_copies, &chunk_store::set_withdrawal, &chunk_store::set_counted_on,
   &chunk_store::begin_upload, &chunk_store::add_to_upload, &chunk_store::finish_upload, &chunk_store::release,
-  &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin, &chunk_store::end_pin,
-  &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe, &chunk_store::kept_files,
-  &chunk_store::describe_upload, &chunk_store::list_upload, &chunk_store::latest_update,
-  &chunk_store::add_update, &feed_table::latest, &feed_table::latest_of_own, &feed_table::set_unconfirmed,
-  &feed_table::unconfirmed, &pinned_feeds::pin, &pinned_feeds::unpin, &pinned_feeds::keep,
-  &pinned_feeds::list, &pinned_feeds::lacking, &chunk_store::check_some, &chunk_store::collect_garbage,
-  &chunk_store::free_space, &custody::custody_store::lacking, &custody::custody_store::insure,
-  &custody::custody_store::next_offer, &custody::custody_store::accept, &custody::custody_store::testify,
-  &custody::custody_store::note_cheat, &custody::custody_store::accusations>;
+  &chunk_store::note_given, &chunk_store::remove, &chunk_store::begin_pin, &chunk_store::pin,
+  &chunk_store::end_pin, &chunk_store::unpin, &chunk_store::sync, &chunk_store::describe,
+  &chunk_store::kept_files, &chunk_store::describe_upload, &chunk_store::list_upload,
+  &chunk_store::latest_update, &chunk_store::add_update, &feed_table::latest, &feed_table::latest_of_own,
+  &feed_table::set_unconfirmed, &feed_table::unconfirmed, &pinned_feeds::pin, &pinned_feeds::unpin,
+  &pinned_feeds::keep, &pinned_feeds::list, &pinned_feeds::lacking, &chunk_store::check_some,
+  &chunk_store::collect_garbage, &chunk_store::free_space, &custody::custody_store::lacking,
+  &custody::custody_store::insure, &custody::custody_store::next_offer, &custody::custody_store::accept,
+  &custody::custody_store::testify, &custody::custody_store::note_cheat,
+  &custody::custody_store::accusations>;
 
 // ---- retrieval
 
@@ -116,7 +117,7 @@ struct publish_update {
 };
 inline want_copies copies_of_update(const digest& feed, std::uint64_t number,
                                     std::optional<std::size_t> copies) {
-  return {address_of_update(feed, number), 0, copies, {.traits = {.needs_version_2 = true}}};
+  return {address_of_update(feed, number), 0, copies, {.traits = {.has_other_kinds = true}}};
 }
 /// There is another peer that can be asked about feeds.
 struct feed_peer_came {};
@@ -180,6 +181,7 @@ struct running {
   custody::policyholder_handle policyholder = {};
   feed_pins_handle feed_pins = {};
   store::side_reader reader = {};
+  bool keeps_nothing = false; ///< see store::admit_to_keep
   mutable chunk_counters counters = {};
   mutable std::atomic<duration> patience{answer_times{}.patience()}; ///< see retrieval::patience
 

@@ -52,7 +52,8 @@ constexpr std::size_t chunk_data_max = 4'112; ///< bytes of a chunk with its spa
 constexpr std::size_t batch_max = 512;        ///< hashes in one offer
 constexpr std::size_t proof_max = 8'192;      ///< bytes
 
-/// Version 2 adds chunks with parity, copies of roots, and updates of feeds.
+/// It stands for the kinds of chunks that a node knows. A peer that knows fewer would confirm chunks that it
+/// has not stored, so its messages are not valid.
 constexpr std::uint8_t chunks_version = 2;
 
 /// The chunks of one kind that a node has. Each has a number.
@@ -73,7 +74,7 @@ enum class quit_reason : std::uint8_t {
 // ---- reading
 
 /// False if a name, key, chunk or proof has a wrong length, a list of hashes has no multiple of 32 bytes or
-/// more than batch_max hashes, a range ends before it begins, or a reason is unknown.
+/// more than batch_max hashes, a range ends before it begins, a reason is unknown, or the version is too low.
 template <class Table>
 bool is_valid(const Table& message) {
   bool good = true;
@@ -92,6 +93,8 @@ bool is_valid(const Table& message) {
     good &= message.wanted()->size() <= batch_max / 8;
   if constexpr (requires { message.why(); })
     good &= message.why() >= 1 && message.why() <= (std::is_same_v<Table, wire::StreamRefused> ? 6 : 5);
+  if constexpr (requires { message.version(); })
+    good &= message.version() >= chunks_version;
   return good;
 }
 stream_name stream_in(const auto& message) {

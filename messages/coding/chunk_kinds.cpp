@@ -43,7 +43,7 @@ std::optional<digest> checked_address(byte_view chunk) {
   return address_of_update(update->feed(), update->number);
 }
 
-bool needs_version_2(byte_view chunk) {
+bool is_of_other_kind(byte_view chunk) {
   return unpacker{chunk}.u64() > size_bits;
 }
 

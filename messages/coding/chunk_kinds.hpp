@@ -14,8 +14,9 @@ namespace troupe::chunks {
 
 /// The address that a chunk of any kind belongs at. Nothing if it is malformed, or its signature is false.
 std::optional<digest> checked_address(byte_view chunk);
-/// Whether peers with version 1 of the protocols would take the chunk for a false one.
-bool needs_version_2(byte_view chunk);
+/// Whether the chunk has parity below it, or is a copy of a root or an update. A file's stream has none of
+/// these.
+bool is_of_other_kind(byte_view chunk);
 /// A span, or a marker, and then the content.
 bytes make_chunk(std::uint64_t span, byte_view content);
 

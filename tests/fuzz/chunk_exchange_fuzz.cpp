@@ -84,9 +84,7 @@ struct conversation {
   void act(const upstream::copies& told) const {
     for (std::size_t bin = 0; bin < bin_count; ++bin) {
       const auto& [copied, safe] = told;
-      require(safe.by_all[bin] <= copied.by_all[bin] && copied.by_all[bin] <= store.newest[bin]);
-      require(safe.by_version_2[bin] <= std::min(safe.by_all[bin], copied.by_version_2[bin]));
-      require(copied.by_version_2[bin] <= copied.by_all[bin]);
+      require(safe[bin] <= copied[bin] && copied[bin] <= store.newest[bin]);
     }
   }
   void act(const retrieval::look_up& order) {

@@ -24,7 +24,7 @@ void check_chunk(byte_view chunk) {
   if (!address)
     return;
   require(chunk.size() >= span_size && chunk.size() <= chunk_data_max);
-  require(needs_version_2(chunk) || (checked_span(chunk) && address_of_chunk(chunk) == address));
+  require(is_of_other_kind(chunk) || (checked_span(chunk) && address_of_chunk(chunk) == address));
   if (const auto shape = checked_shape(chunk); shape && !shape->is_data()) {
     std::uint64_t below = 0;
     for (std::size_t i = 0; i < shape->children(); ++i)

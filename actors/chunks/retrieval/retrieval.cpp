@@ -46,13 +46,12 @@ void retrieval::end_wait(const waiter_key& who, found_chunk chunk) {
   if (!request)
     return effects_.push(answer{gone.mapped().user, std::move(chunk)});
   if (requests_.erase(*request) > 0) // otherwise it was cancelled
-    reply(*request, gone.mapped().version, std::move(chunk).value_or(bytes{}));
+    reply(*request, std::move(chunk).value_or(bytes{}));
 }
 
-/// An empty chunk was not found. A peer hears the same of a kind that it would take for a false chunk.
-void retrieval::reply(const request_key& request, std::uint8_t version, const bytes& chunk) {
-  const bool is_sent = !chunk.empty() && (version >= 2 || !needs_version_2(chunk));
-  effects_.push(send{request.first, answer_frame(request.second, is_sent ? &chunk : nullptr)});
+/// An empty chunk was not found.
+void retrieval::reply(const request_key& request, const bytes& chunk) {
+  effects_.push(send{request.first, answer_frame(request.second, chunk.empty() ? nullptr : &chunk)});
 }
 
 void retrieval::handle(const leave& reader, time_point) {
@@ -70,7 +69,7 @@ void retrieval::handle(const leave& reader, time_point) {
 void retrieval::handle(const from_peer<wire::ChunkRequest>& request, time_point) {
   const auto id = request.message->id();
   if (const auto known = recent_.find(address_in(*request.message)); known != recent_.end())
-    reply({request.peer, id}, request.message->version(), known->second);
+    reply({request.peer, id}, known->second);
   else if (request.message->hops() == 0 || requests_.contains({request.peer, id}))
     effects_.push(send{request.peer, answer_frame(id, nullptr)});
   else
@@ -83,13 +82,12 @@ bool retrieval::handle(const looked_up& found, time_point now) {
     std::distance(requests_.lower_bound({peer, 0}), requests_.upper_bound({peer, ~std::uint64_t{0}}));
   const bool is_answered = !found.chunk.empty() || open >= std::ptrdiff_t{requests_max};
   if (is_answered)
-    reply({peer, request->id()}, request->version(), found.chunk);
+    reply({peer, request->id()}, found.chunk);
   if (is_answered || requests_.contains({peer, request->id()}))
     return false;
   const auto* const origin = around_->place_of(peer);
   const fetch::wait how{0, {}, origin ? std::optional{*origin} : std::nullopt, request->hops()};
-  add(address_in(*request),
-      {how, forwarded_within, 0, 0, false, request_key{peer, request->id()}, request->version()}, now);
+  add(address_in(*request), {how, forwarded_within, 0, 0, false, request_key{peer, request->id()}}, now);
   return true;
 }
 

@@ -117,7 +117,6 @@ private:
     std::uint64_t reader = 0;
     bool is_probe = false;
     std::optional<request_key> request = {}; ///< if a peer waits
-    std::uint8_t version = chunks_version;   ///< of that peer
   };
   struct open_fetch {
     std::string key;
@@ -128,7 +127,7 @@ private:
 
   void add(const digest& chunk, waiter who, time_point now);
   void look_for(const digest& chunk);
-  void reply(const request_key& request, std::uint8_t version, const bytes& chunk);
+  void reply(const request_key& request, const bytes& chunk);
   void tell(const digest& chunk, decltype(tell_fetch::input) input);
   std::vector<waiter_key> waiting_for(const digest& chunk) const;
   void end_wait(const waiter_key& who, found_chunk chunk);

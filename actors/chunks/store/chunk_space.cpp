@@ -24,19 +24,21 @@ store_result<> chunk_space::make_room_for_peer(std::uint64_t coming) {
   return make_room(std::max(excess(coming), in_reserve), store::writer::peer);
 }
 
-/// Chunks that belong on this node only give way to its owner, or neighbours that are all full would delete
-/// the same ones.
+/// Only chunks of others give way, as a peer can lie about its copy. Those that belong on this node only give
+/// way to its owner, or neighbours that are all full would delete the same ones.
 store_result<> chunk_space::make_room(std::uint64_t bytes, store::writer by, std::uint64_t possible) {
   using role = group_table::role;
   if (bytes == 0)
     return {};
   std::vector<std::tuple<std::size_t, std::uint64_t, place>> ranked; // the farthest first, then the oldest
-  for (const auto& [at, group] : groups_.all())
-    if (group.use == role::held && !serves_)
+  for (const auto& [at, group] : groups_.all()) {
+    if (group.use != role::held)
+      continue;
+    if (!serves_)
       ranked.emplace_back(0, group.age, at);
-    else if (group.use != role::pinned &&
-             (by == store::writer::owner ? is_within(at, safe_) : is_passed_on(at)))
-      ranked.emplace_back(1 + std::min(at.first, depth()), group.age, at);
+    else if (by == store::writer::owner ? is_within(at, safe_) : is_passed_on(at))
+      ranked.emplace_back(std::min(at.first, depth()), group.age, at);
+  }
   std::ranges::sort(ranked);
   std::vector<place> places;
   std::vector<digest> ids;

@@ -20,7 +20,7 @@ public:
   /// A full node serves others. A light node does not: for it, the chunks of others are only a cache.
   void set_serves(bool serves) { serves_ = serves; }
   /// See chunk_store::set_copies.
-  void set_copies(const confirmed_numbers& copied, const confirmed_numbers& safe) {
+  void set_copies(const bin_numbers& copied, const bin_numbers& safe) {
     copied_ = copied;
     safe_ = safe;
   }
@@ -42,23 +42,22 @@ public:
   /// Whether the node is responsible for a group, and a peer would send it again if it were deleted.
   bool would_come_back(const place& at) const;
   std::size_t counted_on() const { return counted_on_; }
-  const confirmed_numbers& copied() const { return copied_; }
+  const bin_numbers& copied() const { return copied_; }
   /// Chunks that were deleted to make room.
   std::uint64_t deleted() const { return deleted_; }
 
 private:
   /// The first bin that the node is responsible for, by its own depth or by that of a peer.
   std::size_t depth() const { return std::min(ledger_.depth(), counted_on_); }
-  bool is_within(const place& at, const confirmed_numbers& confirmed) const {
-    const auto& group = groups_.all().at(at);
-    return group.last <= confirmed.of(group.traits)[at.first] && !groups_.is_unlisted(at);
+  bool is_within(const place& at, const bin_numbers& confirmed) const {
+    return groups_.all().at(at).last <= confirmed[at.first] && !groups_.is_unlisted(at);
   }
   bool is_passed_on(const place& at) const;
 
   store::value_store& values_;
   group_table& groups_;
   bin_ledger& ledger_;
-  confirmed_numbers copied_, safe_;
+  bin_numbers copied_{}, safe_{};
   bool serves_ = true;
   std::size_t counted_on_ = bin_count;
   std::weak_ptr<const void> withdrawal_;

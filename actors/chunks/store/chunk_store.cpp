@@ -143,8 +143,8 @@ store_result<> chunk_store::add(const chunk_batch& batch, role use, const digest
         return unexpected(first.error());
       const auto id = group_table::id_for({bin, *first});
       const auto used = values_->used();
-      const group_traits traits{batch.is_bundle,
-                                std::ranges::any_of(some, needs_version_2, &store::value_store::value::data)};
+      const group_traits traits{
+        batch.is_bundle, std::ranges::any_of(some, is_of_other_kind, &store::value_store::value::data)};
       auto done = values_->put(id, 0, {}, some, by);
       if (done && upload) {
         upload->traits.add(traits);
@@ -182,7 +182,7 @@ store_result<std::vector<bool>> chunk_store::find_missing(const std::vector<dige
       continue;
     found.chunks.push_back({addresses[i], {}});
     if (auto* const open = uploads_.find(upload))
-      open->traits.needs_version_2 |= needs_version_2((*chunks)[i]);
+      open->traits.has_other_kinds |= is_of_other_kind((*chunks)[i]);
     if (!upload)
       rely_on(addresses[i]);
   }
@@ -230,7 +230,7 @@ store_result<> chunk_store::set_counted_on(std::size_t first_bin) {
   return {};
 }
 
-store_result<> chunk_store::set_copies(const confirmed_numbers& copied, const confirmed_numbers& safe) {
+store_result<> chunk_store::set_copies(const bin_numbers& copied, const bin_numbers& safe) {
   space_.set_copies(copied, safe);
   return {};
 }
@@ -366,7 +366,7 @@ store_result<bool> chunk_store::pin(const ticket& upload, const digest& root, st
   // A stranger's tree can repeat itself without end. Its chunks then take no room, but their lists do.
   if (end > values_->quota() / sizeof(digest) &&
       (batch.is_bundle ||
-       std::ranges::any_of(batch.chunks, needs_version_2, &store::value_store::value::data)))
+       std::ranges::any_of(batch.chunks, is_of_other_kind, &store::value_store::value::data)))
     return give_up_pin(root, store_errc::quota_exceeded);
   const auto done =
     add(batch, role::pinned, root, nullptr).and_then([&] { return groups_.save_pin(root, end); });

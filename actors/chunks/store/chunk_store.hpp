@@ -97,7 +97,7 @@ public:
   store_result<> set_counted_on(std::size_t first_bin);
   /// Up to the numbers `copied`, a connected peer has all chunks of each bin. Up to `safe`, so many have them
   /// that they may be deleted here.
-  store_result<> set_copies(const confirmed_numbers& copied, const confirmed_numbers& safe);
+  store_result<> set_copies(const bin_numbers& copied, const bin_numbers& safe);
   /// While it lasts, the owner's files may replace safe chunks that this node is responsible for. Without
   /// one, begin_upload(), finish_upload() and end_pin() fail with `relied_on` instead, and can be repeated.
   store_result<> set_withdrawal(const withdrawal& current);
@@ -107,11 +107,16 @@ public:
   /// Only if the disk has no room for `size` bytes, and deleting is enough, room is made at once. 0: unknown.
   store_result<> begin_upload(const ticket& upload, store::writer by, std::uint64_t size = 0);
   store_result<> add_to_upload(const ticket& upload, const chunk_batch& batch);
-  /// Makes the file durable. It is kept until peers have it. Its chunks get new numbers, even if they were
-  /// here. If `file` has only zeros, they are held for others.
+  /// Makes the file durable. It stays until remove(). Its chunks get new numbers, even if they were here. If
+  /// `file` has only zeros, they are held for others, as those of a peer's upload must be.
   store_result<> finish_upload(const ticket& upload, const digest& file);
   /// The chunks that were put with this file count as chunks of others from now on.
   store_result<> release(const digest& file) { return groups_.release(file); }
+  /// A full node has taken the file. Nobody confirms the bins of a light node, so only this tells its list.
+  store_result<> note_given(const digest& file) {
+    groups_.note_given(file);
+    return {};
+  }
   /// Unpins the file, and deletes its chunks, except for those that the node has to hold for others, or that
   /// other files need. Returns whether the file was put or pinned here.
   store_result<bool> remove(const digest& file);

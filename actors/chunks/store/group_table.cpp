@@ -92,7 +92,7 @@ store_result<> group_table::save(const place& at, group changed) {
   packer fields;
   fields.raw(changed.file).u64(changed.last).u64(at.second).u8(static_cast<std::uint8_t>(changed.use));
   if (!changed.traits.is_plain())
-    fields.u8(changed.traits.is_bundle).u8(changed.traits.needs_version_2).u64(changed.update);
+    fields.u8(changed.traits.is_bundle).u8(changed.traits.has_other_kinds).u64(changed.update);
   return values_.declare({changed.id, 0, fields.take()}).map([&] {
     changed.age = changed.age > 0 ? changed.age : ++added_;
     forget(at);
@@ -154,16 +154,16 @@ std::vector<group_table::place> group_table::of_file(const digest& file, role us
   return places;
 }
 
-std::uint64_t group_table::count_above(const confirmed_numbers& copied,
+std::uint64_t group_table::count_above(const bin_numbers& copied,
                                        const std::optional<digest>& only_of) const {
   std::uint64_t count = 0;
   const auto add = [&](const place& at, const group& which) {
-    if (const auto confirmed = copied.of(which.traits)[at.first]; which.last > confirmed)
+    if (const auto confirmed = copied[at.first]; which.last > confirmed && !which.is_given)
       count += which.last - std::max(confirmed, at.second - 1);
   };
   for (const auto& at : unlisted_)
-    if (const auto& which = groups_.at(at); is_unlisted(at) && which.file == only_of.value_or(which.file) &&
-                                            which.last <= copied.of(which.traits)[at.first])
+    if (const auto& which = groups_.at(at);
+        is_unlisted(at) && which.file == only_of.value_or(which.file) && which.last <= copied[at.first])
       count += which.last - at.second + 1;
   if (only_of) {
     const auto own = of_file(*only_of, role::own); // if the file is pinned, too, it has each chunk twice
@@ -173,8 +173,7 @@ std::uint64_t group_table::count_above(const confirmed_numbers& copied,
   }
   for (std::size_t bin = 0; bin < bin_count; ++bin) {
     const auto begin = groups_.lower_bound({bin, 0});
-    for (auto at = groups_.lower_bound({bin + 1, 0});
-         at != begin && (--at)->second.last > copied.by_version_2[bin];)
+    for (auto at = groups_.lower_bound({bin + 1, 0}); at != begin && (--at)->second.last > copied[bin];)
       add(at->first, at->second);
   }
   return count;
@@ -285,6 +284,11 @@ store_result<> group_table::release(const digest& address) {
     if (const auto done = change_use(at, role::held); !done)
       return done;
   return {};
+}
+
+void group_table::note_given(const digest& file) {
+  for (const auto& at : of_file(file, role::own))
+    groups_.at(at).is_given = true;
 }
 
 store_result<store::check_report> group_table::check_some(store::check_report report) {

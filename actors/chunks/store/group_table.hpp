@@ -53,28 +53,16 @@ struct listed_chunks {
 
 /// What peers need to get the chunks of a group.
 struct group_traits {
-  bool is_bundle = false; ///< they were put as more than the tree of one file, such as a folder
-  bool needs_version_2 = false;
+  bool is_bundle = false;       ///< they were put as more than the tree of one file, such as a folder
+  bool has_other_kinds = false; ///< see is_of_other_kind
 
   /// The stream of a file has them all.
-  bool is_plain() const { return !is_bundle && !needs_version_2; }
+  bool is_plain() const { return !is_bundle && !has_other_kinds; }
   void add(const group_traits& other) {
     is_bundle |= other.is_bundle;
-    needs_version_2 |= other.needs_version_2;
+    has_other_kinds |= other.has_other_kinds;
   }
   friend bool operator==(const group_traits&, const group_traits&) = default;
-};
-
-/// How far peers have confirmed each bin. Those with version 1 confirm without the chunks that they do not
-/// know.
-struct confirmed_numbers {
-  bin_numbers by_all{};
-  bin_numbers by_version_2 = by_all;
-
-  const bin_numbers& of(const group_traits& traits) const {
-    return traits.needs_version_2 ? by_version_2 : by_all;
-  }
-  friend bool operator==(const confirmed_numbers&, const confirmed_numbers&) = default;
 };
 
 /// The chunks that were put under one address.
@@ -105,6 +93,7 @@ public:
     group_traits traits = {};
     std::uint64_t update =
       0; ///< not 0: its chunk is this update of the own or pinned feed `file`, and stays pinned
+    bool is_given = false; ///< A light node has given it to a full one. This is not saved.
   };
 
   static constexpr auto all_chunks = ~std::uint64_t{0};
@@ -142,13 +131,14 @@ public:
   const std::map<place, group>& all() const { return groups_; }
   const std::map<digest, std::set<place>>& by_file() const { return files_; }
   /// About how many chunks of these groups have numbers above `copied`.
-  std::uint64_t count_above(const confirmed_numbers& copied, const std::optional<digest>& only_of = {}) const;
+  std::uint64_t count_above(const bin_numbers& copied, const std::optional<digest>& only_of = {}) const;
   /// Fails with record_damaged if the upload has lost a chunk.
   store_result<upload_summary> describe_upload(const digest& address);
   /// Up to `count` of its chunks, which are numbered from 1 on. `newest` is the number of all.
   store_result<listed_chunks> list_upload(const digest& address, std::uint64_t first, std::size_t count);
   /// Its chunks count as those of others from now on. They can still be listed for a while.
   store_result<> release(const digest& address);
+  void note_given(const digest& file);
   /// Of an own or pinned feed, or 0.
   std::uint64_t latest_update(const digest& feed) const;
   /// The group that keeps this update, or null.

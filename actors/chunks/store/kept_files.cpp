@@ -6,7 +6,7 @@
 namespace troupe::chunks {
 
 store_result<std::vector<kept_file>>
-list_kept_files(const group_table& groups, const confirmed_numbers& copied, const std::optional<digest>& only,
+list_kept_files(const group_table& groups, const bin_numbers& copied, const std::optional<digest>& only,
                 const std::function<store_result<std::vector<bytes>>(const std::vector<digest>&)>& read) {
   std::set<digest> addresses;
   const auto take_keys = [&](const auto& map) {

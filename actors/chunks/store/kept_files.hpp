@@ -19,7 +19,7 @@ struct kept_file {
 
 /// Lists all kept files, or the file `only`. `read` works like chunk_store::read.
 store_result<std::vector<kept_file>>
-list_kept_files(const group_table& groups, const confirmed_numbers& copied, const std::optional<digest>& only,
+list_kept_files(const group_table& groups, const bin_numbers& copied, const std::optional<digest>& only,
                 const std::function<store_result<std::vector<bytes>>(const std::vector<digest>&)>& read);
 
 } // namespace troupe::chunks

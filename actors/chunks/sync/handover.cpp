@@ -15,9 +15,8 @@ constexpr std::chrono::seconds looked_every{1};
 std::string describe(handover::outcome why) {
   using enum handover::outcome;
   return std::string{"too few full nodes have taken the file: "} +
-         (why == no_room ? "those that are connected have no room for it (connect to one with more space)"
-          : why == refused
-            ? "those that are connected take no files, or are too old for this kind (connect to others)"
+         (why == no_room     ? "those that are connected have no room for it (connect to one with more space)"
+          : why == refused   ? "those that are connected take no files (connect to others)"
           : why == alone     ? "none is connected (check the connections of this node)"
           : why == in_memory ? "those that are connected keep chunks only in memory (start them with --data)"
           : why == too_few
@@ -60,7 +59,6 @@ void handover::handle(const refused& refusal, time_point now) {
       peer.gets_bins = false;
     } else if (is_final) {
       peer.at = receiver::phase::refused;
-      peer.is_too_old = refusal.why == quit_reason::unknown_stream && !sent.wanted.traits.is_plain();
     } else if (peer.at == receiver::phase::invited) { // further refusals do not delay the next invitation
       peer.at = receiver::phase::busy;
       peer.until = std::min(peer.until, now + asked_again_after);
@@ -100,8 +98,6 @@ std::set<peer_id> handover::holders(const transfer& of, std::size_t bin, bool or
   for (const auto& [id, peer] : of.peers) {
     const auto* subscriber =
       last > 0 && subscribers_ && subscribers_->contains(id) ? &subscribers_->at(id) : nullptr;
-    if (subscriber && subscriber->version < 2 && of.wanted.traits.needs_version_2)
-      subscriber = nullptr;
     const bool gets_bin = subscriber && subscriber->invited[bin] && peer.gets_bins;
     const bool is_getting = now < peer.until && (gets_bin || peer.at == invited || peer.at == busy);
     if (takers(of).place_of(id) && (peer.at == complete || (subscriber && subscriber->stored[bin] >= last) ||
@@ -139,12 +135,8 @@ std::optional<peer_id> handover::next_for(const transfer& of, std::set<peer_id> 
 /// Invites more peers if it is time. Returns how the transfer has ended, if it has.
 std::optional<handover::outcome> handover::look_at(transfer& sent, bool may_invite, time_point now) {
   const auto connected = takers(sent).full.size();
-  const auto able =
-    static_cast<std::size_t>(std::ranges::count_if(takers(sent).full, [&](const auto& neighbour) {
-      return !sent.peers.contains(neighbour.who) || !sent.peers.at(neighbour.who).is_too_old;
-    }));
-  const auto copies =
-    sent.wanted.copies > 0 ? sent.wanted.copies : std::clamp<std::size_t>(able, 1, upstream::safe_copies);
+  const auto copies = sent.wanted.copies > 0 ? sent.wanted.copies
+                                             : std::clamp<std::size_t>(connected, 1, upstream::safe_copies);
   for (const auto& neighbour : takers(sent).full)
     sent.peers.try_emplace(neighbour.who, receiver{.until = now + patience});
   for (auto& [id, peer] : sent.peers)

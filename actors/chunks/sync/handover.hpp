@@ -38,7 +38,6 @@ public:
     digest address;
     std::size_t copies = 1; ///< 0: upstream::safe_copies, or one if only one full node is connected
     bin_numbers last = {};  ///< its highest number in each bin. All 0: the bins do not help
-    group_traits traits = {};
     /// False: if no peer has a disk, one without will do. That is enough for others to read the file.
     bool needs_disk = true;
   };
@@ -89,7 +88,6 @@ private:
     time_point until;           ///< it counts as silent from then on
     bool gets_bins = true;      ///< false: it has refused one
     std::size_t invited_as = 0; ///< the number of its latest invitation
-    bool is_too_old = false;    ///< it does not know the stream that the file needs
   };
   struct transfer {
     file wanted;

@@ -3,7 +3,6 @@
 
 #include "actors/chunks/sync/sync_bins.hpp"
 #include "actors/peer/send_lane.hpp"
-#include "messages/coding/chunk_kinds.hpp"
 
 #include <algorithm>
 
@@ -46,8 +45,8 @@ void stream_server::handle(const flat<wire::StreamSubscribe>& request, time_poin
   // A peer that subscribes and leaves again and again must not keep the store busy.
   if (subscriptions_.size() >= subscriptions_max || collects_ >= subscriptions_max)
     return write(quit_frame(request->id(), quit_reason::too_many));
-  const subscription added{request->id(),   stream_in(*request),  request->first(),
-                           request->last(), request->last() == 0, request->version()};
+  const subscription added{request->id(), stream_in(*request), request->first(), request->last(),
+                           request->last() == 0};
   ask_store(subscriptions_.emplace(next_++, added).first, now);
 }
 
@@ -221,8 +220,6 @@ void stream_server::handle(was_read what, time_point) {
   --reads_;
   if (const auto which = subscriptions_.find(what.id); which != subscriptions_.end()) {
     auto& one = which->second;
-    if (one.version < 2) // it hears that they are gone
-      std::ranges::replace_if(what.chunks, needs_version_2, bytes{});
     for (auto& frames : encode_deliveries(one.id, what.chunks))
       write(std::move(frames));
     one.lacks_chunks = one.lacks_chunks || std::ranges::any_of(what.chunks, &bytes::empty);

@@ -110,7 +110,6 @@ private:
     std::uint64_t first; ///< of the range that is offered next
     std::uint64_t last;  ///< 0: open
     bool is_live;
-    std::uint8_t version;    ///< of the peer
     bool is_waiting = false; ///< for the stream to grow
     bool has_grown = false;  ///< since the store was asked
     time_point asked_at = {};

@@ -163,7 +163,7 @@ struct streams_state {
         unexpected(chunk_problem{order.how == handover::outcome::no_room ? 507u : 503u,
                                  describe(order.how) + advice, order.how != handover::outcome::too_many}));
     if (is_light && order.is_on_disk) // no peer gets its bins, so none would say that it has the chunks
-      store::tell<&chunk_store::release>(service->store, {file.address});
+      store::tell<&chunk_store::note_given>(service->store, {file.address});
     file.done(order.copies);
   }
 
@@ -241,7 +241,7 @@ struct streams_state {
         unexpected(chunk_problem{409, "this node gives no chunks to others (set chunks.sync = true)"}));
     files.emplace(++last_file, file);
     giving->feed(handover::file{last_file, file.address, file.copies.value_or(1), file.upload.last,
-                                file.upload.traits, file.copies.has_value()});
+                                file.copies.has_value()});
   }
   /// Uploads share a withdrawal that has begun already.
   void take(const want_withdrawal& order) {

@@ -24,7 +24,7 @@ digest progress_key(const peer_id& peer, const stream_name& stream) {
   auto all = to_bytes(peer.multihash());
   all.insert(all.end(), stream.name.begin(), stream.name.end());
   all.insert(all.end(), stream.key.begin(), stream.key.end());
-  all.push_back(chunks_version); // an earlier version has not got all kinds of chunks
+  all.push_back(chunks_version); // progress that was saved with another one lacks some kinds of chunks
   return sha256(all);
 }
 
@@ -108,8 +108,8 @@ struct syncer_state {
                                                {progress_key(plan.peer, plan.options.stream), progress});
   }
   void operator()(const syncer::keep& order) {
-    // Without proofs, the chunks must not pass for those of the address.
-    ask_store<&chunk_store::finish_upload>({plan.upload, file ? *file_of(plan.options.stream) : digest{}},
+    // The file of a peer must not pass for one of this node's user, which never gives way.
+    ask_store<&chunk_store::finish_upload>({plan.upload, digest{}},
                                            [this, order](auto) { feed(syncer::stored{order.id, 1}); });
   }
 
@@ -144,7 +144,7 @@ struct syncer_state {
       const auto& delivery = came.all.root(i);
       const auto chunk = bytes_in(delivery.data());
       const auto& address = addresses[i - came.first];
-      // Old peers accept spans of 2^56 bytes and more. Drop such a chunk without a penalty.
+      // An old store may still have chunks with spans of 2^56 bytes and more. Drop them without a penalty.
       if (!address && !checked_span(chunk))
         return (*this)(syncer::refuse{stream_errc::false_chunk});
       if (!core->feed(syncer::delivered{delivery.id(), address ? *address : address_of_chunk(chunk)}))

@@ -114,7 +114,6 @@ void upstream::handle(const from_peer<wire::StreamStored>& stored, time_point) {
   const auto known = peers_.find(stored.peer);
   if (!bin || known == peers_.end() || !known->second.invited[*bin])
     return;
-  known->second.version = stored.message->version();
   known->second.stored[*bin] = std::min(stored.message->last(), store_->newest[*bin]);
   count_copies();
 }
@@ -132,19 +131,14 @@ void upstream::handle(const from_peer<wire::ChunksSynced>& told, time_point) {
 void upstream::count_copies() {
   static_assert(safe_copies == 2);
   copies now;
-  const auto add = [&](const subscriber& from, bin_numbers& copied, bin_numbers& safe) {
-    for (std::size_t bin = 0; bin < bin_count; ++bin) {
-      safe[bin] = std::max(safe[bin], std::min(copied[bin], from.stored[bin]));
-      copied[bin] = std::max(copied[bin], from.stored[bin]);
-    }
-  };
   const auto counts = [this](const peer_id& peer) { return is_in_memory_ || !without_disk_.contains(peer); };
   for (const auto& [peer, from] : peers_) {
     if (!counts(peer))
       continue;
-    add(from, now.copied.by_all, now.safe.by_all);
-    if (from.version >= 2)
-      add(from, now.copied.by_version_2, now.safe.by_version_2);
+    for (std::size_t bin = 0; bin < bin_count; ++bin) {
+      now.safe[bin] = std::max(now.safe[bin], std::min(now.copied[bin], from.stored[bin]));
+      now.copied[bin] = std::max(now.copied[bin], from.stored[bin]);
+    }
   }
   if (std::cmp_less(std::ranges::count_if(around_->full, counts, &surroundings::neighbour::who), safe_copies))
     now.safe = now.copied;

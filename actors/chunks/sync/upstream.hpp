@@ -40,7 +40,7 @@ public:
   };
   /// See chunk_store::set_copies.
   struct copies {
-    confirmed_numbers copied{}, safe{};
+    bin_numbers copied{}, safe{};
     friend bool operator==(const copies&, const copies&) = default;
   };
   using effect = std::variant<arm, outlet, moved, reachable, serve, grown, copies>;
@@ -61,8 +61,7 @@ public:
 
   struct subscriber {
     bin_set served, invited;
-    bin_numbers stored{};                  ///< as it has said last; 0 for bins that it is not invited to
-    std::uint8_t version = chunks_version; ///< likewise
+    bin_numbers stored{}; ///< as it has said last; 0 for bins that it is not invited to
   };
   /// The peers that the lane is open to.
   const std::map<peer_id, subscriber>& snapshot() const { return peers_; }

@@ -227,7 +227,7 @@ struct scene : one_node, chunk_node {
   /// As if enough peers had all that is stored.
   void count_as_safe() const {
     const auto newest = stored().summary().newest;
-    CHECK(stored().set_copies({newest}, {newest}));
+    CHECK(stored().set_copies(newest, newest));
   }
   template <class T>
   expected<T, chunk_problem> ask(const std::function<void(files::answer<T>)>& call) {

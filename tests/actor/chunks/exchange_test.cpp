@@ -430,7 +430,7 @@ TEST_CASE("chunk exchange: the copies of a peer that has left during a restart d
   CHECK(now.state().only_here == 1);
 }
 
-TEST_CASE("chunk exchange: with two full peers, the word of one does not make an upload deletable",
+TEST_CASE("chunk exchange: with two full peers, the word of one does not make chunks deletable",
           "[actor][chunks]") {
   scene now{{.quota = 100'000}};
   const overlay::member other{key_pair::from_seed({1}).id(), digest{2}, overlay::role::full};
@@ -439,7 +439,7 @@ TEST_CASE("chunk exchange: with two full peers, the word of one does not make an
   now.change_table({now.neighbour(), other});
   const auto first = random_text(60'000);
   const auto second = random_text(60'001);
-  REQUIRE(now.put(first));
+  REQUIRE(now.stored().release(now.put(first).value())); // as if they had come from others
   const auto claims_all = [&](const peer_id& who) {
     for (std::size_t bin = 0; bin < bin_count; ++bin)
       now.say_as(who, stored_frame(stream_of_bin(bin), 1'000'000));

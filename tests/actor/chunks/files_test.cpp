@@ -16,9 +16,10 @@ namespace {
 using pins = std::vector<chunk_store::pinned_file>;
 using pin_result = expected<std::uint64_t, chunk_problem>;
 
-/// Other nodes have the file at once.
+/// The node holds the chunks of the file for others, which have them at once.
 digest put_safely(scene& now, const std::string& text) {
   const auto file = now.put(text).value();
+  REQUIRE(now.stored().release(file));
   now.count_as_safe();
   return file;
 }

@@ -59,20 +59,20 @@ TEST_CASE("light node: when a file has been put, a power cut cannot take it from
   const auto file = light.put(text).value();
   const auto left = full.after_power_cut();
   CHECK(left->status().value().chunks == tree_of(as_bytes(text)).chunks);
-  CHECK(left->remove(file).value()); // it was kept like a file of this node
+  CHECK_FALSE(left->remove(file).value()); // it is no file of this node's user
 }
 
-TEST_CASE("light node: a file that no full node has stays when another one is safe", "[actor][chunks]") {
+TEST_CASE("light node: a file stays although a full node has it", "[actor][chunks]") {
   peer_stage stage{2};
   stage.start_all();
   network_node light{stage, 0, overlay::role::light, {{stage.id(1), {}, overlay::role::full}}, 1'000'000};
   const network_node full{stage, 1, overlay::role::full, {{stage.id(0), {}, overlay::role::light}}};
-  const auto text = random_text(600'000);
-  REQUIRE_FALSE(light.put(text)); // they are not connected
   stage.connect(0, 1);
-  REQUIRE(light.put(random_text(100'000)));
-  REQUIRE(light.put(random_text(350'000))); // takes the place of the one before
+  const auto text = random_text(600'000);
+  const auto file = light.put(text).value();
+  CHECK(light.put(random_text(450'000)).error().status == 507);
   CHECK(light.has_all(chunks_of(text)));
+  CHECK(light.stored().kept_files(file).value().at(0).only_here == 0);
 }
 
 TEST_CASE("light node: another full node gets the file if the closest one does not answer",

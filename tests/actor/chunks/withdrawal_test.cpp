@@ -6,12 +6,12 @@ namespace withdrawal_test {
 
 using namespace chunk_scene;
 
-/// The node has a file that the peer has confirmed. A second one is being put, and needs its room.
+/// The node holds chunks of others that the peer has confirmed. A file is being put, and needs its room.
 struct crowded_scene : scene {
   crowded_scene() : scene({.quota = 400'000}) {
     open_lane();
     meet();
-    REQUIRE(put(first));
+    REQUIRE(stored().release(put(first).value()));
     confirm(stored().summary().newest);
     users().put(whole_body(std::string{first.rbegin(), first.rend()}),
                 [this](auto result) { second = result; });

@@ -113,7 +113,7 @@ struct machine {
   /// Empty if it is not stored.
   bytes read(const digest& address) const { return now->read({address}).value().front(); }
   /// Enough peers have all chunks that are stored now.
-  void spread() const { REQUIRE(now->set_copies({newest()}, {newest()})); }
+  void spread() const { REQUIRE(now->set_copies(newest(), newest())); }
   /// The node serves nobody, so it may delete the chunks of others.
   void only_cache() const { REQUIRE(now->set_depth(0, false)); }
 };

@@ -13,11 +13,11 @@ using test::signed_update;
 const digest file{1};
 const bytes new_kind = chunks::copy_of_root(bytes(chunk_size - 8), 0);
 
-/// If the traits need version 2, only the last chunk does.
+/// If the traits have other kinds, only the last chunk is of one.
 chunks::chunk_batch batch_with(const addresses& which, const group_traits& traits) {
   auto batch = batch_of(which);
   batch.is_bundle = traits.is_bundle;
-  if (traits.needs_version_2)
+  if (traits.has_other_kinds)
     batch.chunks.back().data = new_kind;
   return batch;
 }
@@ -102,36 +102,6 @@ TEST_CASE("chunk store: only the latest released uploads can still be listed", "
   }
   CHECK(listed_upload(on, at(0, 0)).empty());
   CHECK(listed_upload(on, at(0, 1)).size() == 1);
-}
-
-TEST_CASE("chunk store: confirmations of version 1 do not make new kinds safe", "[unit][chunks]") {
-  machine on;
-  REQUIRE(on->set_depth(2, true));
-  const auto newer = several(1, 0, 2);
-  SECTION("from a bin") {
-    REQUIRE(on->put(batch_with(newer, {.needs_version_2 = true})));
-  }
-  SECTION("from an upload without proofs") {
-    upload_with(on, newer, {.needs_version_2 = true}, digest{});
-  }
-  SECTION("from an upload whose chunks were here already") {
-    upload_with(on, newer, {.needs_version_2 = true});
-    const auto ticket = store::make_upload_ticket();
-    REQUIRE(on->begin_upload(ticket, store::writer::peer));
-    REQUIRE(on->find_missing(newer, ticket));
-    REQUIRE(on->finish_upload(ticket, digest{}));
-    REQUIRE(on->remove(file));
-  }
-  REQUIRE(put(*on.now, several(1, 10, 5)));
-  REQUIRE(on->sync());
-  cut_power(on);
-  CHECK(on->kept_files(std::nullopt).value().empty());
-  REQUIRE(on->set_copies({on.newest(), {}}, {on.newest(), {}}));
-  CHECK(on.state().only_here == 2);
-  CHECK(on->collect_garbage(false).value() == 5 * chunk_size);
-  CHECK_FALSE(upload(*on.now, digest{2}, several(3, 100, 99)));
-  on.spread();
-  CHECK(on->collect_garbage(false).value() == 2 * chunk_size);
 }
 
 TEST_CASE("chunk store: a plain file does not replace the folder or parity at its address",

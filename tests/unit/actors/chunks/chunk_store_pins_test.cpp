@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a node keeps for its users: pinned files, and uploads until other nodes have them.
+// What a node keeps for its users: the files that they have pinned or put.
 #include "messages/codec/packed.hpp"
 #include "tests/support/faulty_storage.hpp"
 #include "tests/unit/actors/chunks/chunk_machine.hpp"
@@ -331,7 +331,7 @@ TEST_CASE("chunk store: knows how many chunks are on no other node", "[unit][chu
   REQUIRE(put(*on.now, several(1, 0, 5)));
   REQUIRE(put(*on.now, several(4, 0, 3)));
   CHECK(on.state().only_here == 8);
-  REQUIRE(on->set_copies({{0, 4, 0, 0, 3}}, {}));
+  REQUIRE(on->set_copies({0, 4, 0, 0, 3}, {}));
   CHECK(on.state().only_here == 1);
   REQUIRE(put(*on.now, several(4, 100, 1)));
   CHECK(on.state().only_here == 2);
@@ -378,11 +378,11 @@ TEST_CASE("chunk store: deleted chunks do not wait for another node", "[unit][ch
   REQUIRE(put(*on.now, several(1, 0, 60)));
   REQUIRE(put(*on.now, several(4, 100, 60))); // takes the place of the others
   CHECK(on.state().only_here == 60);
-  REQUIRE(on->set_copies({{0, 0, 0, 0, 60}}, {}));
+  REQUIRE(on->set_copies({0, 0, 0, 0, 60}, {}));
   CHECK(on.state().only_here == 0);
 }
 
-TEST_CASE("chunk store: uploaded chunks stay until enough other nodes have them", "[unit][chunks]") {
+TEST_CASE("chunk store: the upload of a peer stays until enough other nodes have it", "[unit][chunks]") {
   machine on;
   const auto mine = several(1, 0, 60);
   if (GENERATE(false, true)) { // copies of the earlier numbers do not count
@@ -390,18 +390,37 @@ TEST_CASE("chunk store: uploaded chunks stay until enough other nodes have them"
     on.spread();
   }
   REQUIRE(on->set_depth(2, true));
-  REQUIRE(upload(*on.now, at(9, 1), mine));
+  REQUIRE(upload(*on.now, {}, mine, store::writer::peer));
   if (GENERATE(false, true))
     on.open();
   const auto next = several(2, 200, 50);
   CHECK(put(*on.now, next).error() == store_errc::quota_exceeded);
-  REQUIRE(on->set_copies({on.newest()}, {}));
+  REQUIRE(on->set_copies(on.newest(), {}));
   CHECK(put(*on.now, next).error() == store_errc::quota_exceeded);
   CHECK(upload(*on.now, at(9, 2), next).error() == store_errc::quota_exceeded);
   CHECK(has_all(on, mine));
   on.spread();
   REQUIRE(put(*on.now, next));
   CHECK_FALSE(has(on, mine.front()));
+}
+
+TEST_CASE("chunk store: a file that was put here gives way to nothing, whatever peers say",
+          "[unit][chunks]") {
+  machine on;
+  const auto mine = several(1, 0, 60);
+  const auto next = several(2, 200, 50);
+  REQUIRE(upload(*on.now, at(9, 1), mine));
+  REQUIRE(on->note_given(at(9, 1)));
+  if (GENERATE(false, true))
+    on.open();
+  REQUIRE(on->set_depth(GENERATE(0U, 2U), GENERATE(false, true)));
+  on.spread();
+  CHECK(put(*on.now, next).error() == store_errc::quota_exceeded);
+  CHECK(upload(*on.now, at(9, 2), next).error() == store_errc::quota_exceeded);
+  CHECK(on->collect_garbage(true).value() == 0);
+  CHECK(has_all(on, mine));
+  REQUIRE(on->remove(at(9, 1)).value());
+  CHECK(upload(*on.now, at(9, 2), next));
 }
 
 TEST_CASE("chunk store: chunks of an upload that fails do not stay, although another one has ended meanwhile",

@@ -19,7 +19,7 @@ struct trial {
   std::set<digest> held;      ///< came from peers, and are only here
   std::set<digest> confirmed; ///< peers were told since the last loss that these are here
   std::set<digest> damaged;   ///< and not stored again
-  std::set<std::size_t> own;  ///< files that are only here
+  std::set<std::size_t> own;  ///< files that were put here
   std::set<std::size_t> pinned;
   std::vector<open_upload> uploads;
   std::uint64_t losses = on.losses();
@@ -108,7 +108,6 @@ struct trial {
     } else if (kind == 15) {
       on.spread();
       held.clear();
-      own.clear();
     } else if (kind == 16) {
       restart();
     } else if (kind == 17) {

@@ -248,28 +248,6 @@ TEST_CASE("handover: sends few files at the same time, and lets the others wait"
   CHECK(full.ended == ends{{handover::files_max + 1, outcome::too_many}});
 }
 
-TEST_CASE("handover: the bins of a peer with version 1 have folders, but no new kinds", "[unit][chunks]") {
-  giving on;
-  on.connect({1}, false);
-  on.subscribers[peer(1)].version = 1;
-  on.give(handover::file{1, digest{1}, 1, {10}, {.is_bundle = true}});
-  on.give(handover::file{2, file, 1, {10}, {.needs_version_2 = true}});
-  on.confirm(1, 0, 10);
-  CHECK(on.ended == ends{{1, outcome::safe}});
-  on.give(handover::refused{peer(1), file, quit_reason::unknown_stream});
-  CHECK(on.ended.at(2) == outcome::refused);
-}
-
-TEST_CASE("handover: peers that are too old lower only the default number of copies", "[unit][chunks]") {
-  giving on;
-  const auto copies = GENERATE(0U, 2U);
-  on.connect({1, 2}, false);
-  on.give(handover::file{1, file, copies, {}, {.needs_version_2 = true}});
-  on.give(handover::refused{peer(1), file, quit_reason::unknown_stream});
-  on.give(handover::progress{peer(2), file});
-  CHECK(on.ended == ends{{1, copies == 0 ? outcome::safe : outcome::refused}});
-}
-
 TEST_CASE("handover: a node without a disk is no copy, and only a last resort", "[unit][chunks]") {
   giving on;
   surroundings around{.full = {{peer(1), {1}, true}}, .is_light = true};

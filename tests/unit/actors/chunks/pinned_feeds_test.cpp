@@ -142,7 +142,7 @@ TEST_CASE("chunk store: a file whose list is lost never counts as copied", "[uni
   CHECK(listed_in(on, 2).empty());
   CHECK(on->summary().damaged == 1);
   for (int run = 0; run < 2; ++run, on.open()) {
-    REQUIRE(on->set_copies({on.newest()}, {on.newest()}));
+    REQUIRE(on->set_copies(on.newest(), on.newest()));
     CHECK(on->kept_files(file[0]).value().at(0).only_here == 3);
     CHECK(on.state().only_here == 3);
   }

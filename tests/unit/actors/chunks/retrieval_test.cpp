@@ -246,28 +246,4 @@ TEST_CASE("retrieval: a reader can cancel some of its chunks", "[unit][chunks]")
   CHECK(on.start(2).size() == 1);
 }
 
-TEST_CASE("retrieval: a peer with version 1 hears that new kinds are not found", "[unit][chunks]") {
-  scene on;
-  const bool is_plain = GENERATE(false, true);
-  const auto plain = make_chunk(content.size(), content);
-  const auto chunk = is_plain ? plain : copy_of_root(plain, 0);
-  const auto both_ask = [&] {
-    const auto address = to_wire(chunk_at(1));
-    const auto old = make_frame(wire::CreateChunkRequest, 1U, &address, std::uint8_t{1}, std::uint8_t{1});
-    on.give(from_peer<wire::ChunkRequest>{asker, test::only_frame<wire::ChunkRequest>(old)});
-    on.request(2, 1);
-  };
-  const answers wanted{{1, is_plain}, {2, true}};
-  both_ask();
-  on.answer_look_ups(chunk);
-  CHECK(on.answered() == wanted); // from the store
-  both_ask();
-  on.answer_look_ups();
-  on.report(1, fetch::measured{1ms, asker});
-  on.report(1, fetch::over{chunk});
-  CHECK(on.answered() == wanted); // from another node
-  both_ask();
-  CHECK(on.answered() == wanted); // from the recent ones
-}
-
 } // namespace retrieval_test

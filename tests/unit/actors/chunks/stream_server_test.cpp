@@ -357,19 +357,6 @@ TEST_CASE("stream server: a peer cannot keep the store busy with searches", "[un
   CHECK(to.collects.size() == stream_server::subscriptions_max + 1);
 }
 
-TEST_CASE("stream server: a peer with version 1 hears that new kinds are gone", "[unit][chunks]") {
-  serving to;
-  const auto version = GENERATE(as<std::uint8_t>{}, 1, 2);
-  to.give(test::only_frame<wire::StreamSubscribe>(
-    make_frame(wire::CreateStreamSubscribeDirect, 1U, "SYNC", &bin.key, 1U, 0U, version)));
-  to.found(1, 2);
-  to.give(wanted_message{1, {true, true}, 3, 0});
-  const auto plain = make_chunk(1, bytes(1));
-  to.give(stream_server::was_read{to.reads.at(0).id, {copy_of_root(plain, 0), plain}});
-  CHECK(to.sent.size() == (version == 1 ? 1 : 2));
-  CHECK(to.offers.back().hashes.empty() == (version == 1));
-}
-
 TEST_CASE("stream server: the longest bin sends a whole batch in its turn", "[unit][chunks]") {
   serving to{0};
   for (const std::uint32_t id : {1U, 2U}) {

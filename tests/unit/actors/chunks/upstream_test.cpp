@@ -31,7 +31,7 @@ struct scene : test::machine_probe<upstream> {
   numbers copies(std::size_t bin = 3) {
     for (const auto& one : take<upstream::copies>())
       told = one;
-    return {told.copied.by_all[bin], told.safe.by_all[bin]};
+    return {told.copied[bin], told.safe[bin]};
   }
   bins invited() {
     bins found;
@@ -139,7 +139,7 @@ TEST_CASE("upstream: only those that are invited to a bin have copies of it", "[
 TEST_CASE("upstream: a new run takes back the copies that the store has from an earlier one",
           "[unit][chunks]") {
   scene on{{}};
-  on.told.copied.by_all[3] = on.told.safe.by_all[3] = 90;
+  on.told.copied[3] = on.told.safe[3] = 90;
   CHECK(on.copies() == numbers{0, 0});
 }
 
@@ -175,16 +175,6 @@ TEST_CASE("upstream: after a time without peers, a lower depth counts later", "[
   on.pass(1ms);
   CHECK(on.take<moved>().back().now->depth == 0);
   CHECK(on.invited() == bins{0});
-}
-
-TEST_CASE("upstream: a peer with version 1 has no copies of new kinds", "[unit][chunks]") {
-  scene on{{2, 3}};
-  const auto bin = stream_of_bin(3);
-  const auto old = make_frame(wire::CreateStreamStoredDirect, "SYNC", &bin.key, 90U, std::uint8_t{1});
-  on.give(from_peer<wire::StreamStored>{chunk_peer(1), test::only_frame<wire::StreamStored>(old)});
-  on.stored(2, 50);
-  CHECK(on.copies() == numbers{90, 50});
-  CHECK(numbers{on.told.copied.by_version_2[3], on.told.safe.by_version_2[3]} == numbers{50, 0});
 }
 
 TEST_CASE("upstream: a peer without a disk has no copies", "[unit][chunks]") {

@@ -46,6 +46,11 @@ TEST_CASE("chunks codec: requests are decoded as they were encoded", "[unit][chu
   CHECK_FALSE(view_of(*miss)->data);
 }
 
+TEST_CASE("chunks codec: a peer that knows fewer kinds of chunks confirms nothing", "[unit][chunks]") {
+  const auto old = make_frame(wire::CreateStreamStoredDirect, "SYNC", &bin.key, 9U, std::uint8_t{1});
+  CHECK_FALSE(is_valid(*frame_in<wire::StreamStored>(old)));
+}
+
 TEST_CASE("chunks codec: messages of streams are decoded as they were encoded", "[unit][chunks]") {
   const auto invite = again<wire::StreamInvite>(invite_message{bin, 5, 100});
   REQUIRE(invite);

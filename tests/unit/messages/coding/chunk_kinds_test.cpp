@@ -41,7 +41,7 @@ TEST_CASE("update: content and number are limited", "[unit][feeds]") {
     const auto chunk = encode_update(update);
     CHECK(checked_address(chunk) == address_of_update(update.feed(), update.number));
     CHECK(decode_update(chunk).value().content == update.content);
-    CHECK((needs_version_2(chunk) && chunk.size() <= chunk_data_max));
+    CHECK((is_of_other_kind(chunk) && chunk.size() <= chunk_data_max));
   }
   CHECK_FALSE(checked_address(encode_update(signed_update(1, std::string(3'961, 'a')))));
   CHECK_FALSE(checked_address(encode_update(signed_update(0, "a"))));
@@ -65,7 +65,7 @@ TEST_CASE("root copies: eight of them lie at addresses that follow from the file
     const auto& copy = pool.stored.at(address);
     CHECK(checked_address(copy) == address);
     CHECK(to_bytes(root_in_copy(copy)) == root);
-    CHECK((needs_version_2(copy) && copy.size() <= chunk_data_max));
+    CHECK((is_of_other_kind(copy) && copy.size() <= chunk_data_max));
   }
   CHECK_FALSE(checked_address(copy_of_root(root, 8)));
   CHECK_FALSE(checked_address(copy_of_root(copy_of_root(root, 0), 0)));
@@ -75,7 +75,7 @@ TEST_CASE("chunk kinds: no changed root or copy passes for the true one", "[unit
   test::chunk_pool pool;
   const auto root =
     pool.stored.at(pool.put(test::random_content(5'000), GENERATE(as<std::uint8_t>{}, 0, 1, 2)));
-  CHECK(needs_version_2(root) == (root[7] > 0));
+  CHECK(is_of_other_kind(root) == (root[7] > 0));
   for (const auto& chunk : {root, copy_of_root(root, 3)})
     CHECK(std::ranges::count(changes_of(chunk), checked_address(chunk), checked_address) == 0);
 }
