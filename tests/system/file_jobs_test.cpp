@@ -184,9 +184,11 @@ TEST_CASE("gc: runs in both stores, also if one fails or is off", "[system][file
 TEST_CASE("check: ends with 1 if something is damaged", "[system][files]") {
   const int damaged = GENERATE(0, 1);
   const auto count = std::to_string(damaged);
-  const mock_node node{
-    {{"POST /blocks/check", {job({R"({"checked":1,"total":4})", R"({"result":{"checked":4,"damaged":0}})"})}},
-     {"POST /chunks/check", {result(R"({"checked":9,"damaged":)" + count + "}")}}}};
+  const mock_node node{{{"POST /blocks/check",
+                         {job({R"({"checked":1,"total":4})",
+                               R"({"result":{"checked":4,"damaged":0,"missing":0,"unreadable":0}})"})}},
+                        {"POST /chunks/check",
+                         {result(R"({"checked":9,"missing":0,"unreadable":0,"damaged":)" + count + "}")}}}};
   const auto done = node.ask({"check"});
   CHECK(done.code == damaged);
   CHECK_THAT(done.output,

@@ -28,9 +28,8 @@ expected<std::string, explained> ask_about(const file_options& options, const ch
   });
 }
 
-/// Nodes of earlier releases do not tell it.
 bool is_pinned(const json::object& file) {
-  return file.contains("pinned") && file.at("pinned").as_bool();
+  return file.at("pinned").as_bool();
 }
 
 bool is_folder(const json::object& file) {
@@ -99,12 +98,12 @@ void list_overlay(const json::object& store) {
     std::cout << "overlay: " << space_text(store) << '\n';
 }
 
-/// "null" if the node runs without chunks (404), or is of a release that cannot list them (400).
+/// "null" if the node runs without chunks.
 expected<std::string, explained> ask_overlay_files(const file_options& options) {
   const auto answer = transfer_patiently(options, {"GET", "/chunks/files"}, answer_limit);
   if (!answer)
     return unexpected(answer.error());
-  if (answer->status == 404 || answer->status == 400)
+  if (answer->status == 404)
     return "null";
   if (answer->status != 200)
     return unexpected(explained{refusal(*answer)});
@@ -128,11 +127,11 @@ void list_entries(const json::object& place) {
 
 // ---- pinned feeds
 
-/// Returns nothing if the node cannot pin feeds: it runs without chunks, or is of the release 0.3.0.
+/// Returns nothing if the node runs without chunks.
 expected<std::optional<json::array>, explained> ask_pinned_feeds(const file_options& options) {
   return transfer_patiently(options, {"GET", "/feeds/pins"}, answer_limit)
     .and_then([](const http_response& answer) -> expected<std::optional<json::array>, explained> {
-      if (answer.status == 404 || answer.status == 400)
+      if (answer.status == 404)
         return std::nullopt;
       boost::system::error_code failed;
       const auto read = json::parse(answer.body, failed);
@@ -141,12 +140,6 @@ expected<std::optional<json::array>, explained> ask_pinned_feeds(const file_opti
         return unexpected(explained{refusal(answer)});
       return feeds->get_array();
     });
-}
-
-/// After an error, the pin itself reports what is wrong.
-bool can_pin_feeds(const file_options& options) {
-  const auto feeds = ask_pinned_feeds(options);
-  return !feeds || feeds->has_value();
 }
 
 /// Returns a pinned feed whose latest update leads to this file, unless the user's argument names that feed.
@@ -314,7 +307,7 @@ int run_rm(const file_options& options) {
 }
 
 int run_pin(const file_options& options) {
-  if (const auto route = pin_route_of_feed(options.cid); route && can_pin_feeds(options))
+  if (const auto route = pin_route_of_feed(options.cid))
     return pin_feed(options, *route);
   const auto place = resolve_place(options, options.cid);
   const auto done = place.and_then(

@@ -48,7 +48,7 @@ int run_settle(const payment_options& options) {
                       print_settlement);
 }
 
-/// Returns nothing if the node does not tell it, as one of the release 0.3.0 does not.
+/// Returns nothing if the node does not answer. The command itself then reports why.
 std::optional<std::uint64_t> spent_by(const api_options& options) {
   const auto told = transfer(options, {"GET", "/blocks/spent"}, answer_limit);
   boost::system::error_code failed;

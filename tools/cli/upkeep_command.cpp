@@ -97,8 +97,7 @@ void print_results(const file_options& options, const json::object& results,
       std::cout << fmt::format("{}: {}\n", store.name, line(store, *one));
 }
 
-/// Returns what `check` prints for one store. A node of the release 0.3.0 only reports `checked` and
-/// `damaged`.
+/// Returns what `check` prints for one store.
 std::string check_line(const file_store& store, const json::object& result) {
   auto line = fmt::format("{} {} checked, {} damaged", number_in(result, "checked").value(), store.unit,
                           number_in(result, "damaged").value());
@@ -115,7 +114,8 @@ std::string check_line(const file_store& store, const json::object& result) {
 }
 
 int check_stores(const file_options& options) {
-  auto done = run_in_stores(options, {"check", {}, "reading", {"checked", "damaged"}});
+  auto done =
+    run_in_stores(options, {"check", {}, "reading", {"checked", "damaged", "missing", "unreadable"}});
   if (done.code == exit_failed)
     return done.code;
   const auto damaged = add_total(done.results, "damaged");

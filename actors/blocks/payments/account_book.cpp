@@ -10,16 +10,19 @@ constexpr std::string_view account_keys = "blocks/account/";
 constexpr std::string_view account_keys_end = "blocks/account0";
 constexpr std::uint8_t account_version = 1;
 
-auto amounts_in(auto& account) {
-  return std::array{&account.received.total, &account.unearned,    &account.bought,
-                    &account.settled_in,     &account.settled_out, &account.unsigned_bytes};
+/// Records have an amount in the second place that nothing uses.
+auto amounts_in(auto& account, auto& unused) {
+  return std::array{&account.received.total, &unused,
+                    &account.bought,         &account.settled_in,
+                    &account.settled_out,    &account.unsigned_bytes};
 }
 
 std::optional<peer_account> account_in(byte_view value) {
   unpacker from{value};
   peer_account account;
   bool is_valid = from.u8() == account_version;
-  for (auto* amount : amounts_in(account)) {
+  std::uint64_t unused = 0;
+  for (auto* amount : amounts_in(account, unused)) {
     *amount = from.u64();
     is_valid = is_valid && *amount <= total_max;
   }
@@ -33,7 +36,8 @@ std::optional<peer_account> account_in(byte_view value) {
 store::record_change account_record(const peer_id& peer, const peer_account& account) {
   packer value;
   value.u8(account_version);
-  for (const auto* amount : amounts_in(account))
+  const std::uint64_t unused = 0;
+  for (const auto* amount : amounts_in(account, unused))
     value.u64(*amount);
   value.raw(account.received.seal).u8(account.is_known ? 1 : 0);
   return {packer{}.raw(as_bytes(account_keys)).id(peer).take(), value.take()};

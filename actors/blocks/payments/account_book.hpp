@@ -14,7 +14,6 @@ namespace troupe::blocks {
 /// All amounts are totals since the beginning, up to total_max.
 struct peer_account {
   signed_total received;            ///< the peer's highest payment
-  std::uint64_t unearned = 0;       ///< Only the release 0.3.0 uses this amount.
   std::uint64_t bought = 0;         ///< what this node has owed the peer
   std::uint64_t settled_in = 0;     ///< what the peer has paid in the group
   std::uint64_t settled_out = 0;    ///< what this node has paid there

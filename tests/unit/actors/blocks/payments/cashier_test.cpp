@@ -258,7 +258,7 @@ TEST_CASE("a cashier has limits", "[payments]") {
 
 TEST_CASE("stored accounts are read back, but not damaged ones", "[payments]") {
   const market on{2};
-  const peer_account account{on.signed_by(1, 0, 9), 1, 2, 3, 4, 5, true};
+  const peer_account account{on.signed_by(1, 0, 9), 2, 3, 4, 5, true};
   store::memory_record_store records;
   REQUIRE(
     records.write({account_record(on.id(0), account), {account_record(on.id(1), account).key, bytes{1}}}));
