@@ -141,7 +141,7 @@ service blocks_service() {
      setting{"credit", "the debt at which a peer gets no more", std::uint64_t{1'000'000'000}}.range(
        1, total_max),
      setting{"strangers", "how many buyers get credit that are neither voters nor in node.peers",
-             std::uint64_t{account_book::strangers_max}}
+             std::uint64_t{0}}
        .range(0, account_book::strangers_max)},
     make};
 }

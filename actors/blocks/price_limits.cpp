@@ -73,10 +73,11 @@ std::optional<std::string> price_limits::obstacle(std::uint32_t number, const pa
   if (!allow(seller, number))
     return fmt::format("the lowest price is {0} for each byte, at {1} (allow it with --max-price {0})",
                        seller.price, short_name(peer));
-  return fmt::format("{0} gives this node no more credit (`troupe debts` shows what it owes, also for this "
-                     "file. Voters can run `troupe settle {0}`, and others need a higher blocks.credit or "
-                     "blocks.strangers at the seller; after interrupted downloads, wait a minute)",
-                     short_name(peer));
+  return fmt::format(
+    "{0} gives this node no more credit (strangers get none unless the seller sets blocks.strangers. "
+    "`troupe debts` shows what this node owes, also for this file: voters can run `troupe settle {0}`, "
+    "and others need a higher blocks.credit at the seller. After interrupted downloads, wait a minute)",
+    short_name(peer));
 }
 
 } // namespace troupe::blocks

@@ -25,7 +25,7 @@ public:
   };
 
   explicit market(std::size_t size, std::uint64_t credit = 1'000'000'000)
-    : terms{{}, "market", 2, credit, true} {
+    : terms{{}, "market", 2, credit, true, blocks::account_book::strangers_max} {
     for (std::size_t i = 0; i < size; ++i) {
       nodes.push_back({key_pair::from_seed({static_cast<std::uint8_t>(i)})});
       numbers_[id(i)] = i;

@@ -51,6 +51,7 @@ def node(troupe: Path, data: Path, *peers: Node, price: int = 0) -> Iterator[Nod
     settings = os.environ | {"TROUPE_CHUNKS_SYNC": "false"}
     if price:
         settings |= {"TROUPE_BLOCKS_PRICE": str(price), "TROUPE_BLOCKS_CREDIT": str(1 << 60)}
+        settings["TROUPE_BLOCKS_STRANGERS"] = "1"
     with subprocess.Popen([troupe, "node", "--data", data, *flags], stdout=subprocess.PIPE, env=settings) as process:
         try:
             assert process.stdout

@@ -15,10 +15,10 @@ namespace troupe::blocks {
 struct trade_terms {
   peer_id self;
   std::string network;
-  std::uint64_t price = 0;                             ///< the price of one byte
-  std::uint64_t credit = 0;                            ///< the debt at which a peer gets no more parts
-  bool can_settle = false;                             ///< the node runs the data type at2
-  std::size_t strangers = account_book::strangers_max; ///< At most this many strangers get credit.
+  std::uint64_t price = 0;   ///< the price of one byte
+  std::uint64_t credit = 0;  ///< the debt at which a peer gets no more parts
+  bool can_settle = false;   ///< the node runs the data type at2
+  std::size_t strangers = 0; ///< At most this many strangers get credit.
 };
 
 struct till {

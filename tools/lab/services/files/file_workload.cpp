@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The workload "files". An operation is a file with all its downloads.
+#include "actors/blocks/payments/account_book.hpp"
 #include "tools/lab/run/drawn_time.hpp"
 #include "tools/lab/scenario/scenario_form.hpp"
 #include "tools/lab/services/files/drawn_folder.hpp"
@@ -150,8 +151,10 @@ workload_kind files_kind() {
     return std::make_unique<file_workload>(*spec.as<files_spec>(), std::move(options));
   };
   made.prepare = [](const workload_spec& spec, life_options& of) {
-    if (const std::uint64_t price = spec.as<files_spec>()->price; price > 0)
+    if (const std::uint64_t price = spec.as<files_spec>()->price; price > 0) {
       of.settings["blocks.price"] = price;
+      of.settings["blocks.strangers"] = std::uint64_t{blocks::account_book::strangers_max};
+    }
   };
   made.operations = [](const workload_spec& spec) -> std::size_t { return spec.as<files_spec>()->count; };
   made.smaller = [](const workload_spec& of) {
