@@ -4,6 +4,7 @@
 
 #include "actors/blocks/download.hpp"
 #include "actors/runtime/service_interface.hpp"
+#include "actors/store/files/secret_screen.hpp"
 
 namespace troupe::blocks {
 
@@ -52,6 +53,7 @@ public:
   void settle(const peer_id& peer, answer<settlement> done) const;
 
   /// Stores a file, and answers with its address when it is durable. `whole_body` makes a body of a text.
+  /// A private key is refused, unless its body comes from folders::unscreened.
   void put(std::shared_ptr<http_body> content, std::string name, std::string type,
            answer<content_id> done) const;
   /// Answers when the manifest is known. A file that is not here is looked for at the connected peers,

@@ -4,6 +4,7 @@
 #include "actors/blocks/file_census.hpp"
 #include "actors/blocks/payments/payments_interface.hpp"
 #include "actors/runtime/state_interface.hpp"
+#include "actors/store/files/facade_interface.hpp"
 #include "actors/store/segments/open_values.hpp"
 
 #include <fmt/format.h>
@@ -80,6 +81,7 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const std::shared_ptr<running> service{new running{links, with.number("keep_days") * day_ms, providers}};
   service_parts parts;
   service->price = with.number("price");
+  service->keeps_nothing = store::keeps_nothing(links, state);
   // First, so that the lanes begin again after it has restarted.
   if (const auto added = add_cashier(service, with, state, parts); !added)
     return unexpected(added.error());

@@ -202,7 +202,7 @@ files::files(const service_host& on) {
 
 void files::put(std::shared_ptr<http_body> content, std::string name, std::string type,
                 answer<content_id> done) const {
-  if (!admit(service_, done))
+  if (!store::admit_to_keep(service_, done))
     return;
   // It is sent as a header with the file.
   if (std::ranges::any_of(type, [](unsigned char each) { return each < ' ' || each == 0x7f; }))
@@ -213,7 +213,8 @@ void files::put(std::shared_ptr<http_body> content, std::string name, std::strin
       post(network, peer_context::news{id->hash, std::nullopt});
     done(id);
   };
-  std::make_shared<file_upload>(*service_, std::move(content), std::move(name), std::move(type), stored)
+  std::make_shared<file_upload>(*service_, folders::screened(std::move(content)), std::move(name),
+                                std::move(type), stored)
     ->start();
 }
 
@@ -253,7 +254,7 @@ void files::remove(const content_id& id, answer<std::monostate> done) const {
 }
 
 void files::pin(const content_id& id, answer<manifest> done) const {
-  if (!admit(service_, done))
+  if (!store::admit_to_keep(service_, done))
     return;
   const auto tell = [](const answer<manifest>& user, const auto& stored) {
     stored->is_pinned

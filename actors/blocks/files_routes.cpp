@@ -2,6 +2,8 @@
 // The HTTP routes of the block exchange.
 #include "actors/blocks/exchange_interface.hpp"
 #include "actors/blocks/payments/payments_interface.hpp"
+#include "actors/store/files/facade_interface.hpp"
+#include "actors/store/files/secret_screen.hpp"
 #include "actors/store/files/upkeep_interface.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
@@ -111,10 +113,26 @@ void put(const files& of, const http_request& asked, std::string name, const htt
   std::string type{asked.header("content-type")};
   if (type.starts_with("application/x-www-form-urlencoded") || type == unknown_type) // as curl sends it
     type.clear();
-  asked.body->allow(file_size_max);
-  of.put(asked.body, std::move(name), std::move(type), answer_with(reply, [](const content_id& id) {
+  const auto body = folders::screened_body(asked, std::nullopt, reply);
+  if (!body)
+    return;
+  body->allow(file_size_max);
+  of.put(body, std::move(name), std::move(type), answer_with(reply, [](const content_id& id) {
            return fmt::format(R"({{"cid":"{}"}})", id.text());
          }));
+}
+
+void pin_file(const files& buyer, const content_id& id, const http_request& asked, const http_reply& reply) {
+  if (buyer.service()->keeps_nothing) // Without `wait`, the answer would come before the refusal.
+    return reply(http_error(409, store::nothing_is_kept));
+  const auto waits = switch_in(asked, "wait", reply);
+  if (waits && *waits)
+    buyer.pin(id, job::start(buyer.service()->links.caller, reply).outcome([](const auto&) { return "{}"; }));
+  else if (waits)
+    buyer.find(id, or_refuse(reply, [buyer, id, reply](const manifest&) {
+                 buyer.pin(id, [](const auto&) {}); // the list of files shows how far it is
+                 reply({202, "application/json", "{}"});
+               }));
 }
 
 /// Answers when the download has begun or is queued. The list of files shows how far it is.
@@ -215,17 +233,6 @@ std::vector<api_route> file_routes(const files& of) {
     put(of, asked, asked.has_parameter("name") ? std::string{asked.parameter("name")} : asked.name, reply);
   };
   const auto timers = of.service()->links.caller;
-  const auto pin = [timers](const files& buyer, const content_id& id, const http_request& asked,
-                            const http_reply& reply) {
-    const auto waits = switch_in(asked, "wait", reply);
-    if (waits && *waits)
-      buyer.pin(id, job::start(timers, reply).outcome([](const auto&) { return "{}"; }));
-    else if (waits)
-      buyer.find(id, or_refuse(reply, [buyer, id, reply](const manifest&) {
-                   buyer.pin(id, [](const auto&) {}); // the list of files shows how far it is
-                   reply({202, "application/json", "{}"});
-                 }));
-  };
   const auto unpin = [of](const content_id& id, const http_reply& reply) {
     of.unpin(id, answer_done(reply));
   };
@@ -241,8 +248,8 @@ std::vector<api_route> file_routes(const files& of) {
   };
   std::vector<api_route> routes{
     {"", list},
-    storing({.path = "", .serve = post, .method = "POST", .parameters = {"name"}}),
-    storing({.path = "/*", .serve = put_named, .method = "PUT", .parameters = {"name"}}),
+    storing({.path = "", .serve = post, .method = "POST", .parameters = {"name", "secrets"}}),
+    storing({.path = "/*", .serve = put_named, .method = "PUT", .parameters = {"name", "secrets"}}),
     {"/debts", std::bind_front(list_debts, of)},
     {"/spent", std::bind_front(tell_spent, of)},
     {"/settle/*", std::bind_front(settle_debt, of), "POST", true},
@@ -250,11 +257,12 @@ std::vector<api_route> file_routes(const files& of) {
     paid_route(of, "POST", "/*", fetch_file),
     {"/*", with_address(remove), "DELETE"},
     {"/*/status", with_address(status)},
-    storing(paid_route(of, "POST", "/*/pin", pin, {"wait"})),
+    storing(paid_route(of, "POST", "/*/pin", pin_file, {"wait"})),
     {"/*/pin", with_address(unpin), "DELETE"},
     paid_route(of, "POST", "/*/check", check)};
   for (const auto* name : {"/gc", "/check", "/debts", "/spent"}) // a file may have the name of a route
-    routes.push_back(storing({.path = name, .serve = put_named, .method = "PUT", .parameters = {"name"}}));
+    routes.push_back(
+      storing({.path = name, .serve = put_named, .method = "PUT", .parameters = {"name", "secrets"}}));
   store::add_upkeep_routes(routes, of, timers,
                            [](const digest& file) { return content_id{content::manifest, file}.text(); });
   return routes;

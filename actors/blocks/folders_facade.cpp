@@ -94,14 +94,16 @@ void probe_rest(const entry_downloads& plan, const std::shared_ptr<folders::fold
 
 void put_folder(const service_pointer& service, std::shared_ptr<http_body> pack,
                 files::answer<content_id> done) {
-  if (!store::admit(service, done))
+  if (!store::admit_to_keep(service, done))
     return;
   const auto stored = [network = service->network, done](const expected<content_id, file_problem>& id) {
     if (id)
       post(network, peer_context::news{id->hash, std::nullopt});
     done(id);
   };
-  std::make_shared<folder_upload>(*service, std::move(pack), stored)->start();
+  std::make_shared<folder_upload>(*service, folders::screened(std::move(pack), {folders::store_kind::blocks}),
+                                  stored)
+    ->start();
 }
 
 /// The listings of one round tell the entries for the next.

@@ -6,6 +6,7 @@
 #include "actors/chunks/store/chunk_store.hpp"
 #include "actors/chunks/sync/downstream.hpp"
 #include "actors/runtime/service_interface.hpp"
+#include "actors/store/files/secret_screen.hpp"
 #include "messages/coding/file_tree.hpp"
 
 namespace troupe::chunks {
@@ -47,9 +48,10 @@ public:
   explicit files(const service_host& on);
   explicit files(service_pointer service) : service_(std::move(service)) {}
 
-  /// Stores a file here, and answers with its address when it is durable. Its chunks then move to the nodes
-  /// that are responsible for them: see store_state::only_here. A light node answers when a full one has the
-  /// file. `whole_body` makes a body of a text.
+  /// Stores a file here, and answers with its address when it is durable. It stays until remove(). Copies
+  /// of its chunks go to the nodes that are responsible for them: see store_state::only_here. A light node
+  /// answers when a full one has the file. `whole_body` makes a body of a text. A private key is
+  /// refused, unless its body comes from folders::unscreened.
   void put(std::shared_ptr<http_body> content, answer<digest> done) const {
     put_with(std::move(content), {}, std::move(done));
   }

@@ -3,6 +3,7 @@
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/runtime/state_interface.hpp"
 #include "actors/store/directory/directory_format.hpp"
+#include "actors/store/files/facade_interface.hpp"
 #include "actors/store/segments/open_values.hpp"
 #include "messages/codec/hex.hpp"
 
@@ -86,10 +87,10 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
   const auto insurers = insurers_in(with, links.network);
   if (!insurers)
     return unexpected(insurers.error());
-  if (insurers->has(links.self) && !state.directory && !state.values)
-    links.context.line(
-      log_level::warn,
-      "this insurer has no data directory: after a restart, it is guilty of losing its chunks (use --data)");
+  if (insurers->has(links.self) && store::keeps_nothing(links, state))
+    return unexpected(
+      explained{"this insurer has no data directory, so a restart would make it guilty of losing "
+                "its chunks (start it with --data DIR, or with --in-memory to accept that)"});
   if (state.directory)
     if (const auto raised = store::raise_format(*state.directory, store::format_with_chunk_roles); !raised)
       return unexpected(raised.error());
@@ -120,6 +121,7 @@ expected<std::optional<service_parts>, explained> make(const service_links& link
                 filter,
                 {*insurers, with.number("insure_days_max")},
                 !state.directory && !state.values}};
+  service->keeps_nothing = store::keeps_nothing(links, state);
   service_parts parts;
   add_actors(service, chunks, state.directory != nullptr, parts);
   if (state.directory != nullptr)

@@ -47,6 +47,8 @@ public:
   }
 
   /// Stores a folder, and answers when it is durable. pack_of_files() and pack_of_directory() make a pack.
+  /// Hidden entries, keys and data directories are refused, unless the latter or unscreened() has let them
+  /// in.
   void put(std::shared_ptr<http_body> pack, put_options options, answer<file_address> done) const;
   /// `path`: such as "ADDRESS/img/logo.png" or "feed:ID/index.html". Links are followed as long as they stay
   /// within the folder with that address.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/folders/packs.hpp"
 
+#include "actors/store/files/secret_screen.hpp"
 #include "actors/store/posix_file.hpp"
 #include "messages/codec/folder_pack.hpp"
 #include "messages/codec/utf8.hpp"
@@ -87,12 +88,39 @@ struct directory_scan {
   std::size_t problems = 0;
   std::string told = {};
   std::vector<std::pair<dev_t, ino_t>> open_folders = {};
+  std::string start = std::string(screened_bytes, '\0'); ///< of the file that is being screened
+  bool has_secrets = false;
 
   // All paths are those within `root`.
 
   void refuse(const std::filesystem::path& path, const std::string& why) {
     if (++problems <= told_max)
       told += fmt::format("\n  {} {}", printable((path.empty() ? root : root / path).string()), why);
+  }
+
+  bool leaves_out(const std::filesystem::path& path) const {
+    if (std::ranges::any_of(options->excluded, [&](const auto& each) { return matches(each, path); }))
+      return true;
+    if (options->takes_hidden || !is_hidden(path.filename().native()))
+      return false;
+    if (options->warn_of)
+      options->warn_of(root / path);
+    return true;
+  }
+
+  /// Returns false if the file cannot be read.
+  bool screen(const store::unique_fd& file, const std::filesystem::path& path) {
+    if (!file || options->takes_secrets)
+      return bool{file};
+    const auto size = ::pread(file.get(), start.data(), start.size(), 0);
+    if (size < 0)
+      return false;
+    if (const auto found = secret_in({start.data(), static_cast<std::size_t>(size)})) {
+      has_secrets = true;
+      *found == secret::private_key ? refuse(path, "has a private key")
+                                    : refuse(path.parent_path(), "is a data directory");
+    }
+    return true;
   }
 
   void add_folder(const store::unique_fd& folder, const std::filesystem::path& path) {
@@ -102,10 +130,7 @@ struct directory_scan {
       return refuse(path, names ? cannot_read() : names.error());
     if (std::ranges::count(open_folders, std::pair{status.st_dev, status.st_ino}) > 0)
       return refuse(path, "leads back to a folder that it is in (leave it out with --exclude)");
-    std::erase_if(*names, [&](const std::string& name) {
-      return std::ranges::any_of(options->excluded,
-                                 [&](const auto& each) { return matches(each, path / name); });
-    });
+    std::erase_if(*names, [&](const std::string& name) { return leaves_out(path / name); });
     if (const auto fits = check_limits(open_folders.size() + 1, entries += names->size(), 0); !fits)
       return refuse(path, "is too much: " + fits.error().text);
     open_folders.emplace_back(status.st_dev, status.st_ino);
@@ -117,13 +142,11 @@ struct directory_scan {
 
   void add_entry(const store::unique_fd& folder, const std::string& name, const std::filesystem::path& path) {
     const bool follows = options->follows_links;
-    if (options->warn_of && (name == ".git" || name == ".env" || name.starts_with(".env.")))
-      options->warn_of(root / path);
     struct stat status{};
     if (const auto valid = check_name(name); !valid)
       refuse(path, "has a name that " + valid.error().text);
     else if (::fstatat(folder.get(), name.c_str(), &status, follows ? 0 : AT_SYMLINK_NOFOLLOW) != 0 ||
-             (S_ISREG(status.st_mode) && !open_in(folder, name, follows)))
+             (S_ISREG(status.st_mode) && !screen(open_in(folder, name, follows), path)))
       refuse(path, follows && errno == ENOENT ? "is a link that leads nowhere" : cannot_read());
     else if (S_ISLNK(status.st_mode))
       add_link(folder, name, path);
@@ -249,6 +272,10 @@ expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::fil
   scan.add_folder(root, {});
   if (scan.problems > directory_scan::told_max)
     scan.told += fmt::format("\n  and {} more", scan.problems - directory_scan::told_max);
+  if (scan.has_secrets)
+    scan.told +=
+      "\nKeys and data directories would become public (leave them out with --exclude, or store them "
+      "with --secrets; in a program, see directory_options)";
   if (scan.problems > 0)
     return unexpected(explained{"the folder cannot be stored:" + scan.told});
   // All addresses of a store have one length, so any will do to find listings that are too long.
@@ -260,8 +287,9 @@ expected<std::shared_ptr<http_body>, explained> pack_of_directory(const std::fil
       return unexpected(fits.error());
     size += line.size() + next.size;
   }
-  return std::shared_ptr<http_body>{std::make_shared<directory_pack>(
-    std::move(root), directory.string(), std::move(scan.lines), size, options.follows_links)};
+  // The scan has screened it.
+  return unscreened(std::make_shared<directory_pack>(std::move(root), directory.string(),
+                                                     std::move(scan.lines), size, options.follows_links));
 }
 
 } // namespace troupe::folders

@@ -19,8 +19,13 @@ struct directory_options {
   /// Patterns as in a shell. One with a slash is about the path within the directory, and any other about the
   /// name of each entry.
   std::vector<std::string> excluded = {};
-  /// Gets the path of each entry that is packed although it usually has secrets, such as `.git` and `.env`.
+  /// Gets the path of each entry that is left out because it is hidden.
   std::function<void(const std::filesystem::path&)> warn_of = nullptr;
+  /// Also packs entries whose names begin with a dot, such as `.git` and `.env`. `.well-known` is always
+  /// packed.
+  bool takes_hidden = false;
+  /// Also packs private keys and data directories, which are refused otherwise.
+  bool takes_secrets = false;
 };
 
 /// Looks at all that is in a directory first. The error has a line for each entry that cannot be stored. The

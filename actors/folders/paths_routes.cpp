@@ -4,6 +4,7 @@
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/folders/paths_interface.hpp"
 #include "actors/runtime/served_file.hpp"
+#include "actors/store/files/secret_screen.hpp"
 #include "messages/codec/media_type.hpp"
 #include "messages/codec/percent_encoding.hpp"
 
@@ -100,7 +101,9 @@ void put_pack(const tree& of, const http_request& asked, const http_reply& reply
     return reply(http_error(400, "parity, copies and pin need overlay=true"));
   if (auto why = refused_upload(asked))
     return reply(*std::move(why));
-  const auto body = asked.body ? asked.body : whole_body("");
+  const auto body = screened_body(asked, store_kind::blocks, reply);
+  if (!body)
+    return;
   body->allow(UINT64_MAX);
   of.put(body, {}, answer_with(reply, [](const file_address& root) {
            return fmt::format(R"({{"address":"{0}","cid":"{0}"}})", root.text());
@@ -117,7 +120,7 @@ std::vector<api_route> folder_routes(const tree& of) {
   return {{.path = "",
            .serve = std::bind_front(put_pack, of),
            .method = "POST",
-           .parameters = {"overlay", "parity", "pin", "copies"},
+           .parameters = {"overlay", "parity", "pin", "copies", "hidden", "secrets"},
            .stores = true},
           {.path = "/**", .serve = get, .parameters = {"format", "skip", "max_price"}}};
 }

@@ -87,7 +87,7 @@ public:
     for (const auto& entry : fs::directory_iterator{folder_, failed}) {
       const auto name = entry.path().filename().string();
       const auto changed = entry.last_write_time(failed);
-      if (!entry.is_regular_file(failed))
+      if (!entry.is_regular_file(failed) || folders::is_hidden(name)) // such as .env
         continue;
       auto& known = mine_[name];
       if (std::exchange(known.changed, changed) != changed)
@@ -139,6 +139,7 @@ int main(int count, char** arguments) {
   if (number < 1 || number > 99 || !fs::is_directory(arguments[2]))
     return fail("give a number from 1 to 99, and a folder that exists");
   node_config config;
+  config.in_memory = true; // The folder has the files, and each start puts them again.
   config.listen = {"/ip4/127.0.0.1/tcp/" + std::to_string(node_ports + number)};
   if (number != 1)
     config.peers = {"127.0.0.1:" + std::to_string(node_ports + 1)};

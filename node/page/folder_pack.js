@@ -68,6 +68,8 @@ function sorted_names(folder) {
     .sort((a, b) => a.bytes < b.bytes ? -1 : 1);
 }
 
+const is_hidden = ({name}) => name.startsWith(".") && name !== ".well-known";
+
 function problem_of({name, bytes}, content, level) {
   if (/\p{Cc}/u.test(name))
     return "has a control character in its name";
@@ -81,17 +83,19 @@ function problem_of({name, bytes}, content, level) {
 }
 
 /**
- * Returns the pack, or else a sentence about each entry that cannot be stored.
+ * Returns the pack and the hidden entries that it leaves out, or else a sentence about each entry that cannot be stored.
  * @param {Folder | FileSystemEntry} outermost
  * @param {number} address_length in the store, as the size of a listing depends on it
  * @param {(entries: number) => void} progress may throw to end this
- * @returns {Promise<{pack?: Blob, problems: string[]}>}
+ * @returns {Promise<{pack?: Blob, problems: string[], hidden?: string[]}>}
  */
 export async function make_pack(outermost, address_length, progress) {
-  const pieces = [], problems = [];
+  const pieces = [], problems = [], hidden = [];
   let entries = 0;
   async function add_folder(folder, path) {
-    const names = sorted_names(folder);
+    const all = sorted_names(folder), names = all.filter(each => !is_hidden(each));
+    for (const {name} of all.filter(is_hidden))
+      hidden.push([...path, name].join("/"));
     let listing = listing_head.length, opened = [];
     for (const [i, each] of names.entries()) {
       if (++entries > entries_max)
@@ -116,5 +120,5 @@ export async function make_pack(outermost, address_length, progress) {
     return listing;
   }
   await add_folder(await open_entry(outermost), []);
-  return problems.length ? {problems} : {pack: new Blob(pieces), problems};
+  return problems.length ? {problems} : {pack: new Blob(pieces), problems, hidden};
 }

@@ -47,7 +47,7 @@ export async function add_folder(name, folder) {
   caption.textContent = "";
   sending.hidden = false;
   try {
-    const {pack, problems} = await make_pack(folder, address_length, entries => {
+    const {pack, problems, hidden} = await make_pack(folder, address_length, entries => {
       stop.signal.throwIfAborted();
       caption.textContent = `checking entry ${count_text(entries)}`;
     });
@@ -61,6 +61,11 @@ export async function add_folder(name, folder) {
     outcome.append(make("p", {}, link_to_folder([address], name), " has the address ", make("code", {class: "address"}, address)),
       make("p", {class: "soft"}, `Browsers may leave out links${folder instanceof Map ? " and empty folders" : ""}, `,
         "and do not tell which files are programs."));
+    if (hidden.length) {
+      const more = hidden.length > problems_max ? ` and ${count_text(hidden.length - problems_max)} more` : "";
+      outcome.append(make("p", {}, `Hidden entries are left out: ${hidden.slice(0, problems_max).join(", ")}${more}. `,
+        make("code", {}, "troupe put --hidden"), " stores them."));
+    }
   } finally {
     sending.hidden = true;
   }

@@ -91,6 +91,12 @@ class Folders(WithFiles):
         pack = "".join(f"file 3 - {name}\n{name}" for name in names) + "folder 0 - empty\nend\nend\n"
         self.assertEqual([("", pack.encode())], self.fake.packs)
 
+    def test_hidden_entries_are_left_out_and_named(self):
+        self.open()
+        self.drop(self.write({".well-known/.env": "secret", ".well-known/a": "1"}))
+        self.wait_for_text("#folder-outcome", "Hidden entries are left out: .well-known/.env.")
+        self.assertEqual([("", b"folder 0 - .well-known\nfile 1 - a\n1end\nend\n")], self.fake.packs)
+
     def test_what_cannot_be_stored_is_named_and_nothing_is_sent(self):
         self.open()
         self.choose(self.write({"a/two\nlines": "1", "d/" * 64 + "deep": "2", "e/" * 63 + "fits": "3"}))

@@ -42,7 +42,7 @@ struct founder {
   founder() { REQUIRE(result_of(group.trust(self->self(), use_future))); }
 
   runtime threads{2};
-  std::unique_ptr<node> self = node::start(threads, {}).value();
+  std::unique_ptr<node> self = node::start(threads, {.config = {.in_memory = true}}).value();
   agreement::group group{*self};
 };
 

@@ -72,7 +72,7 @@ class Transfers(InStore):
 
     def test_a_thousand_files_come_back_from_another_node(self) -> None:
         files = {f"part {n % 7}/{n % 3}/file {n}": noise(n % 10 * 600, n) for n in range(1_000)}
-        odd = {name: name.encode() for name in (" a ", "-", "end", ".hidden", "Z", "é", "a\\b", "%41", "x" * 255)}
+        odd = {name: name.encode() for name in (" a ", "-", "end", ".well-known", "Z", "é", "a\\b", "%41", "x" * 255)}
         source = self.folder("many", files | odd | SITE | {"no listing": b"troupe-folder 1\n", "run": b"#!/bin/sh\n"})
         for program in ("run", "empty"):
             (source / program).chmod(0o755)

@@ -28,6 +28,7 @@ struct network {
     node_config config;
     config.introductions = false; // they would connect all nodes
     config.data = data;
+    config.in_memory = data.empty();
     config.services["overlay.light"] = light;
     if (middle)
       config.peers = {middle->listen_addresses().front().text()};

@@ -78,8 +78,8 @@ class Links(WithNodes):
         self.folder("zones", {".git/config": b"", "Europe/.env": b"password", "Europe/z": b"kept"})
         excluded = [f"--exclude={name}" for name in ("absolute", "dang*", "loop", "bytes", "right/", "/z")]
         done = command(self.holder, "put", "--follow-links", "--exclude", ".git", self.source, *excluded, *self.store)
-        expect((b"Europe/.env becomes public" in done.stderr, b".git" in done.stderr), (True, False))
-        wanted = {"Europe/London": b"zone", "Europe/.env": b"password", "Europe/z": b"kept"}
+        expect((b"Europe/.env (--hidden stores" in done.stderr, b".git" in done.stderr), (True, False))
+        wanted = {"Europe/London": b"zone", "Europe/z": b"kept"}
         wanted |= {"GB": b"zone", "outside": b"outside"}
         expect(done.stdout.decode().strip(), only_hash(self.folder("wanted", wanted), *self.store))
 

@@ -41,7 +41,8 @@ class Member:
 
     def __init__(self, troupe: Path, peers: list[Member], stack: ExitStack) -> None:
         log = Path(stack.enter_context(tempfile.TemporaryDirectory()), "log")
-        words = [str(troupe), "node", "--log=off", "--api=127.0.0.1:0", *(f"--peer={peer.address}" for peer in peers)]
+        words = [str(troupe), "node", "--log=off", "--api=127.0.0.1:0", "--in-memory"]
+        words += [f"--peer={peer.address}" for peer in peers]
         with log.open("w") as output:
             self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=output, env=os.environ | SETTINGS)
         stack.enter_context(self.process)

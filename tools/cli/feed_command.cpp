@@ -8,6 +8,7 @@
 #include "tools/cli/flag_values.hpp"
 #include "tools/cli/node_job.hpp"
 #include "tools/cli/progress_line.hpp"
+#include "tools/cli/put_command.hpp"
 #include "tools/cli/put_source.hpp"
 #include "tools/process/pause.hpp"
 
@@ -131,7 +132,7 @@ std::string link_to(const api_options& options, const std::string& id) {
   return fmt::format("{}/feed:{}/", base, id);
 }
 
-struct publish_options : file_options {
+struct publish_options : content_options {
   std::string topic;
 };
 
@@ -244,6 +245,7 @@ int run_feed_follow(const feed_options& options) {
 void add_publish(CLI::App& app, std::function<int()>& chosen) {
   const auto options = std::make_shared<publish_options>();
   options->in_overlay = true;
+  options->needs_entries = true;
   auto* const publish = app.add_subcommand(
     "publish", "put a folder on the network under a link that stays the same, and print the link");
   add_api_options(*publish, *options);

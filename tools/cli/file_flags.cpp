@@ -7,6 +7,7 @@
 #include "messages/coding/chunk_kinds.hpp"
 #include "tools/cli/commands.hpp"
 #include "tools/cli/flag_values.hpp"
+#include "tools/cli/put_command.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -30,7 +31,13 @@ std::string refuse_start(const std::string& path) {
   return refuse_path(path.substr(0, path.find('/')));
 }
 
-void add_put_options(CLI::App& put, file_options& to) {
+void add_put(CLI::App& app, std::function<int()>& chosen) {
+  const auto options = std::make_shared<content_options>();
+  auto& to = *options;
+  auto& put = *app.add_subcommand("put", "store a file or folder on a running node, and print its address");
+  put.callback([&chosen, options] { chosen = [options] { return run_put(*options); }; });
+  add_api_options(put, to);
+  put.add_flag("--json", to.json, "print JSON only");
   put.add_option("file", to.file, "a file or a folder; default or -: standard input")->type_name("FILE");
   auto* const name = put.add_option("--name", to.name, "another name for the file")->type_name("NAME");
   auto* const type = put.add_option("--type", to.type, "its MIME type, such as text/plain")
@@ -75,8 +82,8 @@ void add_get_options(CLI::App& get, file_options& to) {
 
 } // namespace
 
-void add_content_options(CLI::App& put, file_options& to) {
-  put.add_flag("--pin", to.pin, "always keep a copy on this node, too");
+void add_content_options(CLI::App& put, content_options& to) {
+  put.add_flag("--pin", to.pin, "pin it, too: the node then gets damaged chunks again by itself");
   put
     .add_option(
       "--copies", to.copies,
@@ -95,10 +102,14 @@ void add_content_options(CLI::App& put, file_options& to) {
     ->each(set_parity);
   put.add_flag("--follow-links", to.follows_links,
                "store what the links in a folder lead to, even outside of it, and not the links themselves");
+  put.add_flag("--hidden", to.takes_hidden,
+               "also store the entries of a folder whose names begin with a dot, such as .git and .env");
+  put.add_flag("--secrets", to.takes_secrets,
+               "also store private keys and data directories, which become public");
   put
     .add_option(
       "--exclude", to.excluded,
-      "leave out the entries of a folder with this name or path, such as .git or '*.map'; repeatable")
+      "leave out the entries of a folder with this name or path, such as node_modules or '*.map'; repeatable")
     ->type_name("PATTERN")
     ->allow_extra_args(false);
 }
@@ -124,8 +135,7 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
       ->type_name("ADDRESS")
       ->check(refuse_start);
   };
-  const auto put = add("put", "store a file or folder on a running node, and print its address", run_put);
-  add_put_options(*put.first, *put.second);
+  add_put(app, chosen);
   const auto get =
     add("get", "get a file or folder from a running node, which downloads it if necessary", run_get);
   const auto* const any_address =
@@ -142,9 +152,11 @@ void add_files(CLI::App& app, std::function<int()>& chosen) {
   add_address(
     add("pin", "let a running node get a whole file and keep it, or keep and follow a feed", run_pin),
     any_address);
-  add_address(
-    add("unpin", "take the pin off a file or feed, so that a running node may delete it for room", run_unpin),
-    any_address);
+  add_address(add("unpin",
+                  "take the pin off a file or feed, so that a running node may delete it for room, unless it "
+                  "was put into the overlay there",
+                  run_unpin),
+              any_address);
   const auto gc =
     add("gc", "delete what a running node has only cached, and free the space on its disk", run_gc);
   gc.first->add_flag("--all", gc.second->all,

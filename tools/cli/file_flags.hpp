@@ -11,14 +11,14 @@ class App;
 
 namespace troupe::cli {
 
-struct file_options;
+struct content_options;
 
 /// Sets `chosen` to the function of the given subcommand.
 void add_files(CLI::App& app, std::function<int()>& chosen);
 /// Likewise for `troupe debts` and `settle`.
 void add_payments(CLI::App& app, std::function<int()>& chosen);
 /// Adds the flags that `put` and `publish` share.
-void add_content_options(CLI::App& put, file_options& to);
+void add_content_options(CLI::App& put, content_options& to);
 /// Like add_files(), for `troupe feed` and `troupe publish`.
 void add_feed(CLI::App& app, std::function<int()>& chosen);
 /// Likewise for `troupe challenge` and `verify`.

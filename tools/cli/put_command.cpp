@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `troupe put`: stores a file or folder through a running node, or only computes its address.
+#include "tools/cli/put_command.hpp"
+
 #include "actors/chunks/custody/custody_text.hpp"
+#include "actors/store/files/secret_screen.hpp"
 #include "messages/codec/folder_pack.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/manifest.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
-#include "tools/cli/commands.hpp"
 #include "tools/cli/content_root.hpp"
 #include "tools/cli/interruption.hpp"
 #include "tools/cli/node_job.hpp"
@@ -29,13 +31,38 @@ namespace json = boost::json;
 
 constexpr std::chrono::hours put_limit{24}; // a light node only answers when a full one has the file
 
-folders::store_kind store_of(const file_options& options) {
+folders::store_kind store_of(const content_options& options) {
   return options.in_overlay ? folders::store_kind::overlay : folders::store_kind::blocks;
 }
 
-void warn_of_secret(const std::filesystem::path& path) {
-  complain(fmt::format("put: {} becomes public, too, and cannot be taken back (--exclude {} leaves it out)",
-                       printable(path.string()), printable(path.filename().string())));
+/// Says which hidden entries it leaves out, and refuses secrets.
+expected<put_source, explained> open_source(const content_options& options, const std::string& file) {
+  constexpr std::size_t named_max = 10;
+  std::size_t left_out = 0;
+  std::string names;
+  const auto note = [&](const std::filesystem::path& path) {
+    if (++left_out <= named_max)
+      names += (names.empty() ? "" : ", ") + printable(path.string());
+  };
+  const bool takes_secrets = options.takes_secrets || options.only_hash; // which sends nothing
+  auto from =
+    put_source::open(file, store_of(options),
+                     {options.follows_links, options.excluded, note, options.takes_hidden, takes_secrets});
+  if (left_out > named_max)
+    names += fmt::format(" and {} more", left_out - named_max);
+  if (left_out > 0)
+    complain(fmt::format("put: hidden entries are left out: {} (--hidden stores them)", names));
+  if (!from || from->is_folder() || takes_secrets)
+    return from;
+  const auto start = from->peek();
+  if (!start)
+    return unexpected(start.error());
+  if (const auto found = folders::secret_in(*start))
+    return unexpected(explained{fmt::format(
+      "{} {}, and would become public (--secrets stores it all the same)",
+      file.empty() ? "standard input" : printable(file),
+      *found == folders::secret::private_key ? "has a private key" : "belongs to a data directory")});
+  return from;
 }
 
 // ---- without a node
@@ -58,7 +85,7 @@ expected<blocks::manifest, explained> manifest_for(const std::string& name, std:
 }
 
 /// Returns what a node would answer.
-expected<std::string, explained> hash_only(const file_options& options, const std::string& name,
+expected<std::string, explained> hash_only(const content_options& options, const std::string& name,
                                            put_source& from) {
   auto about = options.in_overlay ? blocks::manifest{} : manifest_for(name, options.type);
   if (!about)
@@ -123,7 +150,7 @@ private:
 };
 
 /// What the node does before it answers an upload. On a light node, this can take as long as the upload.
-std::string last_step(const file_options& options) {
+std::string last_step(const content_options& options) {
   if (options.in_overlay)
     if (const auto overlay = ask_node(options, "GET", "/overlay");
         overlay && json::parse(*overlay).at("role") == "light")
@@ -132,7 +159,7 @@ std::string last_step(const file_options& options) {
 }
 
 /// Returns the answer of the node.
-expected<std::string, explained> send_file(const file_options& options, const std::string& name,
+expected<std::string, explained> send_file(const content_options& options, const std::string& name,
                                            put_source& from) {
   http_request request{"POST", options.in_overlay ? "/chunks" : "/blocks"};
   if (from.is_folder())
@@ -141,6 +168,10 @@ expected<std::string, explained> send_file(const file_options& options, const st
     request.query = {{"name", name}};
   if (options.pin)
     request.query.emplace_back("pin", "true");
+  if (options.takes_hidden && from.is_folder())
+    request.query.emplace_back("hidden", "true");
+  if (options.takes_secrets)
+    request.query.emplace_back("secrets", "true");
   if (options.parity > 0)
     request.query.emplace_back("parity", std::to_string(options.parity));
   if (!options.type.empty())
@@ -168,7 +199,7 @@ expected<std::string, explained> send_file(const file_options& options, const st
 }
 
 /// Returns the policy, which has the address, too.
-expected<std::string, explained> send_insured(const file_options& options, put_source& from) {
+expected<std::string, explained> send_insured(const content_options& options, put_source& from) {
   const auto known = ask_node(options, "GET", "/insurance");
   if (!known || known->find(R"("insurers":[])") != std::string::npos)
     return unexpected(known ? explained{chunks::custody::no_insurers} : known.error());
@@ -189,7 +220,7 @@ expected<std::string, explained> send_insured(const file_options& options, put_s
 }
 
 /// Waits until other nodes have the file, so that the user may stop this one. Returns the exit code.
-int await_copies(const file_options& options, const std::string& address, std::uint64_t size) {
+int await_copies(const content_options& options, const std::string& address, std::uint64_t size) {
   const interruption told{
     [] { return "put: interrupted: the node goes on giving the file to others (do not stop it yet)"; }};
   progress_line shown{options.json ? "" : "put", size};
@@ -213,7 +244,7 @@ int await_copies(const file_options& options, const std::string& address, std::u
 
 } // namespace
 
-int put_and_await(const file_options& given,
+int put_and_await(const content_options& given,
                   const std::function<void(const std::string& address, const std::string& line)>& print) {
   auto options = given;
   options.in_overlay = given.in_overlay || given.copies || given.parity > 0 || !given.insure.empty();
@@ -226,11 +257,11 @@ int put_and_await(const file_options& given,
   if (options.file.empty() && ::isatty(STDIN_FILENO) != 0)
     return usage_error("put", "name a file, or pipe something into it");
   const std::filesystem::path file{options.file == "-" ? "" : options.file};
-  auto from =
-    put_source::open(file.string(), store_of(options),
-                     {options.follows_links, options.excluded, options.only_hash ? nullptr : warn_of_secret});
+  auto from = open_source(options, file.string());
   if (!from)
     return fail("put", from.error().text);
+  if (options.needs_entries && from->is_empty_folder())
+    return fail("put", printable(options.file) + " is empty without the entries that are left out");
   if (from->is_folder() && !(options.name.empty() && options.type.empty()))
     return usage_error("put", "a folder has no --name or --type");
   const auto name = options.name.empty() ? file.filename().string() : options.name;
@@ -253,7 +284,7 @@ int put_and_await(const file_options& given,
   return final_code;
 }
 
-int run_put(const file_options& options) {
+int run_put(const content_options& options) {
   return put_and_await(options,
                        [](const std::string&, const std::string& line) { std::cout << line << '\n'; });
 }

@@ -27,7 +27,8 @@ expected<put_source, explained> put_source::open(const std::string& name, folder
     if (name.empty())
       return unexpected(explained{shown + " is a folder: give its name"});
     const auto pack = folders::pack_of_directory(made.name_ = name, made.store_ = store, how);
-    made.how_ = {how.follows_links, std::move(how.excluded)}; // A second scan does not warn again.
+    made.how_ = std::move(how);
+    made.how_.warn_of = nullptr; // A second scan does not warn again.
     if (!pack)
       return unexpected(pack.error());
     made.pack_ = *pack;
@@ -43,6 +44,13 @@ expected<std::string, explained> put_source::next() {
   if (taken_ == 0 && !S_ISREG(known_.st_mode))
     first_ = *piece;
   taken_ += piece->size();
+  return piece;
+}
+
+expected<std::string, explained> put_source::peek() {
+  auto piece = next();
+  if (piece && !rewind())
+    return unexpected(explained{std::string{"cannot be read: "} + std::strerror(errno)});
   return piece;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/folders/packs.hpp"
+#include "messages/codec/folder_pack.hpp"
 #include "tools/cli/open_file.hpp"
 
 #include <cstdint>
@@ -19,9 +20,12 @@ public:
                                               folders::directory_options how = {});
 
   bool is_folder() const { return pack_ != nullptr; }
+  bool is_empty_folder() const { return is_folder() && size() == folders::pack_end.size(); }
 
   /// An empty piece is the end. Fails there if the file was changed meanwhile.
   expected<std::string, explained> next();
+  /// Returns the first piece of a file or pipe, which next() then returns again.
+  expected<std::string, explained> peek();
   /// Begins again. A pipe can do so only until its second piece is read.
   bool rewind();
   /// 0 if it is not known.

@@ -26,9 +26,8 @@ void get_update(const service_pointer& service, const digest& feed, std::uint64_
   service->source(service->links.caller, within)({address_of_update(feed, number)}, came);
 }
 
-/// Takes the updates that peers push. It also requests the next update each second, as pushes can get lost,
-/// and peers of release 0.3.0 make none. A node remembers "not found" for that long, so it passes on one
-/// request for all followers that ask it.
+/// Takes the updates that peers push. It also requests the next update each second, as pushes can get lost.
+/// A node remembers "not found" for that long, so it passes on one request for all followers that ask it.
 class subscribed_follower final : public feed_follower,
                                   public std::enable_shared_from_this<subscribed_follower> {
 public:
@@ -185,7 +184,7 @@ expected<digest, explained> parse_feed_id(std::string_view text) {
 }
 
 void feeds::put(std::string_view topic, std::string content, answer<feed_update> done) const {
-  if (!store::admit(service_, done))
+  if (!store::admit_to_keep(service_, done))
     return;
   if (content.size() > update_content_max)
     return done(unexpected(chunk_problem{
@@ -213,7 +212,7 @@ void feeds::list(answer<std::vector<own_feed>> done) const {
 }
 
 void feeds::pin(const digest& feed, answer<feed_pin_result> done) const {
-  if (store::admit(service_, done))
+  if (store::admit_to_keep(service_, done))
     post(service_->feed_pins, pin_feed{feed, {service_->links.caller, done}});
 }
 

@@ -142,7 +142,8 @@ chunk_problem chunk_problem::of(store::store_errc why) {
   if (why == quota_exceeded)
     return {507, "the space for chunks is used up, or too small for the file (free some with `troupe rm "
                  "ADDRESS` or `troupe gc`, or raise chunks.quota_mb; without --data it is at most 1 GiB. "
-                 "Chunks of others only give way once two connected peers have them)"};
+                 "Files that were put or pinned here never give way, and chunks of others only once two "
+                 "connected peers have them)"};
   return {why == no_space ? 507u : why == restarted || why == relied_on ? 503u : 500u, describe(why)};
 }
 
@@ -256,22 +257,24 @@ files::files(const service_host& on) {
 }
 
 void files::put_with(std::shared_ptr<http_body> content, put_options options, answer<digest> done) const {
-  if (!admit(service_, done))
+  if (!store::admit_to_keep(service_, done))
     return;
   if (options.parity > parity_max)
     return done(
       unexpected(chunk_problem{400, fmt::format("parity must be a number from 0 to {}", parity_max)}));
-  store_upload(service_, std::move(content), options, [service = service_, done](auto file) {
-    if (!file)
-      return done(unexpected(file.error()));
-    const auto given = [done, address = file->address](const auto& copies) {
-      done(copies.map([&](auto) { return address; }));
-    };
-    if (!file->upload.traits.is_plain())
-      return await_upload(service, *file, given);
-    file->done = {service->links.caller, given};
-    post(service->streams, *std::move(file));
-  });
+  const auto pack = options.is_pack ? std::optional{folders::store_kind::overlay} : std::nullopt;
+  store_upload(service_, folders::screened(std::move(content), {pack}), options,
+               [service = service_, done](auto file) {
+                 if (!file)
+                   return done(unexpected(file.error()));
+                 const auto given = [done, address = file->address](const auto& copies) {
+                   done(copies.map([&](auto) { return address; }));
+                 };
+                 if (!file->upload.traits.is_plain())
+                   return await_upload(service, *file, given);
+                 file->done = {service->links.caller, given};
+                 post(service->streams, *std::move(file));
+               });
 }
 
 void files::await_copies(const digest& file, std::size_t copies, answer<std::size_t> done) const {
@@ -301,6 +304,8 @@ std::shared_ptr<http_body> files::read(const digest& file, std::uint64_t first, 
 }
 
 void files::pin(const digest& file, bool only_if_listed, answer<std::uint64_t> done) const {
+  if (!store::admit_to_keep(service_, done))
+    return;
   ask_for_user<&chunk_store::begin_pin>(
     service_, {file, only_if_listed}, std::move(done),
     [service = service_, file](const auto& user, auto pinned) { pin_chunks(service, file, *pinned, user); });

@@ -3,6 +3,7 @@
 #include "actors/chunks/exchange_interface.hpp"
 #include "actors/chunks/files/opened_file_interface.hpp"
 #include "actors/store/files/facade_interface.hpp"
+#include "actors/store/files/secret_screen.hpp"
 #include "actors/store/files/upkeep_interface.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/peer_id_text.hpp"
@@ -163,6 +164,8 @@ void get_file(const files& of, const digest& file, const http_request&, const ht
 
 /// Without `wait`, it answers when the file is found.
 void pin_file(const files& of, const digest& file, const http_request& asked, const http_reply& reply) {
+  if (of.service()->keeps_nothing)
+    return reply(http_error(409, store::nothing_is_kept));
   const auto waits = switch_in(asked, "wait", reply);
   if (!waits)
     return;
@@ -208,9 +211,10 @@ void serve_upload(const files& of, bool is_pack, const http_request& asked, cons
   const auto pins = switch_in(asked, "pin", reply);
   const auto copies = pins ? count_in(asked, "copies", copies_max, reply) : std::nullopt;
   const auto parity = copies ? count_in(asked, "parity", parity_max, reply) : std::nullopt;
-  if (!parity)
+  const auto pack = is_pack ? std::optional{folders::store_kind::overlay} : std::nullopt;
+  const auto body = parity ? folders::screened_body(asked, pack, reply) : nullptr;
+  if (!body)
     return;
-  const auto body = asked.body ? asked.body : whole_body("");
   body->allow(UINT64_MAX);
   of.put_with(
     body, {static_cast<std::uint8_t>(*parity), is_pack}, [=](const expected<digest, chunk_problem>& file) {
@@ -239,7 +243,7 @@ std::vector<api_route> chunk_routes(const files& of) {
     serve_upload(of, false, asked, reply);
   };
   // A name is allowed, as for other files, but those in the overlay do not keep it.
-  const std::vector<std::string> parameters{"pin", "copies", "name", "parity"};
+  const std::vector<std::string> parameters{"pin", "copies", "name", "parity", "secrets"};
   std::vector<api_route> routes{
     {"", state},
     {"/files", [of](const http_request&, const http_reply& reply) { list_files(of, reply); }},

@@ -3,6 +3,7 @@
 // uploads. `Service` needs `links`, `store`, and `absent`, the error text for a node without the service.
 #pragma once
 
+#include "actors/runtime/service_interface.hpp"
 #include "actors/store/files/check_report.hpp"
 #include "actors/store/files/orders_interface.hpp"
 #include "actors/store/files/packed_folder.hpp"
@@ -21,6 +22,25 @@ bool admit(const std::shared_ptr<const Service>& service, std::function<void(exp
   if (refusal)
     done(unexpected(Problem{503, *refusal}));
   return !refusal;
+}
+
+/// Whether the node has its files only in memory, although its user has not asked for that.
+inline bool keeps_nothing(const service_links& links, const stored_state& state) {
+  return !state.directory && !state.values && !links.may_forget;
+}
+constexpr const char* nothing_is_kept =
+  "this node has no data directory, so it would lose this when it ends (start it with --data DIR, or with "
+  "--in-memory to accept that; in a program, set node_config::data or in_memory)";
+
+/// Like admit(), for a call that promises to keep something. `Service` also needs `keeps_nothing`.
+template <class Service, class T, class Problem>
+bool admit_to_keep(const std::shared_ptr<const Service>& service,
+                   std::function<void(expected<T, Problem>)>& done) {
+  if (!admit(service, done))
+    return false;
+  if (service->keeps_nothing)
+    done(unexpected(Problem{409, nothing_is_kept}));
+  return !service->keeps_nothing;
 }
 
 /// An error of the store goes to `done`, and a result to `then(done, result)`, on the node's caller.

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "actors/store/files/secret_screen.hpp"
+
+#include "actors/runtime/served_file.hpp"
+#include "messages/codec/folder_pack.hpp"
+#include "messages/codec/utf8.hpp"
+#include "messages/crypto/keys.hpp"
+
+#include <fmt/format.h>
+
+namespace troupe::folders {
+namespace {
+
+/// Whether the text has so many characters of base64 in a row.
+bool has_encoded_run(std::string_view text, std::size_t length) {
+  std::size_t run = 0;
+  for (const char each : text) {
+    const bool is_encoded = (each >= 'A' && each <= 'Z') || (each >= 'a' && each <= 'z') ||
+                            (each >= '0' && each <= '9') || each == '+' || each == '/';
+    run = is_encoded ? run + 1 : 0;
+    if (run == length)
+      return true;
+  }
+  return false;
+}
+
+/// Manuals and libraries mention these marks, too. So one only counts if a line of a key follows it.
+bool has_key_as_text(std::string_view text) {
+  constexpr std::size_t headers_max = 512; // bytes between a mark and the key
+  constexpr std::size_t line_min = 58;     // as a key of age has; the others have 64 or more
+  // PEM and OpenSSH, OpenPGP, PuTTY, and age.
+  for (const std::string_view mark :
+       {"PRIVATE KEY-----", "PRIVATE KEY BLOCK-----", "PuTTY-User-Key-File-", "AGE-SECRET-KEY-1"})
+    for (auto at = text.find(mark); at != std::string_view::npos; at = text.find(mark, at + 1)) {
+      const auto behind = text.substr(at + mark.size(), headers_max);
+      if (has_encoded_run(behind.substr(0, behind.find("-----")), line_min))
+        return true;
+    }
+  return false;
+}
+
+/// The first line of the file `format` of a node, or of a store of durable actors.
+bool marks_data_directory(std::string_view text) {
+  return std::ranges::any_of(
+    std::array<std::string_view, 2>{"troupe data ", "troupe durable actors "}, [&](std::string_view mark) {
+      return text.starts_with(mark) && text.find_first_of("0123456789") == mark.size();
+    });
+}
+
+/// Collects the start of one file after the other.
+class file_screen {
+public:
+  /// An empty piece ends a file. Returns a secret as soon as it is known.
+  std::optional<secret> add(std::string_view piece) {
+    const bool was_full = start_.size() == screened_bytes;
+    start_ += piece.substr(0, screened_bytes - start_.size());
+    const bool is_due = !was_full && (piece.empty() || start_.size() == screened_bytes);
+    const auto found = is_due ? secret_in(start_) : std::nullopt;
+    if (piece.empty())
+      start_.clear();
+    return found;
+  }
+
+private:
+  std::string start_;
+};
+
+pack_result refuse_secret(const std::string& name, secret found) {
+  return unexpected(explained{fmt::format(
+    "{} {}, and would become public (to store it all the same, add secrets=true, or in a program use "
+    "folders::unscreened)",
+    printable(name), found == secret::private_key ? "has a private key" : "belongs to a data directory")});
+}
+
+class pack_screen final : public pack_reader {
+public:
+  pack_screen(store_kind store, bool takes_hidden, bool takes_secrets)
+    : pack_reader(store), takes_hidden_(takes_hidden), takes_secrets_(takes_secrets) {}
+
+private:
+  pack_result begin(const entry& next, std::uint64_t) override {
+    if (takes_hidden_ || !is_hidden(next.name))
+      return {};
+    return unexpected(explained{printable(path()) +
+                                " is hidden, and would become public (to store it all the same, add "
+                                "hidden=true, or in a program use folders::unscreened)"});
+  }
+  pack_result content(std::string_view piece) override {
+    const auto found = takes_secrets_ ? std::nullopt : file_.add(piece);
+    return found ? refuse_secret(path(), *found) : pack_result{};
+  }
+  pack_result end_file(const entry&) override { return content({}); }
+  pack_result end_folder() override { return {}; }
+
+  bool takes_hidden_;
+  bool takes_secrets_;
+  file_screen file_;
+};
+
+/// A store shows an upload to nobody before its end, so an error in place of any piece is early enough.
+class checked_body final : public http_body {
+public:
+  using check = std::function<pack_result(std::string_view piece)>;
+
+  checked_body(std::shared_ptr<http_body> from, check each)
+    : from_(std::move(from)), check_(std::move(each)) {}
+  void next(taker take) override {
+    from_->next([passes = check_, take = std::move(take)](expected<std::string, explained> piece) {
+      const auto passed = piece ? passes(*piece) : pack_result{};
+      passed ? take(std::move(piece)) : take(unexpected(passed.error()));
+    });
+  }
+  void allow(std::uint64_t bytes_max) override { from_->allow(bytes_max); }
+  std::optional<std::uint64_t> known_size() const override { return from_->known_size(); }
+
+private:
+  std::shared_ptr<http_body> from_;
+  check check_;
+};
+
+} // namespace
+
+std::optional<secret> secret_in(std::string_view start) {
+  start = start.substr(0, screened_bytes);
+  if (marks_data_directory(start))
+    return secret::data_directory;
+  constexpr std::size_t identity_max = 128; // bytes of a node's key file
+  if ((start.size() <= identity_max && key_pair::from_protobuf(as_bytes(start))) || has_key_as_text(start))
+    return secret::private_key;
+  return std::nullopt;
+}
+
+std::shared_ptr<http_body> unscreened(std::shared_ptr<http_body> content) {
+  return std::make_shared<checked_body>(std::move(content), [](std::string_view) { return pack_result{}; });
+}
+
+std::shared_ptr<http_body> screened(std::shared_ptr<http_body> content, const screen_options& with) {
+  if (dynamic_cast<const checked_body*>(content.get()) != nullptr)
+    return content;
+  if (with.pack) {
+    const auto screen = std::make_shared<pack_screen>(*with.pack, with.takes_hidden, with.takes_secrets);
+    return std::make_shared<checked_body>(std::move(content),
+                                          [screen](std::string_view piece) { return screen->add(piece); });
+  }
+  if (with.takes_secrets)
+    return unscreened(std::move(content));
+  const auto screen = std::make_shared<file_screen>();
+  return std::make_shared<checked_body>(std::move(content), [screen](std::string_view piece) {
+    const auto found = screen->add(piece);
+    return found ? refuse_secret("the file", *found) : pack_result{};
+  });
+}
+
+std::shared_ptr<http_body> screened_body(const http_request& asked, std::optional<store_kind> pack,
+                                         const http_reply& reply) {
+  const auto takes_secrets = switch_in(asked, "secrets", reply);
+  const auto takes_hidden = takes_secrets ? switch_in(asked, "hidden", reply) : std::nullopt;
+  if (!takes_hidden)
+    return nullptr;
+  return screened(asked.body ? asked.body : whole_body(""), {pack, *takes_hidden, *takes_secrets});
+}
+
+} // namespace troupe::folders

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What `troupe put` and `troupe publish` share.
+#pragma once
+
+#include "tools/cli/commands.hpp"
+
+namespace troupe::cli {
+
+struct content_options : file_options {
+  bool takes_hidden = false;
+  bool takes_secrets = false;
+  bool needs_entries = false; ///< A folder of which nothing is left is refused.
+};
+
+int run_put(const content_options& options);
+/// Like run_put(), but gives the address and the line for standard output to `print`.
+int put_and_await(const content_options& given,
+                  const std::function<void(const std::string& address, const std::string& line)>& print);
+
+} // namespace troupe::cli
