@@ -139,6 +139,7 @@ int main(int count, char** arguments) {
   if (number < 1 || number > 99 || !fs::is_directory(arguments[2]))
     return fail("give a number from 1 to 99, and a folder that exists");
   node_config config;
+  config.in_memory = true;
   config.listen = {"/ip4/127.0.0.1/tcp/" + std::to_string(node_ports + number)};
   if (number != 1)
     config.peers = {"127.0.0.1:" + std::to_string(node_ports + 1)};

@@ -14,6 +14,7 @@ using answer = expected<T, blocks::file_problem>;
 int main() {
   runtime shared;
   node_config config;
+  config.in_memory = true; // Set config.data instead to keep the files.
   const auto first = node::start(shared, {.config = config}).value();
   config.peers = {first->listen_addresses().front().text()};
   const auto second = node::start(shared, {.config = config}).value();

@@ -8,6 +8,7 @@
 
 struct bucket {
   static constexpr auto kind = "bucket";
+  static constexpr bool in_memory = true;
   using takes = troupe::messages<limits::TakeT>;
 
   static constexpr double capacity = 10;

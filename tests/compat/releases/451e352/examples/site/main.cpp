@@ -15,6 +15,7 @@ using answer = expected<T, folders::folder_problem>;
 int main() {
   runtime shared;
   node_config config;
+  config.in_memory = true; // Set config.data instead to keep the files.
   const auto publisher = node::start(shared, {.config = config}).value();
   config.peers = {publisher->listen_addresses().front().text()};
   const auto reader = node::start(shared, {.config = config}).value();
