@@ -220,11 +220,6 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
               : enter_store(kinds, **records, cluster, owner, links.context, with.flag("break_flows"));
   if (!identity)
     return unexpected(identity.error());
-  for (const auto& each : kinds)
-    if (!each.is_stored() && !simulated)
-      links.context.line(
-        log_level::info,
-        fmt::format("the kind {} has no member `state`, so nothing of it is stored", each.name));
   const auto shards = simulated ? simulated->shards : shard_count;
   const shard_options options{0,
                               shards,

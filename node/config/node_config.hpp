@@ -17,12 +17,13 @@ namespace troupe {
 struct node_config {
   // [node]
   std::vector<std::string> listen{"/ip4/127.0.0.1/tcp/0"}; ///< multiaddrs; port 0 = any free port
-  std::string data;                 ///< data directory; empty = new key, nothing stored
+  /// data directory; empty = PROGRAM-data with stored kinds, or else a new key and nothing stored
+  std::string data;
   std::string key = "identity.key"; ///< key file, relative to `data`, or absolute
   std::string network =
     "troupe"; ///< network id, 1 to 64 bytes; nodes of different networks refuse each other
   std::vector<std::string> peers; ///< ip:port or multiaddr; connected at start
-  /// host:port of the HTTP API; "auto" = 127.0.0.1:4080, or a free port if that is taken; "off" or "" = none
+  /// host:port of the HTTP API; "auto" = as in api_server::options; "off" or "" = none
   std::string api = "auto";
   std::string api_token;             ///< bearer token; required when `api` is not a loopback address
   std::string log = "info";          ///< trace, debug, info, warn, error, off

@@ -99,10 +99,6 @@ int run_paying(const std::string& command, file_options options, int (*run)(cons
 /// Adds the field `paid` to the result of a command that run_paying() runs, if it may have bought something.
 boost::json::object with_paid(const file_options& options, boost::json::object result);
 
-int run_put(const file_options& options);
-/// Like run_put(), but gives the address and the line for standard output to `print`.
-int put_and_await(const file_options& given,
-                  const std::function<void(const std::string& address, const std::string& line)>& print);
 int run_get(const file_options& options);
 int run_ls(const file_options& options);
 int run_stat(const file_options& options);
