@@ -98,7 +98,7 @@ expected<node_config, explained> config_of(const worker::options& with, const st
     from.variables = environment_variables();
   else // A whole node has no API, and would refuse settings whose counterparts are in variables.
     for (const auto* key :
-         {"node.api_read_token", "node.api_call_token", "node.api_certificate", "node.api_key"})
+         {"node.api", "node.api_read_token", "node.api_call_token", "node.api_certificate", "node.api_key"})
       from.flags.insert(from.flags.end(), {key, std::string{}});
   auto loaded = load_config(from);
   if (!loaded)

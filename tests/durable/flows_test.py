@@ -103,8 +103,17 @@ class Http(Shop):
         expect(self.node.get("order/ada")["flows"], 50)
         self.assertIn("flows 50", run(self.program, "durable", "check", "--data", self.folder / "data"))
         self.node.call("order/ada/Approve")
-        eventually(lambda: [self.node.get(location) for location in locations])
-        expect(self.node.get("order/ada")["state"]["charged"], 50)
+        eventually(lambda: expect([self.node.request("GET", each)[0] for each in locations], [200] + [409] * 49))
+        expect(self.node.get("order/ada")["state"]["charged"], 1)
+        expect_taken(self.node, 1)
+
+    def test_an_approval_lets_one_purchase_through(self):
+        finish(self.node, begin(self.node, "ada"))
+        for _ in range(2):
+            self.assert_error(self.node.post("order/ada/Buy", BUY), 409, "has had its purchase")
+            self.node.call("order/ada/Approve")
+        expect(self.node.get("order/ada")["state"]["charged"], 1)
+        expect_taken(self.node, 1)
 
     def test_a_slow_flow_gives_its_address_and_a_repeat_joins_it(self):
         once = {"Idempotency-Key": "k"}

@@ -128,7 +128,7 @@ class Work(Operated):
         self.durable("resume", "counter")
         eventually(lambda: self.assertIn("removed", (self.state("ada") or {}).get("refusal", "")))
 
-    def test_a_task_that_kills_the_process_becomes_a_dead_letter(self):
+    def test_a_task_that_kills_the_process_waits(self):
         with contextlib.suppress(ConnectionError, http.client.HTTPException):
             self.node.call("counter/ada/StartKill")
         expect(self.node.process.wait(PATIENCE_S), -signal.SIGKILL)
@@ -136,7 +136,8 @@ class Work(Operated):
             started = self.attempt("node", "--no-repl", "--data", self.node.folder, "--api", "off")
             expect(started.returncode, -signal.SIGKILL)
         self.node = self.start()
-        self.node.wait_for_line("(Kill for counter ada is a dead letter)")
+        self.node.wait_for_line("(the task Kill of counter ada waits for)")
+        expect(self.node.dead_letters(), [])
 
 
 class Moves(Operated):

@@ -97,7 +97,7 @@ class Worker(DurableNode):
         self.program = program
         command = [*self.prefix, program, "cluster", "worker", "--folder", self.folder, "--name", self.name]
         flags = ["--store", self.store, *self.stop_delay, *self.flags]
-        environment = os.environ | {"TROUPE_NODE_API_TOKEN": TOKEN}
+        environment = os.environ | {"TROUPE_NODE_API_TOKEN": TOKEN, "TROUPE_NODE_API_BEHIND_PROXY": "true"}
         with self.log.open("a") as log:
             self.log_start = log.tell()
             self.process = subprocess.Popen(

@@ -13,6 +13,7 @@ from programs import fetch, join, run
 
 PRICE = ("--price", "2")
 PAYING = ("--max-price", "2")
+CREDIT_FOR_STRANGERS = "TROUPE_BLOCKS_STRANGERS=10"
 
 
 def put(node, data):
@@ -25,7 +26,7 @@ def debts(node):
 
 class Market(storage_nodes.WithNodes):
     def pair(self, *flags, settings=()):
-        self.seller = self.node("seller", *(flags or PRICE), settings=settings)
+        self.seller = self.node("seller", *(flags or PRICE), settings=[CREDIT_FOR_STRANGERS, *settings])
         self.buyer = self.node("buyer", peers=[self.seller])
 
     def expect_debt(self, amount):
@@ -129,7 +130,7 @@ class Refusals(Market):
 class Credit(Market):
     def test_each_buyer_has_its_own_credit_and_the_seller_limits_the_strangers(self):
         settings = ["TROUPE_BLOCKS_CREDIT=2000"]
-        friend = self.node("friend", *PRICE, settings=settings)
+        friend = self.node("friend", *PRICE, settings=[*settings, CREDIT_FOR_STRANGERS])
         self.pair(*PRICE, "--peer", friend.address, settings=[*settings, "TROUPE_BLOCKS_STRANGERS=2"])
         self.buy(1_000)
         more, copy = put(self.seller, b"more"), self.work / "more"

@@ -217,6 +217,8 @@ TEST_CASE("config: an API on a public address needs a token", "[unit][config]") 
   from.flags = {{"node.api", std::string{"0.0.0.0:80"}}};
   REQUIRE(first_problem(from).find("set node.api_token") != std::string::npos);
   from.flags.emplace_back("node.api_token", std::string{"secret"});
+  REQUIRE(first_problem(from).find("node.api_behind_proxy") != std::string::npos);
+  from.flags.emplace_back("node.api_behind_proxy", true);
   REQUIRE(load_config(from));
 }
 
