@@ -205,7 +205,11 @@ class Kubernetes(Case):
         self.addCleanup(self.server.kill)
         (secrets,) = re.findall(r"```sh\n(umask .*?)```", GUIDE, re.DOTALL)
         run("env", "-C", self.folder, f"PATH={self.folder}:{os.environ['PATH']}", "sh", "-ec", secrets)
+        (self.folder / "store.url").write_text(self.server.url)
+        (create,) = values(GUIDE, "(?=TROUPE_DURABLE_STORE=)")
+        run("env", "-C", self.folder, f"PATH={self.folder}:{os.environ['PATH']}", "sh", "-ec", create)
         (self.folder / "map").mkdir()
+        shutil.copy(self.folder / "store.id", self.folder / "map")
 
     def start_pod(self, number: int, store: str) -> Machine:
         name = f"{self.workers['metadata']['name']}-{number}"
@@ -253,8 +257,6 @@ class Kubernetes(Case):
         self.probe(first, "readiness", 503)
         expect(first.chat(public), len(pods) + 1)  # while the balancer has not noticed
 
-        (find_id,) = re.findall(r"kubectl logs rooms-0 \| (.*) > store.id", GUIDE)
-        (self.folder / "map/store.id").write_text(run("sh", "-c", find_id, typed=first.log.read_text()))
         self.server.sql("CREATE DATABASE empty")
         misled = self.start_pod(0, self.server.url.replace("/postgres?", "/empty?"))
         self.assertNotEqual(misled.process.wait(PATIENCE_S), 0)

@@ -95,8 +95,8 @@ spec:
             - {name: certificates, mountPath: /etc/rooms/cluster/certificates, readOnly: true}
             - {name: tls, mountPath: /etc/rooms/tls, readOnly: true}
       volumes:
-        - name: cluster # for store.id, which is only known after the first start
-          configMap: {name: rooms-cluster, optional: true}
+        - name: cluster # has store.id
+          configMap: {name: rooms-cluster}
         - name: certificates
           secret: {secretName: rooms-certificates, defaultMode: 0440}
         - name: tls
