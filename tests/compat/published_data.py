@@ -32,7 +32,8 @@ def write_folder(folder: Path) -> Path:
 
 
 def start(troupe: Path, folder: Path, ids: list[str], *flags: str, prefix: Sequence[str] = ()) -> Node:
-    return Node(troupe, folder, *flags, prefix=[*prefix, "env", "TROUPE_CHUNKS_INSURERS=" + ",".join(ids)])
+    settings = ["TROUPE_CHUNKS_INSURERS=" + ",".join(ids), "TROUPE_BLOCKS_STRANGERS=2048"]
+    return Node(troupe, folder, *flags, prefix=[*prefix, "env", *settings])
 
 
 def answers(node: Node, paths: list[str]) -> dict[str, Any]:
