@@ -58,17 +58,17 @@ def answers_of(node):
         return [listed, *(each for both in callers.map(of_actor, KEPT + DELETED) for each in both)]
 
 
-def outcome_of(bank, folder, url):
+def outcomes_of(bank, folder, url):
     try:
         node = DurableNode(bank, folder, "--store", url)
     except RuntimeError:
-        return "refused"
+        return ["refused starts"]
     with node:
         answers = answers_of(node)
         assert (node.process.poll() or 0) >= 0, f"the node has crashed: {node.log.read_text()[-2000:]}"
     wrong = [each for each in answers if each[1] not in (None, each[2])]
     assert not wrong, f"wrong answers: {wrong}"
-    return "some calls failed" if any(answer is None for _, answer, _ in answers) else "harmless"
+    return ["failed calls" if answer is None else "right answers" for _, answer, _ in answers]
 
 
 def used_bytes(file):
@@ -101,12 +101,12 @@ def main(bank, flips, seed):
                 file.write_bytes(content)
             server.start()
             try:
-                outcomes[outcome_of(bank, folder / "node", server.url)] += 1
+                outcomes.update(outcomes_of(bank, folder / "node", server.url))
             except AssertionError as failure:
                 sys.exit(f"seed {seed}, after {dict(outcomes)}, with {flipped}: {failure}")
             server.kill()
-    print(f"{flips} flipped bits in {outcomes.total()} starts: {dict(outcomes)}")
-    assert outcomes["refused"] < outcomes.total(), "no call was tried"
+    print(f"{flips} flipped bits: {dict(outcomes)}")
+    assert outcomes["right answers"] > 0, "no call was answered"
 
 
 if __name__ == "__main__":
