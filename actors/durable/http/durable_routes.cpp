@@ -255,7 +255,9 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
   if (!of->is_stored() && !wanted->idempotency_key.empty()) {
     // The shard would refuse the key, too. This field tells troupe.js to leave out a key of its own making.
     auto refused = rejection(400, key_in_memory_text);
-    refused.body.insert(refused.body.rfind('}'), R"(, "in_memory": true)");
+    auto fields = json::parse(refused.body).as_object();
+    fields["in_memory"] = true;
+    refused.body = json_of(fields).body;
     return reply(std::move(refused));
   }
   wanted->message.by = by;
