@@ -42,10 +42,12 @@ struct order {
     auto approval = flow.until("approval", [](const order& self) { return self.state.approved; });
     auto limit = flow.sleep(std::chrono::milliseconds{buy.approve_within_ms});
     try {
+      if (flow.version() >= 2) // A flow that version 1 took past this place has no such step.
+        flow.with("fix goods", fix_goods, buy.item, buy.count);
       co_await troupe::any(approval, limit);
       if (!approval.is_done())
         throw troupe::refused{"not approved"};
-      if (flow.version() >= 2) // A flow that version 1 took past this place has no such step.
+      if (flow.version() >= 2)
         flow.with("use approval", use_approval);
       // The charge has no time limit, so only the provider refuses it, and then the card was not charged.
       auto charge = flow.start(shop::ChargeT{.count = buy.count});
@@ -56,6 +58,14 @@ struct order {
       flow.send<stock>(buy.item, shop::ReleaseT{.count = buy.count});
       throw;
     }
+  }
+
+  // An approval may come after its purchase has ended. It must not cover other goods then.
+  static void fix_goods(order& self, troupe::turn&, const std::string& item, unsigned count) {
+    if (!self.state.item.empty() && (self.state.item != item || self.state.count != count))
+      throw troupe::refused{"this order is for other goods"};
+    self.state.item = item;
+    self.state.count = count;
   }
 
   // An order is approved for one purchase. Otherwise its buyer could go on buying with that approval.

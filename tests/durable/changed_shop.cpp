@@ -48,6 +48,7 @@ struct order {
     auto limit =
       flow.sleep(std::chrono::milliseconds{buy.approve_within_ms} * (is_release("patient") ? 2 : 1));
     try {
+      flow.with("fix goods", [](order&, troupe::turn&) {});
       co_await troupe::any(approval, limit);
       if (!approval.is_done())
         throw troupe::refused{"not approved"};
