@@ -68,9 +68,8 @@ void choose_folder(node::options& with) {
       !use_default_folder(with.config, with.kinds.empty() ? this_program().kinds : with.kinds))
     return;
   // Not to the log, which a program need not have.
-  std::cerr << fmt::format("{}: the data is in {} (set node.data for another folder)\n",
-                           program_invocation_short_name,
-                           std::filesystem::absolute(with.config.data).string());
+  std::cerr << fmt::format("{}: {} (set node.data for another folder)\n", program_invocation_short_name,
+                           describe_default_folder());
 }
 
 } // namespace

@@ -6,6 +6,7 @@
 #include "actors/runtime/state_interface.hpp"
 #include "actors/store/files/facade_interface.hpp"
 #include "actors/store/segments/open_values.hpp"
+#include "messages/codec/hex.hpp"
 
 #include <fmt/format.h>
 
@@ -30,7 +31,7 @@ boost::json::object download_state(const download::report& report) {
   std::size_t requested = 0;
   for (const auto& source : report.sources)
     requested += source.waiting;
-  return {{"cid", content_id{content::manifest, report.file}.text()},
+  return {{"announced_as", to_hex(announced_as(report.file))},
           {"stored", report.stored},
           {"sources", report.sources.size()},
           {"requested", requested}};

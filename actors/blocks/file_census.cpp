@@ -2,7 +2,8 @@
 #include "actors/blocks/file_census.hpp"
 
 #include "actors/runtime/state_list.hpp"
-#include "messages/codec/utf8.hpp"
+#include "messages/codec/blocks_codec.hpp"
+#include "messages/codec/hex.hpp"
 
 namespace troupe::blocks {
 
@@ -28,9 +29,12 @@ expected<boost::json::object, explained> file_census::take(library& files, time_
     else if (file.error() != blocks_errc::unknown_file)
       return unexpected(explained{describe(file.error())});
   add_list(state, "files", listed, [](const file_status& file) {
-    return boost::json::object{{"cid", file.id.text()},   {"name", mended_utf8(file.about.name)},
-                               {"size", file.about.size}, {"parts", file.parts_all()},
-                               {"stored", file.parts},    {"pinned", file.is_pinned}};
+    // Whoever knows the address can read the file, and other nodes get this state.
+    return boost::json::object{{"announced_as", to_hex(announced_as(file.id.hash))},
+                               {"size", file.about.size},
+                               {"parts", file.parts_all()},
+                               {"stored", file.parts},
+                               {"pinned", file.is_pinned}};
   });
   if (count_ > first_.size()) {
     const auto too_long = listed.size() - state.at("files").as_array().size();

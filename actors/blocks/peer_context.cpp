@@ -90,7 +90,7 @@ void peer_context::handle(const flat<wire::BlocksGet>& get, time_point) {
   const auto parts = ranges_in(get->parts());
   if (count_of(parts) > request_max)
     return effects_.push(punish{"requested too many parts at once", greedy_cost});
-  if (get->price() != price_) // a peer that names no price may know nothing of payments
+  if (get->price() != price_) // The small files of a folder are first requested without a price.
     return write(refusal_frame(file, parts, get->price() == 0 ? refusal::missing : refusal::unpaid, price_));
   // The small files of a folder are requested like this.
   const bool is_small = price_ == 0 && parts == part_ranges{{0, 1}} && !wanted_.contains(file);

@@ -55,13 +55,19 @@ open_store(const section_values& with, const std::vector<kind>& kinds, const ser
   const auto& url = with.text("store");
   if (url.empty() && state.directory == nullptr)
     return std::make_shared<memory_store>(links.context.clock);
-  // A node that switched to the database silently would seem to have lost all the actors in its folder.
-  if (std::error_code ignored;
-      !url.empty() && state.directory != nullptr &&
-      std::filesystem::exists(state.directory->path() / embedded_store_folder, ignored))
+  // A node that switched silently between its folder and a database would seem to have lost all its actors.
+  const auto has = [&](const auto& name) {
+    std::error_code ignored;
+    return state.directory != nullptr && std::filesystem::exists(state.directory->path() / name, ignored);
+  };
+  if (!url.empty() && has(embedded_store_folder))
     return unexpected(
       explained{"the data directory has durable actors of its own (copy them to the database with "
                 "`durable copy`, and then move its folder `durable` away)"});
+  if (url.empty() && !has(embedded_store_folder) && has(store_expectation::file_name))
+    return unexpected(
+      explained{"the actors of this data directory are in PostgreSQL (give its --store again, "
+                "or delete the file store.id to begin anew in the folder)"});
   const auto warn = [context = links.context](const std::string& line) {
     context.line(log_level::warn, line);
   };

@@ -314,7 +314,7 @@ private:
     return kept->table;
   }
 
-  /// The release 0.3.0 did not record which fields are deprecated. Its programs must keep running, so if the
+  /// The release 0.3.0 did not record which fields are deprecated. Its stores must open, so if the
   /// version is the same and no `migrate` reads the field, the field counts as deprecated all along.
   bool is_deprecated_since_0_3(const std::string& path) const {
     return before_.fields.contains(path) && note_in(before_, path) == nullptr &&

@@ -17,6 +17,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -122,6 +123,7 @@ expected<key_pair, explained> make(const fs::path& path, condition found,
   auto key = read_or_make_key(path, wanted);
   if (!key)
     return key;
+  std::ofstream{path / ".gitignore"} << "*\n"; // `git add` in a project around it would publish the key
   const auto promises = path / "promises";
   if (::mkdir(promises.c_str(), 0700) != 0 && errno != EEXIST)
     return failed_at(path, "promises/ cannot be made", errno);

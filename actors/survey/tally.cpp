@@ -35,7 +35,7 @@ std::string finding::why() const {
   case outcome::busy:
     return "it gets too many questions (try again in a second)";
   case outcome::outdated:
-    return "it runs an older version of troupe";
+    return "it takes no part in snapshots and traces";
   case outcome::surplus:
     return fmt::format("only {} nodes are asked, so more may be missing", nodes_max);
   case outcome::silent:

@@ -46,6 +46,8 @@ expected<std::filesystem::path, explained> write_dump_file(const std::filesystem
   const auto path = folder / dump_file_name(unix_ms);
   errno = 0;
   std::ofstream file{path, std::ios::binary};
+  if (file) // A trace names the keys of actors.
+    std::filesystem::permissions(path, std::filesystem::perms{0600}, failed);
   file.write(content.data(), static_cast<std::streamsize>(content.size()));
   file.close();
   if (!file) {

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <iostream>
 #include <mutex>
+#include <set>
 
 using namespace troupe;
 namespace fs = std::filesystem;
@@ -17,6 +18,7 @@ namespace fs = std::filesystem;
 constexpr int http_ports = 8200; // process 1 has 8201 and 9201
 constexpr int node_ports = 9200;
 constexpr std::size_t names_max = 10'000;
+constexpr int retractions = 10; // A topic may lose messages, so the end of a file is told several times.
 const std::string topic = "file_drop";
 
 /// The addresses of all shared files by name. If two have the same name, the one that was told last counts.
@@ -26,6 +28,11 @@ public:
     const std::lock_guard hold{guard_};
     if (files_.size() < names_max || files_.contains(name))
       files_.insert_or_assign(name, file);
+  }
+  void remove(const std::string& name, const blocks::content_id& file) {
+    const std::lock_guard hold{guard_};
+    if (const auto known = files_.find(name); known != files_.end() && known->second == file)
+      files_.erase(known);
   }
   std::string list() const {
     const std::lock_guard hold{guard_};
@@ -84,26 +91,52 @@ public:
   /// later hear of them, too.
   void look() {
     std::error_code failed;
+    std::set<std::string> present;
     for (const auto& entry : fs::directory_iterator{folder_, failed}) {
       const auto name = entry.path().filename().string();
       const auto changed = entry.last_write_time(failed);
-      if (!entry.is_regular_file(failed) || folders::is_hidden(name)) // such as .env
+      // A link may lead to any file of this user, and a hidden file may be a secret such as .env.
+      if (!fs::is_regular_file(entry.symlink_status(failed)) || folders::is_hidden(name))
         continue;
+      present.insert(name);
       auto& known = mine_[name];
-      if (std::exchange(known.changed, changed) != changed)
+      if (std::exchange(known.changed, changed) != changed) {
+        withdraw(name, known);
         known.file = put(entry.path(), name);
+      }
+      known.retractions_left = retractions;
       if (!known.file)
         continue;
       all_->add(name, *known.file);
       topics_.publish(topic, as_bytes(known.file->text() + " " + name));
     }
+    for (auto& [name, known] : mine_)
+      if (!present.contains(name)) {
+        withdraw(name, known);
+        known.changed = {};
+        --known.retractions_left;
+        if (known.file)
+          topics_.publish(topic, as_bytes("-" + known.file->text() + " " + name));
+      }
+    std::erase_if(mine_, [](const auto& each) { return each.second.retractions_left == 0; });
   }
 
 private:
   struct shared_file {
     fs::file_time_type changed{};
     std::optional<blocks::content_id> file{};
+    int retractions_left = 0;
   };
+
+  /// Stops serving a content that the folder no longer has. Those who have downloaded it keep their copies.
+  void withdraw(const std::string& name, const shared_file& old) const {
+    if (!old.file)
+      return;
+    all_->remove(name, *old.file);
+    // This only fails if the file is gone already, or the node stops.
+    (void)ask<expected<std::monostate, blocks::file_problem>>(
+      [&](auto done) { store_.remove(*old.file, done); });
+  }
 
   std::optional<blocks::content_id> put(const fs::path& from, const std::string& name) const {
     const auto file = ask<expected<blocks::content_id, blocks::file_problem>>(
@@ -120,12 +153,16 @@ private:
   std::map<std::string, shared_file> mine_;
 };
 
-/// A message of another process: the address of a file, and its name.
+/// A message of another process: the address of a file, and its name. A minus before them ends its sharing.
 void hear(std::string_view told, directory& all) {
+  const bool is_gone = told.starts_with('-');
+  told.remove_prefix(is_gone ? 1 : 0);
   const auto space = std::min(told.find(' '), told.size());
   const auto file = blocks::parse_content_id(told.substr(0, space));
   const std::string name{told.substr(std::min(space + 1, told.size()))};
-  if (file && !name.empty() && name == printable(name)) // no line break, for example
+  if (file && is_gone)
+    all.remove(name, *file);
+  else if (file && !name.empty() && name == printable(name)) // no line break, for example
     all.add(name, *file);
 }
 

@@ -160,7 +160,8 @@ http_handler traced(const node_context& by, http_handler serve, std::shared_ptr<
     if (given.empty() &&
         (asked.method == "GET" || asked.method == "HEAD" || (budget && !budget->take(by.clock->now()))))
       return serve(asked, reply);
-    const auto name = (asked.method + " " + asked.path).substr(0, 128);
+    // Other nodes may look at traces, and whoever knows the address of a file can read that file.
+    const auto name = (asked.method + " " + asked.path.substr(0, asked.path.find("/zDv"))).substr(0, 128);
     const trace_step step{by, name, read_traceparent(given)};
     if (auto* span = current_trace().span)
       span->what = trace_span::kind::server;
@@ -261,13 +262,13 @@ void take_settings(api_server::options& with, const node_config& config) {
     std::tie(with.certificate, with.key) = std::tie(config.api_certificate, config.api_key);
 }
 
-/// Lets another worker of the cluster see that this one has the port.
-void name_cluster(std::vector<guarded_route>& routes, const std::string& cluster) {
+/// Lets commands, and the other workers of a cluster, see who has the port.
+void name_on_probe(std::vector<guarded_route>& routes, const http_fields::value_type& header) {
   auto& serve =
     std::ranges::find(routes, "/livez", [](const auto& each) { return each.route.path; })->route.serve;
-  serve = [serve, cluster](const http_request& asked, const http_reply& reply) {
-    serve(asked, [reply, cluster](http_response answer) {
-      answer.headers.emplace_back(cluster_header, cluster);
+  serve = [serve, header](const http_request& asked, const http_reply& reply) {
+    serve(asked, [reply, header](http_response answer) {
+      answer.headers.push_back(header);
       reply(std::move(answer));
     });
   };
@@ -275,7 +276,8 @@ void name_cluster(std::vector<guarded_route>& routes, const std::string& cluster
 
 /// Commands go to the usual port. If a node with actors moved away from it, they would change another store.
 expected<void, explained> may_leave_usual_port(const node& host, const std::string& cluster) {
-  if (durable::kinds_running_on(host).empty() || (!cluster.empty() && is_usual_port_with(cluster)))
+  if (durable::kinds_running_on(host).empty() ||
+      (!cluster.empty() && usual_port_says({cluster_header, cluster}).value_or(false)))
     return {};
   return unexpected(explained{fmt::format(
     "another process has {}, where commands would look for these actors (stop that process, or give this "
@@ -287,8 +289,9 @@ expected<void, explained> may_leave_usual_port(const node& host, const std::stri
 std::vector<guarded_route> collect_routes(const node_sources& sources, node& host,
                                           api_server::options& with) {
   auto routes = node_routes(sources);
+  name_on_probe(routes, {folder_header, current_folder_id()});
   if (!with.cluster.empty())
-    name_cluster(routes, with.cluster);
+    name_on_probe(routes, {cluster_header, with.cluster});
   for (const auto& one : host.services())
     for (auto each : one.parts.routes) {
       each.path = fmt::format("/api/v1/{}{}", one.name, each.path);

@@ -17,6 +17,7 @@
 #include <array>
 #include <cctype>
 #include <cerrno>
+#include <fstream>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -56,6 +57,8 @@ expected<void, explained> make_new(const fs::path& folder, std::size_t nodes) {
     fs::create_directories(folder / "nodes", failed);
   if (failed)
     return unexpected(explained{fmt::format("{} cannot be created: {}", folder.string(), failed.message())});
+  // `git add` in a project around the folder would publish these keys.
+  std::ofstream{certificates / ".gitignore"} << "*\n";
   std::array<std::uint8_t, 8> random{};
   fill_from_system(random);
   const auto begun = transport::tls::cluster_credentials::load(certificates, "authority", {});

@@ -97,9 +97,9 @@ expected<node_config, explained> config_of(const worker::options& with, const st
   if (name.empty())
     from.variables = environment_variables();
   else // A whole node has no API, and would refuse settings whose counterparts are in variables.
-    for (const auto* key :
+    for (const std::string key :
          {"node.api", "node.api_read_token", "node.api_call_token", "node.api_certificate", "node.api_key"})
-      from.flags.insert(from.flags.end(), {key, std::string{}});
+      from.flags.insert(from.flags.end(), {key, std::string{key == "node.api" ? "off" : ""}});
   auto loaded = load_config(from);
   if (!loaded)
     return unexpected(loaded.error().front());
@@ -330,13 +330,14 @@ expected<std::unique_ptr<worker>, explained> worker::start(runtime& on, options 
       return unexpected(port.error());
     parts.port = *std::move(port);
   }
-  if (with.api != "off") {
+  if (with.api != "off" && (with.api != "auto" || parts.api_settings.address != "off")) {
     const auto answer_probe = [&parts] {
       parts.watched_until = std::chrono::steady_clock::now() + std::chrono::minutes{1};
       return parts.is_ready() && (!parts.port || parts.port->is_ready());
     };
     auto serving = parts.api_settings;
-    serving.address = with.api;
+    if (with.api != "auto") // Otherwise node.api counts.
+      serving.address = with.api;
     serving.routes = cluster_routes(parts.own->links().caller, parts.news->worker);
     serving.ready = answer_probe;
     serving.front_page = cluster_page_path;

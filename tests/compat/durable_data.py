@@ -311,12 +311,24 @@ def use_shop(node: DurableNode, _: dict[str, Any]) -> None:
 USES = {"bank": use_bank, "orders": use_orders, "rate_limiter": use_rate_limiter, "rooms": use_rooms, "shop": use_shop}
 
 
+def check_clone_migrates_nothing(program: Path, store: Store) -> None:
+    """A migration would lock out the release that has written the store."""
+    version = ("psql", "--no-psqlrc", "-Atc", "SELECT greatest(version, 2) FROM troupe_format", store.url)
+    before = run(*version)  # The format 1 becomes 2 at once, which locks nobody out.
+    clone = [program, "durable", "copy", "--keep-source", store.url, f"{store.folder}-clone"]
+    done = subprocess.run(clone, capture_output=True, text=True, check=False)
+    assert done.returncode == 0 or "durable migrate" in done.stderr, done.stderr
+    expect(run(*version), before)
+
+
 def check_store(troupe: Path, program: Path, store: Store, recorded: dict[str, Any]) -> None:
     def has_all(node: DurableNode, wanted: dict[str, Any]) -> None:
         found = contents(node)
         expect(list(found["actors"]), list(wanted["actors"]))
         expect_fields(found, wanted, store.name)
 
+    if store.url:
+        check_clone_migrates_nothing(program, store)
     if store.is_cluster:
         renew_if_outdated(program, store.folder)
     with store.opened(program) as node:

@@ -84,7 +84,9 @@ class Storing(Defaults):
         expect(self.command(*DEPOSIT)[0], 0)
         node.kill()
         node.wait()
-        self.node()
+        self.assertNotIn("new folder", self.node().said)
+        run("git", "init", "-q", self.folder)
+        expect(run("git", "-C", self.folder, "status", "--porcelain"), "")
         expect(self.total(), 50)
 
     def test_memory_has_to_be_asked_for(self) -> None:
@@ -118,6 +120,26 @@ class RightNode(Defaults):
         expect((self.total(), self.total("--api", "127.0.0.1:4080"), self.total(TROUPE_NODE_API="0.0.0.0:4080")), (50, 0, 0))
         expect(self.command("cluster", "down")[0], 0)
         expect(self.total(), 0)
+
+    def test_commands_beside_a_store_refuse_the_node_of_another_folder(self) -> None:
+        self.node()
+        self.folder /= "other"
+        self.folder.mkdir()
+        expect(self.total(), 0)
+        self.node(*ANY_PORT)
+        self.refused(self.command(*DEPOSIT), "started in another folder")
+        expect(self.total("--api", "127.0.0.1:4080"), 0)
+
+    def test_a_cluster_follows_its_settings(self) -> None:
+        expect(self.command("cluster", "init")[0], 0)
+        self.addCleanup(self.command, "cluster", "down")
+        settings = self.folder / "cluster/node.toml"
+        settings.write_text('[durable]\nstore = "postgresql://127.0.0.1/bank?nonsense=1"\n')
+        self.refused(self.command("cluster", "up", "--workers", "1"), "nonsense")
+        settings.write_text('[node]\napi = "127.0.0.1:4090"\n')
+        expect(self.command("cluster", "up", "--workers", "1")[0], 0)
+        expect(self.total("--api", "127.0.0.1:4090"), 0)
+        expect((self.folder / "cluster/worker-1.log").stat().st_mode & 0o077, 0)
 
     def test_a_worker_only_leaves_the_port_to_its_own_cluster(self) -> None:
         worker = ("cluster", "worker", "--store", "embedded", "--stop-delay", "0", "--name")

@@ -107,6 +107,15 @@ class Http(Shop):
         expect(self.node.get("order/ada")["state"]["charged"], 1)
         expect_taken(self.node, 1)
 
+    def test_a_late_approval_covers_no_other_goods(self):
+        self.node.call("stock/gold/Restock", {"count": 1})
+        self.assert_error(self.node.post("order/ada/Buy", BUY | {"approve_within_ms": 1}), 409, "not approved")
+        self.node.call("order/ada/Approve")
+        for other in ({"item": "gold"}, {"count": 2}):
+            self.assert_error(self.node.post("order/ada/Buy", BUY | other), 409, "other goods")
+        self.assertTrue(self.node.call("order/ada/Buy", BUY)["id"])
+        expect_taken(self.node, 1)
+
     def test_an_approval_lets_one_purchase_through(self):
         finish(self.node, begin(self.node, "ada"))
         for _ in range(2):

@@ -83,6 +83,7 @@ class Postgres(Case):
         self.assertIn("moved already", self.complaint(*copy[:-1], self.folder / "second"))
         self.assertIn("were moved", self.complaint("durable", "pause", "account", "--data", self.embedded.folder))
         self.assertIn("were moved", self.complaint("node", "--api", "off", "--data", self.embedded.folder))
+        self.assertIn("were moved", self.complaint("durable", "backup", self.folder / "stale", "--data", self.embedded.folder))
         both = ("node", "--api", "off", "--data", self.embedded.folder, "--store", self.url)
         self.assertIn("move its folder `durable` away", self.complaint(*both))
 
@@ -92,6 +93,7 @@ class Postgres(Case):
         back = ("durable", "copy", self.url, self.folder / "back")
         self.assertIn("another process uses it", self.complaint(*back))
         node.stop()
+        self.assertIn("give its --store again", self.complaint("node", "--api", "off", "--data", node.folder))
         run(self.program, "durable", "copy", "--keep-source", self.url, self.folder / "clone")
         expect(self.start("clone").totals(), {"ada": 3, "bob": 3})
         run(self.program, *back)

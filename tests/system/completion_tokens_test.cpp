@@ -42,7 +42,11 @@ struct founder {
   founder() { REQUIRE(result_of(group.trust(self->self(), use_future))); }
 
   runtime threads{2};
-  std::unique_ptr<node> self = node::start(threads, {.config = {.in_memory = true}}).value();
+  std::unique_ptr<node> self = [this] {
+    node::options with;
+    with.config.in_memory = true;
+    return node::start(threads, with).value();
+  }();
   agreement::group group{*self};
 };
 

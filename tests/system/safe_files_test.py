@@ -62,6 +62,15 @@ class Secrets(storage_nodes.WithNodes):
             expect(content(node, output(node, "put", "--secrets", *store, typed=KEY)), KEY)
             expect(content(node, output(node, "put", source, "--secrets", *store) + "/tls/server.txt"), KEY)
 
+    def test_web_keys_and_feeds_are_screened(self):
+        node = self.node("node")
+        public = {"kty": "OKP", "crv": "Ed25519", "x": 43 * "A"}
+        for private in (public | {"d": 21 * "A-"}, {"keys": [{"k": 43 * "_", "kty": "oct"}]}):
+            self.assertIn(b"has a private key", command(node, "put", typed=json.dumps(private).encode(), code=1).stderr)
+        self.assertIn(b"has a private key", command(node, "feed", "put", "news", typed=KEY, code=1).stderr)
+        self.expect_nothing_stored(node)
+        output(node, "put", typed=json.dumps(public).encode())
+
     def test_the_api_refuses_them_too(self):
         node = self.node("node")
         with_key, with_hidden = b"file %d - a\n%bend\n" % (len(KEY), KEY), b"file 1 - .env\naend\n"

@@ -118,7 +118,8 @@ class States(Network):
             self.assertIn(topic, there["pubsub"]["topics"])
             expect(set(there["broadcast"]["members"]), set(names))
             expect([peer["node"] for peer in there["overlay"]["peers"]], names[1:])
-            expect([(file["cid"], file["size"]) for file in there["blocks"]["files"]], [(cid, 20_000)])
+            expect([file["size"] for file in there["blocks"]["files"]], [20_000])
+            self.assertNotIn(cid, str(there))
             expect(there["chunks"]["pinned"], [{"address": root, "complete": True}])
             expect(here["chunks"]["chunks"], 6)
             expect(here["chunks"]["peers"], [{"node": names[0], "cursors": there["chunks"]["newest"]}])
@@ -136,8 +137,11 @@ class States(Network):
         relay.wait_for_limit()
         reader.process.stdin.write(f"echo {holder.id} hello\n")
         state = states(take(reader))[reader.id]
-        expect([download["cid"] for download in state["blocks"]["downloads"]], [cid])
+        expect((len(state["blocks"]["downloads"]), cid in str(state)), (1, False))
         expect(state["echo"], {"open_requests": 1})
+
+    def test_the_command_prints_a_summary(self):
+        self.assertIn("consistent, 1 participant,", run(TROUPE, "snapshot", "--api", self.launch("node").api))
 
     def test_a_long_list_is_cut(self):
         node = self.launch("node")

@@ -134,9 +134,10 @@ expected<std::vector<std::string>, explained> cluster_line::find_addresses() con
     return std::vector{options_.join};
   std::vector<std::string> all;
   if (!options_.store.empty() && options_.store != cluster::embedded_store) {
-    const auto store = durable::open_postgres_store(
-      options_.store, std::make_shared<machine_clock>(), [](const std::string&) {},
-      {.if_empty = "no worker has used it", .accepts_loss = true});
+    const auto store =
+      durable::open_postgres_store(options_.store, std::make_shared<machine_clock>(),
+                                   [](const std::string& line) { complain("cluster: " + line); },
+                                   {.if_empty = "no worker has used it", .accepts_loss = true});
     if (!store)
       return unexpected(store.error());
     for (const auto& each : durable::read_plan(**store).value_or(durable::cluster_plan{}).members)

@@ -140,14 +140,19 @@ expected<void, explained> start_with_controller(const cluster_options& options,
   return ready;
 }
 
-/// The workers share their public port. So they would also share it with another cluster, which would get
-/// some of their calls.
-expected<void, explained> check_public_port_is_free(const cluster_options& options) {
+/// Returns the settings that the workers will have. They report mistakes in those themselves.
+auto settings_of_workers(const cluster_options& options) {
   config_sources from;
   if (const auto file = fs::path{options.folder} / "node.toml"; fs::exists(file))
     from.file = file.string();
   from.variables = environment_variables();
-  const auto loaded = load_config(from); // The workers report mistakes in the settings.
+  return load_config(from);
+}
+
+/// The workers share their public port. So they would also share it with another cluster, which would get
+/// some of their calls.
+expected<void, explained> check_public_port_is_free(const cluster_options& options) {
+  const auto loaded = settings_of_workers(options);
   const auto port = loaded ? public_settings_in(loaded->config, services()) : std::nullopt;
   const auto at = transport::parse_http_address(port && !port->shares_port ? port->listen : "");
   if (!at)
@@ -266,6 +271,9 @@ std::set<std::string> wait_for_ends(const cluster_options& options, const json::
 
 int run_cluster_up(const cluster_options& given) {
   auto options = given;
+  if (const auto loaded = settings_of_workers(options);
+      loaded && options.store.empty() && loaded->config.services.contains("durable.store"))
+    options.store = std::get<std::string>(loaded->config.services.at("durable.store"));
   const auto earlier = read_worker_files(options);
   if (options.store.empty() && std::ranges::any_of(earlier, [](const auto& each) {
         return text_in(each, "store") != cluster::embedded_store;

@@ -66,8 +66,13 @@ expected<std::shared_ptr<durable::actor_store>, explained> open_new_database(con
 expected<opened_actor_store, explained> open_actor_store(const std::string& place, bool must_exist) {
   transport::raise_descriptor_limit(); // A store keeps all its files open.
   const auto warn = [](const std::string& line) { complain("durable: " + line); };
+  // An existing database is not migrated, as that would lock its release out even if the command then fails.
+  if (is_store_url(place) && must_exist)
+    return open_database(place, true).map([](auto records) {
+      return opened_actor_store{std::nullopt, std::move(records)};
+    });
   if (is_store_url(place))
-    return (must_exist ? open_database(place, true) : open_new_database(place)).and_then([](auto records) {
+    return open_new_database(place).and_then([](auto records) {
       return durable::migrate_postgres_store(*records).map(
         [&] { return opened_actor_store{std::nullopt, records}; });
     });
@@ -89,6 +94,18 @@ expected<opened_actor_store, explained> open_actor_store(const std::string& plac
 /// Fails for an unfinished copy, and for the source of a move, where a change would have no effect.
 expected<void, explained> require_serving(durable::actor_store& records) {
   return durable::fit_kinds({}, records).map_error([](const auto& why) { return explained{why.text}; });
+}
+
+/// A backup of such a store would succeed night after night, while the actors change elsewhere.
+expected<void, explained> require_not_copied(const std::filesystem::path& folder) {
+  const std::string key{durable::unfinished_copy_key};
+  const std::array marker{durable::shard_range{durable::catalog_shard, {key, key + '\0', SIZE_MAX}}};
+  const auto pages =
+    durable::view_embedded_store(folder).and_then([&](auto view) { return view->scan(marker); });
+  // The backup itself says best what is wrong with a store that cannot be read.
+  if (!pages || pages->front().records.empty())
+    return {};
+  return unexpected(explained{durable::objection_to_copied(pages->front().records.front().second)});
 }
 
 std::string lease_owner(const char* command) {
@@ -221,8 +238,9 @@ int run_durable_backup(const durable_options& options) {
   transport::raise_descriptor_limit();
   const auto folder = std::filesystem::path{options.data} / durable::embedded_store_folder;
   progress_line progress{options.json ? "" : "durable backup", 0};
-  const auto copied =
-    durable::copy_embedded_store(folder, options.copy, [&](std::size_t size) { progress.add(size); });
+  const auto copied = require_not_copied(folder).and_then([&] {
+    return durable::copy_embedded_store(folder, options.copy, [&](std::size_t size) { progress.add(size); });
+  });
   progress.end();
   if (!copied)
     return fail("durable backup", copied.error().text);

@@ -121,6 +121,7 @@ expected<void, explained> start_node(const localnet_options& options_of, std::ve
   if (!peer.empty())
     command.insert(command.end(), {"--peer", peer});
   process_options options;
+  options.environment["TROUPE_NODE_API"] = "auto"; // The user's variable names one node.
   options.environment["TROUPE_NODE_KEY"] = (folder / (one.name + ".key")).string();
   options.environment["TROUPE_BROADCAST_MEMBERS"] = (folder / "members").string();
   one.process = start_in_background(command, options, log.string());

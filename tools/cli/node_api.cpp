@@ -8,6 +8,7 @@
 #include "messages/codec/utf8.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "node/api/usual_port.hpp"
+#include "node/config/default_folder.hpp"
 #include "node/program.hpp"
 #include "tools/cli/cluster_api.hpp"
 #include "tools/cli/commands.hpp"
@@ -26,10 +27,25 @@ namespace {
 
 namespace json = boost::json;
 
+expected<std::string, explained> find_api() {
+  if (this_program().kinds.empty())
+    return usual_api_address.text();
+  if (auto url = api_of_cluster({}))
+    return *std::move(url);
+  // Whoever has a store in this folder does not mean that of a node which was started in another one.
+  std::error_code ignored;
+  for (const std::filesystem::path own : {default_folder(), cluster_options{}.folder + "/cluster.json"})
+    if (std::filesystem::exists(own, ignored) &&
+        usual_port_says({folder_header, current_folder_id()}) == false)
+      return unexpected(explained{fmt::format(
+        "this folder has {}, but the process at {} was started in another folder (name the node with --api)",
+        own.begin()->string(), usual_api_address.text())});
+  return usual_api_address.text();
+}
+
 /// The answer stays the same for the whole command, so that all its requests reach one node.
-const std::string& automatic_api() {
-  static const auto found =
-    (this_program().kinds.empty() ? std::nullopt : api_of_cluster({})).value_or(usual_api_address.text());
+const expected<std::string, explained>& automatic_api() {
+  static const auto found = find_api();
   return found;
 }
 
@@ -43,7 +59,9 @@ std::string dialled_host(const std::string& host) {
 expected<transport::http_address, explained> api_address_of(const api_options& options) {
   constexpr std::string_view secure = "https://";
   const auto given = typed::lower_case(typed::trimmed(options.api));
-  const auto& url = given == "auto" ? automatic_api() : options.api;
+  if (given == "auto" && !automatic_api())
+    return unexpected(automatic_api().error());
+  const auto& url = given == "auto" ? *automatic_api() : options.api;
   const bool may_be_plain = typed::lower_case(typed::trimmed(url)).starts_with("http://");
   auto text = typed::canonical_host_port(url);
   const bool is_tls = text.starts_with(secure);

@@ -137,6 +137,9 @@ void say_addresses(const std::vector<multiaddr>& addresses, const node_config& c
   for (const auto& address : addresses)
     out.say(fmt::format("[P2P] listening on {}", address.text()));
   const bool has_key = !config.key.empty() && config.key != node_config{}.key;
+  if (const auto store = config.services.find("durable.store");
+      store != config.services.end() && store->second != setting_value{std::string{}})
+    return;
   if (config.data.empty() && addresses.empty())
     out.say("no --data directory: nothing is stored");
   else if (config.data.empty())
@@ -250,8 +253,7 @@ int run_node(const config_options& options) {
   if (!loaded)
     return refuse(loaded.error());
   if (loaded->origins.at("node.data") == default_folder_origin)
-    complain(fmt::format("the data is in {} (--data names another folder, and --in-memory stores nothing)",
-                         std::filesystem::absolute(loaded->config.data).string()));
+    complain(describe_default_folder() + " (--data names another folder, and --in-memory stores nothing)");
   keep_freed_memory();
   const auto code = run(options, loaded->config);
   if (code)

@@ -20,7 +20,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr auto durable_snapshot_path = "/durable/_snapshot";
-constexpr std::chrono::minutes snapshot_silence_max{2};
+constexpr std::chrono::minutes snapshot_silence_max{2}; // a large store may take long to answer
 constexpr std::chrono::seconds worker_probe_max{2};
 
 void print_snapshot_totals(const json::array& totals) {
@@ -58,8 +58,9 @@ void print_snapshot_summary(const json::object& snapshot) {
     std::cout << "left out: " << name << (name.empty() ? "" : ": ") << text_in(part.as_object(), "why")
               << '\n';
   }
-  if (const auto totals = snapshot.at("totals").as_array(); !totals.empty())
-    print_snapshot_totals(totals);
+  // Only a snapshot of durable actors has totals.
+  if (const auto* const totals = snapshot.if_contains("totals"); totals && !totals->as_array().empty())
+    print_snapshot_totals(totals->as_array());
 }
 
 struct snapshot_failure : explained {

@@ -50,6 +50,8 @@ expected<std::unique_ptr<api_server>, explained> serve_api(runtime& shared, std:
   auto with = api_server::options_of(loaded->config);
   with.address = address;
   with.routes = std::move(routes);
+  with.cannot_store =
+    "this is a testbed, which keeps no files (give them to a node that has a data directory)";
   return api_server::start(shared, std::move(peers), std::move(with));
 }
 

@@ -42,7 +42,7 @@ background_process this_process() {
 
 background_process start_in_background(const std::vector<std::string>& arguments,
                                        const process_options& options, const std::string& log) {
-  const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+  const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   const int in = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   background_process made;
   if (out >= 0 && in >= 0) {

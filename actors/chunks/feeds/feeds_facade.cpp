@@ -190,6 +190,10 @@ void feeds::put(std::string_view topic, std::string content, answer<feed_update>
     return done(unexpected(chunk_problem{
       413, fmt::format("an update has at most {} bytes (put a file, and its address into the feed)",
                        update_content_max)}));
+  if (folders::secret_in(content) == folders::secret::private_key)
+    return done(unexpected(chunk_problem{
+      400, "the update has a private key, and would become public (to publish it all the same, put it as a "
+           "file with --secrets, and its address into the feed)"}));
   feed_update update{std::bit_cast<digest>(key_of(service_->links.self)), sha256(as_bytes(topic))};
   update.content = std::move(content);
   post(service_->feeds, publish_update{std::move(update), {service_->links.caller, done}});

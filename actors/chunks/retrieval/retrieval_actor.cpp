@@ -56,7 +56,7 @@ fetch_inside::behavior_type fetch_actor(self_ptr<fetch_inside, fetch_state> self
         return;
       const auto chunk = bytes_in(answer.message->data());
       const bool is_found = checked_address(chunk) == core.own().chunk;
-      // Old peers accept spans of 2^56 bytes and more. Drop such a chunk without a penalty.
+      // An old store may still have chunks with spans of 2^56 bytes and more. Drop them without a penalty.
       if (is_found || chunk.empty() || (checked_span(chunk) && address_of_chunk(chunk) == core.own().chunk))
         return core.feed_from(
           answer.peer,

@@ -130,7 +130,7 @@ attempt_ended read_answer(const wire::WorkerAnswer& answer) {
     return ended;
   if (answer.error() == 0)
     ended.outcome = GetString(answer.body());
-  else if (code > call_errc::running) // A code of a later release promises the caller nothing.
+  else if (code > call_errc::running) // An unknown code promises the caller nothing.
     ended.outcome = unexpected(call_error{call_errc::unavailable, GetString(answer.body())});
   else
     ended.outcome =

@@ -91,6 +91,10 @@ public:
                                           duration term) override {
     if (names.empty())
       return {};
+    if (shared_->format != table_format::current) {
+      complain("format", "its tables are those of an earlier release (run `durable migrate` first)");
+      return unexpected(store::store_errc::io_failed);
+    }
     return write(sql_for().claim, {sql_names(names), owner, sql_milliseconds(term), shared_->claimant})
       .map([&](const sql_rows& rows) {
         std::map<std::string_view, claim_result> won;

@@ -11,12 +11,12 @@
 namespace troupe::folders {
 namespace {
 
-/// Whether the text has so many characters of base64 in a row.
-bool has_encoded_run(std::string_view text, std::size_t length) {
+/// Whether the text has so many characters of base64 in a row. Its last two digits differ for URLs.
+bool has_encoded_run(std::string_view text, std::size_t length, std::string_view last_digits = "+/") {
   std::size_t run = 0;
   for (const char each : text) {
     const bool is_encoded = (each >= 'A' && each <= 'Z') || (each >= 'a' && each <= 'z') ||
-                            (each >= '0' && each <= '9') || each == '+' || each == '/';
+                            (each >= '0' && each <= '9') || each == last_digits[0] || each == last_digits[1];
     run = is_encoded ? run + 1 : 0;
     if (run == length)
       return true;
@@ -36,6 +36,20 @@ bool has_key_as_text(std::string_view text) {
       if (has_encoded_run(behind.substr(0, behind.find("-----")), line_min))
         return true;
     }
+  return false;
+}
+
+/// A JSON Web Key has its secret in `k` or `d` (RFC 7518, section 6).
+bool has_web_key(std::string_view text) {
+  constexpr std::size_t secret_min = 22; // characters for 128 bits
+  if (text.find(R"("kty")") == std::string_view::npos)
+    return false;
+  for (const std::string_view name : {R"("k")", R"("d")"})
+    for (auto at = text.find(name); at != std::string_view::npos; at = text.find(name, at + 1))
+      if (const auto value = text.find_first_not_of(" \t\r\n:", at + name.size());
+          value != std::string_view::npos && text[value] == '"' &&
+          has_encoded_run(text.substr(value + 1, secret_min), secret_min, "-_"))
+        return true;
   return false;
 }
 
@@ -125,7 +139,8 @@ std::optional<secret> secret_in(std::string_view start) {
   if (marks_data_directory(start))
     return secret::data_directory;
   constexpr std::size_t identity_max = 128; // bytes of a node's key file
-  if ((start.size() <= identity_max && key_pair::from_protobuf(as_bytes(start))) || has_key_as_text(start))
+  if ((start.size() <= identity_max && key_pair::from_protobuf(as_bytes(start))) || has_key_as_text(start) ||
+      has_web_key(start))
     return secret::private_key;
   return std::nullopt;
 }

@@ -69,8 +69,8 @@ private:
       mark = is_discarded(field) ? discarded_mark : deprecated_mark;
   }
 
-  /// The verifier also looks into a nested buffer. Its table gets a root of its own, as the release 0.3.0 has
-  /// no entries for it, and would take entries below the field for removed fields.
+  /// The verifier also looks into a nested buffer. Its table gets a root of its own, as stored layouts have
+  /// no entries below the field.
   expected<void, explained> add_nested_buffer(const table_schema& owner, const std::string& name,
                                               std::string path) {
     const auto* const table = table_named(name, owner);

@@ -21,7 +21,7 @@ TEST_CASE("file census: many files are cut, and counted once a minute", "[unit][
   library files{values};
   file_census census{values};
   manifest file{};
-  file.name = std::string(GENERATE(1U, 200U), 'n');
+  file.name = "secret plan";
   const auto counted_after = [&](std::size_t added, time_point now) {
     for (std::size_t i = 0; i < added; ++i) {
       ++file.size;
@@ -29,6 +29,7 @@ TEST_CASE("file census: many files are cut, and counted once a minute", "[unit][
     }
     const auto state = census.take(files, now).value();
     CHECK(boost::json::serialize(state.at("files")).size() <= state_list_max + 1);
+    CHECK_THAT(boost::json::serialize(state), !Catch::Contains("secret") && !Catch::Contains("zDv"));
     const auto count = state.at("files").as_array().size() +
                        (state.contains("files_cut") ? state.at("files_cut").as_uint64() : 0);
     CHECK(state.contains("counted_ms_ago") == (count != file.size));

@@ -40,7 +40,7 @@ struct selling {
 
 TEST_CASE("a seller refuses other prices and buyers without credit", "[payments]") {
   selling seller;
-  CHECK(seller.request(1, 0) == "refuse 1;"); // which older releases know
+  CHECK(seller.request(1, 0) == "refuse 1;");
   CHECK(seller.request(1, 1) == "refuse 3;");
   CHECK(seller.request(1, 2) == "reserve;");
   CHECK(seller.give(peer_context::reserved{false}) == "refuse 3;");

@@ -113,7 +113,7 @@ TEST_CASE("whole trace: names the silent nodes, and others only if it leads to t
       network.send_to(name_at(number));
     const auto missing = network.merge().missing;
     CHECK(missing.at(name_at(3)).starts_with("it does not let this node look"));
-    CHECK(missing.at(name_at(4)).starts_with("it runs an older version"));
+    CHECK(missing.at(name_at(4)).starts_with("it takes no part"));
     CHECK(missing.at(name_at(5)).starts_with("it has no step"));
     CHECK(missing.at(name_at(6)).starts_with("it is gone"));
   }
