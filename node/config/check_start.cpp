@@ -26,7 +26,7 @@ constexpr std::size_t agent_version_max = 256; // bytes; the identify service de
 /// A service only checks its settings against a directory that exists, so this finds what a new node lacks.
 expected<void, explained> check_first_start(const node_config& config, const std::vector<service>& services) {
   const auto group = std::ranges::find(services, "agreement", &service::name);
-  if (group == services.end())
+  if (group == services.end() || !config.services.contains("agreement.type"))
     return {};
   const auto with = section_of(*group, config.services);
   if (with.text("type") != "at2" || with.number("opening_balance") > 0 || with.flag("any_opening_balance"))

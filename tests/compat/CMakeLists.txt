@@ -40,6 +40,7 @@ function(compat_durable_example program release name)
   compat_test("${name} of ${commit} opens its actors"
     ${check} durable $<TARGET_FILE:troupe> ${release} ${name} $<TARGET_FILE:${program}>)
   file(GLOB scenarios RELATIVE ${folder} ${folder}/*.toml)
+  list(REMOVE_ITEM scenarios troupe.toml) # That one has settings.
   foreach(scenario ${scenarios})
     compat_test("${name}/${scenario} of ${commit} holds" ${program} lab sweep ${folder}/${scenario} --seeds 1..1)
   endforeach()

@@ -24,7 +24,7 @@ def clock(shift: str) -> list[str]:
 
 def pack(folder: Path, archive: Path) -> None:
     for log in folder.rglob("*.log"):
-        if log.parent.name not in ("promises", "log"):
+        if log.parent.name not in ("promises", "log", "durable"):
             log.unlink()  # output of the processes, with paths of this machine
     names = sorted(path.name for path in folder.iterdir())
     run("tar", "-czf", archive, "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-C", folder, *names)

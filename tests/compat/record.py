@@ -68,7 +68,8 @@ def record_approved(troupe: Path, work: Path) -> dict[str, Any]:
     with ExitStack() as stack:
         nodes = [stack.enter_context(Node(troupe, work / "approved0", *flags))]
         for number in (1, 2):
-            nodes.append(stack.enter_context(Node(troupe, work / f"approved{number}", *flags, "--peer", nodes[0].address)))
+            node = Node(troupe, work / f"approved{number}", *flags, "--peer", nodes[0].address)
+            nodes.append(stack.enter_context(node))
         for node in nodes:
             node.wait_until("peers 3")
             node.ask(*(f"trust {founder.id}" for founder in nodes))

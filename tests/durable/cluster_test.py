@@ -179,24 +179,24 @@ class Moves(ClusterCase):
         other.obey("remove", victim.name)
         expect(len(other.status()["workers"]), 2)
 
-    def test_a_message_that_crashes_its_worker_becomes_a_dead_letter(self):
+    def test_a_message_that_gets_its_worker_killed_waits(self):
         workers = self.start_workers(2, Case.programs / "trouble")
         poison = self.folder / "poison"
         poison.touch()
 
-        def is_buried():
-            try:
-                return any(each["message"] == "Crash" for each in workers[0].wait_until_ready().dead_letters())
-            except (OSError, http.client.HTTPException):
-                return False
+        def expect_wait():
+            self.assertIn("the message Crash of notebook victim waits", "".join(w.log.read_text() for w in workers))
 
         try:
             workers[0].post("notebook/sender/Scatter", {"crash_while_exists": str(poison)})
         except (OSError, http.client.HTTPException):
             pass  # its answer may be lost in the first crash
-        eventually(lambda: expect(is_buried(), True), 240)
-        wait_until_even(workers)
-        expect(workers[1].get("notebook/victim")["state"], {"count": 2})
+        eventually(expect_wait, 240)
+        poison.unlink()
+        wait_until_even([worker.wait_until_ready() for worker in workers])
+        expect(workers[0].dead_letters(), [])
+        expect(workers[0].request("DELETE", "_paused/notebook")[0], 200)
+        eventually(lambda: expect(workers[1].get("notebook/victim")["state"], {"count": 102}))
 
 
 class MovesWithRouters(Moves):
@@ -423,6 +423,7 @@ class Operations(ClusterCase):
         port = free_port()
         self.server = self.start_server("-c", "ssl=on", "-c", "listen_addresses=127.0.0.1", "-p", str(port))
         url = f"postgresql://postgres:{PASSWORD}@127.0.0.1:1,127.0.0.1:{port}/postgres"
+        self.enterContext(mock.patch.dict(os.environ, TROUPE_DURABLE_ACCEPT_LOSS="true"))  # the first host is away
         (worker,) = self.start_workers(1, store=f"{url}?sslmode=verify-ca&sslrootcert={certificates}/authority.pem")
         expect(worker.call("account/ada/Deposit", {"amount": 5}), {"total": 5})
         other_authority = f"{url}?sslmode=verify-ca&sslrootcert={self.original}/certificates/authority.pem"

@@ -117,7 +117,8 @@ class RightNode(Defaults):
         self.addCleanup(self.command, "cluster", "down")
         expect(self.command("cluster", "up", "--workers", "1", *ANY_PORT)[0], 0)
         expect(self.command(*DEPOSIT)[0], 0)
-        expect((self.total(), self.total("--api", "127.0.0.1:4080"), self.total(TROUPE_NODE_API="0.0.0.0:4080")), (50, 0, 0))
+        expect(self.total(), 50)
+        expect((self.total("--api", "127.0.0.1:4080"), self.total(TROUPE_NODE_API="0.0.0.0:4080")), (0, 0))
         expect(self.command("cluster", "down")[0], 0)
         expect(self.total(), 0)
 
@@ -203,12 +204,14 @@ class Users(Defaults):
         """The kernel may report a socket that has been closed as root's."""
         shutil.copy(PROGRAMS / "bank", self.programs)
         node = self.node(user=OWNER)
-        request = b'POST /api/v1/durable/account/ada/Deposit HTTP/1.1\r\nHost: localhost\r\nContent-Length: 13\r\n\r\n{"amount": 1}'
+        request = b"POST /api/v1/durable/account/ada/Deposit HTTP/1.1\r\nHost: localhost\r\n"
+        request += b'Content-Length: 13\r\n\r\n{"amount": 1}'
         run("kill", "-STOP", str(node.pid))
         os.seteuid(STRANGER)
         try:
             for _ in range(20):
-                with socket.create_connection(("127.0.0.1", 4080)) as line:
+                with socket.socket() as line:
+                    line.connect(("127.0.0.1", 4080))
                     line.sendall(request)
         finally:
             os.seteuid(0)

@@ -194,7 +194,7 @@ class Routes(Bank):
 
 class Commands(Bank):
     def test_it_says_why_no_node_runs(self):
-        command = [self.program, "node", "--api", "off"]
+        command = [self.program, "node", "--in-memory", "--api", "off"]
         ended = subprocess.run(command, input="", capture_output=True, text=True, timeout=PATIENCE_S, check=True)
         self.assertIn("--no-repl", ended.stderr)
         self.node.stop()

@@ -211,7 +211,7 @@ class Context(Operated):
         expect((refused.returncode, "sesame" in refused.stdout + refused.stderr), (2, False))
 
     def test_a_context_that_throws_stops_the_start(self):
-        started = self.attempt("node", "--no-repl", "--api", "off", "--greeting", "rude")
+        started = self.attempt("node", "--in-memory", "--no-repl", "--api", "off", "--greeting", "rude")
         self.assertNotEqual(started.returncode, 0)
         self.assertIn("that is no greeting", started.stderr)
         checked = self.attempt("config", "check", "--greeting", "rude")

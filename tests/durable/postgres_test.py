@@ -26,7 +26,8 @@ class Postgres(Case):
         return node
 
     def complaint(self, *words):
-        done = subprocess.run([self.program, *words], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        command = [self.program, *words]
+        done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertNotIn("s3cret", done.stdout + done.stderr)
         return done.stderr
@@ -83,7 +84,7 @@ class Postgres(Case):
         self.assertIn("moved already", self.complaint(*copy[:-1], self.folder / "second"))
         self.assertIn("were moved", self.complaint("durable", "pause", "account", "--data", self.embedded.folder))
         self.assertIn("were moved", self.complaint("node", "--api", "off", "--data", self.embedded.folder))
-        self.assertIn("were moved", self.complaint("durable", "backup", self.folder / "stale", "--data", self.embedded.folder))
+        self.assertIn("were moved", self.complaint("durable", "backup", "stale", "--data", self.embedded.folder))
         both = ("node", "--api", "off", "--data", self.embedded.folder, "--store", self.url)
         self.assertIn("move its folder `durable` away", self.complaint(*both))
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The project's header wins where both have one. The other paths still lead to troupe's headers, which are
 // the same files as those behind <troupe/...>.
-#include "actors/brb/operations.hpp"
+#include "actors/agreement/broadcast/operations.hpp"
 #include "node/node.hpp"
 #include "node/runtime.hpp"
 #include <troupe/node.hpp>

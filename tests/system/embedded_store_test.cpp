@@ -293,10 +293,12 @@ TEST_CASE("embedded store: a migration keeps all records, also after one that wa
   now.store = nullptr;
   now.damage("data.mdb", "needle");
   const auto old_file = content_of(now.folder / "data.mdb");
+  const auto old_mark = content_of(now.folder / "data.commits");
   REQUIRE(needs_migration(now.folder));
   REQUIRE(migrate_embedded_store(now.folder));
   // The process has ended just before or just after it changed the format.
   std::ofstream{now.folder / "data.mdb"} << old_file;
+  std::ofstream{now.folder / "data.commits"} << old_mark;
   if (GENERATE(true, false)) {
     std::ofstream{now.folder / "format"} << "troupe durable actors 1\n";
     REQUIRE(migrate_embedded_store(now.folder));

@@ -37,7 +37,8 @@ class Market(storage_nodes.WithNodes):
         expect(content(self.buyer, put(self.seller, noise(size)), *PAYING), noise(size))
 
     def voter(self, name, balance, peers=(), settings=()):
-        flags = ["--type", "at2", "--opening-balance", str(balance), *(f"--peer={peer.address}" for peer in peers)]
+        flags = ["--type", "at2", "--opening-balance", str(balance), "--group-changes", "open"]
+        flags += [f"--peer={peer.address}" for peer in peers]
         return self.stack.enter_context(Node(TROUPE, self.work / name, *PRICE, *flags, prefix=["env", *settings]))
 
     def group(self, size, balance, settings=()):
@@ -62,7 +63,7 @@ class Market(storage_nodes.WithNodes):
 
 class Buying(Market):
     def test_a_buyer_pays_for_nothing_that_does_not_fit(self):
-        self.seller = self.node("seller", *PRICE)
+        self.seller = self.node("seller", *PRICE, settings=[CREDIT_FOR_STRANGERS])
         self.buyer = self.node("buyer", peers=[self.seller], settings=["TROUPE_BLOCKS_QUOTA_MB=2"])
         address = put(self.seller, noise(5 * MIB))
         self.assertIn("nothing was bought", refusal(self.buyer, "get", address, *PAYING))
@@ -76,7 +77,7 @@ class Buying(Market):
         expect(metric(self.seller, "blocks_owed_to_us"), 20_000_000)
         kill(self.seller.process)
         kill(self.buyer.process)
-        self.seller = self.node("seller", "--price", "1")
+        self.seller = self.node("seller", "--price", "1", settings=[CREDIT_FOR_STRANGERS])
         expect(debts(self.seller), {self.buyer.id: (20_000_000, 0)})
         self.buyer = self.node("buyer", peers=[self.seller])
         self.expect_debt(20_000_000)

@@ -102,7 +102,7 @@ class Line(WithLine):
         settings = [*NO_OTHER_PEERS, "TROUPE_BROADCAST_MEMBERS=voting"]
         for number in range(5):
             peers = [word for node in nodes for word in ("--peer", node.address)]
-            node = Node(TROUPE, self.work / f"n{number}", *peers, prefix=["env", *settings])
+            node = Node(TROUPE, self.work / f"n{number}", "--group-changes", "open", *peers, prefix=["env", *settings])
             nodes.append(self.stack.enter_context(node))
             if number == 0:
                 node.ask("trust me")

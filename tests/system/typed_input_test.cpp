@@ -43,7 +43,7 @@ TEST_CASE("typed input: a script may be saved on Windows, and have capitals", "[
 }
 
 TEST_CASE("typed input: a URL is decoded once, and its values are checked", "[system][typed]") {
-  test::node_process node{{"--type", "none", "--api", "127.0.0.1:0"}};
+  test::node_process node{{"--in-memory", "--type", "none", "--api", "127.0.0.1:0"}};
   const auto url = node.process().read_until("[API] ").value().substr(6);
   const auto port = static_cast<std::uint16_t>(std::stoi(url.substr(url.rfind(':') + 1)));
   const auto ask = [port](const std::string& line) {

@@ -114,7 +114,8 @@ def commands_page(troupe: Path) -> str:
         "what `troupe help COMMAND` prints",
         "These are the commands of `troupe`. A [program of your own](../guides/durable-actors.md) has its commands "
         "under its own\nname, such as `bank node`. Commands that ask a running node take its address from "
-        "[`--api`](http-api.md#commands).\nThe exit code is 0 for success, 1 for a failure, 2 for a wrong command line or setting, "
+        "[`--api`](http-api.md#commands).\n"
+        "The exit code is 0 for success, 1 for a failure, 2 for a wrong command line or setting, "
         "and 3 if only a part was done.",
     )
     sections = re.findall(r"^(\w.*):\n((?:  .*\n)+)", output(troupe, "--help"), re.MULTILINE)

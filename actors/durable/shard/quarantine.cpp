@@ -76,7 +76,8 @@ void quarantine::plan_wait(shard_data& data, letter_id count) const {
   auto& suspect = data.change_head().suspects.at(count);
   const auto tried_by = std::exchange(suspect.session, 0);
   if (!was_abandoned_) { // A process that has stopped in order, or has given the shard up, does not count.
-    --suspect.tries;
+    if (--suspect.tries + suspect.crashes == 0) // An empty count would mark a task as cleared.
+      data.change_head().suspects.erase(count);
   } else if (suspect.tries >= crashes_max) {
     const auto longest = first_wait_ms << 2 * std::min(suspect.tries - crashes_max, quadruplings_max);
     suspect.due_ms =

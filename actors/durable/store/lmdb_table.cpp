@@ -28,6 +28,9 @@ constexpr std::size_t first_map_size = 64U << 20U;
 /// freeze() reserves at least so much address space behind the file. Without it, the commits during a long
 /// read would soon fill the map, and growing the map ends that read.
 constexpr std::size_t long_read_room = std::size_t{4} << 30U;
+/// How often a transaction follows a map that has grown. A damaged size never fits, however often it is
+/// tried.
+constexpr int resizes_max = 16;
 constexpr std::size_t lmdb_key_max = 511;
 constexpr std::size_t checksum_size = sizeof(std::uint32_t);
 /// The seal is the last record. No walk shows it, so it is never copied to another table.
@@ -53,8 +56,8 @@ std::string_view without_checksum(std::string_view key, std::string_view stored)
   return checksum == checksum_of(key, stored) ? stored : std::string_view{};
 }
 
-/// Counts the pages in LMDB's list of free pages. An error ends the count, so
-/// the caller takes the remaining pages for used ones.
+/// Counts the pages in LMDB's list of free pages. An error ends the count, so the caller takes the remaining
+/// pages for used ones.
 std::size_t count_free_pages(MDB_env* environment) {
   constexpr MDB_dbi free_list = 0;
   std::size_t count = 0;
@@ -282,7 +285,9 @@ table_result<checked_table> open_checked(const fs::path& folder, unsigned flags)
     return lmdb_failure("cannot be opened", opened.error());
   checked_table read{*std::move(opened)};
   auto begun = lmdb::begin(read.opened.get(), MDB_RDONLY);
-  while (!begun && begun.error() == MDB_MAP_RESIZED && ::mdb_env_set_mapsize(read.opened.get(), 0) == 0)
+  for (int left = resizes_max; left > 0 && !begun && begun.error() == MDB_MAP_RESIZED &&
+                               ::mdb_env_set_mapsize(read.opened.get(), 0) == 0;
+       --left)
     begun = lmdb::begin(read.opened.get(), MDB_RDONLY);
   if (const int failed = begun ? ::mdb_dbi_open(begun->get(), nullptr, 0, &read.table) : begun.error())
     return lmdb_failure("cannot be read", failed);
@@ -373,7 +378,7 @@ int lmdb_table::begin(unsigned flags, MDB_txn*& begun) {
   }
   int failed = ::mdb_txn_begin(environment_.get(), nullptr, flags, &begun);
   // Another process has written beyond our map. With the size 0, LMDB takes the size that the file asks for.
-  while (failed == MDB_MAP_RESIZED && resize_map(0) == 0)
+  for (int left = resizes_max; left > 0 && failed == MDB_MAP_RESIZED && resize_map(0) == 0; --left)
     failed = ::mdb_txn_begin(environment_.get(), nullptr, flags, &begun);
   return failed;
 }

@@ -281,15 +281,15 @@ table_result<open_table::parts> open_for_reading(const std::filesystem::path& fo
   const auto confirmed = commit_mark::read(folder);
   if (!confirmed)
     return unexpected(confirmed.error());
-  auto usual = rocks_options(folder);
+  const auto usual = rocks_options(folder);
   auto strict = usual;
   strict.wal_recovery_mode = rocksdb::WALRecoveryMode::kAbsoluteConsistency;
   auto database = open_database(strict, folder, how);
   const bool is_unfinished = !database;
-  // A secondary only passes over a torn commit without these checks. check_commits() notices any other gap.
-  usual.paranoid_checks = how == rocks_table::mode::reading;
+  // A secondary does not pass over the torn commit that a power cut leaves. Then no writer runs, though.
   if (is_unfinished)
-    database = open_database(usual, folder, how);
+    database =
+      open_database(usual, folder, rocks_table::is_in_use(folder) ? how : rocks_table::mode::reading);
   if (!database)
     return unexpected(database.error());
   return check_commits(**database, *confirmed).map([&](std::uint64_t last) {

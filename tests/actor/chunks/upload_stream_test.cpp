@@ -125,7 +125,7 @@ TEST_CASE("upload stream: a put fails at once if the only full node does not kno
   now.say(refused_frame(stream, quit_reason::unknown_stream));
   now.on.run();
   REQUIRE_FALSE(told.value());
-  CHECK_THAT(told->error().text, Catch::Matchers::Contains("too old"));
+  CHECK_THAT(told->error().text, Catch::Matchers::Contains("take no files"));
   CHECK(now.faults == 0);
 }
 

@@ -18,10 +18,12 @@ TEST_CASE("durable limits: a call beyond one fails", "[actor][durable]") {
   CHECK(code_of(now.ask("a", NoteT{}, std::string(tag_max + 1, 'i'))) == call_errc::invalid);
   CHECK(now.ask("a", large_note(message_max - 100)));
   CHECK(code_of(now.ask("a", large_note(message_max))) == call_errc::too_large);
-  const auto endless = now.begin("a", NoteT{}, "", 2h);
-  CHECK_FALSE(*endless); // a callback never runs within its call
+  const auto endless = now.begin("a", NoteT{}, {}, 2h);
+  const auto keyless = now.begin("a", NoteT{}, "");
+  CHECK_FALSE((*endless || *keyless)); // a callback never runs within its call
   now.on.run();
   CHECK(code_of(**endless) == call_errc::invalid);
+  CHECK(fails_with(**keyless, "the idempotency key is empty"));
   now.restart(kinds<counter_actor>);
   CHECK(code_of(now.ask<memory_counter>("a", NoteT{})) == call_errc::not_found);
 }
@@ -161,14 +163,14 @@ TEST_CASE("durable: callers learn when the store does not answer, and when the s
   scene now;
   now.ask("a", NoteT{"", 1});
   now.store->write_error = store::store_errc::io_failed;
-  const auto quick = now.begin("a", NoteT{"", 10}, "", 100ms);
-  const auto patient = now.begin("a", NoteT{"", 100}, "", 1min);
+  const auto quick = now.begin("a", NoteT{"", 10}, {}, 100ms);
+  const auto patient = now.begin("a", NoteT{"", 100}, {}, 1min);
   now.on.pass(90ms);
   CHECK_FALSE(*quick);
   now.on.pass(30ms);
   CHECK(code_of(**quick) == call_errc::timed_out);
   CHECK(quick->value().error().may_have_happened());
-  const auto untouched = now.begin("a", NoteT{"", 1'000}, "", 100ms);
+  const auto untouched = now.begin("a", NoteT{"", 1'000}, {}, 100ms);
   now.on.pass(200ms);
   CHECK_FALSE(untouched->value().error().may_have_happened());
   SECTION("it comes back") {
@@ -191,7 +193,7 @@ TEST_CASE("durable: a slow handler answers the first calls, and never gets those
   now.ask<memory_counter>("m", NoteT{});
   std::vector<std::shared_ptr<std::optional<note_outcome>>> outcomes;
   for (int i = 0; i < 100; ++i)
-    outcomes.push_back(now.begin<memory_counter>("m", NoteT{"slow", 1}, "", 1s));
+    outcomes.push_back(now.begin<memory_counter>("m", NoteT{"slow", 1}, {}, 1s));
   now.on.pass(1s);
   const auto answered =
     std::ranges::count_if(outcomes, [](const auto& each) { return each->value().has_value(); });

@@ -143,7 +143,4 @@ int main(int argc, char** argv) {
                                      {"endless", show_for_ever},
                                      {"once", try_then_show},
                                      {"time", show_time}},
-                       .checks = {{"nothing-refused", nothing_refused},
-                                  // troupe has a check of this name, too, which must not stop the program.
-                                  {"sent-once", [](const troupe::history&) { return std::string{}; }}}});
-}
+                       .checks = {{"nothing-refused", nothing_refused}}});

@@ -78,7 +78,7 @@ TEST_CASE("data directory: is made with all its files and can be reopened", "[un
     REQUIRE(promises->records.empty());
     REQUIRE(promises->log->append({bytes{1, 2, 3}}));
   }
-  REQUIRE(at.names() == std::set<std::string>{"format", "identity.key", "lock", "promises",
+  REQUIRE(at.names() == std::set<std::string>{".gitignore", "format", "identity.key", "lock", "promises",
                                               "promises/promises-00000001.log"});
   REQUIRE(at.text("format") == "troupe data 1\n");
   struct stat facts {};
@@ -229,7 +229,7 @@ TEST_CASE("data directory: is completed after a crash at any step of making it",
     REQUIRE(opened->open_promises());
     REQUIRE((opened->identity().id() == id) == has_key);
   }
-  REQUIRE(at.names() == std::set<std::string>{"format", "identity.key", "lock", "promises",
+  REQUIRE(at.names() == std::set<std::string>{".gitignore", "format", "identity.key", "lock", "promises",
                                               "promises/promises-00000001.log"});
 }
 
