@@ -265,13 +265,14 @@ TEST_CASE("postgres store: damage never passes for a record, or for its absence"
     const auto page = now.store->scan(shard, range);
     return !page && page.error() == store::store_errc::record_damaged;
   };
+  const auto* const outdated =
+    "UPDATE troupe_records r SET (value, checksum) = (SELECT value, checksum FROM records WHERE key = r.key)";
   for (const std::string key : {"b", "c", "d"})
     for (const std::string damage :
          {"UPDATE troupe_records SET value = 'other'", "UPDATE troupe_records SET value = ''",
           "UPDATE troupe_records SET checksum = 'abcd'", "UPDATE troupe_records SET key = 'x'",
           "UPDATE troupe_records SET shard = 2", "DELETE FROM troupe_records", "DELETE FROM troupe_witnesses",
-          "UPDATE troupe_records r SET (value, checksum) = (SELECT value, checksum FROM records WHERE key = "
-          "r.key)"}) {
+          outdated}) {
       INFO(damage << " " << key);
       REQUIRE(admin.run_script("TRUNCATE troupe_records; DROP TABLE IF EXISTS records"));
       REQUIRE(now.commit(epoch, {{"b", "old"}, {"c", "old"}, {"d", "old"}}) == commit_outcome::done);

@@ -16,7 +16,8 @@ void task_starter::start_due(const shard_moment& at) {
     const auto [key, work] = *next++;
     const head_record::letter_id id{id_, serial_in(key)};
     auto& load = loads_[work->to.kind];
-    if (running_.contains(key)) {
+    if (running_.contains(key) || (!unsaved_.contains(key) && !quarantine::is_poison(data, id) &&
+                                   at.suspects.puts_off(at, id, *work))) {
       data.skip_task(key);
     } else if (auto unsaved = unsaved_.extract(key)) {
       end(at, {key, std::move(unsaved.mapped())}, *work);
@@ -25,8 +26,6 @@ void task_starter::start_due(const shard_moment& at) {
       at.suspects.ended(at, id);
       data.task_ended(key, *work);
       at.rules.add_dead_letter(data, *work, fmt::format("it has crashed the process {} times", crashes_max));
-    } else if (at.suspects.puts_off(at, id, *work)) {
-      data.skip_task(key);
     } else if (!load.is_full() && !data.tasks().is_cancelled(key, *work, now_ms) &&
                at.suspects.admits(at, id, *work)) {
       load = {load.tasks + 1, load.bytes + work->body.size(), at.now};

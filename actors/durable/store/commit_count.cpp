@@ -89,7 +89,7 @@ table_result<std::uint64_t> commit_mark::read_alone(const std::filesystem::path&
 }
 
 table_result<std::uint64_t> commit_mark::read(const std::filesystem::path& folder) {
-  const auto in_file = read_alone(folder / file_name);
+  auto in_file = read_alone(folder / file_name);
   if (!in_file)
     return in_file;
   const auto marked = *in_file;

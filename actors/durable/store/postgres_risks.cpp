@@ -38,7 +38,7 @@ std::string refusal_of_no_fsync() {
 }
 
 expected<sql_rows, sql_error> refuse_risky_server(postgres_connection& connection) {
-  const auto settings = connection.run(risky_settings_sql);
+  auto settings = connection.run(risky_settings_sql);
   if (!settings)
     return settings;
   const auto& row = settings->at(0);

@@ -144,3 +144,4 @@ int main(int argc, char** argv) {
                                      {"once", try_then_show},
                                      {"time", show_time}},
                        .checks = {{"nothing-refused", nothing_refused}}});
+}
