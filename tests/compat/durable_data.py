@@ -241,7 +241,12 @@ def record_store(programs: Path, name: str, server: Server, work: Path) -> tuple
     woken = set(recorded.pop("woken"))
     with Store(copy, name, server).opened(programs / store.example) as node:
         eventually(lambda: expect(woken - {one["path"] for one in node.get("")["busiest"] if one["turns"]}, set()), 8)
-        return store, recorded | {"contents": eventually(lambda: contents(node))}
+        found = eventually(lambda: contents(node))
+    # The time of a store never goes back. So one that was written in the future counts from each start.
+    for holder in (found, *found["actors"].values()):
+        for timer in holder["timers"]:
+            timer.pop("due_ms", None)
+    return store, recorded | {"contents": found}
 
 
 def record(troupe: Path, release: Path, work: Path) -> None:
