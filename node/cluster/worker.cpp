@@ -121,7 +121,8 @@ expected<node_config, explained> config_of(const worker::options& with, const st
   return config;
 }
 
-/// The store is opened before the service reads its settings. A program without kinds has no such settings.
+/// Reads durable.accept_loss, which the worker needs before its durable service starts. A program without
+/// kinds lacks that setting, so its variable counts there.
 bool accepts_loss(const node_config& config) {
   const auto given = config.services.find("durable.accept_loss");
   return given != config.services.end() ? given->second == setting_value{true}

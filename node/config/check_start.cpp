@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::size_t agent_version_max = 256; // bytes; the identify service demands it
 
-/// A service only checks its settings against a directory that exists, so this finds what a new node lacks.
+/// Refuses a new group of accounts without an opening balance, before the node makes its data directory.
 expected<void, explained> check_first_start(const node_config& config, const std::vector<service>& services) {
   const auto group = std::ranges::find(services, "agreement", &service::name);
   if (group == services.end() || !config.services.contains("agreement.type"))
