@@ -119,6 +119,12 @@ expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, 
   // A program that is refused must not have migrated the store, or the previous one could not start again.
   if (const auto migrated = migrate_postgres_store(records); !migrated)
     return unexpected(migrated.error());
+  if (const auto resumed =
+        cluster.expects ? resume_postgres_store(
+                            records, cluster.expects->bookmark_path(cluster.link ? cluster.self.name : ""))
+                        : expected<void, explained>{};
+      !resumed)
+    return unexpected(resumed.error());
   // A worker enters its kinds when it gets shards. Entering newer versions now would lock out the older
   // workers that still serve.
   if (const auto entered =

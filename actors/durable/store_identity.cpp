@@ -126,6 +126,11 @@ std::string store_expectation::advice() const {
                      cluster_.empty() ? "delete " + file_.string() : "give --new-store once");
 }
 
+std::filesystem::path store_expectation::bookmark_path(const std::string& worker) const {
+  return file_.has_parent_path() ? file_.parent_path() / ((worker.empty() ? "store" : worker) + ".bookmark")
+                                 : std::filesystem::path{};
+}
+
 std::string store_expectation::objection_to_empty() const {
   if (!file_.has_parent_path())
     return "it is empty, and a node without a data directory cannot tell a new store from a lost one "

@@ -42,6 +42,8 @@ public:
 
   /// Returns why an empty store is refused, or an empty text if the process may make a new store.
   std::string objection_to_empty() const;
+  /// Returns where a process notes its last write, or an empty path. `worker` is empty for a single node.
+  std::filesystem::path bookmark_path(const std::string& worker) const;
   /// Fails if the store is not the noted one, or belongs to another cluster. Changes nothing.
   expected<void, explained> check(actor_store& store) const;
   /// Checks the store, gives it an identity if it has none, and notes the id if the folder can be written to.

@@ -142,6 +142,41 @@ class Rollbacks(DatabaseCase):
             wait_for_payments()
         expect([worker.metric("store_rollbacks_total") for worker in workers], [0, 0, 0])
 
+    def test_a_start_notices_commits_that_a_damaged_log_has_lost(self):
+        server = self.start_server()
+        worker = self.lone_worker(server.url)
+        worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5})
+        file, at = server.sql("SELECT * FROM pg_walfile_name_offset(pg_current_wal_insert_lsn())").split("|")
+        worker.call("account/ada/Deposit", {"amount": 1})
+        worker.kill()
+        server.kill()
+        with (server.folder / "data/pg_wal" / file).open("r+b") as log:
+            os.pwrite(log.fileno(), b"damaged!", int(at))
+        server.start()
+        self.assertRegex(self.refusal_of(worker), "lacks commits.*delete .*worker-1.bookmark.*durable.accept_loss")
+        self.accept_loss()
+        expect(worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 5})
+        worker.wait_for_line("(lacks commits)", worker.log_start)
+
+    def test_a_transaction_that_damage_has_undone_is_noticed(self):
+        server = self.start_server("-c", "autovacuum=off")
+        worker = self.lone_worker(server.url)
+        worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5})
+        first = int(server.sql("SELECT pg_current_xact_id()"))
+        worker.call("account/ada/Deposit", {"amount": 1})
+        end = int(server.sql("SELECT pg_current_xact_id()"))
+        worker.stop()
+        server.kill(signal.SIGINT)
+        states = server.folder / "data/pg_xact/0000"
+        content = bytearray(states.read_bytes())
+        for transaction in range(first, end):
+            content[transaction // 4] &= ~(3 << 2 * (transaction % 4))
+        states.write_bytes(content)
+        server.start()
+        (worker.folder / "worker-1.bookmark").unlink()  # it only covers the last transaction
+        worker.start(self.bank).wait_until_ready()
+        eventually(lambda: self.assertIn("damaged", str(worker.post("account/ada/Balance")[1])))
+
 
 class Writers(DatabaseCase):
     """Slow commits let the jobs of 200 callers pile up, so that the further writers get groups."""
@@ -504,6 +539,41 @@ class Risks(DatabaseCase):
             self.assertIn("not synchronous", self.refusal_of(worker))
         worker.store = both
         expect(worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5}), {"total": 5})
+
+    def test_a_synchronous_standby_outside_the_url_does_not_stand_in_for_one_in_it(self):
+        server = self.start_server()
+        server.sql("CREATE ROLE bank LOGIN; CREATE SCHEMA AUTHORIZATION bank")
+        standbys = {name: server.new_standby(self.folder / name) for name in ("near", "far")}
+
+        def follow(name, slot=""):
+            standbys[name].sql(f"""
+                ALTER SYSTEM SET primary_conninfo = 'host={server.folder} user=postgres application_name={name}';
+                ALTER SYSTEM SET primary_slot_name = '{slot}'; SELECT pg_reload_conf()""")
+            slots = "SELECT '/' || coalesce(slot_name, '') FROM pg_stat_replication"
+            found = f"{slots} LEFT JOIN pg_replication_slots ON active_pid = pid WHERE application_name = '{name}'"
+            eventually(lambda: expect(server.sql(found), f"/{slot}"))
+
+        def await_only(names):
+            server.sql(f"ALTER SYSTEM SET synchronous_standby_names = '{names}'; SELECT pg_reload_conf()")
+
+        for name, standby in standbys.items():
+            self.addCleanup(standby.kill)
+            follow(name)
+        url = f"{server.url},{self.folder}/near"
+        admin, ordinary = self.lone_worker(url), self.lone_worker(url.replace("//postgres", "//bank"), "bank")
+        for names in ("far", "*", "ANY 1 (near, far)"):
+            await_only(names)
+            self.assertIn("names a standby that is not synchronous", self.refusal_of(admin))
+        await_only('FIRST 1 ("Near")')
+        admin.start(self.bank).wait_until_ready().stop()
+        self.assertIn("give it a replication slot", self.refusal_of(ordinary))
+        server.sql("SELECT pg_create_physical_replication_slot('own')")
+        follow("near", "own")
+        ordinary.start(self.bank).wait_until_ready().stop()
+        await_only("far")
+        self.assertIn("names a standby that is not synchronous", self.refusal_of(ordinary))
+        standbys["near"].kill()
+        self.assertIn("names a standby that is not synchronous", self.refusal_of(ordinary))
 
 
 class Tables(DatabaseCase):

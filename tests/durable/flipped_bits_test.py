@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""flipped_bits_test.py BANK FLIPS [SEED]: flips bits in the files of the store's tables and indexes in PostgreSQL.
+"""flipped_bits_test.py BANK FLIPS [SEED]: flips bits in the files of PostgreSQL.
 
+FLIPS go to the store's tables and indexes, and half as many again to the log, to pg_xact and to any other file.
 The server has no checksums of its own. The bank may then refuse to start, or fail calls, but each answer must be right.
 """
 
 import collections
 import contextlib
 import http.client
+import math
 import os
 import random
+import re
 import shutil
 import signal
 import sys
@@ -72,41 +75,74 @@ def outcomes_of(bank, folder, url):
 
 
 def used_bytes(file):
-    return [(file, at) for at, byte in enumerate(file.read_bytes()) if byte]
+    return [(file, found.start()) for found in re.finditer(b"[^\0]", file.read_bytes())]
+
+
+def place_in_any_file(draw, data):
+    """The databases 1 and 4 are templates, which no worker uses."""
+    files = sorted(file for file in data.rglob("*") if file.is_file() and file.parent.name not in ("1", "4", "pg_wal"))
+    while True:
+        file = draw.choices(files, [file.stat().st_size for file in files])[0]
+        if places := used_bytes(file):
+            return draw.choice(places)
+
+
+def has_started(server):
+    try:
+        server.start_once()
+    except AssertionError:
+        return False
+    return True
 
 
 def main(bank, flips, seed):
-    os.environ["TROUPE_DURABLE_ACCEPT_LOSS"] = "true"
-    draw, outcomes = random.Random(seed), collections.Counter()
+    os.environ["TROUPE_DURABLE_ACCEPT_LOSS"] = "false"
+    draw, outcomes = random.Random(seed), collections.defaultdict(collections.Counter)
     with tempfile.TemporaryDirectory() as name, contextlib.ExitStack() as stack:
         folder = Path(name)
-        server = Server(folder / "server", "-c", "fsync=off", "-c", "shared_buffers=8MB")
+        server = Server(folder / "server", "-c", "shared_buffers=8MB")
         stack.callback(server.kill)
+        end_of_log = "SELECT * FROM pg_walfile_name_offset(pg_current_wal_insert_lsn())"
         with DurableNode(bank, folder / "node", "--store", server.url) as node:
+            log, begun = server.sql(f"CHECKPOINT; {end_of_log}").split("|")
             fill(node)
             node.stop()
-        data, intact = server.folder / "data", folder / "intact"
+        data = server.folder / "data"
         # Half of the flips go to the records and their index, as these decide most answers.
         groups = [server.sql(FILES.format(names)).split() for names in ("troupe%", "troupe_records%")]
-        server.kill(signal.SIGINT)
-        run("cp", "-a", data, intact)
-        places = [[place for name in group for place in used_bytes(data / name)] for group in groups]
-        for _ in range(flips // FLIPS_PER_START):
+        for image, how in (("crashed", signal.SIGQUIT), ("stopped", signal.SIGINT)):
+            server.kill(how)
+            run("cp", "-a", data, folder / image)
+            if image == "crashed":
+                server.start()
+        tables = [[place for name in group for place in used_bytes(data / name)] for group in groups]
+        in_log = [(data / "pg_wal" / log, at) for _, at in used_bytes(folder / "crashed/pg_wal" / log) if at >= int(begun)]
+        states, bookmark = used_bytes(data / "pg_xact/0000"), (folder / "node/store.bookmark").read_bytes()
+        others = [
+            ("log", "crashed", lambda: draw.choice(in_log)),
+            ("pg_xact", "stopped", lambda: draw.choice(states)),
+            ("any file", "stopped", lambda: place_in_any_file(draw, data)),
+        ]
+        starts = flips // FLIPS_PER_START
+        rounds = [("tables", "stopped", lambda: draw.choice(draw.choice(tables)))] * starts
+        for target, image, place in rounds + others * math.ceil(starts / 6):
             shutil.rmtree(data)
-            run("cp", "-a", intact, data)
-            flipped = [(*draw.choice(draw.choice(places)), 1 << draw.randrange(8)) for _ in range(FLIPS_PER_START)]
+            run("cp", "-a", folder / image, data)
+            (folder / "node/store.bookmark").write_bytes(bookmark)
+            flipped = [(*place(), 1 << draw.randrange(8)) for _ in range(FLIPS_PER_START)]
             for file, at, bit in flipped:
                 content = bytearray(file.read_bytes())
                 content[at] ^= bit
                 file.write_bytes(content)
-            server.start()
             try:
-                outcomes.update(outcomes_of(bank, folder / "node", server.url))
+                is_up = has_started(server)
+                outcomes[target].update(outcomes_of(bank, folder / "node", server.url) if is_up else ["failed servers"])
             except AssertionError as failure:
-                sys.exit(f"seed {seed}, after {dict(outcomes)}, with {flipped}: {failure}")
+                sys.exit(f"seed {seed}, after {outcomes}, with {flipped}: {failure}")
             server.kill()
-    print(f"{flips} flipped bits: {dict(outcomes)}")
-    assert outcomes["right answers"] > 0, "no call was answered"
+    for target, counts in outcomes.items():
+        print(f"{target}: {dict(counts)}")
+    assert outcomes["tables"]["right answers"] > 0, "no call was answered"
 
 
 if __name__ == "__main__":

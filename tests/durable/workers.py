@@ -29,16 +29,15 @@ class Server:
         self.start()
 
     def start(self) -> None:
+        eventually(self.start_once)  # the processes of a killed server need a moment to notice
+
+    def start_once(self) -> None:
         log = self.folder.with_suffix(".log")
-
-        def try_once() -> None:  # the processes of a killed server need a moment to notice
-            with log.open("w") as output:
-                self.process = subprocess.Popen(self.command, stderr=output, env=os.environ | {"PGPASSWORD": PASSWORD})
-            is_ready = lambda: "ready to accept " in log.read_text()  # noqa: E731
-            eventually(lambda: expect(self.process.poll() is not None or is_ready(), True))
-            assert is_ready(), log.read_text()
-
-        eventually(try_once)
+        with log.open("w") as output:
+            self.process = subprocess.Popen(self.command, stderr=output, env=os.environ | {"PGPASSWORD": PASSWORD})
+        is_ready = lambda: "ready to accept " in log.read_text()  # noqa: E731
+        eventually(lambda: expect(self.process.poll() is not None or is_ready(), True))
+        assert is_ready(), log.read_text()
 
     def kill(self, how: int = signal.SIGQUIT) -> None:
         self.process.send_signal(how)

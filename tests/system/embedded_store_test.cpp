@@ -358,6 +358,53 @@ TEST_CASE("shared store: a key that is damaged while it is open hides no record"
   CHECK(refused >= records.size());
 }
 
+TEST_CASE("shared store: a page that is damaged while it is open gives no wrong record",
+          "[system][durable]") {
+  const store_scene now{"shared"};
+  const auto epoch = now.claim("a").epoch;
+  record_changes records;
+  for (const char round : {'o', 'n'}) { // The older versions stay in free pages.
+    for (int i = 1000; i < 1200; ++i)
+      records["key" + std::to_string(i)] = std::string(50, round);
+    REQUIRE(now.commit(epoch, records) == commit_outcome::done);
+  }
+  const auto intact = content_of(now.folder / "data.mdb");
+  const auto page_size = static_cast<std::size_t>(::getpagesize());
+  std::size_t refused = 0;
+  const auto check_with = [&](std::size_t at, const std::string& damage) {
+    INFO("at " << at);
+    std::fstream file{now.folder / "data.mdb", std::ios::in | std::ios::out | std::ios::binary};
+    file.seekp(static_cast<std::streamoff>(at)).write(damage.data(), std::ssize(damage)).flush();
+    for (const auto& [key, value] : records)
+      if (const auto loaded = now.store->load(1, std::array{key}); loaded && loaded->front() != value)
+        FAIL(key << " is wrong or missing");
+    for (const bool is_backward : {false, true}) {
+      const auto page = now.store->scan(1, {"k", "l", SIZE_MAX, SIZE_MAX, is_backward});
+      REQUIRE((!page || page->records.size() == records.size()));
+      refused += page ? 0U : 1U;
+    }
+    file.seekp(static_cast<std::streamoff>(at)).write(&intact[at], std::ssize(damage)).flush();
+  };
+  const auto page_with = [&](char round) {
+    constexpr std::size_t flags = 10;
+    constexpr char leaf = 2;
+    auto at = intact.size() - page_size;
+    while (intact.at(at + flags) != leaf || intact.substr(at + page_size - 9, 8) != std::string(8, round))
+      at -= page_size;
+    return at;
+  };
+  SECTION("a page has lost its last entry") {
+    constexpr std::size_t end_of_entries = 12; // Each entry takes 2 bytes behind a head of 16.
+    for (auto at = 2 * page_size + end_of_entries; at < intact.size(); at += page_size)
+      if (const auto end = static_cast<unsigned char>(intact[at]); end >= 22)
+        check_with(at, {static_cast<char>(end - 2)});
+  }
+  SECTION("a page has gone back") {
+    check_with(page_with('n') + 8, intact.substr(page_with('o') + 8, page_size - 8));
+  }
+  CHECK(refused > 0);
+}
+
 TEST_CASE("shared store: a lost commit is noticed, also while it is open", "[system][durable]") {
   store_scene now{"shared"};
   const auto epoch = now.claim("a").epoch;

@@ -17,7 +17,7 @@ namespace {
 /// Returns the room that a commit of handlers needs in a shared store. That includes a reserve: on a full
 /// disk, a worker could otherwise store no leases and no plan, and so would not even answer reads.
 std::size_t room_for(const record_changes& changes) {
-  constexpr std::size_t copied_for_each_record = 8U << 10U;
+  constexpr std::size_t copied_for_each_record = 16U << 10U; // with its witness
   std::size_t size = 2U << 20U;
   for (const auto& [key, value] : changes)
     size += copied_for_each_record + (value ? value->size() : 0);

@@ -72,16 +72,12 @@ table_result<> check_table(const fs::path& folder, MDB_txn* transaction, MDB_dbi
   if (!lmdb::has_intact_pages(folder / lmdb_table::file_name))
     return found_damage("data.mdb has a wrong key or page, or is too short");
   const auto seal = read_seal(transaction, table);
-  const auto keys = seal.and_then([&](lmdb_seal) { return add_keys_up(transaction, table); });
-  MDB_stat about{};
-  if (const int failed = keys ? ::mdb_stat(transaction, table, &about) : keys.error())
-    return failed == MDB_CORRUPTED ? found_damage("data.mdb has a wrong key or page")
+  const auto goes_on = [](std::string_view, std::string_view) { return true; };
+  if (const int failed = seal ? walk_in(transaction, table, all_keys, goes_on) : seal.error())
+    return failed == MDB_CORRUPTED ? found_damage("data.mdb has a wrong key or page, or lacks a record")
                                    : lmdb_failure("cannot be read", failed);
-  const bool is_sealed = seal->commit != 0 && seal->commit == ::mdb_txn_id(transaction);
-  if (keys->count + (seal->commit != 0 ? 1 : 0) != about.ms_entries ||
-      (is_sealed && keys->sum != seal->key_sum))
-    return found_damage("data.mdb has a wrong key, or lacks a record");
-  if (seal->commit < marked.value_or(0))
+  const bool is_sealed = *seal != 0 && *seal == ::mdb_txn_id(transaction);
+  if (*seal < marked.value_or(0))
     return found_damage("data.mdb lacks some commits");
   // Another process may just have made the mark, and sealed its first commit.
   return is_sealed && !marked
@@ -219,7 +215,7 @@ int lmdb_table::transact(unsigned flags, const std::function<int(MDB_txn*, MDB_d
   failed = ::mdb_dbi_open(begun, nullptr, 0, &table);
   if (failed == 0) {
     const auto seal = read_seal(begun, table);
-    failed = !seal ? seal.error() : seal->commit < marked ? MDB_CORRUPTED : work(begun, table);
+    failed = !seal ? seal.error() : *seal < marked ? MDB_CORRUPTED : work(begun, table);
   }
   return failed != 0 || flags == MDB_RDONLY ? failed : lmdb::commit(std::move(transaction));
 }
@@ -268,9 +264,11 @@ actor_store::result<> lmdb_table::write(const record_changes& changes) {
     static_cast<void>(::mdb_reader_check(environment_.get(), &cleared));
   std::uint64_t commit = 0;
   const auto apply_all = [&](MDB_txn* transaction, MDB_dbi table) {
-    commit = ::mdb_txn_id(transaction);
     // A seal without its mark would look as if that file had been lost.
-    return (mark_ ? put_sealed : put_unsealed)(transaction, table, changes);
+    if (const int failed = put_all(transaction, table, changes, mark_ && !was_full_))
+      return failed;
+    commit = read_seal(transaction, table).value_or(0);
+    return 0;
   };
   const auto before = last_transaction();
   int failed = transact(0, apply_all);
@@ -292,6 +290,9 @@ actor_store::result<> lmdb_table::write(const record_changes& changes) {
   // no_space promises that nothing was written, so the last commit on the disk must still be the earlier one.
   const bool is_unchanged =
     before && last_transaction() == before && ::mdb_env_sync(environment_.get(), 1) == 0;
+  // A table of an earlier release may have room for the changes, but not for the witnesses of all records.
+  if (is_full && is_unchanged && !std::exchange(was_full_, true))
+    return write(changes);
   return unexpected(is_full && is_unchanged ? store_errc::no_space : store_errc::io_failed);
 }
 

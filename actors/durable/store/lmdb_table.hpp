@@ -3,9 +3,10 @@
 // processes may use the file at the same time. All calls block, and only one thread at a time may make them.
 // A result of type `int` is 0 or an error code of LMDB.
 //
-// LMDB trusts its file. One wrong bit in its head takes it back by a commit, and a wrong key hides a record.
-// So each commit also stores a seal, which has the number of that commit and a sum of all keys, and then
-// copies the number to the file data.commits. A transaction whose seal is behind that file has lost a commit
+// LMDB trusts its file. One wrong bit in a page hides a record or brings an older version back, and one in
+// its head takes the file back by a commit. So each record has a witness with its checksum in another part of
+// the file, and each walk compares the two. Each commit also stores its number in the seal, and then copies
+// that number to the file data.commits. A transaction whose seal is behind that file has lost a commit
 // (docs/protocols/durable.md, "Format 1").
 #pragma once
 
@@ -27,7 +28,7 @@ public:
 
   /// Makes the file, which must be missing, and fills it durably.
   static table_result<> create(const std::filesystem::path& folder, const table_walker& records);
-  /// Reads and checks all pages and keys, because no later search could tell that a record is gone. Other
+  /// Reads and checks all pages and keys, as a damaged page could crash LMDB later. Other
   /// processes may write meanwhile. view() makes the same checks.
   static table_result<lmdb_table> open(const std::filesystem::path& folder);
   /// Opens the file only to read it, and returns a walker over the table as it is now. While that walker
@@ -67,6 +68,7 @@ private:
   std::optional<commit_mark> mark_; ///< Empty if a full disk has had no room for the file.
   std::shared_ptr<long_read> long_read_;
   std::size_t allocated_ = 0; ///< The offset up to which reserve() has allocated the file.
+  bool was_full_ = false;
 };
 
 } // namespace troupe::durable

@@ -63,6 +63,11 @@ constexpr auto take_spare_row_sql = R"(
 // Each process leaves its last bookmarks behind.
 constexpr auto drop_old_bookmarks_sql = R"(
   DELETE FROM troupe_leases WHERE name >= 'bookmark/' AND name < 'bookmark0' AND expires < now() - interval '7 days')";
+// $1 is the time of the bookmark by another clock, so a day is kept as a margin.
+constexpr auto lost_bookmark_sql = "{} AND to_timestamp($1::bigint) > now() - interval '6 days'";
+
+constexpr auto origin_sql =
+  "SELECT system_identifier || ' ' || pg_relation_filepath('troupe_records') FROM pg_control_system()";
 
 std::string row_name(bookmark written) {
   return fmt::format("{}{:016x}", writer_name(written.writer), written.number / bookmarks_per_row);
@@ -103,6 +108,18 @@ bool postgres_bookmarks::means_no_fsync(const sql_error& error) {
 void postgres_bookmarks::tidy_up(postgres_connection& connection) {
   for (const auto* sql : {drop_old_bookmarks_sql, add_spare_rows_sql})
     static_cast<void>(connection.run(sql));
+}
+
+std::optional<std::string> postgres_bookmarks::origin(postgres_connection& connection) {
+  const auto rows = connection.run(origin_sql);
+  return rows ? std::optional{rows->at(0).at(0)} : std::nullopt;
+}
+
+expected<bool, sql_error> postgres_bookmarks::lacks(postgres_connection& connection, bookmark left,
+                                                    std::uint64_t written_s) {
+  static const auto* const sql = new std::string{fmt::format(lost_bookmark_sql, lacking(1))};
+  return connection.run(sql->c_str(), with_bookmarks({big_endian(written_s)}, {&left, 1}))
+    .map([](const sql_rows& rows) { return !rows.empty(); });
 }
 
 std::vector<std::string> postgres_bookmarks::add_required(std::vector<std::string> parameters) const {

@@ -31,6 +31,12 @@ public:
   /// Deletes the bookmarks of processes that ended long ago, and fills the spare rows up. A failure is
   /// ignored, as the next process tries again.
   static void tidy_up(postgres_connection& connection);
+  /// Returns a text that names the files of the records. A standby has the same one, but a store that was
+  /// copied or restored from a dump has another. Some hosted servers may refuse to tell.
+  static std::optional<std::string> origin(postgres_connection& connection);
+  /// Whether the store has lost a bookmark. One that is old enough for tidy_up() does not count as lost.
+  static expected<bool, sql_error> lacks(postgres_connection& connection, bookmark left,
+                                         std::uint64_t written_s);
 
   /// All writers of a process share `history`, which must outlive them.
   postgres_bookmarks(bookmarks& history, std::size_t writer, time_point now)

@@ -201,7 +201,7 @@ expected<void, sql_error> postgres_connection::use_schema(std::string schema) {
     .map([](const sql_rows&) {});
 }
 
-bool postgres_connection::has_more_standbys_than(std::size_t count) const {
+std::vector<sql_rows> postgres_connection::ask_each_host(const char* sql) const {
   // The open connection also knows the hosts that come from variables or from a file of services.
   const libpq_options options{::PQconninfo(link_.get()), ::PQconninfoFree};
   TROUPE_ASSERT(options != nullptr);
@@ -209,18 +209,19 @@ bool postgres_connection::has_more_standbys_than(std::size_t count) const {
                          parts_between(',', option_of(options, "hostaddr")),
                          parts_between(',', option_of(options, "port"))};
   const auto hosts = std::max(lists[0].size(), lists[1].size());
-  if (hosts <= count + 1)
-    return false;
-  std::size_t standbys = 0;
-  for (std::size_t i = 0; i < hosts && standbys <= count; ++i) {
+  std::vector<sql_rows> answers;
+  for (std::size_t i = 0; hosts > 1 && i < hosts; ++i) {
     one_host only;
     for (std::size_t part = 0; part < only.size(); ++part) // One port may stand for all hosts.
       only[part] = lists[part].empty() ? "" : lists[part][std::min(i, lists[part].size() - 1)];
     if (only[2].empty() && lists[2].size() > 1) // An empty port would leave the whole list in place.
       only[2] = "5432";
-    standbys += twin().log_in(only) ? 0U : 1U; // Several names may lead to the primary.
+    auto host = twin();
+    answers.push_back(host.log_in(only, "any")
+                        .and_then([&] { return host.finish(::PQsendQuery(host.link_.get(), sql)); })
+                        .value_or(sql_rows{}));
   }
-  return standbys > count;
+  return answers;
 }
 
 /// The server sends nothing on an idle connection, except to end it. A statement on such a connection would
@@ -231,7 +232,7 @@ bool postgres_connection::was_closed_meanwhile() const {
          ::poll(&socket, 1, 0) > 0;
 }
 
-expected<void, sql_error> postgres_connection::log_in(const one_host& only) {
+expected<void, sql_error> postgres_connection::log_in(const one_host& only, const char* session) {
   const bool has_timeout = std::getenv("PGCONNECT_TIMEOUT") != nullptr; // NOLINT(concurrency-mt-unsafe)
   // The URL is passed as `dbname`, and overrides the keywords before it, but not those after it. So a user
   // can change the times, but cannot choose a replica, which would return old states. Keepalives stop a
@@ -245,7 +246,7 @@ expected<void, sql_error> postgres_connection::log_in(const one_host& only) {
                                                              {"host", only[0].c_str()},
                                                              {"hostaddr", only[1].c_str()},
                                                              {"port", only[2].c_str()},
-                                                             {"target_session_attrs", "read-write"}}};
+                                                             {"target_session_attrs", session}}};
   std::array<const char*, settings.size() + 1> keywords{};
   std::array<const char*, settings.size() + 1> values{};
   std::ranges::copy(std::views::elements<0>(settings), keywords.begin());

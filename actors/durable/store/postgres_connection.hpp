@@ -83,9 +83,9 @@ public:
 
   /// A patient connection waits for an answer for as long as the server's machine answers the keepalives.
   void set_patient(bool is_patient) { is_patient_ = is_patient; }
-  /// Whether more than `count` hosts of the URL are standbys. One that is down counts, as it may come back as
-  /// a standby. The connection must be open, and this may connect to each host.
-  bool has_more_standbys_than(std::size_t count) const;
+  /// Runs a query on each host of a URL that has several, and returns the rows of each as text. A host that
+  /// cannot be reached has no rows. The connection must be open.
+  std::vector<sql_rows> ask_each_host(const char* sql) const;
 
   // The following functions connect first if the connection is closed. An error does not mean that the
   // statement had no effect: the connection may have broken while the server went on to commit.
@@ -114,7 +114,7 @@ private:
 
   /// The values of libpq's keywords host, hostaddr and port. Empty ones leave those of the URL.
   using one_host = std::array<std::string, 3>;
-  expected<void, sql_error> log_in(const one_host& only = {});
+  expected<void, sql_error> log_in(const one_host& only = {}, const char* session = "read-write");
   expected<void, sql_error> set_up_session();
   bool was_closed_meanwhile() const;
   expected<void, sql_error> refuse_pooler();

@@ -138,4 +138,27 @@ read_checked(std::span<const shard_reads> reads, table_format format, const sql_
   return results;
 }
 
+bool unread_witnesses::add(std::span<const shard_commit> commits) {
+  constexpr std::size_t many = 2'048;
+  const std::scoped_lock lock{guard_};
+  for (const auto& each : commits)
+    for (const auto& change : each.changes)
+      keys_.emplace(each.shard, change.first);
+  return keys_.size() >= many;
+}
+
+void unread_witnesses::read(postgres_connection& connection) {
+  std::unique_lock lock{guard_};
+  const auto taken = std::exchange(keys_, {});
+  lock.unlock();
+  sql_array shards{sql_array::of::bigint}, keys{sql_array::of::bytea};
+  for (const auto& [shard, key] : taken) {
+    shards.add(shard);
+    keys.add(key);
+  }
+  if (!taken.empty())
+    static_cast<void>(
+      connection.run(postgres_statements::read_witnesses_sql, std::array{shards.encoded(), keys.encoded()}));
+}
+
 } // namespace troupe::durable

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Reads records from PostgreSQL, and checks them (docs/decisions/0062-checksums-in-postgresql.md). The
-// functions keep no state, and run on the thread that has the connection.
+// functions run on the thread that has the connection.
 //
 // A checksum shows that a record is as it was written. But a flipped bit in an index or in the header of a
 // row, or a page of zeros, can hide a record, which would read as a new actor, or bring an older version
@@ -10,6 +10,9 @@
 
 #include "actors/durable/store/actor_store.hpp"
 #include "actors/durable/store/postgres_tables.hpp"
+
+#include <mutex>
+#include <set>
 
 namespace troupe::durable {
 
@@ -28,5 +31,20 @@ using sql_runner = std::function<actor_store::result<sql_rows>(const char*, std:
 std::vector<actor_store::result<read_records>>
 read_checked(std::span<const shard_reads> reads, table_format format, const sql_runner& run,
              const std::function<void(shard_id)>& report_damage);
+
+/// The witnesses that were written, but not read since. Until a row is read, only two bits in the server's
+/// folder pg_xact say that its transaction has committed, and damage to these would undo a record together
+/// with its witness. A read copies that fact into the row, as a hint bit. Thread-safe.
+class unread_witnesses {
+public:
+  /// Returns whether so many have gathered that read() should not wait for the next renewal of a lease.
+  bool add(std::span<const shard_commit> commits);
+  /// A failure is ignored, as any later read or vacuum has the same effect.
+  void read(postgres_connection& connection);
+
+private:
+  std::mutex guard_;
+  std::set<std::pair<shard_id, std::string>> keys_;
+};
 
 } // namespace troupe::durable

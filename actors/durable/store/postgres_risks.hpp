@@ -4,7 +4,7 @@
 // that opens the store.
 #pragma once
 
-#include "actors/durable/store/postgres_connection.hpp"
+#include "actors/durable/store/postgres_tables.hpp"
 
 namespace troupe::durable {
 
@@ -13,9 +13,9 @@ std::string refusal_of_risk(std::string_view risk, std::string_view remedy);
 /// Returns that text for a server without fsync.
 std::string refusal_of_no_fsync();
 
-/// Fails if the server, or a standby that the URL names, can lose commits. Otherwise it returns one row with
-/// a warning if there are asynchronous standbys, to which only an operator can move the workers.
-expected<sql_rows, sql_error> refuse_risky_server(postgres_connection& connection);
+/// Fails if the server, or a standby that the URL names, can lose commits. Other standbys only give a
+/// warning, as only an operator can move the workers to them.
+expected<void, sql_error> refuse_risky_server(postgres_connection& connection, const line_logger& warn);
 /// Fails if the tables of the connection's schema do not survive a crash of the server.
 expected<void, sql_error> refuse_unlogged_tables(postgres_connection& connection);
 

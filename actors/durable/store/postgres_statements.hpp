@@ -149,6 +149,11 @@ constexpr auto commit_steps = R"(
     DELETE FROM troupe_witnesses old USING changes
     WHERE changes.value = '' AND old.shard = ANY(ARRAY[changes.shard]) AND old.key BETWEEN changes.key AND changes.key))";
 
+// Reads the witnesses of the shards $1 and the keys $2, for unread_witnesses.
+constexpr auto read_witnesses_sql = R"(
+  SELECT count((SELECT checksum FROM troupe_witnesses WHERE shard = wanted.shard::int AND key = wanted.key LIMIT 1))
+  FROM unnest($1::bigint[], $2::bytea[]) wanted(shard, key))";
+
 // Checks the epochs of commits that have no changes. Such commits need no lock, as there is nothing that
 // could be written too late. Locking a row is itself a write, so it would make each read wait for a sync.
 // The second column says whether the lease has the term while_member.

@@ -3,6 +3,7 @@
 // uses it; a frozen view has a connection of its own for the thread of the snapshot.
 #include "actors/durable/store/postgres_store.hpp"
 
+#include "actors/durable/store/bookmark_file.hpp"
 #include "actors/durable/store/postgres_bookmarks.hpp"
 #include "actors/durable/store/postgres_reads.hpp"
 #include "actors/durable/store/postgres_risks.hpp"
@@ -63,6 +64,8 @@ struct shared_by_writers {
   const bool accepts_loss;
   const std::string claimant = big_endian(seed_from_system());
   bookmarks history{random_stream{seed_from_system()}};
+  std::optional<bookmark_file> last_write; ///< It only changes before there is a further writer.
+  unread_witnesses unread;
   /// Only the first writer begins a generation, and never during the commit of another writer. That commit
   /// could otherwise have the epochs of the old generation, without the bookmarks that reveal their loss.
   std::shared_mutex generation_guard;
@@ -116,6 +119,7 @@ public:
       owned = write(sql_for().renew,
                     {names.encoded(), epochs.encoded(), sql_milliseconds(term), shared_->claimant});
     return owned.map([&](const sql_rows& rows) {
+      shared_->unread.read(connection_);
       std::vector<bool> renewed(leases.size());
       for (const auto& row : rows)
         renewed.at(index_in(row)) = true;
@@ -126,7 +130,9 @@ public:
   result<> release(const std::string& owner, std::span<const std::string> names) override {
     if (names.empty())
       return {};
-    return run(release_sql, std::array{sql_names(names), owner}).map([](const sql_rows&) {});
+    return run(release_sql, std::array{sql_names(names), owner}).map([this](const sql_rows&) {
+      shared_->unread.read(connection_);
+    });
   }
 
   result<> annotate(const std::string& owner, const std::string& name, const std::string& note) override {
@@ -223,6 +229,29 @@ public:
     return {};
   }
 
+  expected<void, explained> resume(const std::filesystem::path& file) {
+    const auto origin = postgres_bookmarks::origin(connection_);
+    if (!origin)
+      return {};
+    if (const auto left = bookmark_file::read(file, *origin)) {
+      const auto is_lost = postgres_bookmarks::lacks(connection_, left->mark, left->written_s);
+      if (!is_lost)
+        return unexpected(unusable(connection_, is_lost.error()));
+      constexpr auto loss =
+        "it has gone back in time, and lacks commits that were confirmed before this start";
+      if (*is_lost && !shared_->accepts_loss)
+        return unexpected(unusable(
+          connection_,
+          {refusal_of_risk(loss, fmt::format("if its files are damaged, restore them; after a failover or a "
+                                             "restore, delete {}",
+                                             file.string()))}));
+      if (*is_lost)
+        complain(loss, loss);
+    }
+    shared_->last_write.emplace(file, *origin);
+    return {};
+  }
+
 private:
   /// After a failover, the other connections may still lead to the former primary.
   void drop_other_connections() {
@@ -236,8 +265,11 @@ private:
       connection_.close();
     const auto sent = marks_.mark(std::move(parameters), connection_.now(), shared_->accepts_loss);
     auto rows = connection_.run(sql.c_str(), sent.parameters);
-    if (rows && !rows->empty())
+    if (rows && !rows->empty()) {
       marks_.confirm(sent);
+      if (shared_->last_write)
+        shared_->last_write->set(sent.written);
+    }
     if (rows || !postgres_bookmarks::means_loss(rows.error()))
       return judge(std::move(rows));
     drop_other_connections();
@@ -307,6 +339,8 @@ private:
   std::vector<commit_outcome> commit_together(std::span<const shard_commit> commits) {
     const bool only_checks = std::ranges::all_of(commits, &record_changes::empty, &shard_commit::changes);
     auto owned = only_checks ? check_epochs_of(commits) : write(sql_for().commit, commit_parameters(commits));
+    if (owned && !only_checks && shared_->unread.add(commits))
+      shared_->unread.read(connection_);
     if (owned || owned.error() != store::store_errc::record_damaged || commits.size() == 1)
       return outcomes_of(commits, std::move(owned));
     // The server has written nothing. The group is halved, so that a damaged page only fails the shards that
@@ -462,9 +496,8 @@ open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> cl
   const auto say = [&](const std::string& line) {
     warn(fmt::format("PostgreSQL at {}: {}", connection->name(), line));
   };
-  const auto warnings = terms.accepts_loss ? sql_rows{} : refuse_risky_server(*connection);
-  const auto format =
-    warnings.and_then([&](const auto&) { return prepare_tables(*connection, terms.if_empty, say); });
+  const auto safe = terms.accepts_loss ? expected<void, sql_error>{} : refuse_risky_server(*connection, say);
+  const auto format = safe.and_then([&] { return prepare_tables(*connection, terms.if_empty, say); });
   if (!format)
     return unexpected(unusable(*connection, format.error()));
   if (const auto logged =
@@ -473,8 +506,6 @@ open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> cl
     return unexpected(unusable(*connection, logged.error()));
   if (*format == table_format::current)
     postgres_bookmarks::tidy_up(*connection);
-  for (const auto& row : *warnings)
-    say(row.front());
   return std::make_shared<postgres_store>(*std::move(connection), std::move(warn),
                                           std::make_shared<shared_by_writers>(*format, terms.accepts_loss));
 }
@@ -482,6 +513,11 @@ open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> cl
 expected<void, explained> migrate_postgres_store(actor_store& store) {
   auto* const database = dynamic_cast<postgres_store*>(&store);
   return database == nullptr ? expected<void, explained>{} : database->migrate();
+}
+
+expected<void, explained> resume_postgres_store(actor_store& store, const std::filesystem::path& file) {
+  auto* const database = dynamic_cast<postgres_store*>(&store);
+  return database == nullptr ? expected<void, explained>{} : database->resume(file);
 }
 
 } // namespace troupe::durable

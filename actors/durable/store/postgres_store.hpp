@@ -7,6 +7,7 @@
 #include "actors/durable/store/actor_store.hpp"
 #include "actors/runtime/node_context.hpp"
 
+#include <filesystem>
 #include <functional>
 #include <memory>
 
@@ -30,6 +31,9 @@ open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> cl
 /// Until this has succeeded, a store with the tables of an earlier release can only be read. So a program can
 /// check that it fits the store before it locks that release out. Does nothing for any other store.
 expected<void, explained> migrate_postgres_store(actor_store& store);
+/// Fails if the database lacks the write that `file` names, which an earlier process has confirmed. Otherwise
+/// the store names its own writes there from now on. Does nothing for any other store.
+expected<void, explained> resume_postgres_store(actor_store& store, const std::filesystem::path& file);
 
 /// Returns a view of the store in a transaction that may only read. Unlike open_postgres_store(), it creates
 /// and migrates no table.
