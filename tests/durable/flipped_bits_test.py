@@ -116,7 +116,8 @@ def main(bank, flips, seed):
             if image == "crashed":
                 server.start()
         tables = [[place for name in group for place in used_bytes(data / name)] for group in groups]
-        in_log = [(data / "pg_wal" / log, at) for _, at in used_bytes(folder / "crashed/pg_wal" / log) if at >= int(begun)]
+        logged = used_bytes(folder / "crashed/pg_wal" / log)
+        in_log = [(data / "pg_wal" / log, at) for _, at in logged if at >= int(begun)]
         states, bookmark = used_bytes(data / "pg_xact/0000"), (folder / "node/store.bookmark").read_bytes()
         others = [
             ("log", "crashed", lambda: draw.choice(in_log)),
