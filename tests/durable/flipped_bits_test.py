@@ -110,11 +110,11 @@ def main(bank, flips, seed):
         data = server.folder / "data"
         # Half of the flips go to the records and their index, as these decide most answers.
         groups = [server.sql(FILES.format(names)).split() for names in ("troupe%", "troupe_records%")]
-        for image, how in (("crashed", signal.SIGQUIT), ("stopped", signal.SIGINT)):
-            server.kill(how)
-            run("cp", "-a", data, folder / image)
-            if image == "crashed":
-                server.start()
+        # The files of an idle server are what a crash would leave.
+        run("cp", "-a", data, folder / "crashed")
+        (folder / "crashed/postmaster.pid").unlink()
+        server.kill(signal.SIGINT)
+        run("cp", "-a", data, folder / "stopped")
         tables = [[place for name in group for place in used_bytes(data / name)] for group in groups]
         logged = used_bytes(folder / "crashed/pg_wal" / log)
         in_log = [(data / "pg_wal" / log, at) for _, at in logged if at >= int(begun)]
