@@ -88,8 +88,12 @@ expected<record_changes, catalog_error> changes_of(const std::vector<kind>& kind
   return changes;
 }
 
-/// No kind can have this name. The record exists once a program with flows has used the store.
+/// No kind can have this name. The record exists once a program with flows or indexes has used the store.
 constexpr auto last_build_key = "(build)";
+
+bool depends_on_build(const kind& of) {
+  return of.has_flows() || !of.indexes.empty();
+}
 
 std::string build_of(const std::vector<kind>& kinds) {
   std::string build;
@@ -109,7 +113,7 @@ expected<record_changes, catalog_error> catalog_changes(const std::vector<kind>&
       : layouts_in(kinds, *values).and_then([&](const auto& stored) { return changes_of(kinds, stored); });
   if (fitting != nullptr && changes && changes->empty())
     *fitting = *values;
-  if (changes && std::ranges::any_of(kinds, &kind::has_flows) && is_new_build(kinds, store).value_or(true))
+  if (changes && std::ranges::any_of(kinds, depends_on_build) && is_new_build(kinds, store).value_or(true))
     (*changes)[last_build_key] = build_of(kinds);
   return changes;
 }
@@ -249,7 +253,7 @@ expected<bool, catalog_error> is_new_build(const std::vector<kind>& kinds, actor
   if (!noted)
     return catalog_unusable(describe(noted.error()));
   return noted->front() ? !kinds.empty() && noted->front() != build_of(kinds)
-                        : std::ranges::any_of(kinds, &kind::has_flows);
+                        : std::ranges::any_of(kinds, depends_on_build);
 }
 
 expected<commit_outcome, catalog_error> change_catalog(actor_store& store, const std::string& owner,
@@ -281,9 +285,11 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
   // for which it might have to wait.
   const auto changes = catalog_changes(kinds, store, fitting);
   if (changes && std::ranges::any_of(kinds, [](const kind& each) {
-        return !each.collections.empty() || !each.indexes.empty() || each.has_flows();
+        return !each.collections.empty() || !each.tasks.empty() || depends_on_build(each);
       }))
-    if (const auto raised = store.raise_format(); !raised)
+    // An unchanged program must start on a full disk, too.
+    if (const auto raised = store.raise_format();
+        !raised && (raised.error() != store::store_errc::no_space || changes->contains(last_build_key)))
       return catalog_unusable(describe(raised.error()));
   if (!changes || changes->empty())
     return changes.map([](const auto&) {});

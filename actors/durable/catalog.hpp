@@ -43,7 +43,7 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
                                           const std::string& owner, catalog_records* fitting = nullptr);
 
 /// Returns false if this very build has last called enter_kinds(), or if no program on this store has had
-/// flows.
+/// flows or indexes.
 expected<bool, catalog_error> is_new_build(const std::vector<kind>& kinds, actor_store& store);
 
 using catalog_change = std::function<expected<record_changes, catalog_error>()>;

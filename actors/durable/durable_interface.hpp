@@ -12,7 +12,7 @@ namespace troupe::durable {
 constexpr auto service_name = "durable";
 
 class shard;     // shard/shard.hpp
-struct letter;   // store/letter.hpp
+struct task_due; // shard/shard_messages.hpp
 struct turn_job; // shard/turn_runner.hpp
 
 /// Shows the laboratory what simulated shards do, and lets it make handlers and tasks block. The actors of
@@ -23,8 +23,9 @@ public:
   /// The handler has just run, and its shard does not know the result yet. Returns for how long the handler
   /// seems to block, or 0.
   virtual duration time_of_turn(const shard& in, const turn_job& job) = 0;
-  /// Returns for how long the task seems to hang, unless it is stopped, or 0.
-  virtual duration time_of_task(const letter& work) = 0;
+  /// A try of a task has just begun. Returns for how long it seems to hang, unless it is stopped, or 0.
+  /// `lease_until` follows the lease of its shard, and lives as long as the try runs.
+  virtual duration time_of_task(const task_due& due, std::shared_ptr<const time_point> lease_until) = 0;
   virtual void after_job(shard_id id, const shard& which) = 0;
 };
 

@@ -6,6 +6,7 @@
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/flows/flow_check.hpp"
+#include "actors/durable/indexes/index_check.hpp"
 #include "actors/durable/leases/cluster_interface.hpp"
 #include "actors/durable/leases/lease_job.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
@@ -82,28 +83,27 @@ open_store(const section_values& with, const std::vector<kind>& kinds, const ser
 }
 
 expected<void, catalog_error> check_open_flows(const std::vector<kind>& kinds, actor_store& records,
-                                               const node_context& context, bool breaks_flows) {
+                                               const node_context& context, bool breaks_flows, bool is_new) {
   if (breaks_flows) {
     context.line(log_level::warn,
                  "durable.break_flows is set, so open flows are not checked. Those that this program breaks "
                  "become stuck when they wake, and `durable check` finds them now");
     return {};
   }
-  return is_new_build(kinds, records).and_then([&](bool is_new) -> expected<void, catalog_error> {
-    if (!is_new)
-      return {};
+  if (!is_new)
+    return {};
+  if (std::ranges::any_of(kinds, &kind::has_flows))
     context.line(log_level::info,
                  "replaying the open flows with this new build (durable.break_flows skips that)");
-    return fit_flows(kinds, records).map([&](std::size_t damaged_shards) {
-      if (damaged_shards > 0)
-        context.line(log_level::warn,
-                     "the store is damaged, so not all open flows could be replayed (see `durable check`)");
-    });
+  return fit_flows(kinds, records).map([&](std::size_t damaged_shards) {
+    if (damaged_shards > 0)
+      context.line(log_level::warn,
+                   "the store is damaged, so not all open flows could be replayed (see `durable check`)");
   });
 }
 
 /// Checks that the program may run on this store, and returns the identity of the store, if it needs one.
-expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, actor_store& records,
+expected<store_identity, explained> enter_store(std::vector<kind>& kinds, actor_store& records,
                                                 const cluster_options& cluster, const std::string& owner,
                                                 const node_context& context, bool breaks_flows) {
   if (const auto known = cluster.expects ? cluster.expects->check(records) : expected<void, explained>{};
@@ -111,9 +111,14 @@ expected<store_identity, explained> enter_store(const std::vector<kind>& kinds, 
     return unexpected(known.error());
   if (const auto alike = check_releases(records); !alike)
     return unexpected(alike.error());
-  if (const auto fit = fit_kinds(kinds, records).and_then([&] {
-        return check_open_flows(kinds, records, context, breaks_flows);
-      });
+  if (const auto fit =
+        fit_kinds(kinds, records)
+          .and_then([&] { return is_new_build(kinds, records); })
+          .and_then([&](bool is_new) {
+            return check_open_flows(kinds, records, context, breaks_flows, is_new).and_then([&] {
+              return fit_indexes(kinds, records, is_new);
+            });
+          });
       !fit)
     return unexpected<explained>(fit.error());
   // A program that is refused must not have migrated the store, or the previous one could not start again.
@@ -212,9 +217,8 @@ expected<surroundings, explained> make_surroundings(const std::vector<kind>& kin
 
 /// `cluster` has no link if the node runs alone.
 expected<std::optional<service_parts>, explained>
-make_parts(const std::vector<kind>& kinds, cluster_options cluster,
-           const std::optional<simulation>& simulated, const service_links& links, const section_values& with,
-           const stored_state& state) {
+make_parts(std::vector<kind> kinds, cluster_options cluster, const std::optional<simulation>& simulated,
+           const service_links& links, const section_values& with, const stored_state& state) {
   const auto session = cluster.self.process = links.context.rng.split("durable session").next();
   const auto owner =
     fmt::format("{}-{:016x}", cluster.link ? cluster.self.name : links.context.name, session);
@@ -232,12 +236,13 @@ make_parts(const std::vector<kind>& kinds, cluster_options cluster,
   if (!identity)
     return unexpected(identity.error());
   const auto shards = simulated ? simulated->shards : shard_count;
-  const shard_options options{0,
-                              shards,
-                              session,
-                              simulated ? simulated->loaded_max : with.number("loaded_max") / shards,
-                              std::chrono::seconds{with.number("idle_s")},
-                              std::chrono::seconds{with.number("idempotency_s")}};
+  shard_options options{0,
+                        shards,
+                        session,
+                        simulated ? simulated->loaded_max : with.number("loaded_max") / shards,
+                        std::chrono::seconds{with.number("idle_s")},
+                        std::chrono::seconds{with.number("idempotency_s")}};
+  options.flow_history = std::chrono::seconds{with.number("flow_history_s")};
   const auto service = std::make_shared<worker_state>(
     worker_settings{.links = links,
                     .kinds = kinds,
@@ -325,6 +330,9 @@ service clustered_service(std::vector<kind> kinds, cluster_options cluster,
      setting{"idempotency_s", "seconds for which the answer for an idempotency key is kept",
              number{std::chrono::seconds{answers_kept}.count()}}
        .range(1, 31'536'000),
+     setting{"flow_history_s", "seconds for which the message, steps and outcome of an ended flow are kept",
+             number{std::chrono::seconds{stories_kept}.count()}}
+       .range(0, 315'360'000),
      setting{"handler_threads",
              "handlers that run at the same time, apart from blocked ones; 0: one for each core", number{0}}
        .range(0, shard_count),

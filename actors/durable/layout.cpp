@@ -25,6 +25,9 @@ constexpr auto state_root = "(state)";
 constexpr std::string_view entries_root = "(entries ";
 /// The `type` of this root lists the indexes. A kind without any lacks the root.
 constexpr auto indexes_root = "(indexes)";
+/// The `type` of the root with this text, a name and ")" has kind::index::since, unless that is the kind's
+/// version.
+constexpr std::string_view index_root = "(index ";
 /// A kind has a root with this text, a table and ")" for each message that begins a flow, or once did.
 constexpr std::string_view flow_root = "(flow ";
 // The note of a root has these words in its `name` if the kind takes the table as a message or as a task.
@@ -157,6 +160,9 @@ expected<kind_record, explained> layout_of(const kind& of) {
     std::set<std::string> indexes;
     for (const auto& each : of.indexes)
       indexes.insert(fmt::format("{} {}", each.name, each.type));
+    for (const auto& each : of.indexes)
+      if (const auto since = of.unchanged_since(each); since != of.version)
+        layout.fields[fmt::format("{}{})", index_root, each.name)].type = std::to_string(since);
     if (!indexes.empty())
       layout.fields[indexes_root].type = fmt::to_string(fmt::join(indexes, ", "));
     return layout;
@@ -171,6 +177,8 @@ expected<kind_record, explained> old_layout_of(const kind& of) {
     tables.emplace(handler.table, handler.old_table);
   for (const auto& runner : of.tasks)
     tables.emplace(runner.table, runner.old_table);
+  for (const auto& [table, old] : of.migrated_results)
+    tables.emplace(table, old);
   for (const auto& kept : of.collections)
     tables.emplace(root_of(kept), kept.old_table);
   return layout_with(of.version, tables);
@@ -274,12 +282,15 @@ public:
     all.fields.insert(before_.fields.begin(), before_.fields.end());
     if (of_.indexes.empty())
       all.fields.erase(indexes_root);
+    std::erase_if(all.fields, [&](const auto& each) {
+      return each.first.starts_with(index_root) && !now_.fields.contains(each.first);
+    });
     for (const auto& [path, field] : now_.fields)
       if (is_field_path(path) && is_deprecated_in(now_, path) && is_given_up(path))
         all.fields.at(note_path(path)).name = discarded_mark;
     for (const auto* layout : {&before_, &now_})
       for (const auto& [path, field] : layout->fields)
-        if (path == root_of(path))
+        if (path == root_of(path) && !path.starts_with(index_root))
           all.fields[note_path(path)].name = roles_of(of_, path);
     return all;
   }
@@ -366,10 +377,14 @@ explained misfit_of(std::string_view kind_name, std::string_view why) {
 } // namespace
 
 expected<void, explained> check_tables(const kind& of) {
-  const auto now = layout_of(of);
+  auto now = layout_of(of);
   const auto old = now ? old_layout_of(of) : now;
   if (!old)
     return unexpected(old.error());
+  // The answers of other kinds are not in the layout of the kind that asks for them.
+  for (const auto& [table, old_table] : of.migrated_results)
+    if (auto added = add_root(std::string{table}, table, *now); !added)
+      return added;
   // An old table reads the bytes of all versions, so it must be to today's table what a stored layout is.
   if (const auto why = misread_field(*old, *now); !why.empty())
     return unexpected(explained{fmt::format(
@@ -388,6 +403,15 @@ expected<kind_record, explained> next_layout(const kind& of, const kind_record& 
   if (const auto why = change.find_objection(); !why.empty())
     return unexpected(misfit_of(of.name, why));
   return change.merged();
+}
+
+std::optional<std::uint32_t> unchanged_since(const kind_record& layout, const kind::index& of) {
+  if (fmt::format(", {}, ", indexes_in(layout)).find(fmt::format(", {} {}, ", of.name, of.type)) ==
+      std::string::npos)
+    return std::nullopt;
+  const auto since = layout.fields.find(fmt::format("{}{})", index_root, of.name));
+  return since == layout.fields.end() ? layout.version
+                                      : static_cast<std::uint32_t>(std::stoul(since->second.type));
 }
 
 std::optional<letter> coming_answer(const std::vector<kind>& kinds, const letter& waiting) {

@@ -37,4 +37,7 @@ private:
   std::set<std::string> tasks_;
 };
 
+/// Returns the kind::index::since that the stored layout has, or nullopt if it has no such index.
+std::optional<std::uint32_t> unchanged_since(const kind_record& layout, const kind::index& of);
+
 } // namespace troupe::durable

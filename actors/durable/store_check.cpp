@@ -156,7 +156,6 @@ private:
     return each_record(shard, {key, key + '\0', checked_page_bytes}, add) && is_whole;
   }
 
-  /// The catalog cannot see that the code of an index has changed.
   void check_indexed(const kind& of, const actor_name& actor, const state_record& record,
                      const void* object) {
     if (!std::ranges::is_permutation(of.indexed(object), record.indexed) && record.version == of.version)
@@ -179,7 +178,10 @@ private:
     std::uint64_t count = 0;
     auto read = each_record(shard, entries_of(stored, checked_page_bytes), [&](auto&, auto& value) {
       ++count;
-      name == fan_outs_name ? check_letter(shard, outbox_prefix, value) : check_entry(actor, name, value);
+      if (name == fan_outs_name)
+        check_letter(shard, outbox_prefix, value);
+      else if (!belongs_to_runtime(name))
+        check_entry(actor, name, value);
     });
     if (read && stored.is_log() && count != stored.last + 1 - stored.first)
       add_failure(actor, "logs that lack entries", printable(name));
@@ -230,7 +232,7 @@ private:
     if (!stored)
       return add_finding(report_.failures, "", "damaged messages, timers, tasks or dead letters",
                          fmt::format("shard {}", shard));
-    if (stored->role == letter_role::expiry)
+    if (stored->role == letter_role::expiry || stored->table.starts_with(place_table_prefix))
       return;
     using counts = store_report::kind_counts;
     const auto [sort, counter] = prefix == outbox_prefix || prefix == parked_prefix
@@ -245,7 +247,11 @@ private:
     ++(counts_of(*of).*counter);
     if (prefix != dead_prefix)
       check_dropped(*stored);
-    if (stored->role == letter_role::task)
+    if (const auto loss = prefix != dead_prefix && stored->answers_flow()
+                            ? exception_from([&] { require_whole_result(*of, stored->table, stored->body); })
+                            : std::nullopt)
+      add_failure(stored->to, subject + " that would break their flows", *loss);
+    else if (stored->role == letter_role::task)
       check_body(*stored, of->runner_for(stored->table), subject);
     else
       check_body(*stored, of->handler_for(stored->answers_flow() ? flow_table : stored->table), subject);

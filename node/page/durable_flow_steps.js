@@ -6,7 +6,7 @@ import {clock_text, duration_text} from "./text.js";
 
 /**
  * @typedef {{number: number, sort: string, text: string, begun_ms: number, ended_ms: number | null, due_ms?: unknown,
- *   refusal?: string}} Step
+ *   cancelled_ms?: number, refusal?: string}} Step
  */
 
 const hour_ms = 3_600_000, day_ms = 24 * hour_ms;
@@ -35,13 +35,14 @@ function places_of(steps) {
 /** @param {Step[]} steps */
 export function time_line(steps) {
   const places = places_of(steps);
-  return table(["Step", "Begun", "Took", "Time line"], steps.map(({number, sort, text, begun_ms, ended_ms, due_ms, refusal}) => {
+  return table(["Step", "Begun", "Took", "Time line"], steps.map(({number, sort, text, begun_ms, ended_ms, due_ms, cancelled_ms, refusal}) => {
     const is_open = ended_ms === null, is_refused = refusal !== undefined;
     const bar = make("div", {class: "flow-bar", "data-state": is_open ? "open" : is_refused ? "refused" : "done"});
     bar.style.marginLeft = `${places.get(begun_ms)}%`;
     bar.style.width = `${Math.max(0, places.get(ended_ms) - places.get(begun_ms))}%`;
     const name = make("div", {}, make("span", {class: "soft"}, `${number} `), text,
       is_open && sort === "sleep" && make("span", {class: "soft"}, ` ${due_text(due_ms)}`),
+      cancelled_ms !== undefined && make("span", {class: "soft"}, " (cancelled)"),
       is_refused && make("div", {class: "bad"}, `refused: ${shortened(refusal, entry_text_max)}`));
     return [name, clock_text(begun_ms), is_open ? "open" : length_text(ended_ms - begun_ms), bar];
   }));

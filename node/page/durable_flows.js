@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The open flows of the chosen kind or actor, and the flow that the address names (#/durable/KIND/KEY?flow=ID).
+// The open or ended flows of the chosen kind or actor, and the flow that the address names (#/durable/KIND/KEY?flow=ID).
 import {change} from "./durable_changes.js";
 import {at, background_loader, button_at, ends_with_dots, entry_text_max, error_or_loading, json_element, link_to_actor, note, page_links,
   page_query, redraw_unless_held, shortened, table} from "./durable_elements.js";
@@ -21,6 +21,7 @@ const cursor_name = "flows_after";
 
 const tell = teller(at("flow-told"));
 const only_stuck = /** @type {HTMLInputElement} */ (at("flows-stuck"));
+const only_ended = /** @type {HTMLInputElement} */ (at("flows-ended"));
 
 /** @type {{path: string, query: Record<string, string>, route: string}} `route` is that of the chosen flow, or empty */
 let chosen;
@@ -55,7 +56,7 @@ export const flows_table = flows => table(["Flow", "Actor", "State", "Begun"], f
 
 /** @param {{flows?: Flow[], next?: string | null, error?: string}} answer */
 function draw_list({flows, next, error}) {
-  const after = chosen.query[cursor_name] ?? "", sort = chosen.query.stuck === "true" ? "stuck" : "open";
+  const after = chosen.query[cursor_name] ?? "", sort = only_stuck.checked ? "stuck" : only_ended.checked ? "ended" : "open";
   // The node reads a limited number of records for a page, so an empty page does not mean that there are no flows.
   redraw_unless_held(at("flows-list"), [chosen, flows, next, error], () => !flows ? error_or_loading(error) : flows.length ? flows_table(flows)
     : note(next ? `This page has no ${sort} flows, but the next one may.` : `No ${after && "further "}${sort} flows.`));
@@ -89,7 +90,7 @@ function draw_flow({steps = [], ...flow}) {
       Boolean(answer) && make("p", {}, "Answer: ", json_element(answer, entry_text_max)),
       make("p", {class: "soft"}, `Begun ${clock_text(begun_ms)}, ${is_open ? "last changed" : "ended"} ${clock_text(changed_ms)}. `,
         trace && make("a", {href: `#/traces/${trace}`}, "Show the trace")),
-      !flow.has_all_steps && note(is_open ? "Not all steps could be read." : "The steps of a flow are not kept after its end.")]]);
+      !flow.has_all_steps && note(is_open ? "Not all steps could be read." : "Not all steps of this flow were kept.")]]);
   at("flow-buttons").hidden = !is_open;
   button_at("flow-cancel").disabled = flow.is_cancelled;
   button_at("flow-retry").disabled = state !== "stuck";
@@ -114,8 +115,9 @@ export function refresh(kind, key, query) {
   at("flows").hidden = !kind.flows;
   at("flow").hidden = !route;
   only_stuck.checked = query.get("stuck") === "true";
-  redraw(at("flows-title"), Boolean(key), () => key ? "Open flows of this actor" : "Open flows");
-  const filter = {kind: kind.name, stuck: String(only_stuck.checked), limit: String(page_size)};
+  only_ended.checked = !only_stuck.checked && query.get("ended") === "true";
+  redraw(at("flows-title"), [Boolean(key), only_ended.checked], () => `${only_ended.checked ? "Ended" : "Open"} flows${key && " of this actor"}`);
+  const filter = {kind: kind.name, stuck: String(only_stuck.checked), ended: String(only_ended.checked), limit: String(page_size)};
   if (kind.flows)
     load_list(`durable/_flows${page_query(query.get(cursor_name), filter)}${key && `&key=${key}`}`);
   if (!route)
@@ -128,7 +130,8 @@ export function refresh(kind, key, query) {
   }
 }
 
-only_stuck.addEventListener("change", () => location.assign(address_with({stuck: only_stuck.checked ? "true" : "", [cursor_name]: ""})));
+for (const [name, box] of Object.entries({stuck: only_stuck, ended: only_ended}))
+  box.addEventListener("change", () => location.assign(address_with({stuck: "", ended: "", [name]: box.checked ? "true" : "", [cursor_name]: ""})));
 at("flow-retry").addEventListener("click", () => change(tell, `Retrying the flow ${chosen.query.flow}`, "POST", `${chosen.route}/retry`));
 at("flow-cancel").addEventListener("click", () => confirm("Cancel this flow? It can clean up before it ends.") &&
   change(tell, `Asking the flow ${chosen.query.flow} to cancel`, "DELETE", chosen.route));

@@ -10,7 +10,7 @@ import {teller} from "./transfer.js";
 /**
  * A running call has only the first five fields.
  * @typedef {{id: string | null, role: string, message: string, state: string, running_ms: number | null, body?: object | null,
- *   from?: import("./durable_elements.js").ActorName, tag?: string, reason?: string, time_ms?: number, period_ms?: number,
+ *   from?: import("./durable_elements.js").ActorName, tag?: string, reason?: string, time_ms?: number, period_ms?: number, at_once?: string,
  *   failures?: number}} Work
  */
 
@@ -26,7 +26,9 @@ let chosen = "";
 export const forget_outcome = () => tell("");
 
 /** @param {Work} work */
-function state_text({role, state, running_ms, time_ms, period_ms}) {
+function state_text({role, state, running_ms, time_ms, period_ms, at_once}) {
+  if (state === "queued")
+    return `waits for a place in the limit ${at_once}`;
   const now = state === "running" ? `running for ${duration_text(1000 * running_ms)}` : state === "sent" ? "on its way" : state;
   const time = time_ms !== undefined && `${role === "timer" || role === "task" ? "due" : "sent"} ${clock_text(time_ms)}`;
   return [now, time, period_ms > 0 && `every ${duration_text(1000 * period_ms)}`].filter(Boolean).join(", ");

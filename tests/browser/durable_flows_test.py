@@ -134,6 +134,9 @@ class Flows(DurableTest):
             self.fill("#durable-send-message", "Approve")
             self.send("done")
             self.wait_for_text(FACTS, 'Answer: {"id"')
+            self.wait_for_text(STEPS, "sleep (cancelled)")
+            self.press("#durable-flows-ended")
+            self.browser.wait(count(f"{LIST} tbody tr") + " === 3")
             self.press(f"{FACTS} a")
             self.wait_for_text("#trace-view", "Buy")
 

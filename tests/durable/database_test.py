@@ -243,7 +243,7 @@ class Writers(DatabaseCase):
         self.assertIn("the store is damaged", str(self.worker.post(path, one, "old")))
         for total in range(2, 12):  # So many new keys begin a sweep, which meets the damage.
             expect(self.worker.call(path, one, str(total)), {"total": total})
-        eventually(lambda: self.assertIn("keys cannot be erased", self.worker.log.read_text()))
+        eventually(lambda: self.assertIn("keys and flows cannot be erased", self.worker.log.read_text()))
 
     def test_idle_connections_close_and_one_is_enough(self):
         expect([self.worker.metric("parallelism", each) for each in ("store_connections", "http_threads")], [3, 4])

@@ -165,7 +165,7 @@ class Events(Rooms):
             finally:
                 shell.kill()
         expect(keys(self.node, "is=1"), ["r"])
-        expect((self.node.folder / "durable/format").read_text(), "troupe durable actors 3\n")
+        expect((self.node.folder / "durable/format").read_text(), "troupe durable actors 5\n")
 
 
 def keys(node, query):

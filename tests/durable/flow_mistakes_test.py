@@ -31,6 +31,7 @@ struct order {
   static ReceiptT run(const ChargeT&, troupe::task&);
 };
 troupe::step<int> keep(auto) { throw 0; }
+template <class T> troupe::step<T> get();
 waits<> inner(troupe::flow<order>&);
 void use(const BuyT&, unsigned);
 """
@@ -46,18 +47,19 @@ def in_kind(head: str) -> str:
 
 UNNAMED, BY_VALUE = "troupe: give the step a name first", "must be `static`, and take all but the flow by value"
 NO_TURN, CAPTURE = "`troupe::flow<Kind>& flow`, in place of a turn", "troupe: this lambda must capture nothing"
-NO_VALUE = "void"  # co_await yields nothing, which each compiler says in its own words
+NO_VALUE = "troupe: with GCC 12, co_await has no value"
 # A template reports its mistake only once, so no two of these cases may give it the same types.
-REFUSED = {
+ONLY_FOR_NEWER_COMPILERS = {
     in_flow('co_await flow.ask<order>("a", BuyT{.item = "x"})'): UNNAMED,
     in_flow("std::string text; co_await keep([text] {})"): UNNAMED,
     in_flow("co_await inner(flow)"): UNNAMED,
-    in_flow('use(BuyT{.item = "x"}, co_await s)'): f"{NO_VALUE}|no matching function",
-    in_flow('BuyT buy{.item = "x", .count = co_await s}'): NO_VALUE,
-    in_flow('co_return BuyT{.item = "x", .count = co_await s}'): NO_VALUE,
+    in_flow('auto a = get<char>(); use(BuyT{.item = "x"}, co_await a)'): NO_VALUE,
+    in_flow('auto a = get<bool>(); BuyT buy{.item = "x", .count = co_await a}'): NO_VALUE,
+    in_flow("auto a = get<BuyT>(); co_return co_await a"): NO_VALUE,
     in_flow("auto count = co_await s"): NO_VALUE,
-    in_flow("if (co_await s) {}"): NO_VALUE,
-    in_flow("switch (co_await s) {}"): f"{NO_VALUE}|not an integer",
+    in_flow("auto a = get<long>(); if (co_await a) {}"): NO_VALUE,
+}
+REFUSED = {
     in_flow('co_await troupe::all(s, flow.ask<order>("a", BuyT{}))'): "only take steps that have a name",
     in_flow("co_await std::suspend_always{}"): "troupe: a flow can only await its steps",
     in_flow('int n; flow.with("a", [&](order&, troupe::turn&) { n = 1; })'): CAPTURE,
@@ -163,9 +165,12 @@ class Mistakes(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
         self.macros = dict(re.findall(r"#define (\w+) (.*)", run(COMPILER, "-dM", "-E", "-xc++", os.devnull)))
+        self.is_old = "__clang__" not in self.macros and int(self.macros["__GNUC__"]) < 13
 
     def test_the_first_error_says_what_to_write(self):
-        cases = {f"case{number}": code for number, code in enumerate(REFUSED)}
+        wanted = {code: error if self.is_old else "it compiles" for code, error in ONLY_FOR_NEWER_COMPILERS.items()}
+        wanted |= REFUSED
+        cases = {f"case{number}": code for number, code in enumerate(wanted)}
         source = PRELUDE + "".join(f'#line 1 "{name}"\n{code.replace("NAME", name)}\n' for name, code in cases.items())
         flags = [f"-I{folder}" for folder in FOLDERS.split(";") if folder]
         flags += ["-ferror-limit=0"] if "__clang__" in self.macros else []
@@ -173,12 +178,21 @@ class Mistakes(unittest.TestCase):
         errors = first_errors(subprocess.run(command, input=source, capture_output=True, text=True, check=False).stderr)
         for name, code in cases.items():
             with self.subTest(code):
-                self.assertRegex(errors.get(name, "it compiles"), REFUSED[code])
+                self.assertRegex(errors.get(name, "it compiles"), wanted[code])
 
     def test_the_scan_finds_what_types_cannot(self):
         (self.folder / "a.cpp").write_text(SCANNED)
         marked = [("a.cpp", number) for number, line in enumerate(SCANNED.splitlines(), 1) if line.endswith("// warns")]
         self.assertEqual(scan(self.folder / "a.cpp"), marked)
+
+    def test_a_missing_co_return_stops_the_build(self):
+        flow = "\nstatic troupe::waits<BuyT> on(BuyT, troupe::flow<order>& flow) {{ if (f()) {{ co_await a; }} {} }}"
+        for end in ("co_return {};", "throw troupe::refused{};", "for (int i = 0;; ++i) {}"):
+            (self.folder / "a.cpp").write_text(flow.format(end))
+            scan(self.folder / "a.cpp")
+        (self.folder / "a.cpp").write_text(flow.format("if (g([] { return 1; })) throw 1; f();") + "int main() { return 0; }")
+        with self.assertRaisesRegex(AssertionError, r"(?s)a\.cpp:2: .*`co_return`"):
+            scan(self.folder / "a.cpp")
 
     def test_the_flows_of_troupe_get_no_warning(self):
         files = [file for top in ("actors", "examples", "tests", "tools") for file in (REPOSITORY / top).rglob("*.?pp")]
@@ -190,8 +204,7 @@ class Mistakes(unittest.TestCase):
         for name, text in PROJECT.items():
             (self.folder / name).parent.mkdir(exist_ok=True)
             (self.folder / name).write_text(text)
-        is_old = "__clang__" not in self.macros and int(self.macros["__GNUC__"]) < 13
-        wanted = [("far.hpp", 2), ("late.cpp", 2), ("part.cpp", 2)] if is_old else []
+        wanted = [("far.hpp", 2), ("late.cpp", 2), ("part.cpp", 2)] if self.is_old else []
         for generator in ["Ninja", "Unix Makefiles"] if shutil.which("make") else ["Ninja"]:
             build = self.folder / generator
             run(CMAKE, "-S", self.folder, "-B", build, "-G", generator, f"-DCMAKE_CXX_COMPILER={COMPILER}")

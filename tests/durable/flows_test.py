@@ -202,6 +202,29 @@ class Shell(Shop):
         for command in ("cancel", "retry"):
             self.assertIn("has ended", self.flows(command, "order", "ada", flow, code=1).stderr)
 
+    def test_ended_flows_keep_their_stories(self):
+        paid, cancelled = begin(self.node, "ada"), begin(self.node, "bob")
+        finish(self.node, paid)
+        self.node.request("DELETE", cancelled)
+        self.assert_error(self.node.post("order/eve/Buy", BUY | {"item": "rum"}), 409, "out of stock")
+        self.kill_and_start()
+        for words, keys in {
+            "": "",
+            "--ended": "ada bob eve",
+            "order bob --ended": "bob",
+            "stock --ended": "",
+            "--outcome done": "ada",
+            "--outcome cancelled": "bob",
+            "--outcome refused --since 1h": "eve",
+            "--until 1h": "",
+        }.items():
+            listed = self.flows("list", *words.split()).stdout.splitlines()
+            expect((words, sorted(line.split()[1] for line in listed)), (words, keys.split()))
+        self.assertIn("unit", self.flows("list", "--since", "5", code=2).stderr)
+        self.assertIn("done, refused or cancelled", self.flows("list", "--outcome", "ok", code=1).stderr)
+        shown = self.flows("show", *words_for(paid)).stdout
+        self.assertRegex(shown, '(?s)"item":"tea".*Hold  took .*approval  took .*sleep  was cancelled.*Charge  took')
+
     def test_cancelling_fails_the_call_and_compensates_unless_it_is_forced(self):
         for flags, reason, taken in (((), "cancelled", 0), (("--force",), "an operator", 1)):
             shell, flow = self.start_call("ada")

@@ -95,6 +95,18 @@ class Builds(unittest.TestCase):
     def test_make_follows_all_includes(self):
         self.check_rebuilds("Unix Makefiles")
 
+    def test_tables_may_have_the_names_of_generated_functions(self):
+        tables = "table CreateOrder { order: Order; } table CreateOrderDirect {} table Verify { by: [Pack]; }"
+        schema = "namespace shop; table Order { id: string; } table Pack {} union Any { Verify, CreateOrder } " + tables
+        use = "flatbuffers::FlatBufferBuilder out; out.Finish(shop::CreateOrderT::TableType::Pack(out, &made));"
+        use += "static_assert(shop::Any::CreateOrder == shop::Any::MAX);"
+        main = MAIN.replace("int main() {", f"int main() {{ shop::CreateOrderT made; shop::VerifyT{{}}; {use}")
+        self.write({"app/top.fbs": schema, "app/main.cpp": main})
+        self.configure("Ninja")
+        self.assertIn(b"shop.CreateOrder", self.built_schemas())
+        self.write({"app/top.fbs": schema + "table OrderBuilder {}"})
+        self.assertIn("the table OrderBuilder", self.build_error())
+
     def test_a_header_that_is_ambiguous_or_no_longer_made_is_an_error(self):
         self.write({"app/main.cpp": '#include "api_generated.h"\nint main() {}'})
         self.configure("Ninja")

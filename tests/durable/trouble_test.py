@@ -70,6 +70,7 @@ class DeadLetters(Trouble):
             done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn("the task Overflow of notebook culprit has crashed the process", done.stderr)
+            self.assertRegex(done.stderr, rf"its stack follows.*\n(.*\n)*.*{self.program.name}\(.*\+0x")
 
         node = self.node = self.start()
         node.wait_for_line("(Overflow for notebook culprit is a dead letter)")

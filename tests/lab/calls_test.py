@@ -62,6 +62,12 @@ class Random(Lab):
         self.assertEqual(sorted(call["what"].split()[2] for call in self.history(result)), ["Profile", "Show"])
         self.assertIn("Profile for person", str(result["checks"]))
 
+    def test_an_open_flow_fails_beside_a_repeating_timer(self):
+        self.scenario("random", 1, kind="patient", check="flows-end")
+        self.assertIn("still waits for `until never`", str(self.json("run", code=1)["checks"]))
+        self.scenario("random", 1, kind="patient", check="no-stuck-flows")
+        self.json("run")
+
     def test_it_does_not_pass_without_a_message_to_send(self):
         self.scenario("random", 1)
         self.variables["ALL_INTERNAL"] = "1"

@@ -109,7 +109,7 @@ troupe_mutation(repeats_undetected SOURCE actors/durable/shard/repeated_calls.cp
 troupe_mutation(idempotency_key_ignored SOURCE actors/durable/shard/repeated_calls.cpp
   FIND "first != kept.answers.end()" REPLACE "first != kept.answers.end() && !has_key"
   SCENARIO durable-crashes CHECK exactly-once SEEDS 20)
-troupe_mutation(new_key_misses_filter SOURCE actors/durable/shard/shard_data.cpp
+troupe_mutation(new_key_misses_filter SOURCE actors/durable/shard/answer_cache.cpp
   FIND "sweep_->seen().add(key)" REPLACE "sweep_->seen()"
   UNIT_TEST actors/durable/shard/dispatcher_test.cpp CHECK "dispatcher: after a sweep*")
 # One bad durable actor harms only itself: by a slow handler, a flood on a link, a hanging task, or a wrong clock.
@@ -121,7 +121,7 @@ troupe_mutation(late_transfer_repeated SOURCE actors/durable/shard/shipper.cpp
   REPLACE "!in_transit_.contains(receiver) || in_transit_.at(receiver).pause > first_probe_after"
   SCENARIO durable-narrow-links CHECK sent-once SEEDS 10)
 troupe_mutation(time_limit_ignored SOURCE actors/durable/shard/stored_tasks.cpp
-  FIND "cause != searched_for_.end()" REPLACE "cause != searched_for_.end() && cause->second->limit_ms == 0"
+  FIND "return order.to == work.to &&" REPLACE "return order.limit_ms == 0 && order.to == work.to &&"
   SCENARIO durable-hanging-tasks CHECK handled-in-time SEEDS 10)
 troupe_mutation(timers_follow_wall_clock SOURCE actors/durable/shard/turn_scheduler.cpp
   FIND "due->time_ms > at.data.clock().time_ms()" REPLACE "due->time_ms > at.data.clock().wall_ms()"
@@ -171,3 +171,12 @@ troupe_mutation(journal_in_later_commit SOURCE actors/durable/shard/shard_data.c
 troupe_mutation(outdated_entry_cached SOURCE actors/durable/collections/stored_entries.cpp
   FIND "newer.lower_bound(loaded.key)" REPLACE "newer.end()"
   SCENARIO durable-collections CHECK ledger-entries-right SEEDS 50)
+troupe_mutation(cancelled_task_begins SOURCE actors/durable/shard/task_starter.cpp
+  FIND "!data.tasks().cancellation_of(key, *work, now_ms)" REPLACE "true"
+  SCENARIO durable-cancellations CHECK cancelled-tasks-stop SEEDS 20)
+troupe_mutation(cleanup_cut_short SOURCE actors/durable/flows/flow_ownership.cpp
+  FIND "if (is_delivered) {" REPLACE "if (own.must_cancel && own.cleans_up()) { throw cancelled{}$<SEMICOLON> } if (is_delivered) {"
+  SCENARIO durable-cancellations CHECK ledger-bookings-right SEEDS 20)
+troupe_mutation(place_freed_before_try_ends SOURCE actors/durable/shard/task_starter.cpp
+  FIND "at.data.replace_task(key, *work, marked)" REPLACE "marked.has_place = false$<SEMICOLON> at.data.replace_task(key, *work, marked)"
+  SCENARIO durable-cancellations CHECK limits-kept SEEDS 20)

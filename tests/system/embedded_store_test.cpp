@@ -210,7 +210,7 @@ TEST_CASE("embedded store: a damaged file fails its records, and commits go on",
 TEST_CASE("embedded store: a folder that is missing or of a later format is refused", "[system][durable]") {
   store_scene now{GENERATE("embedded", "shared")};
   now.store = nullptr;
-  std::ofstream{now.folder / "format"} << "troupe durable actors 4\n";
+  std::ofstream{now.folder / "format"} << "troupe durable actors 6\n";
   CHECK_THAT(now.refusal(), Catch::Contains("use the newer one"));
   fs::remove_all(now.folder);
   CHECK_THAT(now.refusal(), Catch::Contains("are missing"));

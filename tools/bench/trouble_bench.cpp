@@ -4,6 +4,7 @@
 #include "tools/bench/counter_load.hpp"
 #include "tools/bench/counter_servers.hpp"
 #include "tools/bench/http_load.hpp"
+#include "tools/bench/queue_bench.hpp"
 #include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
@@ -105,6 +106,7 @@ boost::json::object measure_trouble(std::size_t keys, duration lasts) {
   boost::json::object trouble;
   measure_blocking(keys, lasts, trouble);
   measure_overdue(100 * keys, trouble);
+  measure_queues(10 * keys, trouble);
   return trouble;
 }
 

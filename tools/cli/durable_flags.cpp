@@ -116,12 +116,18 @@ void add_work_commands(CLI::App& durable, std::function<int()>& chosen) {
 
 void add_flow_commands(CLI::App& durable, std::function<int()>& chosen) {
   auto& flows = *durable.add_subcommand("flows", "the handlers that wait")->require_subcommand(1);
-  durable_command{flows, "list", "list the open flows, and what they wait for", run_flows_list, chosen}
+  durable_command{flows, "list", "list the open flows, or the ended ones", run_flows_list, chosen}
     .with_api()
     .with("kind", &durable_options::kind, "KIND", "only those of this kind", false)
     .with("key", &durable_options::key, "KEY", "only those of the actor with this key", false)
-    .with_flag("--stuck", &durable_options::only_stuck, "only those that are stuck");
-  durable_command{flows, "show", "print the steps of a flow, or its result", run_flows_show, chosen}
+    .with_flag("--stuck", &durable_options::only_stuck, "only those that are stuck")
+    .with_flag("--ended", &durable_options::has_ended, "those that have ended; the next three imply it")
+    .with_parameter("outcome", "WORD", "only those that are done, refused or cancelled")
+    .with("--since", &durable_options::since, "TIME",
+          "only those that have ended within this time, such as 2h", false)
+    .with("--until", &durable_options::until, "TIME", "only those that had ended this long ago", false);
+  durable_command{flows, "show", "print the message, the steps and the result of a flow", run_flows_show,
+                  chosen}
     .with_flow();
   durable_command{flows, "cancel", "cancel a flow; exits with 3 if it is stuck", run_flows_cancel, chosen}
     .with_flow()

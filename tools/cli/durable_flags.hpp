@@ -23,6 +23,9 @@ struct durable_options : api_options {
   bool stops_at_end = false;
   bool is_detached = false;
   bool only_stuck = false;
+  bool has_ended = false;
+  std::string since;
+  std::string until;
   bool takes_all = false;
   bool is_forced = false;
   bool with_work = false;

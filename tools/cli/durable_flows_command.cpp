@@ -4,6 +4,7 @@
 
 #include "messages/codec/utf8.hpp"
 #include "tools/cli/commands.hpp"
+#include "tools/lab/scenario/duration_text.hpp"
 #include "tools/process/pause.hpp"
 
 #include <boost/json.hpp>
@@ -36,11 +37,17 @@ double flow_seconds(const boost::json::object& from, std::string_view name) {
   return from.at(name).to_number<double>() / 1000;
 }
 
-std::string flow_step_text(const boost::json::object& step, double now_s) {
+std::string flow_step_text(const boost::json::object& step, double now_s, bool has_ended) {
   if (step.contains("refusal"))
     return "was refused: " + text_in(step, "refusal");
+  if (step.contains("cancelled_ms"))
+    return step.at("ended_ms").is_null()                              ? "was cancelled, and has not ended"
+           : step.at("sort") == "sleep" || step.at("sort") == "until" ? "was cancelled"
+                                                                      : "was cancelled, but has happened";
   if (!step.at("ended_ms").is_null())
     return fmt::format("took {:.3f} s", flow_seconds(step, "ended_ms") - flow_seconds(step, "begun_ms"));
+  if (has_ended)
+    return "was left open";
   if (step.contains("due_ms"))
     return fmt::format("is due in {:.1f} s", std::max(flow_seconds(step, "due_ms") - now_s, 0.0));
   return "is open";
@@ -56,12 +63,14 @@ void print_flow_with_steps(const boost::json::object& flow) {
                              printable(boost::json::serialize(flow.at("body")), printed_max));
   if (flow.contains("trace"))
     std::cout << "trace " << text_in(flow, "trace") << '\n';
+  const auto state = text_in(flow, "state");
+  const bool has_ended = (state == "done" || state == "refused") && text_in(flow, "waits_for").empty();
   const auto& steps = flow.at("steps").as_array();
   for (const auto& each : steps) {
     const auto& step = each.as_object();
     std::cout << fmt::format("{:>5} {:>+12.3f} s  {}  {}\n", number_in(step, "number").value(),
                              flow_seconds(step, "begun_ms") - begun_s, text_in(step, "text"),
-                             flow_step_text(step, now_s));
+                             flow_step_text(step, now_s, has_ended));
   }
   if (!steps.empty() && !flow.at("has_all_steps").as_bool())
     complain("durable flows show: some steps are left out, as the journal is very large or damaged");
@@ -130,6 +139,20 @@ int run_flows_list(const durable_options& options) {
   http_fields query{{"kind", options.kind}, {"key", options.key}};
   if (options.only_stuck)
     query.emplace_back("stuck", "true");
+  if (options.has_ended)
+    query.emplace_back("ended", "true");
+  query.insert(query.end(), options.query.begin(), options.query.end());
+  for (const auto& [name, text] : {std::pair{"since_ms", options.since}, {"until_ms", options.until}}) {
+    if (text.empty())
+      continue;
+    const auto ago = lab::parse_duration(text);
+    if (!ago) {
+      complain(fmt::format("durable flows list: {} {}", printable(text), ago.error().text));
+      return exit_usage;
+    }
+    const auto time = std::chrono::system_clock::now().time_since_epoch() - *ago;
+    query.emplace_back(name, std::to_string(std::max<std::int64_t>(time / std::chrono::milliseconds{1}, 0)));
+  }
   return print_pages("durable flows list", options, "_flows", query, "flows", print_flow);
 }
 

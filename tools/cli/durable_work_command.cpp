@@ -32,6 +32,8 @@ std::string work_state_text(const boost::json::object& work) {
   const auto state = text_in(work, "state");
   if (state == "running")
     return fmt::format("has been running for {:.1f} s", work.at("running_ms").to_number<double>() / 1000);
+  if (state == "queued")
+    return "waits for a place in the limit " + text_in(work, "at_once");
   if (state != "waiting")
     return state == "sent" ? "is on its way" : "has been started";
   const auto role = text_in(work, "role");

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# troupe_check_flows(<target>): with GCC below 13, the build warns of each co_await in the target's flows that this compiler
-# may get wrong. troupe_schema() calls this function for its target (docs/guides/flows.md, "Writing a flow").
+# troupe_check_flows(<target>): a flow without its co_return stops the build. With GCC below 13, the build also warns of each
+# co_await in the target's flows that this compiler may get wrong.
+# troupe_schema() calls this function for its target (docs/guides/flows.md, "Writing a flow").
 #
 # In a statement with co_await, GCC 12 frees the members of a temporary aggregate or lambda twice, and may evaluate `?:` twice.
 # The types in flow.hpp refuse most such statements, but cannot see how an argument was written. So this script reads the text.
@@ -10,13 +11,17 @@ cmake_policy(VERSION 3.20...3.25)
 
 function(troupe_check_flows target)
   get_target_property(is_checked ${target} TROUPE_CHECKS_FLOWS)
-  if(is_checked OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  if(is_checked)
     return()
+  endif()
+  set(is_safe ON)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+    set(is_safe OFF)
   endif()
   set_target_properties(${target} PROPERTIES TROUPE_CHECKS_FLOWS ON)
   get_target_property(type ${target} TYPE)
   get_target_property(folder ${target} SOURCE_DIR)
-  set(scan COMMAND ${CMAKE_COMMAND} "-Dsources=$<TARGET_PROPERTY:${target},SOURCES>" -Droot=${CMAKE_SOURCE_DIR}
+  set(scan COMMAND ${CMAKE_COMMAND} "-Dsources=$<TARGET_PROPERTY:${target},SOURCES>" -Droot=${CMAKE_SOURCE_DIR} -Dis_safe=${is_safe}
     "-Dincludes=$<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>" -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE}
     WORKING_DIRECTORY ${folder} VERBATIM)
   if(folder STREQUAL CMAKE_CURRENT_SOURCE_DIR AND NOT type STREQUAL "OBJECT_LIBRARY")
@@ -90,9 +95,46 @@ function(warning_for result before operand)
   set(${result} "${warning}" PARENT_SCOPE)
 endfunction()
 
+function(line_of result passed)
+  string(REGEX REPLACE "[^\n]+" "" breaks "\n${passed}")
+  string(LENGTH "${breaks}" line)
+  set(${result} ${line} PARENT_SCOPE)
+endfunction()
+
+# GCC does not notice a coroutine that can only run off its end. This finds one that neither returns, loops, nor ends with a throw.
+function(require_co_return file rest)
+  set(passed "")
+  while(rest MATCHES "waits *<([^;{}()]*)>[ \t\r\n]*[A-Za-z0-9_:]+ *\\([^;{}]*\\)[ \t\r\n]*{")
+    set(head "${CMAKE_MATCH_0}")
+    string(STRIP "${CMAKE_MATCH_1}" type)
+    split_at("${head}" before rest)
+    string(APPEND passed "${before}")
+    set(body "${rest}")
+    set(earlier "")
+    while(NOT body STREQUAL earlier) # Inner blocks lose their braces, so that the first one that is left ends the function.
+      set(earlier "${body}")
+      string(REGEX REPLACE "{([^{}]*)}" " \\1 " body "${body}")
+    endwhile()
+    split_at("}" inside body)
+    set(ends "return")
+    if(inside MATCHES "co_await") # In a coroutine, a plain `return` belongs to a lambda.
+      set(ends "co_return")
+    endif()
+    if(NOT type MATCHES "^(void)?$" AND NOT inside MATCHES "${ends}|throw[^;]*;[ \t\r\n]*$|for *\\([^;]*; *;|while *\\( *(true|1) *\\)")
+      line_of(line "${passed}")
+      message(FATAL_ERROR "${file}:${line}: troupe: this flow has to end with `co_return` and its ${type}")
+    endif()
+    string(APPEND passed "${head}")
+  endwhile()
+endfunction()
+
 function(scan_flows file text)
   only_code(rest "${text}")
   if(NOT rest MATCHES "waits *<|[^a-z]flow *[<.&]")
+    return()
+  endif()
+  require_co_return("${file}" "${rest}")
+  if(is_safe)
     return()
   endif()
   set(passed "")
@@ -107,8 +149,7 @@ function(scan_flows file text)
     endif()
     warning_for(warning "${before}" "${CMAKE_MATCH_0}")
     if(warning)
-      string(REGEX REPLACE "[^\n]+" "" breaks "\n${passed}")
-      string(LENGTH "${breaks}" line)
+      line_of(line "${passed}")
       message("${file}:${line}: warning: troupe: GCC 12 ${warning}")
     endif()
   endwhile()
@@ -131,7 +172,7 @@ while(sources)
   endif()
   list(APPEND seen "${file}")
   file(READ "${file}" text)
-  if(text MATCHES "co_await")
+  if(text MATCHES "co_await|waits *<")
     scan_flows("${file}" "${text}")
   endif()
   cmake_path(GET file PARENT_PATH beside)

@@ -19,6 +19,45 @@ function(troupe_schema_header result schema root)
   set(${result} ${id}/${name}_generated.h PARENT_SCOPE)
 endfunction()
 
+# flatc gives the struct that reads a table's bytes the table's own name, which may clash with the functions that flatc makes. Users
+# only need the struct with T, so the other one gets an underscore. Names that cannot be saved in this way stop the build.
+function(troupe_schema_rename_clashes result header sources)
+  set(tables "")
+  set(enums "")
+  foreach(source IN LISTS sources)
+    file(READ "${source}" text)
+    string(REGEX REPLACE "//[^\n]*" "" text "${text}")
+    string(REGEX MATCHALL "namespace[ \t\r\n]+[A-Za-z0-9_.]+|(table|enum|union)[ \t\r\n]+[A-Za-z0-9_]+[ \t\r\n]*[:({]" words "${text}")
+    set(space "")
+    foreach(word IN LISTS words)
+      if(word MATCHES "^namespace[ \t\r\n]+(.*)")
+        set(space "${CMAKE_MATCH_1}")
+      elseif(word MATCHES "^table[ \t\r\n]+([A-Za-z0-9_]+)")
+        list(APPEND tables "${space} ${CMAKE_MATCH_1}")
+      elseif(word MATCHES "[ \t\r\n]([A-Za-z0-9_]+)")
+        string(APPEND enums "|[^A-Za-z0-9_]${CMAKE_MATCH_1}::")
+      endif()
+    endforeach()
+  endforeach()
+  foreach(table IN LISTS tables)
+    string(REGEX REPLACE ".* " "" name "${table}")
+    string(REGEX REPLACE " Create([A-Za-z0-9_]+)$" " \\1" made "${table}")
+    string(REGEX REPLACE " Create([A-Za-z0-9_]+)Direct$" " \\1" made_directly "${table}")
+    string(REGEX REPLACE "(T|Builder)$" "" stem "${table}")
+    if(name MATCHES "^(Traits|TableType|NativeTableType)$" OR (NOT stem STREQUAL table AND stem IN_LIST tables))
+      message(FATAL_ERROR "troupe: the table ${name} needs another name, as the generated code uses that one")
+    elseif(name MATCHES "^(Verify|Pack|UnPack|UnPackTo|Finish|Create|Builder|Table)$" OR (NOT made STREQUAL table AND made IN_LIST tables)
+           OR (NOT made_directly STREQUAL table AND made_directly IN_LIST tables))
+      string(REGEX REPLACE "([^A-Za-z0-9_.\"])${name}([^A-Za-z0-9_(\"])" "\\1${name}_\\2" header "${header}")
+      # These places mean a name of FlatBuffers, a member of a generated struct or of an enum, or a function.
+      set(before "flatbuffers::|constexpr |constexpr Create_? = |typedef [A-Za-z0-9_]+ |  MIN = |  MAX = ${enums}")
+      string(REGEX REPLACE "(${before})${name}_([^A-Za-z0-9_])" "\\1${name}\\2" header "${header}")
+      string(REGEX REPLACE "(\n  ${name})_( = -?[0-9])" "\\1\\2" header "${header}")
+    endif()
+  endforeach()
+  set(${result} "${header}" PARENT_SCOPE)
+endfunction()
+
 if(CMAKE_SCRIPT_MODE_FILE) # the build runs this part, with flatc, schema, name, folder, root and includes
   if(NOT root)
     set(root /)
@@ -56,6 +95,7 @@ if(CMAKE_SCRIPT_MODE_FILE) # the build runs this part, with flatc, schema, name,
   string(SHA256 id ${bytes})
 
   file(READ ${draft}/${name}_generated.h header)
+  troupe_schema_rename_clashes(header "${header}" "${sources}")
   # Without their empty base class, the structs can be written as {.amount = 5} with no warning of the compiler.
   string(REGEX REPLACE " : public (::)?flatbuffers::NativeTable {" " {" header "${header}")
   # The runtime verifies what it encodes, and throws if a required field is missing. This assertion would end the process first.

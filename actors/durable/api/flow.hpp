@@ -3,25 +3,35 @@
 // (docs/guides/flows.md). The runtime owns all objects here, and keeps them for as long as the flow is in
 // memory.
 //
-// GCC 12 frees temporaries twice if they share a statement with a co_await. So co_await yields nothing and
-// only takes steps that have a name, and all that it takes is trivially copyable.
+// GCC 12 frees temporaries twice if they share a statement with a co_await. So with that compiler, co_await
+// yields nothing and only takes steps that have a name, and all that it takes may be destroyed twice.
 #pragma once
 
 #include "actors/durable/api/index.hpp"
+#include "actors/durable/api/migration.hpp"
 #include "actors/durable/flows/flow_frame.hpp"
 #include "actors/durable/flows/recorded_value.hpp"
 
 namespace troupe::durable {
 
+#if defined(__clang__) || __GNUC__ >= 13
+constexpr bool awaits_yield_values = true;
+#else
+constexpr bool awaits_yield_values = false;
+#endif
+
 /// Something that a flow has begun, and whose result comes later. `co_await step` waits for its end, and
 /// throws its refusal. A step is a handle, so copying it is cheap.
 template <class Result = void>
-struct [[nodiscard]] step {
+struct step {
   using result_type = Result;
 
   /// Whether the step has ended, with a result or with a refusal.
-  bool is_done() const { return slot->is_done; }
-  bool is_refused() const { return slot->refusal != nullptr; }
+  bool is_done() const { return slot->has_ended(); }
+  bool is_refused() const { return slot->has_ended() && slot->refusal != nullptr; }
+  /// Ends a sleep or a condition at once, with a refusal. A task, an asked flow and a sub-flow are asked to
+  /// stop, and a wait then tells what has become of them. Does nothing to a plain ask, or to an ended step.
+  void cancel() const { slot->frame->cancel(*slot); }
   /// Returns the result of a step that has ended, or throws its refusal. The reference lasts as long as the
   /// flow.
   std::add_lvalue_reference_t<std::conditional_t<std::is_void_v<Result>, void, const Result>> get() const {
@@ -40,6 +50,13 @@ struct [[nodiscard]] step {
   step(const step<Other>& other) : slot(other.slot) {} // NOLINT(*-explicit-*): only drops the result
 
   explicit step(flow_slot* own) : slot(own) {}
+  step(const step&) = default;
+  step& operator=(const step&) = default;
+  ~step() {
+    if (const int exceptions = std::uncaught_exceptions(); exceptions > 0 && exceptions > slot->exceptions)
+      slot->is_needed = true;
+  }
+
   flow_slot* slot; ///< Only for the runtime.
 };
 
@@ -49,7 +66,7 @@ struct [[nodiscard]] waits : step<Result> {
   using step<Result>::step;
 };
 
-/// The only step that may be awaited without a name.
+/// The only step that GCC 12 may await without a name.
 struct [[nodiscard]] sleep_step : step<> {
   using step::step;
 };
@@ -92,7 +109,7 @@ step_group<sizeof...(Steps)> all(Steps&&... steps) {
 }
 
 /// `co_await any(a, b)` waits until one step has ended, and throws no refusal of a step. The other steps go
-/// on.
+/// on until they are cancelled, or until the function that has begun them ends.
 template <class... Steps>
 step_group<sizeof...(Steps)> any(Steps&&... steps) {
   return {{step_group<sizeof...(Steps)>::part_of(std::forward<Steps>(steps))...}, false};
@@ -129,6 +146,18 @@ using answer_of = as_message<typename decltype(returned_by_handler<Kind, Message
 /// What flow::again() returns.
 struct [[nodiscard]] begins_again {};
 
+/// While this exists, no cancellation reaches the waits of its function, or the steps that begin there.
+class [[nodiscard]] cleanup_scope {
+public:
+  explicit cleanup_scope(flow_slot& coroutine) : coroutine_(coroutine) { ++coroutine_.cleanup_scopes; }
+  ~cleanup_scope() { --coroutine_.cleanup_scopes; }
+  cleanup_scope(const cleanup_scope&) = delete;
+  cleanup_scope& operator=(const cleanup_scope&) = delete;
+
+private:
+  flow_slot& coroutine_;
+};
+
 /// The part of a flow that does not depend on its kind.
 class flow_base {
 public:
@@ -154,25 +183,21 @@ public:
   /// Like turn::log(). A replay logs nothing.
   void log(std::string_view text, log_level level = log_level::info) { frame_.log(text, level); }
 
-  /// Sends a message exactly once, and has the step end with the answer. The receiver's handler may be a
-  /// flow.
-  template <class Receiver, class Message>
-  step<answer_of<Receiver, Message>> ask(const std::string& key, const Message& message) {
-    using answer = answer_of<Receiver, Message>;
-    return step<answer>{order<Receiver>(key, message, codec<answer>::table, decode<answer>)};
-  }
   /// Like turn::send().
   template <class Receiver, class Message>
   void send(const std::string& key, const Message& message) {
     order<Receiver>(key, message, {}, nullptr);
   }
 
+  /// `const auto cleanup = flow.cleanup();` marks the rest of its block as cleanup.
+  cleanup_scope cleanup() { return cleanup_scope{frame_.current()}; }
+
   sleep_step sleep(std::chrono::milliseconds length) { return sleep_step{frame_.begin_sleep(length)}; }
 
   /// Asks an index, like actors::find(). While the index is being filled, the step waits.
   template <class Indexed, class Getter>
-  step<found_keys> find(const index<Getter>& by,
-                        const query<typename index_codec_of<Indexed, Getter>::value_type>& wanted) {
+  [[nodiscard]] step<found_keys>
+  find(const index<Getter>& by, const query<typename index_codec_of<Indexed, Getter>::value_type>& wanted) {
     return step<found_keys>{frame_.order({step_sort::find, std::string{by.name}, Indexed::kind},
                                          {letter_role::task, frame_.self, std::string{query_table},
                                           encode(request_for<Indexed>(by, wanted).message)},
@@ -185,23 +210,20 @@ public:
 protected:
   friend class promise_base;
 
-  template <class Result>
-  static std::shared_ptr<void> decode(std::string_view body) {
-    return std::make_shared<Result>(codec<Result>::unpack(body));
-  }
-
   template <class Receiver, class Message>
   flow_slot* order(const std::string& key, const Message& message, std::string_view answer,
                    flow_frame::decoder decoder) {
     require_message<Receiver, Message, true>();
     const std::string table{codec<Message>::table};
-    return frame_.order(
-      {answer.empty() ? step_sort::send : step_sort::ask, table, std::string{Receiver::kind} + ' ' + key},
-      {answer.empty() ? letter_role::message : letter_role::question,
-       {Receiver::kind, key},
-       table,
-       codec<Message>::pack(message)},
-      answer, decoder);
+    return frame_.order({.sort = answer.empty() ? step_sort::send : step_sort::ask,
+                         .name = table,
+                         .subject = std::string{Receiver::kind} + ' ' + key,
+                         .asks_flow = !answer.empty() && begins_flow<Receiver, Message>},
+                        {answer.empty() ? letter_role::message : letter_role::question,
+                         {Receiver::kind, key},
+                         table,
+                         codec<Message>::pack(message)},
+                        answer, decoder);
   }
 
   flow_frame& frame_;
@@ -212,27 +234,34 @@ class flow : public flow_base {
 public:
   using flow_base::flow_base;
 
+  /// Sends a message exactly once, and has the step end with the answer. The receiver's handler may be a
+  /// flow.
+  template <class Receiver, class Message>
+  step<answer_of<Receiver, Message>> ask(const std::string& key, const Message& message) {
+    using answer = answer_of<Receiver, Message>;
+    using reader = std::conditional_t<migrates_message<Kind, answer>, Kind, Receiver>;
+    return step<answer>{order<Receiver>(key, message, codec<answer>::table, decode<reader, answer>)};
+  }
+
   /// Like turn::start(). The step ends with the task's result, which the kind need not take as a message.
   template <class Task>
-  auto start(const Task& work, task_options options = {}) {
+  auto start(const Task& work, const task_options& options = {}) {
     static_assert(
       requires { requires Kind::tasks::template has<Task>; },
       "troupe: add this task to the kind's `tasks`, and write a `static Result run(const Task&, "
       "troupe::task&)` for it");
     using result = as_message<decltype(Kind::run(work, std::declval<task&>()))>;
     const std::string table{codec<Task>::table};
-    return step<result>{frame_.order({step_sort::task, table},
-                                     {.role = letter_role::task,
-                                      .to = frame_.self,
-                                      .table = table,
-                                      .body = codec<Task>::pack(work),
-                                      .limit_ms = options.limit_ms()},
-                                     codec<result>::table, decode<result>)};
+    letter started{
+      .role = letter_role::task, .to = frame_.self, .table = table, .body = codec<Task>::pack(work)};
+    options.apply_to(started);
+    return step<result>{frame_.order({step_sort::task, table}, std::move(started), codec<result>::table,
+                                     decode<Kind, result>, options.may_cancel)};
   }
 
   /// Returns a step that ends as soon as `holds(const Kind&, values...)` is true, which may be at once.
   template <class Condition, class... Values>
-  step<> until(std::string name, Condition holds, Values... values) {
+  [[nodiscard]] step<> until(std::string name, Condition holds, Values... values) {
     require_no_references<Condition, Values...>();
     static_assert(
       std::is_invocable_r_v<bool, Condition, const Kind&, const Values&...>,
@@ -262,8 +291,18 @@ public:
         return recorded::pack(use(*static_cast<Kind*>(actor), current, values...));
       }
     });
-    if constexpr (!std::is_void_v<result>)
-      return !returned && frame_.is_unwinding() ? result{} : recorded::unpack(returned.value());
+    if constexpr (!std::is_void_v<result>) {
+      const auto read = [this]<class Table>(std::string_view body, std::type_identity<Table>) {
+        static_cast<void>(is_result_of<Kind, Kind, Table, true>);
+        return read_recorded<Kind, Table>(body, frame_.version);
+      };
+      try {
+        return !returned && frame_.is_unwinding() ? result{} : recorded::unpack(returned.value(), read);
+      } catch (const std::exception& failure) {
+        frame_.fail(failure.what());
+        throw;
+      }
+    }
   }
 
   /// `co_return flow.again(message)` begins the flow anew, with an empty journal, for the same caller.
@@ -277,6 +316,12 @@ public:
   }
 
 private:
+  template <class Reader, class Result>
+  static std::shared_ptr<void> decode(std::string_view body) {
+    static_cast<void>(is_result_of<Kind, Reader, Result>);
+    return std::make_shared<Result>(read_result<Reader, Result>(body));
+  }
+
   /// A replay does not run the lambda, so it would miss a change of the flow's own variables. Without
   /// `auto`, Clang would check this later, and would not name the user's line.
   template <class Function, class... Values>
@@ -297,6 +342,37 @@ private:
 template <class Parameter>
 concept flow_parameter = std::is_convertible_v<std::remove_cvref_t<Parameter>*, flow_base*>;
 
+/// What co_await yields with GCC 12. Any use of it stops the compilation, with advice.
+template <class Result>
+struct use_get_after_co_await {
+  use_get_after_co_await() = default;
+  use_get_after_co_await(const use_get_after_co_await&) { explain(); }
+  template <class Value>
+  operator Value() const { // NOLINT(*-explicit-*): only for the advice
+    explain();
+    std::terminate();
+  }
+  static void explain() {
+    static_assert(std::is_void_v<Result>,
+                  "troupe: with GCC 12, co_await has no value. Write `co_await paid;` as "
+                  "a statement of its own, and then use `paid.get()`");
+  }
+};
+
+/// The awaiter of one step that has a result.
+template <class Result>
+struct wait_for_result : flow_frame::wait {
+  decltype(auto) await_resume() const {
+    wait::await_resume();
+    if constexpr (awaits_yield_values) {
+      return step<Result>{slots.front()}.get();
+    } else {
+      static constexpr use_get_after_co_await<Result> none;
+      return (none);
+    }
+  }
+};
+
 class promise_base {
 public:
   template <class... Parameters>
@@ -311,24 +387,32 @@ public:
   }
   void unhandled_exception() const { frame_->take_exception(*own_); }
 
+  /// With `auto`, the compiler checks the assertions before it complains of what follows from the mistake.
   template <class Awaited>
-  flow_frame::wait await_transform(Awaited&& awaited) const {
+  auto await_transform(Awaited&& awaited) const {
     flow_frame::wait waiting{frame_, own_, {}, true};
     if constexpr (requires { awaited.needs_all; }) {
       waiting.needs_all = awaited.needs_all;
       for (const auto& part : awaited.parts)
         part.add(part.steps, waiting.slots);
+      return waiting;
     } else if constexpr (any_step<Awaited>) {
-      static_assert(std::is_lvalue_reference_v<Awaited> || std::is_same_v<Awaited, sleep_step>,
-                    "troupe: give the step a name first: `auto paid = flow.ask<...>(...); co_await paid;`. "
-                    "Its result is `paid.get()`");
+      static_assert(awaits_yield_values || std::is_lvalue_reference_v<Awaited> ||
+                      std::is_same_v<Awaited, sleep_step>,
+                    "troupe: give the step a name first, as GCC 12 would compile this wrongly: `auto paid = "
+                    "flow.ask<...>(...); co_await paid;`. Its result is `paid.get()`");
       waiting.slots.push_back(awaited.slot);
+      using result = typename std::remove_cvref_t<Awaited>::result_type;
+      if constexpr (std::is_void_v<result>)
+        return waiting;
+      else
+        return wait_for_result<result>{std::move(waiting)};
     } else {
       static_assert(
         any_step<Awaited>,
         "troupe: a flow can only await its steps, or all() or any() of them. Move other work into a task");
+      return waiting;
     }
-    return waiting;
   }
 
 protected:

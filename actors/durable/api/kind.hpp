@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -30,10 +31,14 @@ constexpr std::string_view next_page_table = "troupe.send_to_all";
 constexpr std::string_view flow_table = "troupe.flow";
 constexpr std::string_view query_table = "troupe.find";
 
+/// How the tables of the messages between tasks and their limits begin.
+constexpr std::string_view place_table_prefix = "troupe.place_";
+
 constexpr auto forbidden_text = "this caller is not allowed to do that";
 
-/// Returns a number that changes with the code of this process. It is never 0.
-std::uint64_t this_build();
+/// Returns a number that changes with the program's file, and with the library that has `code`. It is never
+/// 0. Other libraries do not count, as the system updates them without any deployment.
+std::uint64_t this_build(const void* code);
 
 struct kind {
   /// One `on` function of the user's struct.
@@ -94,6 +99,9 @@ struct kind {
     std::string prefix; ///< How the keys of the entries begin.
     /// Returns the encoded value of an object from make(), or an empty text. This is code of the user.
     std::string (*value_of)(const void* actor);
+    /// The entries that this version of the kind has written fit the index, and so do those of all later
+    /// versions. 0 stands for the kind's own version. fit_indexes() sets it.
+    std::uint32_t since = 0;
   };
 
   std::string_view name;
@@ -116,9 +124,17 @@ struct kind {
   const handler* next_page = nullptr;
   std::vector<index> indexes = {};
   std::vector<std::string_view> recorded_tables = {}; ///< Those that flow::with() returns.
-  std::uint64_t build = this_build();                 ///< A stuck flow is tried again when this has changed.
+  /// The results of steps for which there is a `migrate`, each with the old table that this function takes.
+  std::map<std::string_view, std::string_view> migrated_results = {};
+  std::uint64_t build = 1; ///< A stuck flow is tried again when this has changed.
   /// Whether this caller may use the actor with this key on the public port. Null if the kind opens nothing.
   bool (*allows)(const caller& who, std::string_view key) = nullptr;
+  /// Swaps the states of two objects from make(), or the whole objects of a kind in memory. Null if the kind
+  /// has neither.
+  void (*swap_data)(void* one, void* other) = nullptr;
+  /// Whether the state is that of a new actor, which may lack a required table. Null if the kind has no
+  /// state.
+  bool (*has_blank_state)(const void* actor) = nullptr;
 
   // The runtime's own rows, which have no functions.
   static const handler wakes_flow;
@@ -145,6 +161,7 @@ struct kind {
     return find(collections, wanted, &collection::name);
   }
   const index* index_named(std::string_view wanted) const { return find(indexes, wanted, &index::name); }
+  std::uint32_t unchanged_since(const index& of) const { return of.since != 0 ? of.since : version; }
   /// Returns state_record::indexed for an object from make(). Passes on what the code of the user throws.
   std::vector<std::string> indexed(const void* actor) const {
     std::vector<std::string> all;

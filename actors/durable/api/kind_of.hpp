@@ -23,34 +23,7 @@ concept says_in_memory = requires {
   requires bool { Kind::in_memory };
 };
 
-// ---- migrations (docs/decisions/0046-changes-of-schemas.md)
-
-// These two only serve to find the type of `old` among the overloads of a kind's `migrate`.
-template <class Message, class Old>
-Old old_message_in(void (*migrate)(Message&, const Old&));
-template <class State, class Old, class Version>
-Old old_state_in(void (*migrate)(State&, const Old&, Version));
-
-/// The kind has a `static void migrate(Message& message, const Old& old)`. `Message` may also be a task.
-template <class Kind, class Message>
-concept migrates_message = requires {
-  { old_message_in<Message>(&Kind::migrate) } -> from_schema;
-};
-template <class Kind, class Message>
-using old_message_codec = codec<decltype(old_message_in<Message>(&Kind::migrate))>;
-
-/// The kind has a `static void migrate(State& state, const Old& old, unsigned from_version)`. Here and below,
-/// `State` may also be the value of an entry.
-template <class Kind, class State = decltype(Kind::state)>
-concept migrates_from_old_state = requires {
-  { old_state_in<State>(&Kind::migrate) } -> from_schema;
-};
-template <class Kind, class State = decltype(Kind::state)>
-using old_state_codec = codec<decltype(old_state_in<State>(&Kind::migrate))>;
-
-/// The kind has a `static void migrate(State& state, unsigned from_version)`.
-template <class Kind, class State = decltype(Kind::state)>
-concept migrates_in_place = requires(State& state, std::uint32_t version) { Kind::migrate(state, version); };
+// ---- migrations
 
 template <class Kind, class Collection>
 concept migrates_entries = migrates_in_place<Kind, typename Collection::value_type> ||
@@ -63,16 +36,6 @@ constexpr bool migrates_any_of(collections<Kept...>) {
 template <class Kind, class... Messages>
 constexpr bool migrates_any_of(messages<Messages...>) {
   return (migrates_message<Kind, Messages> || ...);
-}
-
-/// Decodes a message or a task. Letters have no version, so an older one is known by its deprecated fields.
-template <class Kind, class Message>
-Message read_message(std::string_view body) {
-  auto message = codec<Message>::unpack(body);
-  if constexpr (migrates_message<Kind, Message>)
-    if (has_deprecated_value(codec<Message>::table, body))
-      Kind::migrate(message, old_message_codec<Kind, Message>::unpack(body));
-  return message;
 }
 
 /// Fills in what a kind::handler and a kind::task_runner have in common.
@@ -213,16 +176,6 @@ kind::task_runner runner_of() {
 // ---- kinds
 
 template <class Kind>
-constexpr std::uint32_t version_of() {
-  if constexpr (requires { Kind::version; }) {
-    static_assert(Kind::version >= 1, "troupe: the versions of a kind begin with 1");
-    return static_cast<std::uint32_t>(Kind::version);
-  } else {
-    return 1;
-  }
-}
-
-template <class Kind>
 constexpr auto tasks_of() {
   if constexpr (requires { typename Kind::tasks; })
     return typename Kind::tasks{};
@@ -239,23 +192,6 @@ constexpr auto keeps_of() {
     return collections<>{};
 }
 
-/// Decodes a state or an entry. The migrated value is not stored here, so `migrate` runs again at each read
-/// until a turn has stored the value.
-template <class Kind, class State>
-State read_state(std::string_view stored, std::uint32_t version) {
-  static_assert(!migrates_in_place<Kind, State> || !migrates_from_old_state<Kind, State>,
-                "troupe: the kind has two functions `migrate` for its state. Move all the work into the one "
-                "that gets the old state");
-  auto state = codec<State>::unpack(stored);
-  if (version >= version_of<Kind>())
-    return state;
-  if constexpr (migrates_from_old_state<Kind, State>)
-    Kind::migrate(state, old_state_codec<Kind, State>::unpack(stored), version);
-  else if constexpr (migrates_in_place<Kind, State>)
-    Kind::migrate(state, version);
-  return state;
-}
-
 template <class Kind, class Value>
 typename stored_log<Value>::page typed_page(const log_page& encoded) {
   typename stored_log<Value>::page page{{}, encoded.is_reset, encoded.end};
@@ -266,6 +202,9 @@ typename stored_log<Value>::page typed_page(const log_page& encoded) {
   return page;
 }
 
+template <from_schema Table, from_schema Old>
+void migrates_any_table(void (*migrate)(Table&, const Old&));
+
 /// Stops the compilation if a stored kind has a `migrate` that would never run.
 template <class Kind, class State>
 constexpr void require_usable_migrate() {
@@ -273,7 +212,8 @@ constexpr void require_usable_migrate() {
     migrates_in_place<Kind, State> || migrates_from_old_state<Kind, State> ||
       migrates_any_of<Kind>(keeps_of<Kind>()) || migrates_any_of<Kind>(typename Kind::takes{}) ||
       migrates_any_of<Kind>(internal_of<Kind>{}) || migrates_any_of<Kind>(tasks_of<Kind>()) ||
-      !requires { &Kind::migrate; },
+      !requires { &Kind::migrate; } ||
+      requires { migrates_any_table(&Kind::migrate); }, // for the result of a step
     "troupe: write `static void migrate(State& state, unsigned from_version)`, or with the old table "
     "`migrate(State& state, const Old& old, unsigned from_version)` or `migrate(Message& message, const "
     "Old& old)`");
@@ -359,6 +299,16 @@ kind kind_of() {
                 "troupe: a kind with `state`, collections or flows is stored. Remove those, or `in_memory`");
   kind erased{Kind::kind, version_of<Kind>()};
   erased.make = make_actor<Kind>;
+  static const auto build = this_build(reinterpret_cast<const void*>(erased.make));
+  erased.build = build;
+  if constexpr (has_state<Kind>)
+    erased.swap_data = [](void* one, void* other) {
+      std::swap(static_cast<Kind*>(one)->state, static_cast<Kind*>(other)->state);
+    };
+  else if constexpr (!is_stored && std::movable<Kind>)
+    erased.swap_data = [](void* one, void* other) {
+      std::swap(*static_cast<Kind*>(one), *static_cast<Kind*>(other));
+    };
   [&]<class... Taken, class... Internal, class... Tasks>(messages<Taken...>, messages<Internal...>,
                                                          messages<Tasks...>) {
     erased.handlers = {handler_of<Kind, Taken>()..., handler_of<Kind, Internal>()...};
@@ -367,13 +317,19 @@ kind kind_of() {
   add_collections<Kind>(erased, keeps_of<Kind>());
   if constexpr (opens_messages<Kind>)
     open_messages<Kind>(erased, typename Kind::opens{});
-  if constexpr (has_flows<Kind>)
+  if constexpr (has_flows<Kind>) {
     erased.recorded_tables.assign(recorded_tables<Kind>().begin(), recorded_tables<Kind>().end());
+    erased.migrated_results = migrated_results<Kind>();
+  }
   if constexpr (has_state<Kind>) {
     require_usable_migrate<Kind, decltype(Kind::state)>();
     using state_codec = codec<decltype(Kind::state)>;
     erased.state_table = state_codec::table;
     erased.save = [](const void* actor) { return state_codec::pack(static_cast<const Kind*>(actor)->state); };
+    erased.has_blank_state = [](const void* actor) {
+      const std::string blank{state_codec::pack_unchecked({})};
+      return state_codec::pack_unchecked(static_cast<const Kind*>(actor)->state) == blank;
+    };
     if constexpr (migrates_from_old_state<Kind>)
       erased.old_state_table = old_state_codec<Kind>::table;
   } else if constexpr (is_stored) {

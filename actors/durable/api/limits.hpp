@@ -40,11 +40,11 @@ constexpr std::size_t read_entries_max = 1'000;
 constexpr std::size_t turn_read_bytes_max = 16U << 20U;
 
 /// The most turns of a flow that goes on waiting, and their most bytes. Each replay has to read them all.
-constexpr std::size_t flow_turns_max = 10'000;
-constexpr std::size_t journal_bytes_max = 4U << 20U;
-/// The most open flows of one actor, whose record lists them all.
+constexpr std::size_t flow_turns_max = 50'000;
+constexpr std::size_t journal_bytes_max = 50U << 20U;
+/// An actor with so many open flows refuses calls that would begin another, as its record lists them all.
 constexpr std::size_t actor_flows_max = 10'000;
-/// The most of those that have an open condition. Each turn that may change the state checks them all.
+/// Likewise for those with an open condition. Each turn that may change the state checks them all.
 constexpr std::size_t watching_flows_max = 1'000;
 /// The most open flows of one end user on an actor that they do not own. One user could otherwise reach the
 /// two limits above, and lock all others out.
@@ -79,7 +79,7 @@ constexpr std::size_t shard_turns_max = 4;
 /// blocked actors of a shard together have twice these limits.
 constexpr std::size_t blocked_calls_max = 1'024;
 constexpr std::size_t blocked_bytes_max = 16U << 20U;
-/// The most tasks of one kind and shard that run or wait for a thread. The shard holds further tasks back.
+/// The most tasks of one kind and shard that wait for a thread. The shard hands more over when these begin.
 constexpr std::size_t shard_tasks_max = 16;
 /// The most actors without a state in one shard. They cannot be unloaded without losing their members, so
 /// further actors are refused.
@@ -88,6 +88,8 @@ constexpr std::size_t shard_memory_actors_max = 4'096;
 /// How long a shard keeps an answer, so that a repeated call gets it without a second turn. The setting
 /// `idempotency_s` changes this for idempotency keys.
 constexpr std::chrono::hours answers_kept{24};
+/// How long an ended flow is kept, unless the setting `flow_history_s` changes that.
+constexpr std::chrono::hours stories_kept{7 * 24};
 /// The longest timeout is far below answers_kept. A call that was repeated after the shard had forgotten its
 /// answer would take effect twice.
 constexpr std::chrono::hours call_timeout_max{1};

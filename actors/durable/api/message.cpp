@@ -3,7 +3,11 @@
 // functions keep no state, so any thread may call them.
 #include "actors/durable/api/message.hpp"
 
+#include "actors/durable/api/kind.hpp"
+#include "actors/durable/api/migration.hpp"
 #include "actors/durable/http/json/table_schema.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -46,6 +50,14 @@ bool holds_deprecated_value(const table_schema& schema, const flatbuffers::Table
 bool has_deprecated_value(std::string_view table, std::string_view body) {
   const auto schema = find_table(table);
   return schema && holds_deprecated_value(*schema, *flatbuffers::GetRoot<flatbuffers::Table>(body.data()));
+}
+
+void require_whole(std::string_view table, std::string_view current, std::string_view body) {
+  if (has_deprecated_value(table, body))
+    throw std::runtime_error{fmt::format(
+      "a step has a {0} with a value in a deprecated field, which would be lost (write `static void "
+      "migrate({1}T& now, const Old& old)` in the kind, where Old is a copy of {0} without `deprecated`)",
+      current, short_name_of(current))};
 }
 
 bool has_pointers(std::string_view table) {

@@ -6,6 +6,7 @@
 
 #include <flatbuffers/flatbuffers.h>
 
+#include <chrono>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -51,6 +52,21 @@ public:
   using std::runtime_error::runtime_error;
 };
 
+/// A refusal of work that may have happened all the same, such as a task that has reached its time limit.
+class uncertain : public refused {
+public:
+  using refused::refused;
+};
+
+/// Throw this from a task to choose the pause before its next try. That try counts as failed.
+class retry_after : public std::runtime_error {
+public:
+  explicit retry_after(std::chrono::milliseconds length, const std::string& why = "it has asked for a pause")
+    : std::runtime_error{why}, pause{length} {}
+
+  std::chrono::milliseconds pause;
+};
+
 /// The message that an actor gets in place of an answer, if its turn::ask() or its task was refused. The kind
 /// must list `refusal` in its `takes` or `internal`, or the refused question or task becomes a dead letter.
 struct refusal {
@@ -62,6 +78,11 @@ struct done {};
 // `refusal` and `done` are in no schema. Their letters are stored under these names, which must not change.
 constexpr std::string_view refusal_table = "troupe.refusal";
 constexpr std::string_view done_table = "troupe.done";
+/// Only flows get this sort of refusal.
+constexpr std::string_view uncertain_table = "troupe.uncertain";
+inline bool is_refusal_table(std::string_view table) {
+  return table == refusal_table || table == uncertain_table;
+}
 
 /// Returns this thread's builder, emptied. The builder keeps its memory to save allocations, except after a
 /// large message, whose memory each thread would otherwise hold for ever.

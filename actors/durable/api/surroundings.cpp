@@ -5,6 +5,7 @@
 #include "actors/durable/api/kind.hpp"
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/turn.hpp"
+#include "actors/durable/shard/turn_draft.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
@@ -59,6 +60,12 @@ bool kind::admits(const letter& message) const {
 
 bool kind::handler::is_callable() const {
   return !is_internal && table != refusal_table && table != done_table;
+}
+
+void turn::forget() {
+  if (draft_ != nullptr)
+    draft_->forget();
+  order(letter_role::forget, current_.to, done{}, {}); // for the timers
 }
 
 void turn::log(std::string_view text, log_level level) {

@@ -62,7 +62,7 @@ std::string test_bed::run(letter message) {
   job.rng = random_stream{rng_.next()};
   // A stored actor runs on a copy, so that an exception leaves this one as it is.
   if (const auto* const before = object(); of_.is_stored())
-    job.state = of_.save(before);
+    job.state = of_.has_blank_state != nullptr && of_.has_blank_state(before) ? "" : of_.save(before);
   else
     job.object = object_;
   add_flows(job);
@@ -82,13 +82,15 @@ std::string test_bed::run(letter message) {
   auto& result = *job.result;
   if (result.state)
     object_ = of_.make(*result.state, of_.version);
+  else if (!of_.is_stored())
+    object_ = job.object;
   for (auto& [name, change] : result.collections)
     store(name, std::move(change));
   std::vector<letter> cancelled;
   for (auto& order : result.orders)
     if (order.role == letter_role::cancel_task)
       std::erase_if(tasks, [&](const letter& work) {
-        const bool is_named = work.tag == order.tag && work.waiter.flow == 0;
+        const bool is_named = work.tag == order.tag && work.waiter == order.waiter;
         if (is_named)
           cancelled.push_back(work);
         return is_named;
@@ -98,15 +100,18 @@ std::string test_bed::run(letter message) {
   if (job.flows)
     store_flows(job);
   for (const auto& work : cancelled)
-    end_task(work, refusal_table, "it was cancelled (the task may have happened)");
+    if (work.waiter.flow != 0 && work.failures == 0)
+      end_task(work, refusal_table, "it was cancelled before it began");
+    else
+      end_task(work, uncertain_table, "it was cancelled (the task may have happened)");
   return std::move(result.answer);
 }
 
 void test_bed::apply(letter order) {
   if (order.role == letter_role::forget) {
-    object_ = nullptr;
     std::erase_if(timers, [](const auto& each) { return each.second.table != flow_table; });
-    collections_.clear();
+  } else if (order.role == letter_role::dead_letter) { // The log has it.
+    return;
   } else if (order.table == next_page_table) {
     next_pages_.push_back(std::move(order));
   } else if (order.role == letter_role::cancel_timer || waits_for_other_build(order, of_.build)) {
@@ -140,7 +145,7 @@ void test_bed::pass(std::chrono::milliseconds time) {
     } else {
       const auto work = *late; // NOLINT(performance-unnecessary-copy-*): the next line erases it
       tasks.erase(late);
-      end_task(work, refusal_table,
+      end_task(work, uncertain_table,
                "its time limit of " + std::to_string(work.limit_ms) +
                  " ms is over (the task may have happened)");
     }
@@ -162,16 +167,21 @@ void test_bed::run_tasks() {
     } catch (...) {
       result = unexpected(error_of_exception());
     }
-    if (!result && result.error().code != call_errc::refused) {
-      ++place->failures;
+    const bool has_thrown = !result && result.error().code != call_errc::refused;
+    if (has_thrown && ++place->failures != work.tries_max)
       continue;
-    }
     tasks.erase(place);
-    end_task(work, result ? runner.result_table : refusal_table, result ? *result : result.error().text);
+    if (result)
+      end_task(work, runner.result_table, *result);
+    else
+      end_task(work, has_thrown || result.error().is_uncertain ? uncertain_table : refusal_table,
+               result.error().text);
   }
 }
 
 void test_bed::end_task(const letter& work, std::string_view table, std::string body) {
+  if (table == uncertain_table && work.waiter.flow == 0)
+    table = refusal_table;
   if (work.waiter.flow != 0 || of_.handler_for(table) != nullptr)
     handle({.table = std::string{table},
             .body = std::move(body),
@@ -205,11 +215,9 @@ void test_bed::add_flows(turn_job& job) const {
 void test_bed::store_flows(const turn_job& ended) {
   for (const auto& [key, value] : ended.flows->records)
     value ? void(journals_[key] = value) : void(journals_.erase(key));
-  if (ended.flows->outcome)
-    flows[ended.flows->id].outcome = ended.flows->outcome;
-  for (const auto& [record, mode, is_new, was_stuck] : ended.flows->changes) {
-    flows[record.id] = record;
-    record.outcome ? void(open_.erase(record.id)) : void(open_[record.id] = mode);
+  for (const auto& change : ended.flows->changes) {
+    const auto& record = flows[change.record.id] = change.record;
+    record.has_ended() ? void(open_.erase(record.id)) : void(open_[record.id] = change.mode);
   }
   for (const auto& change : ended.flows->changes)
     if (change.record.is_stuck())

@@ -152,6 +152,11 @@ public:
     bed_.end_step(durable::codec<Asked>::table, durable::codec<Result>::table,
                   durable::codec<Result>::pack(result));
   }
+  /// Likewise with a `troupe::uncertain`, as after a time limit.
+  template <class Asked>
+  void answer(const durable::uncertain& doubt) {
+    bed_.end_step(durable::codec<Asked>::table, durable::uncertain_table, doubt.what());
+  }
   /// Likewise for flow.find().
   void answer_query(const durable::found_keys& found) {
     bed_.end_step(durable::query_table, durable::query_table, encode(found));
@@ -160,7 +165,7 @@ public:
   /// Lets time pass. Timers fire, and tasks that reach their time limit end in a refusal.
   void pass(std::chrono::milliseconds time) { bed_.pass(time); }
   /// Runs each waiting task once: its `stand_in` if it has one, and otherwise its `run`. A task that throws
-  /// anything but a refusal goes on waiting.
+  /// anything but a refusal goes on waiting, unless that was its last try. `at_once` holds no task back.
   void run_tasks() { bed_.run_tasks(); }
 
   /// The actor itself, so that a test can read or prepare its `state`. The pointer is valid until the next
@@ -171,6 +176,14 @@ public:
   template <class Message>
   std::vector<order<Message>> sent() const {
     return decoded<Message>(bed_.sent);
+  }
+  /// Returns the actors whose flows this actor's flows have asked, and then cancelled.
+  std::vector<durable::actor_name> cancelled_asks() const {
+    std::vector<durable::actor_name> found;
+    for (const auto& each : bed_.sent)
+      if (each.table == durable::flow_table)
+        found.push_back(each.to);
+    return found;
   }
   /// Returns the tasks of this type that have been started and have not ended.
   template <class Task>

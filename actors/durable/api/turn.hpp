@@ -27,15 +27,25 @@ constexpr void require_message() {
     "write a handler `on(const Message&, troupe::turn&)` for it");
 }
 
+class turn_draft;
+
 using wall_time = std::chrono::sys_time<std::chrono::milliseconds>;
 
 struct task_options {
   /// The task is stopped this long after it was started, counting all its tries and its waits. 0: no limit.
   std::chrono::milliseconds within{0};
+  /// After so many tries have thrown, the task ends in a refusal, although it may have happened. 0: no limit.
+  std::uint32_t tries = 0;
+  /// As in `{"bank", 10}`. The other tasks with that name wait for a place, in the order of their starts.
+  task_limit at_once = {};
+  /// Cancelling a flow that waits for this task also cancels the task.
+  bool may_cancel = false;
 
-  /// A limit below 0 is over already. As 0, it would mean no limit.
-  std::uint64_t limit_ms() const {
-    return within.count() < 0 ? 1 : static_cast<std::uint64_t>(within.count());
+  void apply_to(letter& task) const {
+    // A limit below 0 is over already. As 0, it would mean no limit.
+    task.limit_ms = within.count() < 0 ? 1 : static_cast<std::uint64_t>(within.count());
+    task.tries_max = tries;
+    task.at_once = at_once;
   }
 };
 
@@ -53,9 +63,9 @@ public:
   /// `lines`.
   turn(const letter& current, std::uint64_t now_ms, random_stream& rng, std::vector<letter>& orders,
        const surroundings& around = no_surroundings(), std::vector<log_line>* lines = nullptr,
-       turn_entries* entries = nullptr)
+       turn_entries* entries = nullptr, turn_draft* draft = nullptr)
     : current_(current), now_ms_(now_ms), rng_(rng), orders_(orders), around_(around), lines_(lines),
-      entries_(entries) {}
+      entries_(entries), draft_(draft) {}
 
   /// Returns the key of the actor that handles the message.
   const std::string& key() const { return current_.to.key; }
@@ -101,9 +111,9 @@ public:
     require_message<Kind, Message, true>();
     order(letter_role::message, {Kind::kind, std::move(key)}, message, {});
   }
-  /// Sends the message once to each actor of `Kind` whose key is in the map. That happens in pages after this
-  /// turn, and each page has the keys that are in the map by then. These messages keep their order among each
-  /// other, but a later send() may overtake them.
+  /// Sends the message once to each actor of `Kind` whose key is in the map now, whatever happens to the map
+  /// later. That happens in pages after this turn. These messages keep their order among each other, but a
+  /// later send() may overtake them.
   template <class Kind, class Value, class Message>
   void send_to_all(const stored_map<std::string, Value>& map, const Message& message) {
     require_message<Kind, Message, true>();
@@ -152,19 +162,28 @@ public:
   /// A task runs at least once: it runs again if it throws anything but `troupe::refused`, or if the process
   /// ends before the result is committed. Use task::id() to make repeats harmless.
   template <class Task>
-  void start(const Task& work, std::string tag = {}, task_options options = {}) {
+  void start(const Task& work, std::string tag = {}, const task_options& options = {}) {
     auto& started = order(letter_role::task, current_.to, work, std::move(tag));
     started.task_id = random();
-    started.limit_ms = options.limit_ms();
+    options.apply_to(started);
   }
   /// Stops all tasks that this actor has started with this tag. Each of them still ends in one message: in a
   /// `troupe::refusal`, or in its result if that was faster. After a refusal, the task may have happened.
   void cancel_task(std::string tag) { order(letter_role::cancel_task, current_.to, done{}, std::move(tag)); }
 
-  /// Deletes the actor's state and collections at the end of the turn, and the timers that were set so far.
-  /// Messages and results of tasks that are on their way still arrive, and find a new actor. Open flows go
-  /// on, too.
-  void forget() { order(letter_role::forget, current_.to, done{}, {}); }
+  /// Cancels the actor's open flows that a `Message` has begun. In flow::with(), that spares the calling
+  /// flow.
+  template <class Message>
+  void cancel_flows() {
+    orders_.push_back({.role = letter_role::cancel_flows,
+                       .to = current_.to,
+                       .table = std::string{codec<Message>::table},
+                       .waiter = current_.table.empty() ? current_.waiter : flow_step{}});
+  }
+
+  /// Deletes the actor's state, collections and timers now. What the handler writes after this call belongs
+  /// to a new actor. Messages and results of tasks that are on their way still arrive. Open flows go on, too.
+  void forget();
 
   /// Only for the runtime: the function of kind::next_page.
   static std::string send_page(void* actor, std::string_view body, turn& page);
@@ -186,6 +205,7 @@ private:
   const surroundings& around_;
   std::vector<log_line>* lines_;
   turn_entries* entries_;
+  turn_draft* draft_;
 };
 
 /// Connects a running task with the thread pool.
@@ -207,12 +227,12 @@ public:
   /// Returns an id that is the same in all runs of this task. Pass it to outside services as their
   /// idempotency key, or a second run would repeat the effect of the first.
   std::string id() const { return std::to_string(current_.task_id); }
-  /// Returns how many earlier runs have thrown. A task without a time limit is tried for ever, so throw
-  /// `troupe::refused` to give up.
+  /// Returns how many earlier runs have thrown. A task without a limit of time or tries is tried for ever, so
+  /// throw `troupe::refused` to give up.
   std::uint32_t failures() const { return current_.failures; }
   /// Returns 64 random bits, which the laboratory can replay. Do not use them for secrets.
   std::uint64_t random() { return rng_.next(); }
-  /// Returns true once nobody waits for the result: the task was cancelled or removed, its time limit is
+  /// Returns true once the task was cancelled or removed, its time limit is
   /// over, or the node stops. No thread can be stopped from outside, so a long task should look at this and
   /// return.
   bool should_stop() const { return control_ != nullptr && control_->should_stop; }

@@ -133,8 +133,9 @@ attempt_ended read_answer(const wire::WorkerAnswer& answer) {
   else if (code > call_errc::running) // An unknown code promises the caller nothing.
     ended.outcome = unexpected(call_error{call_errc::unavailable, GetString(answer.body())});
   else
-    ended.outcome =
-      unexpected(call_error{code, GetString(answer.body()), answer.is_untouched() && !answer.is_doubtful()});
+    ended.outcome = unexpected(error_from(code, GetString(answer.body())));
+  if (!*ended.outcome && ended.outcome->error().code == code)
+    ended.outcome->error().is_untouched = answer.is_untouched() && !answer.is_doubtful();
   return ended;
 }
 

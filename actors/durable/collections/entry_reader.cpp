@@ -42,7 +42,8 @@ entry_reader::page entry_reader::scan(key_range range) {
     auto& cursor = range.is_backward ? range.until : range.from;
     auto found = find(cursor, range.is_backward);
     if (!found) {
-      range.bytes_max = loaded_page_bytes;
+      // Each miss reads all earlier pages again, so the pages of a long journal grow.
+      range.bytes_max = std::clamp(read.bytes, loaded_page_bytes, 16 * loaded_page_bytes);
       throw_miss({.scan = std::move(range)});
     }
     const bool is_wanted = found->value && found->key >= range.from;

@@ -36,6 +36,7 @@ public:
     : collections_(std::move(collections)), of_shard_(std::move(of_shard)) {}
 
   // ---- for the handler. Both reads may throw entry_missed.
+  const collection_records& collections() const { return collections_; }
   collection_record record_of(std::string_view name) const;
   /// Returns a value or null for each key. `count` gets the size of each value, and may throw.
   std::vector<entry_cache::shared_value> load(const std::vector<std::string>& keys,

@@ -31,12 +31,17 @@ void enter_term(collection_record& log, std::uint64_t last_before, std::uint64_t
 
 bool stored_entries::apply(collection_records& of_actor, const std::string& name, collection_change change,
                            const serials& next_serial, store_job& next) {
-  const auto before = of_actor[name];
   auto& after = change.record;
+  // A cleared map that a fan-out still needs has moved to another name, which sorts before its own.
+  const auto has_moved =
+    after.space != 0 && !of_actor.contains(name) &&
+    std::erase_if(of_actor, [&](const auto& each) { return each.second.space == after.space; }) > 0;
+  const auto before = has_moved ? after : of_actor[name];
   const auto key_of = [&](std::uint64_t number) { return entry_key(after.space, big_endian(number)); };
   // A log may also be trimmed by entries that this turn has appended, and that are never stored.
+  const bool is_cleared = after.space != before.space;
   const auto trimmed_until = std::clamp(after.first, before.first, before.last + 1);
-  if (after.space != before.space)
+  if (is_cleared)
     drop(entries_of(before), next_serial, next);
   else if (trimmed_until - before.first > trimmed_at_once_max + change.entries.size())
     drop({key_of(before.first), key_of(trimmed_until), 0}, next_serial, next);
@@ -48,8 +53,8 @@ bool stored_entries::apply(collection_records& of_actor, const std::string& name
     after.space = next_serial();
     cache_->insert({entry_key(after.space), entry_key(after.space + 1)});
   }
-  if (after.last > before.last)
-    enter_term(after, before.last, term_seed_);
+  if (const auto last_before = is_cleared ? 0 : before.last; after.last > last_before)
+    enter_term(after, last_before, term_seed_);
   for (auto& [key, value] : change.entries) {
     auto written = interval_at(entry_key(after.space, key), value);
     if (after.is_log()) // No key lies between two numbers, so the latest entries can be read without a scan.
@@ -63,7 +68,7 @@ bool stored_entries::apply(collection_records& of_actor, const std::string& name
     of_actor.erase(name);
   else
     of_actor[name] = after;
-  return after != before;
+  return has_moved || after != before;
 }
 
 // ---- garbage

@@ -28,6 +28,8 @@ public:
   /// Adds the change to `next`, and returns whether the actor's record has changed.
   bool apply(collection_records& of_actor, const std::string& name, collection_change change,
              const serials& next_serial, store_job& next);
+  /// Makes a range of records garbage.
+  void drop(key_range entries, const serials& next_serial, store_job& next);
   /// Lets the next job read some garbage, which the job after it erases.
   void collect_garbage();
 
@@ -39,7 +41,6 @@ public:
   std::size_t cached_bytes() const { return cache_->bytes(); }
 
 private:
-  void drop(key_range entries, const serials& next_serial, store_job& next);
   void take_loaded(entry_reader& reader, entry_cache::interval loaded, const store_job& next);
   bool take_page(entry_reader& reader, const record_page& page, const store_job& next);
   void erase_garbage(const std::string& range_key, letter rest, const record_page& page, store_job& next);

@@ -3,6 +3,7 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/collections/entry_reader.hpp"
+#include "actors/durable/collections/fan_outs.hpp"
 #include "actors/durable/store/records.hpp"
 
 #include <fmt/format.h>
@@ -12,20 +13,12 @@
 namespace troupe::durable {
 namespace {
 
-/// A page of send_to_all() reads and sends about so many bytes at most.
-constexpr std::size_t fan_out_page_bytes = 1U << 20U;
-constexpr std::size_t fan_out_page_keys = turn_letters_max - 1;
-constexpr std::uint64_t fan_out_pause_ms = 25;
-
 std::runtime_error damaged_entry(std::string_view collection) {
   return std::runtime_error{fmt::format("an entry of {} is damaged: restore a backup", collection)};
 }
 
-/// A timer replaces any other of its name, so an actor has one page under way however many fan-outs it has.
-letter next_page_timer(const actor_name& actor, std::uint64_t due_ms) {
-  const std::string name{next_page_table};
-  return {
-    .role = letter_role::timer, .to = actor, .table = name, .tag = name, .from = actor, .time_ms = due_ms};
+bool can_fan_out(const kind::collection& kept) {
+  return kept.key_types.size() == 1 && kept.key_types.front() == "string";
 }
 
 } // namespace
@@ -165,6 +158,8 @@ void turn_entries::put(const collection& in, std::string key, std::optional<std:
   require_at_most(key.size(), key_max, "the key of an entry", "bytes");
   require_at_most(body.value_or("").size(), message_max, "an entry", "bytes");
   count_write(body.value_or("").size());
+  if (can_fan_out(in))
+    fan_outs{*this}.before_write(in.name, key);
   auto& change = change_of(in.name);
   if (body)
     change.entries[std::move(key)] = encode_entry(of_.version, *body);
@@ -175,10 +170,13 @@ void turn_entries::put(const collection& in, std::string key, std::optional<std:
 }
 
 void turn_entries::clear(const collection& map) {
-  if (std::ranges::count(fan_outs_, map.name, &letter::tag) > 0)
-    throw std::logic_error{
-      fmt::format("the turn clears {} after send_to_all(), so nobody would get the message", map.name)};
-  change_of(map.name) = {};
+  fan_outs{*this}.clear(std::string{map.name}, can_fan_out(map));
+}
+
+void turn_entries::forget() {
+  for (const auto& kept : of_.collections)
+    clear(kept);
+  fan_outs{*this}.forget();
 }
 
 std::uint64_t turn_entries::append(const collection& log, std::string_view body) {
@@ -192,60 +190,21 @@ void turn_entries::trim(std::string_view log, std::uint64_t until) {
   entries.erase(entries.begin(), entries.lower_bound(big_endian(record.first)));
 }
 
-// ---- send_to_all()
-
 letter turn_entries::send_to_all(letter message) {
-  const auto before = record_of(fan_outs_name);
-  require_at_most(before.last + 2 - before.first, backlog_max, "the actor",
-                  "unfinished calls of send_to_all()");
-  require_at_most(message.body.size(), message_max, short_name_of(message.table), "bytes");
-  count_write(message.body.size());
-  auto& [record, entries] = change_of(fan_outs_name);
-  entries[big_endian(++record.last)] = encode(message);
-  const auto& queued = fan_outs_.emplace_back(std::move(message));
-  return next_page_timer(queued.from, queued.time_ms);
+  return fan_outs{*this}.add(std::move(message));
 }
 
 bool turn_entries::send_page(const actor_name& self, std::uint64_t now_ms, std::vector<letter>& orders) {
-  const auto queue = record_of(fan_outs_name);
-  bool is_readable = true;
-  try {
-    if (queue.first <= queue.last && !has_backlog_)
-      send_oldest(queue, now_ms, orders);
-  } catch (const std::runtime_error&) { // A damaged fan-out would hold up all later ones.
-    trim(fan_outs_name, queue.first + 1);
-    is_readable = false;
-  }
-  if (record_of(fan_outs_name).first <= queue.last)
-    orders.push_back(next_page_timer(self, now_ms + (has_backlog_ ? fan_out_pause_ms : 0)));
-  return is_readable;
+  return fan_outs{*this}.send_page(self, now_ms, orders);
 }
 
-/// Each page belongs to the oldest fan-out, so no receiver gets a later one first.
-void turn_entries::send_oldest(const collection_record& queue, std::uint64_t now_ms,
-                               std::vector<letter>& orders) {
-  const auto value =
-    stored_.load({entry_key(queue.space, big_endian(queue.first))}, [](std::size_t) {}).front();
-  auto message = value ? decode<letter>(*value) : std::nullopt;
-  if (!message)
-    throw damaged_entry("send_to_all()");
-  message->time_ms = now_ms;
-
-  const auto space = record_of(message->tag).space;
-  const auto count =
-    std::clamp<std::size_t>(fan_out_page_bytes / (message->body.size() + 1), 1, fan_out_page_keys);
-  // No actor has the empty key, so the first page begins behind that key.
-  const auto found = space == 0 ? entry_reader::page{}
-                                : stored_.scan({entry_key(space, message->to.key + '\0'),
-                                                entry_key(space + 1), fan_out_page_bytes, count});
-  for (const auto& each : found.entries) {
-    message->to.key = key_in_space(each.key);
-    orders.emplace_back(*message).tag.clear();
-  }
-  if (found.entries.size() == count || found.bytes >= fan_out_page_bytes)
-    change_of(fan_outs_name).entries[big_endian(queue.first)] = encode(*message);
-  else
-    trim(fan_outs_name, queue.first + 1);
+std::size_t turn_entries::end_turn() {
+  reads_ += written_keys_.size(); // The notes of each map take one.
+  fan_outs{*this}.note_former_keys();
+  // A read counts for much, as each miss runs the whole job again.
+  constexpr std::size_t bytes_of_read = turn_bytes_max / turn_reads_max / 4;
+  return std::exchange(reads_, 0) * bytes_of_read + std::exchange(writes_, 0) * key_max +
+         std::exchange(read_bytes_, 0) + std::exchange(written_bytes_, 0);
 }
 
 } // namespace troupe::durable

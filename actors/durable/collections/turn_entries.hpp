@@ -58,27 +58,26 @@ public:
   entry_list log_range(const collection& log, std::uint64_t from, std::uint64_t until, std::size_t count);
   void trim(std::string_view log, std::uint64_t until);
 
+  /// Clears all collections.
+  void forget();
+
   // ---- send_to_all()
   /// Queues the message for the map that its tag names. Returns the timer that begins the sending.
   letter send_to_all(letter message);
   /// The messages that this turn has passed to send_to_all().
-  const std::vector<letter>& fan_outs() const { return fan_outs_; }
+  const std::vector<letter>& sent_to_all() const { return fan_outs_; }
   /// Handles that timer, by adding the messages of one page to `orders`. Returns false if damage has ended a
   /// fan-out early.
   bool send_page(const actor_name& self, std::uint64_t now_ms, std::vector<letter>& orders);
 
   /// Lets the limits count anew for the next turn of the same job. Returns about how much memory this turn
   /// has taken.
-  std::size_t end_turn() {
-    // A read counts for much, as each miss runs the whole job again.
-    constexpr std::size_t bytes_of_read = turn_bytes_max / turn_reads_max / 4;
-    return std::exchange(reads_, 0) * bytes_of_read + std::exchange(writes_, 0) * key_max +
-           std::exchange(read_bytes_, 0) + std::exchange(written_bytes_, 0);
-  }
+  std::size_t end_turn();
   collection_changes take_changes() { return std::move(changes_); }
 
 private:
-  void send_oldest(const collection_record& queue, std::uint64_t now_ms, std::vector<letter>& orders);
+  friend class fan_outs;
+
   collection_change& change_of(std::string_view name);
   const record_changes& written_to(std::string_view name) const;
   void count_read(std::size_t entries);
@@ -91,6 +90,9 @@ private:
   bool has_backlog_;
   collection_changes changes_;
   std::vector<letter> fan_outs_;
+  /// The keys that were written while a fan-out is unfinished, by their maps. Each says whether the map had
+  /// the key before, or is nullopt if only the store knows.
+  std::map<std::string, std::map<std::string, std::optional<bool>>, std::less<>> written_keys_;
   std::size_t reads_ = 0;
   std::size_t read_bytes_ = 0;
   std::size_t writes_ = 0;

@@ -8,6 +8,9 @@
 
 namespace troupe::durable {
 
+/// Throws if this kind would lose a value of a result that a step of its flows has not got yet.
+void require_whole_result(const kind& of, std::string_view table, std::string_view body);
+
 /// Takes the records with flow_prefix in their order, and replays each flow. It holds one journal at a time.
 class flow_checker {
 public:

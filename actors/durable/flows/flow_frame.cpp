@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/flows/flow_frame.hpp"
+#include "actors/durable/flows/flow_ownership.hpp"
 #include "actors/durable/shard/turn_draft.hpp"
 #include "messages/coding/crc32c.hpp"
 #include "messages/types/branching.hpp"
@@ -8,8 +9,8 @@
 
 namespace troupe::durable {
 
-const void* flow_slot::get() const {
-  if (!is_done)
+const void* flow_slot::get() {
+  if (!has_ended())
     throw std::logic_error{"get() was called for a step that has not ended (co_await the step first)"};
   if (refusal)
     std::rethrow_exception(refusal);
@@ -23,51 +24,54 @@ bool flow_frame::wait::is_met() const {
                    : std::ranges::any_of(slots, &flow_slot::is_done);
 }
 
-bool flow_frame::wait::await_ready() const {
-  const auto is_open_pause = [](const flow_slot* each) { return each->is_pause && !each->is_done; };
+bool flow_frame::wait::is_ready() const {
   // A wait for all steps first waits for its asks and tasks, so that a saga knows what to compensate.
-  const auto is_open_work = [](const flow_slot* each) { return !each->is_pause && !each->is_done; };
-  return frame->is_running() && (is_met() || (own->must_cancel && std::ranges::any_of(slots, is_open_pause) &&
-                                              (!needs_all || std::ranges::none_of(slots, is_open_work))));
+  const auto may_be_left = [](const flow_slot* each) { return each->is_done || each->can_be_cut_short(); };
+  return frame->is_running() &&
+         (is_met() || (is_interruptible() && std::ranges::any_of(slots, &flow_slot::can_be_cut_short) &&
+                       (!needs_all || std::ranges::all_of(slots, may_be_left))));
+}
+
+bool flow_frame::wait::await_ready() const {
+  flow_ownership{*frame}.enter(*this);
+  return is_ready();
 }
 
 void flow_frame::wait::await_suspend(std::coroutine_handle<> suspended) {
   coroutine = suspended;
   frame->waits_.push_back(this);
-  frame->current_ = std::exchange(own->caller, nullptr);
+  frame->current_ = std::exchange(own->caller, frame->outer_);
   if (slots.empty())
     frame->fail("it waits for any() of no steps");
 }
 
 void flow_frame::wait::await_resume() const {
-  // A sub-flow passes the cancellation on. any() throws no other refusal, so it has to throw this one itself.
-  const bool comes_from_sub_flow = own->must_cancel && std::ranges::any_of(slots, [](const flow_slot* each) {
-                                     return each->is_done && each->was_cancelled;
-                                   });
-  if (!is_met() || comes_from_sub_flow) {
-    own->must_cancel = false;
-    own->was_cancelled = true;
-  }
-  if (!is_met() || (comes_from_sub_flow && !needs_all))
-    throw cancelled{};
+  flow_ownership{*frame}.leave(*this);
   if (needs_all)
     std::ranges::for_each(slots, &flow_slot::get);
 }
 
 flow_slot* flow_frame::begin_coroutine() {
-  return current_ = &slots_.emplace_front(
-           flow_slot{.must_cancel = current_ != nullptr && current_->must_cancel, .caller = current_});
+  auto& begun = *coroutines_.emplace_back(add_slot());
+  if (!begun.is_cleanup)
+    std::tie(begun.must_cancel, begun.cancels_work, begun.may_not_pause) =
+      std::tie(current_->must_cancel, current_->cancels_work, current_->may_not_pause);
+  begun.caller = std::exchange(current_, &begun);
+  return &begun;
 }
 
 void flow_frame::end_coroutine(flow_slot& own) {
   own.is_done = true;
-  current_ = std::exchange(own.caller, nullptr);
+  std::erase(coroutines_, &own);
+  flow_ownership{*this}.release(own);
+  current_ = own.caller != nullptr ? own.caller : outer_;
 }
 
 void flow_frame::take_exception(flow_slot& own) {
   own.refusal = std::current_exception();
-  if (auto error = error_of_exception(); error.code != call_errc::refused)
-    fail(std::move(error.text));
+  auto error = error_of_exception();
+  error.code == call_errc::refused ? flow_ownership{*this}.note_refusal(own, error.text)
+                                   : fail(std::move(error.text));
 }
 
 // ---- turns
@@ -84,11 +88,14 @@ flow_frame::flow_frame(const kind& of, const flow_record& record, bool is_strict
 
 flow_frame::~flow_frame() {
   turn_ = nullptr;
+  current_ = outer_; // A destructor of the user may still begin a step, which then has no effect.
   while (!waits_.empty()) {
     const auto coroutine = waits_.back()->coroutine;
     waits_.pop_back();
     coroutine.destroy();
   }
+  for (auto& each : slots_) // A result may have handles of other steps.
+    each.value = nullptr;
 }
 
 void flow_frame::replay(stored_flow& stored) {
@@ -105,6 +112,8 @@ void flow_frame::play(journal_turn& next, turn_draft* draft) {
   turn_ = &next;
   draft_ = draft;
   turn_steps_ = 0;
+  cancelled_.clear();
+  next.owns_steps = next.owns_steps || draft != nullptr;
   time_ms = next.time_ms;
   version = next.version;
   // A branch of the laboratory draws other seeds for new turns. If it also changed the numbers that a seed
@@ -118,24 +127,34 @@ void flow_frame::play(journal_turn& next, turn_draft* draft) {
       throw std::runtime_error{*trouble_};
     throw;
   }
-  for (auto ready = waits_.end();
-       (ready = std::ranges::find_if(waits_, &wait::await_ready)) != waits_.end();) {
+  bool returns = false;
+  for (;;) {
+    if (root_->is_done && !outer_->is_done) {
+      root_->is_seen = true;
+      end_coroutine(*outer_);
+      returns = true;
+    }
+    const auto ready = std::ranges::find_if(waits_, &wait::is_ready);
+    if (ready == waits_.end())
+      break;
     const auto coroutine = (*ready)->coroutine;
     current_ = (*ready)->own;
     waits_.erase(ready);
     coroutine.resume();
   }
-  if (turn_steps_ < next.steps.size())
-    differ(next_step_, '`' + next.steps[turn_steps_].text() + '`', root_->is_done ? "its end" : "a wait");
-  else if (root_->is_done && draft == nullptr)
-    differ(next_step_, "a wait", "its end");
-  else if (!root_->is_done && open_.empty())
+  if (draft == nullptr) {
+    compare_end(returns);
+  } else {
+    next.returns = returns;
+    next.cancelled = cancelled_;
+  }
+  if ((!root_->is_done || has_coroutines()) && open_.empty())
     fail("it waits for nothing");
   turn_ = nullptr;
   if (trouble_)
     throw std::runtime_error{*trouble_};
   try {
-    if (root_->is_done)
+    if (returns)
       outcome_ = next_message_ && !root_->refusal ? "" : encode_(*root_);
   } catch (const refused&) {
     next_message_.reset();
@@ -144,11 +163,13 @@ void flow_frame::play(journal_turn& next, turn_draft* draft) {
 }
 
 void flow_frame::wake(const journal_turn& next) {
-  if (root_ == nullptr)
+  if (root_ == nullptr || next.woken_by == 0) {
+    next_message_.reset();
+    current_ = outer_ = coroutines_.emplace_back(&slots_.emplace_front(flow_slot{this, nullptr}));
     return handler_->begin_flow(*this, next.body);
+  }
   if (next.woken_by == cancel_flow)
-    for (auto* const each : waits_)
-      each->own->must_cancel = true;
+    flow_ownership{*this}.cancel_coroutines(nullptr);
   const auto ended = open_.extract(next.woken_by);
   if (!ended)
     return;
@@ -156,13 +177,38 @@ void flow_frame::wake(const journal_turn& next) {
   conditions_.erase(next.woken_by);
   sleeps_.erase({step.due_ms, next.woken_by});
   slot->is_done = true;
-  if (next.table == refusal_table)
+  if (next.table == uncertain_table)
+    slot->refusal = std::make_exception_ptr(uncertain{next.body});
+  else if (next.table == refusal_table && (slot->was_cancelled || (slot->is_cancelled && step.asks_flow)))
+    slot->refusal = std::make_exception_ptr(cancelled{next.body});
+  else if (next.table == refusal_table)
     slot->refusal = std::make_exception_ptr(refused{next.body});
   else if (next.table != answer)
     fail(fmt::format("step {}, `{}`, has got a {}, but needs a {}", next.woken_by, step.text(), next.table,
                      answer));
   else if (decode != nullptr)
     slot->value = decode(next.body);
+  slot->was_cancelled = slot->was_cancelled && next.table == refusal_table;
+  flow_ownership{*this}.note_news(*slot, step, next);
+}
+
+/// A pause that ends earlier or later than in the journal is no difference by itself, as it has no effect.
+void flow_frame::compare_end(bool returns) {
+  if (turn_steps_ < turn_->steps.size())
+    differ(next_step_, '`' + turn_->steps[turn_steps_].text() + '`', returns ? "its end" : "a wait");
+  else if (returns != turn_->returns)
+    differ(next_step_, returns ? "a wait" : "its end", returns ? "its end" : "a wait");
+  auto stored = turn_->cancelled;
+  std::ranges::sort(stored);
+  std::ranges::sort(cancelled_);
+  std::vector<std::uint64_t> different;
+  std::ranges::set_symmetric_difference(stored, cancelled_, std::back_inserter(different));
+  for (const auto number : different)
+    if (const auto step = open_.find(number); step != open_.end() && !step->second.slot->is_pause) {
+      const auto cancellation = "a cancellation of `" + step->second.step.text() + '`';
+      step->second.slot->is_cancelled ? differ(number, "no cancellation", cancellation)
+                                      : differ(number, cancellation, "none");
+    }
 }
 
 void flow_frame::fail(std::string why) {
@@ -190,8 +236,10 @@ journal_step* flow_frame::note(journal_step step) {
     return nullptr;
   const auto number = next_step_++;
   const auto place = turn_steps_++;
-  if (draft_ != nullptr)
-    return &turn_->steps.emplace_back(std::move(step));
+  if (draft_ != nullptr) {
+    compare_content(number, nullptr, step);
+    return trouble_ ? nullptr : &turn_->steps.emplace_back(std::move(step));
+  }
 
   auto* const stored = place < turn_->steps.size() ? &turn_->steps[place] : nullptr;
   if (stored == nullptr ||
@@ -199,24 +247,54 @@ journal_step* flow_frame::note(journal_step step) {
     differ(number, stored == nullptr ? "a wait" : '`' + stored->text() + '`',
            stored != nullptr && stored->text() == step.text() ? "another type of result"
                                                               : '`' + step.text() + '`');
-  else if (stored->content != step.content && is_strict_)
-    differ(number, '`' + stored->text() + '`', "other values in it");
-  else if (stored->content != step.content && warning_.empty())
-    warning_ = fmt::format("step {}, `{}`, has begun with other values than this code would give it", number,
-                           step.text());
+  else
+    compare_content(number, stored, step);
   return trouble_ ? nullptr : stored;
 }
 
-flow_slot* flow_frame::open(const journal_step* noted, std::string_view answer, decoder decode) {
-  auto& slot = slots_.emplace_front(flow_slot{
-    .is_done = noted != nullptr && noted->result,
-    .is_pause = noted != nullptr && (noted->sort == step_sort::sleep || noted->sort == step_sort::until)});
-  if (noted != nullptr && !slot.is_done)
-    open_.emplace(next_step_ - 1, open_step{&slot, *noted, answer, decode});
+/// Other values alone are allowed, as they follow from most changes of a schema. But if the values of one
+/// step turn up in another, the steps have changed places, and each would get the result of the other.
+void flow_frame::compare_content(std::uint64_t number, const journal_step* stored, const journal_step& now) {
+  const bool differs = stored != nullptr && stored->content != now.content;
+  if (!differs && (stored != nullptr || only_stored_.empty() || now.sort == step_sort::sleep))
+    return;
+  const auto text = now.text();
+  // Sleeps have no results, so only those of one turn can be mistaken for each other.
+  const auto name =
+    std::hash<std::string>{}(text) + (now.sort == step_sort::sleep ? number - turn_steps_ : 0);
+  if (differs && is_strict_)
+    return differ(number, '`' + text + '`', "other values in it");
+  if (only_stored_.contains({name, now.content}) ||
+      (differs && only_in_code_.contains({name, stored->content})))
+    return differ(number, "another order of the steps `" + text + '`', "swapped them");
+  if (!differs)
+    return;
+  only_stored_.emplace(name, stored->content);
+  only_in_code_.emplace(name, now.content);
+  if (warning_.empty())
+    warning_ =
+      fmt::format("step {}, `{}`, has begun with other values than this code would give it", number, text);
+}
+
+flow_slot* flow_frame::add_slot() {
+  auto& slot = slots_.emplace_front(flow_slot{this, current_});
+  slot.is_cleanup = current_->cleans_up();
+  current_->owned.push_back(&slot);
   return &slot;
 }
 
-flow_slot* flow_frame::order(journal_step step, letter sent, std::string_view answer, decoder decode) {
+flow_slot* flow_frame::open(const journal_step* noted, std::string_view answer, decoder decode) {
+  auto* const slot = add_slot();
+  slot->number = next_step_ - 1;
+  slot->is_done = noted != nullptr && noted->result;
+  slot->is_pause = noted != nullptr && (noted->sort == step_sort::sleep || noted->sort == step_sort::until);
+  if (noted != nullptr && !slot->is_done)
+    open_.emplace(slot->number, open_step{slot, *noted, answer, decode});
+  return slot;
+}
+
+flow_slot* flow_frame::order(journal_step step, letter sent, std::string_view answer, decoder decode,
+                             bool may_cancel) {
   const bool has_result = step.sort != step_sort::send;
   step.content = crc32c(as_bytes(sent.body));
   const auto* const noted = note(std::move(step));
@@ -224,7 +302,15 @@ flow_slot* flow_frame::order(journal_step step, letter sent, std::string_view an
     sent.waiter = has_result ? flow_step{id, next_step_ - 1} : flow_step{};
     draft_->order(std::move(sent));
   }
-  return has_result ? open(noted, answer, decode) : nullptr;
+  if (!has_result)
+    return nullptr;
+  auto* const slot = open(noted, answer, decode);
+  slot->may_cancel = may_cancel || (noted != nullptr && noted->asks_flow);
+  return slot;
+}
+
+void flow_frame::cancel(flow_slot& step) {
+  flow_ownership{*this}.cancel(step);
 }
 
 flow_slot* flow_frame::begin_sleep(std::chrono::milliseconds length) {
@@ -256,7 +342,7 @@ std::optional<std::string> flow_frame::with(std::string name, std::string type, 
   auto* const noted = note({step_sort::with, std::move(name), std::move(type)});
   try {
     if (noted != nullptr && draft_ != nullptr)
-      noted->result = draft_->with({.to = self, .from = sender, .by = by}, use);
+      noted->result = draft_->with({.to = self, .from = sender, .waiter = {id}, .by = by}, use);
   } catch (...) {
     fail(error_of_exception().text);
   }

@@ -16,27 +16,50 @@ namespace troupe::durable {
 
 class turn_draft;
 
-/// Thrown from a wait for a sleep or a condition, after somebody has cancelled the flow.
+class flow_frame;
+
+/// Thrown from a wait after somebody has cancelled the flow, or the step.
 class cancelled : public refused {
 public:
+  using refused::refused;
   cancelled() : refused{"the flow was cancelled"} {}
 };
 
-/// The result of a step or of a coroutine. Its frame owns it.
+/// The state of a step or of a coroutine. Its frame owns it.
 struct flow_slot {
+  flow_frame* frame;
+  flow_slot* owner; ///< The coroutine that has begun the step, or has taken it over from an ended one.
+  std::uint64_t number = 0;                    ///< 0 for a coroutine.
+  int exceptions = std::uncaught_exceptions(); ///< So many were under way when the step began.
   std::shared_ptr<void> value = nullptr;
   std::exception_ptr refusal = nullptr;
+  std::unique_ptr<letter> news = nullptr; ///< A dead letter, in case that no code sees the end of the step.
   bool is_done = false;
-  bool is_pause = false; ///< The step is a sleep or a condition, whose wait a cancellation ends.
+  bool is_pause = false;   ///< The step is a sleep or a condition.
+  bool is_cleanup = false; ///< It has begun in a cleanup_scope.
+  bool may_cancel = false; ///< A cancellation of the flow reaches this task or ask.
+  bool is_needed =
+    false; ///< Code has waited for it, or an exception has unwound it, so it ends with its owner.
+  bool is_seen = false; ///< Code has learnt of its end.
+  bool is_cancelled = false;
+  bool was_cancelled = false; ///< The cancellation of a coroutine has ended it.
 
   // The rest is for coroutines. Each has its own flags, or a sub-flow that nobody waits for could use up the
   // cancellation of the whole flow.
-  bool must_cancel = false;
-  bool was_cancelled = false;
+  bool must_cancel = false; ///< Its next wait for a pause throws.
+  /// Its waits cancel the steps with `may_cancel`. That ends with the first refusal, as what follows a
+  /// refusal may be a compensation.
+  bool cancels_work = false;
+  bool may_not_pause = false; ///< It has got its cancellation.
+  int cleanup_scopes = 0;
   flow_slot* caller = nullptr; ///< The coroutine that goes on when this one first waits.
+  std::vector<flow_slot*> owned = {};
 
+  bool cleans_up() const { return is_cleanup || cleanup_scopes > 0; }
+  bool can_be_cut_short() const { return is_pause && !is_done && !is_cleanup; }
+  bool has_ended() { return is_seen = is_done; }
   /// Throws the refusal, or std::logic_error if there is no result yet.
-  const void* get() const;
+  const void* get();
 };
 
 class flow_frame {
@@ -56,6 +79,8 @@ public:
     std::coroutine_handle<> coroutine = nullptr;
 
     bool is_met() const;
+    bool is_interruptible() const { return own->must_cancel && !own->cleans_up(); }
+    bool is_ready() const;
     bool await_ready() const;
     void await_suspend(std::coroutine_handle<> suspended);
     void await_resume() const;
@@ -82,10 +107,14 @@ public:
   std::pair<std::uint64_t, std::uint64_t> next_sleep() const;
   std::string waits_for() const;
 
-  const std::optional<call_outcome>& outcome() const { return outcome_; }
-  /// The message with which the flow begins anew, once it has ended without a refusal.
+  // These two say how the handler has ended, after a turn with `returns`.
+  const call_outcome& outcome() const { return outcome_; }
+  /// The message with which the flow begins anew, if it has ended without a refusal.
   const std::optional<std::string>& next_message() const { return next_message_; }
-  bool was_cancelled() const { return root_->was_cancelled; }
+  bool has_returned() const { return outer_->is_done; }
+  bool has_coroutines() const { return !waits_.empty(); }
+  /// Returns the cancellations and the dead letters of the last run(). They do not count for its limits.
+  std::vector<letter> take_orders() { return std::exchange(orders_, {}); }
   std::uint64_t next_step() const { return next_step_; }
   /// Names a step whose values differed in the replay.
   const std::string& warning() const { return warning_; }
@@ -93,7 +122,9 @@ public:
   // ---- for api/flow.hpp. After a failure, and while the frame is destroyed, no step begins or ends.
 
   /// Begins an ask, a send, a task or a query, whose result has the table `answer`.
-  flow_slot* order(journal_step step, letter sent, std::string_view answer, decoder decode);
+  flow_slot* order(journal_step step, letter sent, std::string_view answer, decoder decode,
+                   bool may_cancel = false);
+  void cancel(flow_slot& step);
   flow_slot* begin_sleep(std::chrono::milliseconds length);
   flow_slot* until(std::string name, condition holds);
   /// Throws the refusal of `use`. Returns nullopt after a failure, as a destructor may be the caller.
@@ -102,13 +133,16 @@ public:
   bool is_unwinding() const { return turn_ == nullptr || std::uncaught_exceptions() > 0; }
   void again(std::string_view table, std::string body);
   void log(std::string_view text, log_level level) const;
+  /// Makes the flow stuck, whatever its code catches.
+  void fail(std::string why);
 
+  flow_slot& current() const { return *current_; }
   flow_slot* begin_coroutine();
   void end_coroutine(flow_slot& own);
   /// Call this in a catch block.
   void take_exception(flow_slot& own);
   /// `handle` is the flow<Kind> to which the coroutines refer.
-  void keep(std::shared_ptr<void> handle) { handle_ = std::move(handle); }
+  void keep(std::shared_ptr<void> handle) { handles_.push_back(std::move(handle)); }
   void set_root(flow_slot* root, encoder encode) {
     root_ = root;
     encode_ = encode;
@@ -124,6 +158,8 @@ public:
   random_stream rng{0};
 
 private:
+  friend class flow_ownership;
+
   struct open_step {
     flow_slot* slot;
     journal_step step;
@@ -134,16 +170,21 @@ private:
   void play(journal_turn& next, turn_draft* draft);
   void wake(const journal_turn& next);
   journal_step* note(journal_step step);
+  void compare_content(std::uint64_t number, const journal_step* stored, const journal_step& now);
+  flow_slot* add_slot();
   flow_slot* open(const journal_step* noted, std::string_view answer = {}, decoder decode = nullptr);
+  void compare_end(bool returns);
   void differ(std::uint64_t step, const std::string& stored, const std::string& now);
-  void fail(std::string why);
+
   bool is_running() const { return turn_ != nullptr && !trouble_; }
 
   const kind::handler* handler_;
   std::uint32_t program_version_;
   bool is_strict_;
-  std::shared_ptr<void> handle_;
+  std::vector<std::shared_ptr<void>> handles_;
   flow_slot* root_ = nullptr;
+  /// Owns the root, and the steps that the handler begins if it is no coroutine itself.
+  flow_slot* outer_ = nullptr;
   encoder encode_ = nullptr;
 
   std::forward_list<flow_slot> slots_;
@@ -151,16 +192,22 @@ private:
   std::map<std::uint64_t, condition> conditions_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> sleeps_; // The time and the number of each open one.
   std::vector<wait*> waits_;                                 // One for each suspended coroutine.
+  std::vector<flow_slot*> coroutines_;                       // Those that have not ended.
   std::uint64_t next_step_;
+  /// The steps whose values differ from the journal: a hash of their text with the content that the journal
+  /// has, and with the one that the code has.
+  std::set<std::pair<std::size_t, std::uint32_t>> only_stored_, only_in_code_;
 
   journal_turn* turn_ = nullptr; // Null between turns.
   turn_draft* draft_ = nullptr;  // Null in a replay.
   std::size_t turn_steps_ = 0;
-  flow_slot* current_ = nullptr; // The coroutine that runs.
+  flow_slot* current_ = nullptr;         // The coroutine that runs.
+  std::vector<std::uint64_t> cancelled_; // The steps that this turn has cancelled.
+  std::vector<letter> orders_;
 
   std::optional<std::string> trouble_; // No catch block of the user can clear this.
   std::string warning_;
-  std::optional<call_outcome> outcome_;
+  call_outcome outcome_;
   std::optional<std::string> next_message_;
 };
 

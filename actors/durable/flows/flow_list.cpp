@@ -15,7 +15,7 @@ bool needs_new_list(const state_record& actor) {
 }
 
 std::string encode_flow_list(const state_record& actor) {
-  state_record list{.timers = actor.timers, .flows = actor.flows, .flow_guests = actor.flow_guests};
+  state_record list{.timers = actor.timers, .flows = actor.flows, .flow_origins = actor.flow_origins};
   std::erase_if(list.timers, [](const auto& timer) { return !is_flow_timer(timer.first); });
   return encode(list);
 }
@@ -30,7 +30,7 @@ std::string encode_without_listed_flows(const state_record& actor) {
   };
   for (const auto id : actor.changed_flows) {
     copy(actor.flows, id, own.flows);
-    copy(actor.flow_guests, id, own.flow_guests);
+    copy(actor.flow_origins, id, own.flow_origins);
     copy(actor.timers, flow_timer_name(id), own.timers);
   }
   return encode(own);
@@ -68,13 +68,13 @@ bool add_flow_list(state_record& actor, const std::string& list) {
     return false;
   for (const auto id : actor.changed_flows) {
     listed->flows.erase(id);
-    listed->flow_guests.erase(id);
+    listed->flow_origins.erase(id);
     listed->timers.erase(flow_timer_name(id));
   }
   for (const auto& each : listed->flows)
     actor.flows.insert(each);
-  for (const auto& each : listed->flow_guests)
-    actor.flow_guests.insert(each);
+  for (const auto& each : listed->flow_origins)
+    actor.flow_origins.insert(each);
   actor.timers.merge(listed->timers);
   return true;
 }

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/flows/flow_records.hpp"
 #include "actors/durable/api/kind.hpp"
+#include "actors/durable/api/limits.hpp"
+#include "actors/durable/api/message.hpp"
 #include "actors/durable/store/record_builder.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/coding/crc32c.hpp"
 #include "messages/crypto/sha256.hpp"
 
 #include <charconv>
@@ -30,6 +33,38 @@ std::optional<call_outcome> outcome_in(const wire::DurableAnswer* stored) {
            : unexpected(call_error{static_cast<call_errc>(stored->error()), string_of(stored->body())});
 }
 
+flatbuffers::Offset<wire::DurableFlowTurn> add_journal_turn(record_builder& out, const journal_turn& turn) {
+  std::vector<flatbuffers::Offset<wire::DurableFlowStep>> steps;
+  for (const auto& each : turn.steps) {
+    const std::array parts{out.add(each.name), out.add(each.subject)};
+    steps.push_back(wire::CreateDurableFlowStep(out, static_cast<std::uint8_t>(each.sort), parts[0], parts[1],
+                                                each.content, each.due_ms, add_outcome(out, each.result),
+                                                each.asks_flow));
+  }
+  const std::array parts{out.add(turn.table), out.add(turn.body)};
+  const auto cancelled = turn.cancelled.empty() ? 0 : out.CreateVector(turn.cancelled);
+  return wire::CreateDurableFlowTurn(out, turn.woken_by, parts[0], parts[1], turn.time_ms, turn.version,
+                                     turn.seed, out.add(steps), turn.owns_steps, cancelled, turn.returns);
+}
+
+std::optional<journal_turn> journal_turn_in(const wire::DurableFlowTurn& stored) {
+  journal_turn turn{stored.woken_by(),        string_of(stored.table_name()),
+                    string_of(stored.body()), stored.time(),
+                    stored.version(),         stored.seed()};
+  each_of(stored.steps(), [&](const wire::DurableFlowStep& each) {
+    turn.steps.push_back({static_cast<step_sort>(each.sort()), string_of(each.name()),
+                          string_of(each.subject()), each.content(), each.due(), outcome_in(each.result()),
+                          each.asks_flow()});
+  });
+  turn.owns_steps = stored.owns_steps();
+  if (const auto* const cancelled = stored.cancelled())
+    turn.cancelled.assign(cancelled->begin(), cancelled->end());
+  turn.returns = stored.returns();
+  if (std::ranges::any_of(turn.steps, [](const journal_step& each) { return each.sort > step_sort::find; }))
+    return std::nullopt;
+  return turn;
+}
+
 } // namespace
 
 // ---- names
@@ -52,12 +87,14 @@ flow_record flow_named_by(std::string_view key) {
 }
 
 /// No other kept answer has a key of this length.
-std::string ended_flow_key(const actor_name& actor, std::uint64_t id) {
+std::string former_story_key(const actor_name& actor, std::uint64_t id) {
   constexpr std::size_t hash_size = 10;
   return serial_key(answers_prefix, id) += as_text(sha256({as_bytes(actor_key(actor))})).substr(0, hash_size);
 }
 
-std::uint32_t guest_of(const letter& message) {
+std::uint32_t origin_of(const letter& message) {
+  if (const auto [flow, step] = message.waiter; flow != 0)
+    return (crc32c(as_bytes(big_endian(flow) + big_endian(step))) | 3U) - 1;
   if (!message.by || message.by->owns(message.to.key))
     return 0;
   // The claims of a caller without a token only have its address.
@@ -69,6 +106,10 @@ std::string flow_id_text(std::uint64_t id) {
   return fmt::format("{:016x}", id);
 }
 
+std::uint64_t first_flow_id(std::uint64_t serial, const actor_name& actor) {
+  return (serial * shard_count + shard_of(actor, shard_count)) * flow_id_random_values;
+}
+
 std::uint64_t flow_id_in(std::string_view text) {
   std::uint64_t id = 0;
   const auto* const end = std::from_chars(text.data(), text.data() + text.size(), id, 16).ptr;
@@ -76,13 +117,19 @@ std::uint64_t flow_id_in(std::string_view text) {
 }
 
 unexpected<call_error> still_running(std::uint64_t id) {
-  return unexpected(call_error{call_errc::running, std::string{running_flow_text} + flow_id_text(id)});
+  return unexpected(call_error{
+    .code = call_errc::running, .text = std::string{running_flow_text} + flow_id_text(id), .flow_id = id});
+}
+
+call_error error_from(call_errc code, std::string text) {
+  const auto id = code == call_errc::running && text.starts_with(running_flow_text)
+                    ? flow_id_in(std::string_view{text}.substr(running_flow_text.size()))
+                    : 0;
+  return {.code = code, .text = std::move(text), .flow_id = id};
 }
 
 std::string call_error::flow() const {
-  return code == call_errc::running && text.starts_with(running_flow_text)
-           ? text.substr(running_flow_text.size(), flow_id_digits)
-           : "";
+  return flow_id == 0 ? "" : flow_id_text(flow_id);
 }
 
 const char* name_of(step_sort sort) {
@@ -98,6 +145,35 @@ std::string journal_step::text() const {
   return words;
 }
 
+actor_name journal_step::receiver() const {
+  const auto space = subject.find(' ');
+  return {subject.substr(0, space), subject.substr(space + 1)};
+}
+
+/// Many turns are dropped at once, as dropping one for each new turn would move all others.
+void flow_story::add(journal_turn turn) {
+  constexpr std::size_t size_max = 4'000;
+  if (size >= size_max) {
+    auto kept = turns.begin();
+    for (; size > size_max / 2; ++kept) {
+      size -= 1 + kept->steps.size();
+      first_step += kept->steps.size();
+    }
+    turns.erase(turns.begin(), kept);
+  }
+  size += 1 + turn.steps.size();
+  auto& told = turns.emplace_back(journal_turn{.woken_by = turn.woken_by,
+                                               .time_ms = turn.time_ms,
+                                               .version = turn.version,
+                                               .steps = std::move(turn.steps),
+                                               .cancelled = std::move(turn.cancelled)});
+  if (is_refusal_table(turn.table))
+    std::tie(told.table, told.body) = std::tie(turn.table, turn.body);
+  for (auto& step : told.steps)
+    if (step.result && *step.result)
+      step.result = std::string{};
+}
+
 std::string flow_record::text() const {
   return fmt::format("the flow {} {} of {} {}", short_name_of(start.table), flow_id_text(id), start.to.kind,
                      printable(start.to.key));
@@ -108,6 +184,13 @@ std::string flow_record::text() const {
 letter flow_letter(const actor_name& actor, flow_step wakes) {
   return {
     .to = actor, .table = std::string{flow_table}, .body = big_endian(wakes.flow) + big_endian(wakes.step)};
+}
+
+letter cancellation_of_ask(const actor_name& asker, flow_step step, const actor_name& asked) {
+  auto message = flow_letter(asked, {0, cancel_flow});
+  message.from = asker;
+  message.waiter = step;
+  return message;
 }
 
 letter flow_timer(const actor_name& actor, flow_step wakes, std::uint64_t due_ms) {
@@ -154,14 +237,19 @@ std::string encode(const flow_record& record) {
                          out.add(record.waits_for),
                          out.add(record.trouble),
                          out.add(record.start.who().subject),
-                         out.add(record.start.who().claims)};
-  const auto& [start, answer_table, answers_key, fingerprint, meaning, waits_for, trouble, subject, claims] =
-    parts;
-  return out.finish(
-    wire::CreateDurableFlow(out, record.id, start, answer_table, answers_key, fingerprint, meaning,
-                            record.first_turn, record.next_turn, record.end_turn, record.first_step,
-                            record.bytes, record.alarm, record.is_cancelled, record.changed_ms, waits_for,
-                            trouble, add_outcome(out, record.outcome), record.kept_ms, subject, claims));
+                         out.add(record.start.who().claims),
+                         out.add(record.story)};
+  const auto& [start, answer_table, answers_key, fingerprint, meaning, waits_for, trouble, subject, claims,
+               story] = parts;
+  std::vector<flatbuffers::Offset<wire::DurableLooseStep>> steps;
+  for (const auto& each : record.loose)
+    steps.push_back(wire::CreateDurableLooseStep(out, each.number, each.is_cancelled, out.add(each.text)));
+  const auto loose = out.add(steps);
+  return out.finish(wire::CreateDurableFlow(
+    out, record.id, start, answer_table, answers_key, fingerprint, meaning, record.first_turn,
+    record.next_turn, record.end_turn, record.first_step, record.bytes, record.alarm, record.is_cancelled,
+    record.changed_ms, waits_for, trouble, add_outcome(out, record.outcome), record.kept_ms, subject, claims,
+    loose, story));
 }
 
 template <>
@@ -172,6 +260,10 @@ std::optional<flow_record> decode(const std::string& value) {
     return std::nullopt;
   if (auto claims = string_of(root->claims()); !claims.empty())
     start->by = std::make_shared<const caller>(caller{string_of(root->subject()), std::move(claims)});
+  std::vector<loose_step> loose;
+  each_of(root->loose(), [&](const wire::DurableLooseStep& each) {
+    loose.push_back({each.number(), each.is_cancelled(), string_of(each.text())});
+  });
   return flow_record{root->id(),
                      *std::move(start),
                      string_of(root->answer_table()),
@@ -188,37 +280,41 @@ std::optional<flow_record> decode(const std::string& value) {
                      string_of(root->waits_for()),
                      string_of(root->trouble()),
                      outcome_in(root->outcome()),
-                     root->kept()};
+                     root->kept(),
+                     std::move(loose),
+                     string_of(root->story())};
 }
 
 std::string encode(const journal_turn& record) {
   record_builder out;
-  std::vector<flatbuffers::Offset<wire::DurableFlowStep>> steps;
-  for (const auto& each : record.steps) {
-    const std::array parts{out.add(each.name), out.add(each.subject)};
-    steps.push_back(wire::CreateDurableFlowStep(out, static_cast<std::uint8_t>(each.sort), parts[0], parts[1],
-                                                each.content, each.due_ms, add_outcome(out, each.result)));
-  }
-  const std::array parts{out.add(record.table), out.add(record.body)};
-  return out.finish(wire::CreateDurableFlowTurn(out, record.woken_by, parts[0], parts[1], record.time_ms,
-                                                record.version, record.seed, out.add(steps)));
+  return out.finish(add_journal_turn(out, record));
 }
 
 template <>
 std::optional<journal_turn> decode(const std::string& value) {
   const auto* root = verified_root<wire::DurableFlowTurn>(value);
+  return root == nullptr ? std::nullopt : journal_turn_in(*root);
+}
+
+std::string encode(const flow_story& record) {
+  record_builder out;
+  std::vector<flatbuffers::Offset<wire::DurableFlowTurn>> turns;
+  turns.reserve(record.turns.size());
+  for (const auto& each : record.turns)
+    turns.push_back(add_journal_turn(out, each));
+  return out.finish(wire::CreateDurableStory(out, record.first_step, out.add(turns)));
+}
+
+template <>
+std::optional<flow_story> decode(const std::string& value) {
+  const auto* root = verified_root<wire::DurableStory>(value);
   if (root == nullptr)
     return std::nullopt;
-  journal_turn turn{root->woken_by(),        string_of(root->table_name()),
-                    string_of(root->body()), root->time(),
-                    root->version(),         root->seed()};
-  each_of(root->steps(), [&](const wire::DurableFlowStep& each) {
-    turn.steps.push_back({static_cast<step_sort>(each.sort()), string_of(each.name()),
-                          string_of(each.subject()), each.content(), each.due(), outcome_in(each.result())});
+  flow_story story{root->first_step()};
+  each_of(root->turns(), [&](const wire::DurableFlowTurn& each) {
+    story.size += 1 + story.turns.emplace_back(journal_turn_in(each).value_or(journal_turn{})).steps.size();
   });
-  if (std::ranges::any_of(turn.steps, [](const journal_step& each) { return each.sort > step_sort::find; }))
-    return std::nullopt;
-  return turn;
+  return story;
 }
 
 } // namespace troupe::durable

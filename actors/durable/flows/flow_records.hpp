@@ -18,18 +18,32 @@ inline std::string flow_key(const actor_name& actor, std::uint64_t id, std::uint
 inline key_range flow_range(const actor_name& actor, std::uint64_t id, std::size_t bytes_max = SIZE_MAX) {
   return {flow_key(actor, id), flow_key(actor, id + 1), bytes_max};
 }
-/// Returns the key of the kept answer that has the flow_record of a flow which has ended.
-std::string ended_flow_key(const actor_name& actor, std::uint64_t id);
+/// Like flows_prefix(), for the flows that have answered. Each has one record, with its flow_record.
+inline std::string stories_prefix(const actor_name& actor) {
+  return flows_prefix(actor).replace(0, 1, 1, story_prefix);
+}
+inline std::string story_key(const actor_name& actor, std::uint64_t id) {
+  return stories_prefix(actor) + big_endian(id);
+}
+/// Returns the key under which the release 0.4.0 has kept the record of an ended flow.
+std::string former_story_key(const actor_name& actor, std::uint64_t id);
 
+/// The serial orders the flows, and the shard makes their ids unique. A random number is added, which keeps
+/// an id from coming again after the store has gone back in time.
+std::uint64_t first_flow_id(std::uint64_t serial, const actor_name& actor);
+constexpr std::uint64_t flow_id_random_values = 1U << 16U;
 /// Users see the id of a flow as 16 hexadecimal digits. flow_id_in() returns 0 for any other text.
 std::string flow_id_text(std::uint64_t id);
 std::uint64_t flow_id_in(std::string_view text);
 /// The outcome of a call whose flow has not ended.
 unexpected<call_error> still_running(std::uint64_t id);
 
-/// Returns a hash of the caller if an end user sends this message to an actor that they do not own, and
-/// otherwise 0.
-std::uint32_t guest_of(const letter& message);
+/// Returns an odd hash of the caller if an end user sends this message to an actor that they do not own, an
+/// even hash of the step if a flow sends it, and otherwise 0.
+std::uint32_t origin_of(const letter& message);
+inline bool is_guest(std::uint32_t origin) {
+  return origin % 2 == 1;
+}
 
 /// These stand in place of a step's number when something else wakes a flow. They are stored.
 enum flow_command : std::uint64_t {
@@ -41,7 +55,10 @@ enum flow_command : std::uint64_t {
 
 /// Returns a message with flow_table, which carries a command or ends a sleep.
 letter flow_letter(const actor_name& actor, flow_step wakes);
-/// Returns that message as the flow's one timer. With the step 0, it returns the order that cancels the
+/// Returns the message that cancels the flow which this step has asked. It follows the question on its way,
+/// so it never comes too early.
+letter cancellation_of_ask(const actor_name& asker, flow_step step, const actor_name& asked);
+/// Returns a flow_letter() as the flow's one timer. With the step 0, it returns the order that cancels the
 /// timer.
 letter flow_timer(const actor_name& actor, flow_step wakes, std::uint64_t due_ms);
 constexpr std::string_view flow_timer_prefix = "troupe.flow ";
@@ -71,8 +88,11 @@ struct journal_step {
   std::uint64_t due_ms = 0;  ///< When a sleep ends, by the shard_clock.
   /// What `with` has returned. A condition that held at once has an empty result.
   std::optional<call_outcome> result = std::nullopt;
+  bool asks_flow = false; ///< The receiver's handler is a flow, so the step can be cancelled.
 
   std::string text() const;
+  /// Only for an ask.
+  actor_name receiver() const;
 };
 
 struct journal_turn {
@@ -84,6 +104,27 @@ struct journal_turn {
   std::uint32_t version = 0;
   std::uint64_t seed = 0;
   std::vector<journal_step> steps = {};
+  /// False in the turns of the release 0.4.0, in which no step was cancelled because of its flow.
+  bool owns_steps = false;
+  std::vector<std::uint64_t> cancelled = {}; ///< The steps that the turn has cancelled.
+  bool returns = false;                      ///< The handler has returned, thrown or called again().
+};
+
+/// A task or an ask whose end no code will see, although somebody has to learn of it: the result of a
+/// cancelled task, or the refusal of a step that went on like a `send`.
+struct loose_step {
+  std::uint64_t number;
+  bool is_cancelled;
+  std::string text;
+};
+
+/// What is kept of a journal when its flow ends: the latest turns, without their results.
+struct flow_story {
+  std::uint64_t first_step = 1; ///< The number of the first step in `turns`.
+  std::vector<journal_turn> turns = {};
+  std::size_t size = 0; ///< The turns and their steps together.
+
+  void add(journal_turn turn);
 };
 
 struct flow_record {
@@ -106,13 +147,19 @@ struct flow_record {
   std::uint64_t changed_ms = 0;
   std::string waits_for = {};                         ///< For people to read.
   std::string trouble = {};                           ///< Why the flow is stuck.
-  std::optional<call_outcome> outcome = std::nullopt; ///< Set once the flow has ended.
+  std::optional<call_outcome> outcome = std::nullopt; ///< Set once the flow has answered.
 
   /// The shortest time to keep the result. If the result expired while the runtime still repeats the call,
   /// the flow would begin again.
   std::uint64_t kept_ms = 0;
 
-  bool is_stuck() const { return !trouble.empty() && !outcome; }
+  std::vector<loose_step> loose = {}; ///< Those that are open, and no longer in the journal.
+  std::string story = {};             ///< An encoded flow_story. `start` then has its body again.
+
+  // A flow that has answered stays open while its sub-flows run, and then until its loose steps have ended.
+  bool has_code() const { return !outcome || first_turn < end_turn; }
+  bool has_ended() const { return !has_code() && loose.empty(); }
+  bool is_stuck() const { return !trouble.empty() && has_code(); }
   /// Names the flow for people, as in "the flow Buy 00000000001a2b3c of order ada".
   std::string text() const;
 };
@@ -132,9 +179,12 @@ struct stored_flow {
 
 std::string encode(const flow_record& record);
 std::string encode(const journal_turn& record);
+std::string encode(const flow_story& record);
 template <>
 std::optional<flow_record> decode(const std::string& value);
 template <>
 std::optional<journal_turn> decode(const std::string& value);
+template <>
+std::optional<flow_story> decode(const std::string& value);
 
 } // namespace troupe::durable

@@ -1,14 +1,25 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/flows/flow_turns.hpp"
+#include "actors/durable/flows/flow_ownership.hpp"
 #include "actors/durable/shard/turn_draft.hpp"
 
 #include <fmt/format.h>
+
+#include <ranges>
 
 namespace troupe::durable {
 namespace {
 
 /// Beyond this size, an actor only keeps the frames that have open conditions.
-constexpr std::size_t actor_frames_bytes_max = 4 * journal_bytes_max;
+constexpr std::size_t actor_frames_bytes_max = 16U << 20U;
+/// A job replays so many flows in order to cancel them. The others get their cancellations by their timers.
+constexpr std::size_t cancelled_at_once_max = 16;
+/// A flow that refuses its call at once only keeps a message of this size, or callers could fill the store.
+constexpr std::size_t refused_message_bytes_max = 4'096;
+
+bool is_half_full(std::size_t turns, std::size_t bytes) {
+  return turns >= flow_turns_max / 2 || bytes >= journal_bytes_max / 2;
+}
 
 class flow_turns {
 public:
@@ -27,7 +38,8 @@ public:
       wake(*job_.message);
     else
       draft_.run_handler();
-    if (draft_.result.state || draft_.forgets())
+    cancel_named_flows();
+    if (draft_.result.state)
       check_conditions();
     if (job_.has_missed()) // The user has caught the miss, so the changed frames must not be kept.
       return;
@@ -40,6 +52,7 @@ private:
   struct changed_flow : loaded_flow {
     bool was_stuck = false;
     bool is_new = false;
+    bool answers = false;
     bool is_put_off = false;  ///< Its conditions have to be checked in a later job.
     bool needs_timer = false; ///< Its timer has fired, or may have become a dead letter.
   };
@@ -77,22 +90,33 @@ private:
     return *std::move(record);
   }
 
-  /// Replays the journal. This must come before the job adds to that journal.
-  void revive(loaded_flow& flow) {
-    stored_flow stored{flow.record};
-    for (const auto& each : job_.entries->scan(flow_range(self_, flow.record.id)).entries)
+  stored_flow read_journal(const flow_record& record) const {
+    stored_flow stored{record};
+    for (const auto& each : job_.entries->scan(flow_range(self_, record.id)).entries)
       if (serial_in(each.key) != 0)
         stored.add_turn(each.key, *each.value);
+    return stored;
+  }
+
+  /// Replays the journal. This must come before the job adds to that journal.
+  void revive(loaded_flow& flow) {
+    auto stored = read_journal(flow.record);
     auto frame = std::make_shared<flow_frame>(*job_.of, flow.record, is_strict_);
     frame->replay(stored);
     if (!frame->warning().empty())
       draft_.log(fmt::format("in the flow {}, {}", flow_id_text(frame->id), frame->warning()),
                  log_level::warn);
     flow.frame = flow.frame ? flow.frame : std::move(frame);
-    flow.message = stored.journal.at(0).body;
-    flow.due.assign(stored.journal.end() -
-                      static_cast<std::ptrdiff_t>(flow.record.end_turn - flow.record.next_turn),
-                    stored.journal.end());
+    take_journal(flow, std::move(stored));
+  }
+
+  static void take_journal(loaded_flow& flow, stored_flow stored) {
+    flow.due.clear();
+    flow.story = {flow.record.first_step};
+    flow.message = stored.journal.empty() ? "" : stored.journal.front().body;
+    for (auto number = flow.record.first_turn; auto& turn : stored.journal)
+      number++ < flow.record.next_turn ? flow.story.add(std::move(turn))
+                                       : flow.due.push_back(std::move(turn));
   }
 
   /// Returns whether `work` has succeeded. Otherwise the flow is stuck now.
@@ -125,6 +149,7 @@ private:
   void begin() {
     auto& flow = changed_[work_.id];
     flow.is_new = true;
+    work_.open[work_.id] = flow_mode::waiting;
     flow.record = {work_.id, *job_.message, std::string{job_.handler->answer_table},
                    job_.fingerprint.bytes.empty() ? "" : job_.answers_key, job_.fingerprint};
     flow.record.kept_ms = work_.kept_ms;
@@ -137,33 +162,47 @@ private:
 
   void wake(const letter& message) {
     const auto step = woken_by(message).step;
-    if (step == abort_flow || work_.mode == flow_mode::deleted)
+    for (const auto id : work_.asked)
+      if (is_open(id) && peek(id).start.waiter == message.waiter)
+        cancel(id);
+    const auto mode = work_.open.find(work_.id);
+    if (step == abort_flow || (mode != work_.open.end() && mode->second == flow_mode::deleted))
       return abort();
-    if (!work_.mode) // The result has come after the end of its flow.
+    if (mode == work_.open.end()) // The result has come after the end of its flow.
       return;
     auto& flow = change(work_.id);
-    flow.needs_timer =
-      message.role == letter_role::timer || work_.mode == flow_mode::halted || step == retry_flow;
+    flow.needs_timer = message.role == letter_role::timer || step == retry_flow;
     if (step == retry_flow)
       flow.record.trouble.clear();
-    if (work_.mode == flow_mode::halted)
-      make_stuck(flow, "its code has crashed the process, or has hung until an operator interrupted it");
-    else if (!work_.trouble.empty())
+    if (!note_halt(flow) && !work_.trouble.empty())
       make_stuck(flow, work_.trouble);
-    if (!flow.record.is_stuck() && (!flow.frame || is_strict_))
+    if (flow.record.has_code() && !flow.record.is_stuck() && (!flow.frame || is_strict_))
       guard(work_.id, [&] { revive(flow); });
     while (message.is_answer && flow.frame && flow.due.empty() && overdue_sleep(flow) != 0) {
       add_turn(flow, {overdue_sleep(flow)});
       run_due_turns(flow);
     }
-    if (step == cancel_flow ? !std::exchange(flow.record.is_cancelled, true)
-                            : step >= flow.record.first_step && step < cancel_flow)
+    end_loose_step(flow, {step, message.table, message.body});
+    if (flow.record.has_code() &&
+        (step == cancel_flow ? !std::exchange(flow.record.is_cancelled, true)
+                             : step >= flow.record.first_step && step < cancel_flow))
       add_turn(flow,
                message.is_answer ? journal_turn{step, message.table, message.body} : journal_turn{step});
     run_due_turns(flow);
+    cancel_named_flows();
     // The state may have changed while the flow was stuck or put off.
     while (watching_.contains(work_.id) && check_conditions_of(work_.id))
       continue;
+  }
+
+  /// Returns whether the flow's code has crashed or hung, which makes the flow stuck.
+  bool note_halt(changed_flow& flow) {
+    if (const auto mode = work_.open.find(flow.record.id);
+        mode == work_.open.end() || mode->second != flow_mode::halted)
+      return false;
+    flow.needs_timer = true;
+    make_stuck(flow, "its code has crashed the process, or has hung until an operator interrupted it");
+    return true;
   }
 
   /// Returns a sleep that was due before the job's message was sent, or 0. After a pause, the timer may come
@@ -177,23 +216,99 @@ private:
     return message.table != flow_table && due_ms < std::min(sent_ms, draft_.shard_time_ms()) ? step : 0;
   }
 
+  // ---- cancelling
+
+  bool is_open(std::uint64_t id) const { return work_.open.at(id) != flow_mode::deleted; }
+
+  /// Returns a flow's record without changing that flow. A damaged record is returned as an empty one.
+  flow_record peek(std::uint64_t id) const try {
+    const auto cached = work_.frames->by_id.find(id);
+    return changed_.contains(id)                 ? changed_.at(id).record
+           : cached != work_.frames->by_id.end() ? cached->second.record
+                                                 : read_record(id);
+  } catch (const std::runtime_error&) {
+    return {};
+  }
+
+  /// Carries out the new orders of turn::cancel_flows(), before any of those flows can go on.
+  void cancel_named_flows() {
+    for (const auto& orders = draft_.result.orders; next_order_ < orders.size();) {
+      if (orders[next_order_++].role != letter_role::cancel_flows)
+        continue;
+      const auto order = orders[next_order_ - 1]; // NOLINT(performance-unnecessary-copy-*): the vector grows
+      std::vector<std::string> keys;
+      for (const auto& [id, mode] : work_.open)
+        if (!changed_.contains(id) && !work_.frames->by_id.contains(id))
+          keys.push_back(flow_key(self_, id));
+      job_.entries->load(keys,
+                         [](std::size_t) {}); // Each miss runs the job again, so this one stands for all.
+      for (const auto& [id, mode] : work_.open)
+        if (id != order.waiter.flow && is_open(id) && peek(id).start.table == order.table)
+          cancel(id);
+    }
+  }
+
+  void cancel(std::uint64_t id) {
+    const bool is_untouched = !changed_.contains(id);
+    auto& flow = change(id);
+    if (is_untouched)
+      note_halt(flow);
+    if (!flow.record.has_code())
+      return;
+    if (is_untouched && !flow.frame && !flow.record.is_stuck() && revived_++ < cancelled_at_once_max)
+      guard(id, [&] { revive(flow); });
+    flow.is_put_off = flow.is_put_off || !flow.frame;
+    if (!std::exchange(flow.record.is_cancelled, true))
+      add_turn(flow, {cancel_flow});
+    run_due_turns(flow);
+  }
+
   /// This also ends a flow whose record is damaged, or that its actor has lost through damage.
   void abort() {
-    if (!work_.mode && job_.entries->scan(flow_range(self_, work_.id, 1)).entries.empty())
+    if (!work_.open.contains(work_.id) && job_.entries->scan(flow_range(self_, work_.id, 1)).entries.empty())
       return;
     try {
-      change(work_.id);
+      if (auto& flow = change(work_.id); flow.record.has_code()) {
+        auto stored = read_journal(flow.record);
+        cancel_asked_flows(stored);
+        take_journal(flow, std::move(stored));
+      }
     } catch (const std::runtime_error&) {
-      changed_[work_.id] = {{{.id = work_.id, .start = {.to = self_}}}};
+      changed_.try_emplace(work_.id, changed_flow{{{.id = work_.id, .start = {.to = self_}}}});
       erase_readable_turns();
     }
-    change(work_.id).needs_timer = true;
-    auto& record = change(work_.id).record;
-    record.is_cancelled = true;
+    auto& flow = change(work_.id);
+    flow.needs_timer = true;
     draft_.order({.role = letter_role::cancel_task, .to = self_, .waiter = {work_.id}});
-    record.outcome = unexpected(
-      call_error{call_errc::refused, "an operator has ended the flow halfway, or has deleted its actor"});
+    const bool has_code = flow.record.has_code();
+    if (!flow.record.outcome) {
+      flow.record.is_cancelled = true;
+      answer(flow,
+             unexpected(call_error{.code = call_errc::refused,
+                                   .text = "an operator has ended the flow halfway, or has deleted its actor",
+                                   .is_uncertain = true}));
+    }
+    flow.frame = nullptr;
+    if (has_code)
+      end_journal(flow);
+    flow.record.loose.clear();
+    if (const auto mode = work_.open.find(work_.id);
+        mode != work_.open.end() && mode->second == flow_mode::deleted)
+      flow.record.story = flow.record.start.body = ""; // Only the outcome stays, for the caller.
     watching_.erase(work_.id);
+  }
+
+  /// An abort runs no code, so only the journal tells which asks are open.
+  void cancel_asked_flows(const stored_flow& stored) {
+    std::map<std::uint64_t, actor_name> open;
+    for (auto number = stored.record.first_step; const auto& turn : stored.journal) {
+      open.erase(turn.woken_by);
+      for (const auto& step : turn.steps)
+        if (++number; step.asks_flow)
+          open.emplace(number - 1, step.receiver());
+    }
+    for (const auto& [number, receiver] : open)
+      draft_.order(cancellation_of_ask(self_, {work_.id, number}, receiver));
   }
 
   void erase_readable_turns() try {
@@ -202,6 +317,8 @@ private:
   } catch (const std::runtime_error& damage) {
     draft_.log(damage.what(), log_level::error);
   }
+
+  // ---- conditions
 
   /// Each flow sees the changes of those before it, so two flows cannot both find a lock free.
   void check_conditions() {
@@ -228,24 +345,27 @@ private:
 
   /// Returns whether the flow has run.
   bool check_conditions_of(std::uint64_t id) {
+    if (!watching_.contains(id)) // Another flow has cancelled it.
+      return false;
     std::uint64_t step = 0;
     const bool is_checked = guard(id, [&] {
       loaded_flow& flow = changed_.contains(id) ? changed_.at(id) : work_.frames->by_id.at(id);
-      step = flow.due.empty() ? flow.frame->fulfilled(draft_.actor()) : 0;
+      step = flow.frame && flow.due.empty() ? flow.frame->fulfilled(draft_.actor()) : 0;
       if (step != 0 && is_strict_ && !changed_.contains(id))
         revive(flow);
     });
-    // After forget(), the conditions have to see the state of a new actor.
-    if (draft_.forgets() || (step != 0 && is_full()))
+    if (step != 0 && is_full())
       change(id).is_put_off = true;
     if (!is_checked || step == 0 || is_full())
       return false;
     auto& flow = change(id);
+    const auto own_turn = flow.record.end_turn;
     add_turn(flow, {overdue_sleep(flow) != 0 ? overdue_sleep(flow) : step});
     run_due_turns(flow);
     // A retry has to check the condition again, as another flow may have taken a lock by then.
-    if (flow.record.is_stuck())
+    if (flow.record.is_stuck() && flow.record.next_turn == own_turn)
       records_.erase(flow_key(self_, id, --flow.record.end_turn));
+    cancel_named_flows();
     return true;
   }
 
@@ -275,53 +395,119 @@ private:
     auto& record = flow.record;
     auto next = std::move(flow.due.front());
     flow.due.erase(flow.due.begin());
+    // The cancellation has come between again() and the next round.
+    if (record.is_cancelled && record.next_turn == record.first_turn && !flow.is_new) {
+      answer(flow, was_cancelled());
+      return end_journal(flow);
+    }
     next.time_ms = job_.wall_ms;
     next.version = job_.of->version;
     next.seed = job_.rng.next();
     const auto first_order = draft_.result.orders.size();
-    flow.frame->run(next, draft_);
+    auto& frame = *flow.frame;
+    frame.run(next, draft_);
     draft_.end_turn(first_order);
     if (const auto fits = check_timer_count(work_.own_timers, draft_.result.orders); !fits)
       throw std::length_error{fits.error().text};
+    const bool is_between_rounds = frame.has_returned() && frame.next_message() && !record.outcome &&
+                                   std::ranges::count(flow.due, 0U, &journal_turn::woken_by) == 0;
+    const auto next_message = is_between_rounds && !record.is_cancelled ? frame.next_message() : std::nullopt;
+    if (next.returns)
+      require_at_most(frame.outcome().value_or("").size(), message_max, "the answer", "bytes");
+    const bool has_ended = !frame.has_coroutines() && (next.returns || is_between_rounds || record.outcome);
+    if (!has_ended)
+      store_turn(flow, next);
+
+    // Nothing fails from here on, so the record may change.
+    for (auto& order : frame.take_orders())
+      draft_.order(std::move(order));
     for (auto& order : std::span{draft_.result.orders}.subspan(first_order))
       order.trace = trace_for(record);
-    watching_.erase(record.id);
-    if (flow.frame->outcome())
-      return end(flow);
+    if ((next.returns || is_between_rounds) && !next_message)
+      answer(flow, frame.next_message() ? was_cancelled() : frame.outcome());
+    flow.story.add(std::move(next));
+    frame.has_condition() && !has_ended ? void(watching_.insert(record.id))
+                                        : void(watching_.erase(record.id));
+    if (has_ended)
+      end_journal(flow);
+    // The next round waits for the flow's timer, as a flow without any wait would otherwise hold the thread.
+    // While sub-flows of this round still run, it has to share their journal, or to wait for a new one.
+    if (next_message && !is_half_full(record.next_turn - record.first_turn, record.bytes))
+      add_turn(flow, {0, record.start.table, *next_message});
+  }
 
-    auto value = encode(next);
-    require_at_most(record.next_turn + 1 - record.first_turn, flow_turns_max, "without again(), the flow",
-                    "turns");
+  void store_turn(changed_flow& flow, const journal_turn& done) {
+    auto& record = flow.record;
+    auto value = encode(done);
+    const auto turns = record.next_turn + 1 - record.first_turn;
+    require_at_most(turns, flow_turns_max, "without again(), the flow", "turns");
     require_at_most(record.bytes + value.size(), journal_bytes_max, "without again(), the flow",
                     "bytes of journal");
-    if (flow.frame->has_condition()) {
-      work_.lacks_room = flow.is_new && watching_.size() >= watching_flows_max;
+    work_.lacks_room = flow.is_new && turns == 1 && record.start.from.kind.empty() &&
+                       flow.frame->has_condition() && watching_.size() >= watching_flows_max;
+    if (work_.lacks_room)
       require_at_most(watching_.size() + 1, watching_flows_max, "the actor", "flows with open conditions");
-      watching_.insert(record.id);
-    }
+    if (is_half_full(turns, record.bytes + value.size()) && !is_half_full(turns - 1, record.bytes))
+      draft_.log(
+        fmt::format("the journal of the flow {} {} is half full, and a full one makes it stuck (let the "
+                    "flow call again(), which now waits for the sub-flows to end)",
+                    short_name_of(record.start.table), flow_id_text(record.id)),
+        log_level::warn);
     record.bytes += value.size();
     written_bytes_ += value.size();
     records_[flow_key(self_, record.id, record.next_turn++)] = std::move(value);
   }
 
-  /// After again(), the first turn waits for the flow's timer. A flow without any wait would otherwise hold
-  /// the thread.
-  void end(changed_flow& flow) {
+  // ---- the end
+
+  static call_outcome was_cancelled() {
+    return unexpected(call_error{call_errc::refused, cancelled{}.what()});
+  }
+
+  static void answer(changed_flow& flow, call_outcome outcome) {
+    flow.record.outcome = std::move(outcome);
+    flow.answers = true;
+  }
+
+  /// Erases the journal when no code is left to run, at the end of the flow or of a round.
+  void end_journal(changed_flow& flow) {
     auto& record = flow.record;
-    const auto frame = std::exchange(flow.frame, nullptr);
-    if (!frame->next_message()) {
-      require_at_most(frame->outcome()->value_or("").size(), message_max, "the answer", "bytes");
-      record.outcome = frame->outcome();
-      return;
+    if (const auto frame = std::exchange(flow.frame, nullptr)) {
+      std::ranges::move(flow_ownership{*frame}.loose_steps(), std::back_inserter(record.loose));
+      record.first_step = frame->next_step();
     }
-    erase_journal(record);
+    // A turn that was never written needs no erasing.
+    for (auto turn = record.first_turn; turn < record.end_turn; ++turn)
+      flow.is_new ? void(records_.erase(flow_key(self_, record.id, turn)))
+                  : void(records_[flow_key(self_, record.id, turn)] = std::nullopt);
     record.first_turn = record.next_turn = record.end_turn;
-    record.first_step = frame->next_step();
     record.bytes = 0;
-    add_turn(flow, {0, record.start.table, *frame->next_message()});
-    record.is_cancelled = record.is_cancelled && !frame->was_cancelled();
-    if (record.is_cancelled)
-      add_turn(flow, {cancel_flow});
+    if (record.outcome)
+      tell_story(flow, record);
+    for (auto& late : std::exchange(flow.due, {}))
+      end_loose_step(flow, std::move(late));
+  }
+
+  static void tell_story(const changed_flow& flow, flow_record& to) {
+    const bool is_turned_down = flow.is_new && !*to.outcome;
+    to.story = encode(flow.story);
+    to.start.body = is_turned_down && flow.message.size() > refused_message_bytes_max ? "" : flow.message;
+  }
+
+  /// Does nothing unless the step that has woken `late` is loose.
+  void end_loose_step(changed_flow& flow, journal_turn late) {
+    auto& record = flow.record;
+    const auto step = std::ranges::find(record.loose, late.woken_by, &loose_step::number);
+    if (step == record.loose.end())
+      return;
+    if (auto news = news_of(self_, record.id, *step, late.table, late.body))
+      draft_.order(*std::move(news));
+    record.loose.erase(step);
+    if (auto story = decode<flow_story>(record.story)) {
+      late.time_ms = job_.wall_ms;
+      story->add(std::move(late));
+      record.story = encode(*story);
+    }
   }
 
   /// A signal or a command comes with its own trace, but the flow's steps belong to the trace of its start.
@@ -332,20 +518,15 @@ private:
 
   // ---- the result
 
-  void erase_journal(const flow_record& record) {
-    for (auto turn = record.first_turn; turn < record.end_turn; ++turn)
-      records_[flow_key(self_, record.id, turn)] = std::nullopt;
-  }
-
   void set_timer(changed_flow& flow) {
     auto& record = flow.record;
     std::pair<std::uint64_t, std::uint64_t> next{draft_.shard_time_ms(), 0};
     auto& [due_ms, step] = next;
     if (record.is_stuck())
       step = retry_flow;
-    else if (!record.outcome && (flow.is_put_off || record.next_turn < record.end_turn))
+    else if (record.has_code() && (flow.is_put_off || record.next_turn < record.end_turn))
       step = continue_flow;
-    else if (!record.outcome)
+    else if (record.has_code())
       next = flow.frame->next_sleep();
     if (std::exchange(record.alarm, step) == step && !flow.needs_timer)
       return;
@@ -359,25 +540,24 @@ private:
     auto& record = flow.record;
     set_timer(flow);
     record.changed_ms = job_.wall_ms;
-    record.waits_for = flow.frame && !record.outcome ? flow.frame->waits_for() : "";
+    record.waits_for = flow.frame                                  ? flow.frame->waits_for()
+                       : record.has_code() || record.loose.empty() ? ""
+                                                                   : record.loose.front().text;
     if (flow.is_new)
       work_.outcome = record.outcome.value_or(still_running(record.id));
     if (record.id == work_.id && job_.message->table == flow_table)
       draft_.result.answer = encode(record);
-    if (flow.is_new && record.outcome) {
-      records_.erase(records_.lower_bound(flow_key(self_, record.id)),
-                     records_.lower_bound(flow_key(self_, record.id + 1)));
-      return;
-    }
-    records_[flow_key(self_, record.id)] = record.outcome ? std::nullopt : std::optional{encode(record)};
-    if (record.outcome) {
-      erase_journal(record);
-      record.start.body = std::move(flow.message);
-    }
+    if (!flow.is_new || !record.has_ended())
+      records_[flow_key(self_, record.id)] =
+        record.has_ended() ? std::nullopt : std::optional{encode(record)};
     const bool watches = watching_.contains(record.id);
-    work_.changes.push_back(
-      {record, watches ? flow_mode::watching : flow_mode::waiting, flow.is_new, flow.was_stuck});
-    if (flow.frame && !record.outcome && (watches || work_.frames->memory < actor_frames_bytes_max))
+    const auto mode = record.outcome ? (watches ? flow_mode::closing_and_watching : flow_mode::closing)
+                                     : (watches ? flow_mode::watching : flow_mode::waiting);
+    auto& told = work_.changes.emplace_back(
+      flow_change{flow.frame ? record : std::move(record), mode, flow.is_new, flow.was_stuck, flow.answers});
+    if (flow.answers && told.record.has_code())
+      tell_story(flow, told.record);
+    if (flow.frame && (watches || work_.frames->memory < actor_frames_bytes_max))
       keep(std::move(flow));
   }
 
@@ -390,6 +570,8 @@ private:
   std::map<std::uint64_t, changed_flow> changed_;
   record_changes records_;
   std::size_t written_bytes_ = 0;
+  std::size_t next_order_ = 0; // The first one that cancel_named_flows() has not seen.
+  std::size_t revived_ = 0;
 };
 
 } // namespace
@@ -401,12 +583,14 @@ std::shared_ptr<flow_work> flow_work::of(const state_record& actor, const turn_j
     return nullptr;
   auto work = std::make_shared<flow_work>();
   work->id = wakes ? woken_by(*job.message).flow : 0;
-  for (const auto& [id, mode] : actor.flows) {
-    if (id == work->id)
-      work->mode = mode;
-    if (mode == flow_mode::watching)
+  work->open = actor.flows;
+  for (const auto& [id, mode] : actor.flows)
+    if (mode == flow_mode::watching || mode == flow_mode::closing_and_watching)
       work->watching.insert(work->watching.end(), id);
-  }
+  if (const auto asker = wakes && work->id == 0 ? origin_of(*job.message) : 0; asker != 0)
+    for (const auto& [id, origin] : actor.flow_origins)
+      if (origin == asker)
+        work->asked.insert(id);
   work->own_timers.timers = timers_without_flows(actor);
   return work;
 }
@@ -416,12 +600,17 @@ expected<void, call_error> check_flow_count(const state_record& actor, const let
     return unexpected(
       call_error{call_errc::overloaded,
                  fmt::format("the actor has {} open flows, which is the limit", actor_flows_max)});
+  const auto guest = origin_of(message);
+  if (!is_guest(guest))
+    return {};
+  const auto count = [&](const auto& holds) {
+    return static_cast<std::size_t>(std::ranges::count_if(actor.flow_origins | std::views::values, holds));
+  };
   // Addresses are cheap, so callers without a token must leave room for all others.
-  if (message.by && message.by->subject.empty() && actor.flow_guests.size() >= watching_flows_max / 2)
+  if (message.by->subject.empty() && count(is_guest) >= watching_flows_max / 2)
     return unexpected(
       call_error{call_errc::overloaded, "the actor has too many open flows to take one without a token"});
-  const auto is_own = [guest = guest_of(message)](const auto& each) { return each.second == guest; };
-  if (std::cmp_greater_equal(std::ranges::count_if(actor.flow_guests, is_own), guest_flows_max))
+  if (count([&](std::uint32_t origin) { return origin == guest; }) >= guest_flows_max)
     return unexpected(
       call_error{call_errc::overloaded,
                  fmt::format("this caller has its limit of {} open flows on this actor", guest_flows_max)});

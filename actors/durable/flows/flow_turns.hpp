@@ -16,6 +16,7 @@ struct loaded_flow {
   std::shared_ptr<flow_frame> frame = nullptr;
   std::string message = {};           ///< The body of the first turn. It is only known with a frame.
   std::vector<journal_turn> due = {}; ///< Likewise, the turns that have not run.
+  flow_story story = {};              ///< Likewise, those that have.
 
   /// An estimate, as the variables of the user are unknown.
   std::size_t memory() const { return 2'048 + 2 * record.bytes; }
@@ -28,10 +29,11 @@ struct flow_frames {
 };
 
 struct flow_change {
-  flow_record record; ///< If the flow has ended, `start` has its body again.
+  flow_record record; ///< If the flow answers or ends, this has its story.
   flow_mode mode;
   bool is_new;
   bool was_stuck;
+  bool answers; ///< The flow has got its outcome in this job.
 };
 
 struct flow_work {
@@ -39,8 +41,9 @@ struct flow_work {
   static std::shared_ptr<flow_work> of(const state_record& actor, const turn_job& job);
 
   std::uint64_t id = 0; ///< The flow that the message wakes. The shard has to set the id of a new flow.
-  std::optional<flow_mode> mode = std::nullopt; ///< That flow's mode, if the flow is open.
+  open_flows open = {};
   flow_ids watching = {};
+  flow_ids asked = {};          ///< For a cancellation_of_ask(), the flows that it may mean.
   state_record own_timers = {}; ///< Has the timers that count for timers_max.
   std::uint64_t kept_ms = 0;    ///< For the record of a new flow.
   bool lacks_room = false;      ///< The new flow has failed only because other flows are open.
@@ -57,7 +60,8 @@ struct flow_work {
   std::optional<call_outcome> outcome = std::nullopt;
 };
 
-/// Fails with `overloaded` if the actor has no room for the flow that this message would begin.
+/// Fails with `overloaded` if the actor has no room for the flow that this call would begin. A stored message
+/// has nobody who could try again, so its flow always begins.
 expected<void, call_error> check_flow_count(const state_record& actor, const letter& message);
 
 /// Passes on the exceptions of the job's handler, and those of a flow's first turn. Later ones make their

@@ -3,6 +3,22 @@
 #include "actors/durable/shard/repeated_calls.hpp"
 
 namespace troupe::durable {
+namespace {
+
+bool has_no_answer(const state_record& actor, std::uint64_t flow) {
+  const auto open = actor.flows.find(flow);
+  return open != actor.flows.end() && open->second < flow_mode::closing;
+}
+
+/// The release 0.4.0 has kept the numbers of an ended flow's turns, so that flow would seem to have code.
+std::string without_turns(const std::string& stored) {
+  auto record = decode<flow_record>(stored);
+  if (record)
+    record->first_turn = record->next_turn = record->end_turn;
+  return record ? encode(*record) : stored;
+}
+
+} // namespace
 
 void flow_watches::serve(const shard_moment& at) {
   for (const auto& [id, record] : at.data.take_ended_flows())
@@ -24,17 +40,21 @@ bool flow_watches::try_answer(const shard_moment& at, const attempt& call) {
     return true;
   };
   const auto* const actor = at.data.actor(actor_key(asked.to), at.now);
-  if (actor != nullptr && actor->record.flows.contains(id)) {
+  if (actor != nullptr && has_no_answer(actor->record, id)) {
     if (call.request->asks == call_request::action::read_flow)
       return answer(still_running(id));
     waiting_.emplace(id, call);
     return true;
   }
-  const auto* const kept = at.data.answers(ended_flow_key(asked.to, id), at.now);
+  const auto* kept = at.data.answers(story_key(asked.to, id), at.now);
+  const bool is_former = actor != nullptr && kept != nullptr && kept->record.empty() && !kept->is_damaged;
+  if (is_former)
+    kept = at.data.answers(former_story_key(asked.to, id), at.now);
   if (actor == nullptr || kept == nullptr)
     return false;
-  if (!kept->record.empty() && at.data.clock().expiry_of(kept->record) > at.data.clock().time_ms())
-    return answer(kept->record.answers.at(0));
+  // A story counts until a sweep has erased it, as lists have it for that long.
+  if (!kept->record.empty())
+    return answer(is_former ? kept->record.answers.at(0).map(without_turns) : kept->record.answers.at(0));
   return answer(
     actor->is_damaged || kept->is_damaged
       ? call_failed(call_errc::failed, "the flow is damaged: restore a backup")

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Encodes what the lambda of flow::with() returns, for the journal. type() is stored, too, so that a replay
-// never reads the bytes as another type.
+// never reads the bytes as another type. unpack() passes each table to `read`, which migrates it.
 #pragma once
 
 #include "actors/durable/api/message.hpp"
@@ -19,13 +19,16 @@ struct recorded_value {
   static constexpr std::string_view table = done_table;
   static std::string type();
   static std::string pack(const Value&);
-  static Value unpack(const std::string&);
+  static Value unpack(const std::string&, const auto& read);
 };
 
 template <class Value>
   requires(from_schema<Value> || std::is_same_v<Value, done>)
 struct recorded_value<Value> : codec<Value> {
   static std::string type() { return std::string{codec<Value>::table}; }
+  static Value unpack(const std::string& stored, const auto& read) {
+    return read(stored, std::type_identity<Value>{});
+  }
 };
 
 template <>
@@ -33,7 +36,7 @@ struct recorded_value<std::string> {
   static constexpr std::string_view table = done_table;
   static std::string type() { return "string"; }
   static std::string pack(std::string value) { return value; }
-  static std::string unpack(std::string stored) { return stored; }
+  static std::string unpack(std::string stored, const auto&) { return stored; }
 };
 
 template <class Value>
@@ -48,7 +51,7 @@ struct recorded_value<Value> {
   static std::string pack(Value value) {
     return big_endian(std::bit_cast<std::uint64_t>(static_cast<widest>(value)));
   }
-  static Value unpack(const std::string& stored) {
+  static Value unpack(const std::string& stored, const auto&) {
     return static_cast<Value>(std::bit_cast<widest>(number_in(stored)));
   }
 };
@@ -60,9 +63,9 @@ struct recorded_value<std::optional<Value>> {
   static std::string pack(const std::optional<Value>& value) {
     return value ? '+' + recorded_value<Value>::pack(*value) : "";
   }
-  static std::optional<Value> unpack(const std::string& stored) {
+  static std::optional<Value> unpack(const std::string& stored, const auto& read) {
     return stored.empty() ? std::nullopt
-                          : std::optional<Value>{recorded_value<Value>::unpack(stored.substr(1))};
+                          : std::optional<Value>{recorded_value<Value>::unpack(stored.substr(1), read)};
   }
 };
 
@@ -76,10 +79,10 @@ struct recorded_value<std::vector<Value>> {
       append_key_text(stored, recorded_value<Value>::pack(each), false);
     return stored;
   }
-  static std::vector<Value> unpack(std::string_view stored) {
+  static std::vector<Value> unpack(std::string_view stored, const auto& read) {
     std::vector<Value> values;
     while (stored.size() >= 2)
-      values.push_back(recorded_value<Value>::unpack(take_key_text(stored, false)));
+      values.push_back(recorded_value<Value>::unpack(take_key_text(stored, false), read));
     return values;
   }
 };

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Tells one build of a program from another by the ids that the linker has put into the program and its
-// libraries.
+// Tells one build of a program from another by the ids that the linker has put into its files.
 #include "actors/durable/api/kind.hpp"
 
 #include <algorithm>
 #include <cstring>
 #include <link.h>
 #include <span>
+#include <utility>
 
 namespace troupe::durable {
 namespace {
@@ -22,11 +22,21 @@ bool has_build_id(std::string_view notes, std::size_t alignment) {
   return false;
 }
 
+struct build_search {
+  std::uintptr_t code;
+  std::uint64_t sum = 0;
+  bool is_program = true; // The program comes before its libraries.
+};
+
 /// An object without an id counts with its code and its constants, which takes longer.
-int add_loaded_object(dl_phdr_info* object, std::size_t, void* sum) {
-  if (std::string_view{object->dlpi_name}.starts_with("linux-vdso")) // This object changes with the kernel.
-    return 0;
+int add_loaded_object(dl_phdr_info* object, std::size_t, void* data) {
+  auto& search = *static_cast<build_search*>(data);
   const std::span segments{object->dlpi_phdr, object->dlpi_phnum};
+  const auto has_code = [&](const auto& each) {
+    return each.p_type == PT_LOAD && search.code - (object->dlpi_addr + each.p_vaddr) < each.p_memsz;
+  };
+  if (!std::exchange(search.is_program, false) && std::ranges::none_of(segments, has_code))
+    return 0;
   const auto content = [&](const ElfW(Phdr) & segment) {
     // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers
     return std::string_view{reinterpret_cast<const char*>(object->dlpi_addr + segment.p_vaddr),
@@ -37,19 +47,16 @@ int add_loaded_object(dl_phdr_info* object, std::size_t, void* sum) {
   });
   for (const auto& each : segments)
     if (has_id ? each.p_type == PT_NOTE : each.p_type == PT_LOAD && (each.p_flags & (PF_R | PF_W)) == PF_R)
-      *static_cast<std::uint64_t*>(sum) += std::hash<std::string_view>{}(content(each));
+      search.sum += std::hash<std::string_view>{}(content(each));
   return 0;
 }
 
 } // namespace
 
-std::uint64_t this_build() {
-  static const auto build = [] {
-    std::uint64_t sum = 0;
-    ::dl_iterate_phdr(add_loaded_object, &sum);
-    return sum | 1U;
-  }();
-  return build;
+std::uint64_t this_build(const void* code) {
+  build_search search{reinterpret_cast<std::uintptr_t>(code)};
+  ::dl_iterate_phdr(add_loaded_object, &search);
+  return search.sum | 1U;
 }
 
 } // namespace troupe::durable

@@ -84,18 +84,19 @@ void serve_command(const worker_pointer& service, const http_request& request, c
     });
 }
 
-json::array steps_json(const stored_flow& flow) {
+json::array steps_json(std::uint64_t first_step, const std::vector<journal_turn>& turns) {
   json::array steps;
   const auto end = [](json::value& step, std::uint64_t time_ms, const std::string* refusal) {
     step.at("ended_ms") = time_ms;
     if (refusal != nullptr)
       step.as_object()["refusal"] = mended_utf8(*refusal);
   };
-  for (const auto& turn : flow.journal) {
-    if (const auto place = turn.woken_by - flow.record.first_step; place < steps.size())
-      end(steps[place], turn.time_ms, turn.table == refusal_table ? &turn.body : nullptr);
+  for (const auto& turn : turns) {
+    if (const auto place = turn.woken_by - first_step;
+        place < steps.size() && steps[place].at("ended_ms").is_null())
+      end(steps[place], turn.time_ms, is_refusal_table(turn.table) ? &turn.body : nullptr);
     for (const auto& each : turn.steps) {
-      auto& shown = steps.emplace_back(json::object{{"number", flow.record.first_step + steps.size()},
+      auto& shown = steps.emplace_back(json::object{{"number", first_step + steps.size()},
                                                     {"sort", name_of(each.sort)},
                                                     {"text", each.text()},
                                                     {"version", turn.version},
@@ -106,22 +107,39 @@ json::array steps_json(const stored_flow& flow) {
       if (each.result || each.sort == step_sort::send)
         end(shown, turn.time_ms, each.result && !*each.result ? &each.result->error().text : nullptr);
     }
+    for (const auto number : turn.cancelled)
+      if (auto* const step = steps.if_contains(number - first_step)) {
+        step->as_object()["cancelled_ms"] = turn.time_ms;
+        if (const auto& sort = step->at("sort");
+            sort == name_of(step_sort::sleep) || sort == name_of(step_sort::until))
+          end(*step, turn.time_ms, nullptr);
+      }
   }
   return steps;
 }
 
+/// A flow whose code has ended has a story in place of its journal.
 http_response flow_with_steps(const stored_flow& flow) {
+  const auto story = decode<flow_story>(flow.record.story);
+  const auto& body = story || flow.journal.empty() ? flow.record.start.body : flow.journal.front().body;
   auto shown = flow_json(flow.record);
-  shown["body"] = flow.journal.empty() ? json::value{}
-                                       : message_to_json(flow.record.start.table, flow.journal.front().body);
-  shown["steps"] = steps_json(flow);
-  shown["has_all_steps"] = !flow.journal.empty() && flow.is_complete();
+  shown["body"] =
+    body.empty() && flow.journal.empty() ? json::value{} : message_to_json(flow.record.start.table, body);
+  shown["steps"] =
+    story ? steps_json(story->first_step, story->turns) : steps_json(flow.record.first_step, flow.journal);
+  shown["has_all_steps"] = story ? story->turns.empty() || story->turns.front().woken_by == 0
+                                 : !flow.journal.empty() && flow.is_complete();
   auto response = json_of(shown);
   response.headers.emplace_back("Cache-Control", "no-store");
   return response;
 }
 
 flow_record flow_in(const listed_record& record) {
+  if (record.key.front() == story_prefix) {
+    const auto kept = decode<answers_record>(record.value);
+    return (kept ? decode<flow_record>(kept->answers.at(0).value_or("")) : std::nullopt)
+      .value_or(flow_named_by(record.key + big_endian(0)));
+  }
   return decode<flow_record>(record.value).value_or(flow_named_by(record.key));
 }
 
@@ -149,10 +167,54 @@ void serve_steps(const worker_pointer& service, const http_request& request, con
   post(service->addresses.store, listing_order{{{keys}, SIZE_MAX}, {service->settings.links.caller, answer}});
 }
 
+/// Which flows a list has, apart from their kind and key.
+struct flow_filter {
+  bool has_ended;
+  bool is_stuck;
+  std::string outcome;
+  std::uint64_t since_ms;
+  std::uint64_t until_ms;
+
+  bool admits(const listed_record& record) const {
+    if (!has_ended)
+      return serial_in(record.key) == 0 && (!is_stuck || flow_in(record).is_stuck());
+    const auto flow = flow_in(record);
+    const auto* const own = !flow.outcome       ? ""
+                            : *flow.outcome     ? "done"
+                            : flow.is_cancelled ? "cancelled"
+                                                : "refused";
+    return (outcome.empty() || outcome == own) && flow.changed_ms >= since_ms && flow.changed_ms < until_ms;
+  }
+};
+
+std::optional<flow_filter> filter_in(const http_request& request, const http_reply& reply) {
+  const auto is_stuck = switch_in(request, "stuck", reply);
+  const auto has_ended = is_stuck ? switch_in(request, "ended", reply) : std::nullopt;
+  if (!has_ended)
+    return std::nullopt;
+  const auto time = [&](const char* name, std::uint64_t otherwise) {
+    return request.has_parameter(name) ? typed::parse_number(request.parameter(name)) : otherwise;
+  };
+  const auto since_ms = time("since_ms", 0), until_ms = time("until_ms", UINT64_MAX);
+  const std::string outcome{request.parameter("outcome")};
+  const bool needs_end = request.has_parameter("outcome") || request.has_parameter("since_ms") ||
+                         request.has_parameter("until_ms");
+  if (!since_ms || !until_ms)
+    reply(rejection(400, "since_ms and until_ms are milliseconds since 1970"));
+  else if (request.has_parameter("outcome") && outcome != "done" && outcome != "refused" &&
+           outcome != "cancelled")
+    reply(rejection(400, "outcome is done, refused or cancelled"));
+  else if (*is_stuck && (*has_ended || needs_end))
+    reply(rejection(400, "a flow that has ended is not stuck, so stuck fits no other filter"));
+  else
+    return flow_filter{*has_ended || needs_end, *is_stuck, outcome, *since_ms, *until_ms};
+  return std::nullopt;
+}
+
 void serve_flows(const worker_pointer& service, const http_request& request, const http_reply& reply) {
   const actor_name of{std::string{request.parameter("kind")}, std::string{request.parameter("key")}};
-  const auto only_stuck = switch_in(request, "stuck", reply);
-  if (!only_stuck || (!of.kind.empty() && kind_for(*service, of.kind, reply) == nullptr))
+  const auto filter = filter_in(request, reply);
+  if (!filter || (!of.kind.empty() && kind_for(*service, of.kind, reply) == nullptr))
     return;
   if (!of.key.empty() && (of.kind.empty() || of.key.size() > key_max))
     return reply(rejection(400, fmt::format("key needs a kind, and has at most {} bytes", key_max)));
@@ -161,18 +223,16 @@ void serve_flows(const worker_pointer& service, const http_request& request, con
   if (!after || after->size() > record_key_max)
     return reply(rejection(400, "after is the value of `next` in the answer before"));
   const auto shards = service->statuses.size();
+  const auto prefix = filter->has_ended ? stories_prefix(of) : flows_prefix(of);
   auto ranges = ranges_in_all(
-    shards, of.kind.empty() ? std::string{flow_prefix} : flows_prefix(of),
+    shards, of.kind.empty() ? prefix.substr(0, 1) : prefix,
     after->empty() ? std::nullopt
                    : std::optional{listed_record{after->front(), std::string{as_text(*after).substr(1)}}});
   std::erase_if(ranges, [&](const shard_range& each) {
     return each.keys.from >= each.keys.until || (!of.key.empty() && each.shard != shard_of(of, shards));
   });
-  const auto is_wanted = [=](const listed_record& record) {
-    return serial_in(record.key) == 0 && (!*only_stuck || flow_in(record).is_stuck());
-  };
   serve_listing(
-    *service, {std::move(ranges), 0, is_wanted}, request, reply, "flows",
+    *service, {std::move(ranges), 0, std::bind_front(&flow_filter::admits, *filter)}, request, reply, "flows",
     [](const listed_record& record) -> json::value { return flow_json(flow_in(record)); },
     [](const listed_record& record) {
       return to_hex(as_bytes(static_cast<char>(record.shard) + record.key));
@@ -250,7 +310,8 @@ http_response response_of_flow(const actor_name& actor, std::string_view answer_
 
 std::vector<api_route> flow_routes(const worker_pointer& service) {
   return {
-    route_of(service, "GET", "/_flows", serve_flows, {"kind", "key", "stuck", "after", "limit"}),
+    route_of(service, "GET", "/_flows", serve_flows,
+             {"kind", "key", "stuck", "ended", "outcome", "since_ms", "until_ms", "after", "limit"}),
     route_of(service, "GET", "/*/*/_flows/*", [](const auto&... given) { serve_result(false, given...); }),
     route_of(service, "DELETE", "/*/*/_flows/*", serve_command, {"force"}),
     route_of(service, "GET", "/*/*/_flows/*/steps", serve_steps),

@@ -6,6 +6,7 @@
 // a message on its way has to arrive first. While its actor is paused, it arrives in a mailbox, and waits
 // there.
 #include "actors/durable/http/sweep_interface.hpp"
+#include "actors/durable/shard/task_limits.hpp"
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
@@ -133,6 +134,7 @@ private:
   void add(const listed_record& record) {
     bytes_ += record.value.size();
     auto work = decode<letter>(record.value).value();
+    const bool is_held = work.role == letter_role::task && work.time_ms == held_until_ms;
     if (work.role >= letter_role::timer) // Operators compare these times with the wall clock.
       work.time_ms -= std::min(work.time_ms, activity.lead_ms);
     const bool is_sent = record.key.front() == outbox_prefix;
@@ -142,7 +144,10 @@ private:
     entry["state"] = is_sent                                                      ? "sent"
                      : is_in_turn                                                 ? "running"
                      : std::ranges::count(activity.started_tasks, record.key) > 0 ? "started"
+                     : is_held                                                    ? "queued"
                                                                                   : "waiting";
+    if (work.at_once.places != 0)
+      entry["at_once"] = mended_utf8(work.at_once.name);
     entry["running_ms"] = is_in_turn ? boost::json::value(activity.turn_age_ms) : boost::json::value{};
     entry["period_ms"] = work.period_ms;
     entry["failures"] = work.failures;
@@ -190,7 +195,7 @@ public:
   /// some, and the actor must learn from them that its tasks and questions have ended.
   void remove_many(const std::optional<std::string>& message, std::string cursor) {
     is_chosen_ = [message](const listed_record&, const letter& work) {
-      return message ? short_name_of(work.table) == *message : work.table != refusal_table;
+      return message ? short_name_of(work.table) == *message : !is_refusal_table(work.table);
     };
     message_ = message;
     cursor_ = std::move(cursor);

@@ -48,11 +48,14 @@ void index_filler::take_loaded(const std::string& key, const std::optional<std::
   if (stored.version > of->version)
     stored.cursor.clear();
   else if (stored.version < of->version)
-    stored = {.version = of->version, .cursor = start};
-  else if (stored.is_ready && stored.left_out > 0) // This program may have the fix for those actors.
+    stored = {.version = of->version, .cursor = start, .earlier_version = stored.ready_version()};
+  // This program may have the fix for the actors that are left out. And in a rolling upgrade, another build
+  // may have written entries after fit_indexes() has looked.
+  else if ((stored.is_ready && stored.left_out > 0) || stored.build != of->build)
     stored.cursor = start;
   else if (!purges)
     left_out = stored.left_out;
+  stored.build = of->build;
 }
 
 bool index_filler::stop_after_crash(const letter& culprit, store_job& next) {
@@ -104,6 +107,7 @@ void index_filler::purge(std::string_view kind_name, store_job& next) {
     if (each.of->name == kind_name) {
       each.stored.cursor = index_prefix_of(kind_name);
       each.stored.trouble.clear();
+      each.stored.earlier_version = 0;
       each.left_out = 0;
       each.save(next);
       is_restarted_ = is_restarted_ || (stage_ > stage::to_scan && &each == &passes_[current_]);
@@ -213,7 +217,7 @@ void index_filler::end_page(store_job& next) {
   else if (stored.is_purging())
     stored.cursor = actors_prefix(*of);
   else
-    stored = {of->version, true, left_out};
+    stored = {.version = of->version, .is_ready = true, .left_out = left_out, .build = of->build};
   passes_[current_].save(next);
 }
 

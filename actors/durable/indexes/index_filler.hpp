@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Brings the indexes of a shard up to date after the version of a kind has risen (docs/protocols/durable.md,
-// "Indexes"). Part of shard_data. Pure.
+// Brings the indexes of a shard up to date after the version or the build of a kind has changed
+// (docs/protocols/durable.md, "Indexes"). Part of shard_data. Pure.
 //
 // A pass reads one page of actors at a time. A thread for handlers works out their values, as that needs the
 // code of the user. The filler then loads the actors whose entries differ, and corrects those entries. Turns

@@ -131,7 +131,7 @@ std::string encode(const fill_record& record) {
   record_builder out;
   const auto cursor = out.add(record.cursor);
   return out.finish(wire::CreateDurableFill(out, record.version, record.is_ready, record.left_out, cursor,
-                                            out.add(record.trouble)));
+                                            out.add(record.trouble), record.earlier_version, record.build));
 }
 
 template <>
@@ -139,8 +139,13 @@ std::optional<fill_record> decode(const std::string& value) {
   const auto* root = verified_root<wire::DurableFill>(value);
   if (root == nullptr)
     return std::nullopt;
-  return fill_record{root->version(), root->is_ready(), root->left_out(), string_of(root->cursor()),
-                     string_of(root->trouble())};
+  return fill_record{root->version(),
+                     root->is_ready(),
+                     root->left_out(),
+                     string_of(root->cursor()),
+                     string_of(root->trouble()),
+                     root->earlier_version(),
+                     root->build()};
 }
 
 } // namespace troupe::durable

@@ -32,12 +32,16 @@ std::string encode_indexed(double number);
 
 /// Says how far a shard has brought the indexes of a kind up to date. Its key is fill_prefix and the kind.
 struct fill_record {
-  std::uint32_t version = 0;  ///< That of the kind.
-  bool is_ready = false;      ///< A pass of this version has gone through all actors.
-  std::uint64_t left_out = 0; ///< The actors whose values could not be worked out.
-  std::string cursor = {};    ///< The key at which an unfinished pass goes on.
-  std::string trouble = {};   ///< Why that pass has stopped. Empty while it may go on.
+  std::uint32_t version = 0;         ///< That of the kind.
+  bool is_ready = false;             ///< A pass of this version has gone through all actors.
+  std::uint64_t left_out = 0;        ///< The actors whose values could not be worked out.
+  std::string cursor = {};           ///< The key at which an unfinished pass goes on.
+  std::string trouble = {};          ///< Why that pass has stopped. Empty while it may go on.
+  std::uint32_t earlier_version = 0; ///< ready_version() as of the start of this version's pass.
+  std::uint64_t build = 0;           ///< That of the program which has begun the pass.
 
+  /// The indexes that have not changed since this version are complete in the shard.
+  std::uint32_t ready_version() const { return is_ready && !is_purging() ? version : earlier_version; }
   /// Whether the pass is still looking for entries that belong to no actor.
   bool is_purging() const { return cursor.starts_with(index_prefix); }
 };

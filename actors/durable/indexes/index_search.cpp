@@ -2,6 +2,7 @@
 #include "actors/durable/indexes/index_search.hpp"
 
 #include "actors/durable/api/limits.hpp"
+#include "actors/durable/layout.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/utf8.hpp"
 
@@ -36,19 +37,21 @@ unexpected<call_error> newer_index() {
 }
 
 /// A newer program enters the catalog before its turns change or erase any entry.
-expected<void, call_error> require_latest(const kind& of, frozen_store& store) {
+expected<void, call_error> require_latest(const kind& of, const kind::index& by, frozen_store& store) {
   const std::string key{of.name};
   const auto pages = store.scan(std::array{shard_range{catalog_shard, {key, key + '\0', SIZE_MAX, 1}}});
   if (!pages)
     return index_unreadable(pages.error());
   for (const auto& [name, value] : pages->front().records)
-    if (decode<kind_record>(value).value_or(kind_record{}).version > of.version)
+    if (const auto layout = decode<kind_record>(value).value_or(kind_record{});
+        layout.version > of.version && unchanged_since(layout, by).value_or(UINT32_MAX) > of.version)
       return newer_index();
   return {};
 }
 
 /// Returns how many actors the shards have left out.
-expected<std::uint64_t, call_error> require_filled(const kind& of, std::size_t shards, frozen_store& store) {
+expected<std::uint64_t, call_error> require_filled(const kind& of, const kind::index& by, std::size_t shards,
+                                                   frozen_store& store) {
   const auto key = fill_prefix + std::string{of.name};
   const auto pages = store.scan(in_each_shard(shards, {key, key + '\0', SIZE_MAX, 1}));
   if (!pages)
@@ -58,12 +61,12 @@ expected<std::uint64_t, call_error> require_filled(const kind& of, std::size_t s
   for (const auto& page : *pages)
     if (const auto fill =
           page.records.empty() ? std::nullopt : decode<fill_record>(page.records.front().second)) {
-      const bool is_ready = fill->is_ready && !fill->is_purging();
-      if (fill->version > of.version)
+      const bool is_ready = fill->ready_version() >= of.unchanged_since(by);
+      if (fill->version > of.version && !is_ready)
         return newer_index();
       if (fill->version == of.version && !is_ready && !fill->trouble.empty())
         return query_failed(call_errc::paused, stopped_fill_text(of.name, fill->trouble));
-      ready += fill->version == of.version && is_ready ? 1U : 0U;
+      ready += is_ready ? 1U : 0U;
       left_out += fill->left_out;
     }
   if (ready < shards)
@@ -140,13 +143,13 @@ expected<found_keys, call_error> search_index(const std::vector<kind>& kinds, st
     return query_failed(call_errc::not_found, fmt::format("{} keeps no index {} of that type",
                                                           printable(asked.to.kind), printable(asked.tag)));
   const auto keys = range_for(*by, *query);
-  const auto left_out = keys.and_then([&](const auto&) { return require_filled(*of, shards, store); });
+  const auto left_out = keys.and_then([&](const auto&) { return require_filled(*of, *by, shards, store); });
   if (!left_out)
     return unexpected(left_out.error());
   auto entries = merge_shards(shards, *keys, query->limit + 1, store);
   if (!entries)
     return index_unreadable(entries.error());
-  if (const auto latest = require_latest(*of, store); !latest)
+  if (const auto latest = require_latest(*of, *by, store); !latest)
     return unexpected(latest.error());
   found_keys found{.left_out = *left_out};
   if (entries->size() > query->limit) {

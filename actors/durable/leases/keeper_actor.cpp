@@ -5,6 +5,7 @@
 
 #include "actors/durable/leases/lease_keeper.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
+#include "actors/durable/threads/simulated_tasks.hpp"
 #include "actors/durable/threads/task_pool.hpp"
 #include "actors/runtime/shell/shell.hpp"
 #include "messages/codec/utf8.hpp"
@@ -32,7 +33,9 @@ public:
     pool_.emplace(
       service_->code, service_->settings.task_threads, rng_.split("tasks"),
       [shards = service_->addresses.shards](shard_id to, task_ran ran) { post(shards[to], std::move(ran)); },
-      [context](log_level level, const std::string& text) { context.line(level, text); });
+      [context](log_level level, const std::string& text) { context.line(level, text); }, context.clock);
+    if (service_->settings.simulated)
+      simulated_.emplace(simulated_setup(context), rng_);
     // After a restart of this actor, the shards may still have leases of its previous run. Nobody renews
     // those, so the shards must stop using them.
     for (const auto& each : service_->addresses.shards)
@@ -60,50 +63,50 @@ public:
   }
   template <class Message>
   void operator()(const lease_keeper::to_shard<Message>& order) {
-    if constexpr (std::is_same_v<Message, lease_granted>)
+    if constexpr (std::is_same_v<Message, lease_granted>) {
       lost_.erase(order.shard);
-    else if constexpr (std::is_same_v<Message, lease_renewed>)
+      // The shard forgets what it has handed over, so it could not take those tasks back.
+      simulated_ ? simulated_->drop_waiting(order.shard) : pool_->drop_waiting(order.shard);
+    } else if constexpr (std::is_same_v<Message, lease_renewed>) {
       if (order.message.epoch == 0)
         stop_tasks_of(order.shard);
+    }
+    if constexpr (requires { order.message.until; })
+      simulated_ ? simulated_->extend_lease(order.shard, order.message.until)
+                 : pool_->extend_lease(order.shard, order.message.until);
     send(self_, service_->addresses.shards.at(order.shard), order.message);
   }
 
+  // A shard may have sent these two before it learnt of its loss.
   void run(task_due due) {
-    if (lost_.contains(due.shard)) // The shard has sent this before it learnt of its loss.
-      return;
-    const auto& simulated = service_->settings.simulated;
-    if (!simulated)
-      return pool_->run(std::move(due));
-    // The laboratory has no threads, so the task's stand-in runs here, and its result comes after a random
-    // delay.
-    const auto delay =
-      duration{rng_.below(static_cast<std::uint64_t>(10 * simulated->delay_max.count()) + 1)};
-    const crash_scope blame{*due.work, nullptr};
-    const task_control control{.log = [&](const log_line& line) {
-      core_->context().line(line.level, log_text_of(due.work->to, due.work->trace, line.text));
-    }};
-    task_ran ran{due.key, run_task(*service_->code, *due.work, true, random_stream{rng_.next()}, control)};
-    const auto hangs = simulated->observer ? simulated->observer->time_of_task(*due.work) : duration::zero();
-    if (hangs == duration::zero())
-      send_after(self_, service_->addresses.shards.at(due.shard), delay, std::move(ran));
-    else if (hanging_.emplace(due.shard, due.key).second) // As in the pool, a task has one result at a time.
-      send_after(self_, asker{self_}, delay + hangs, resume{[this, to = due.shard, late = std::move(ran)] {
-                   if (hanging_.erase({to, late.key}) > 0)
-                     send(self_, service_->addresses.shards.at(to), task_ran{late});
-                 }});
+    if (!lost_.contains(due.shard))
+      simulated_ ? simulated_->run(std::move(due)) : pool_->run(std::move(due));
   }
   void recall(const task_recalled& order) {
-    if (order.stops)
-      hanging_.erase({order.shard, order.key});
-    pool_->recall(order);
+    if (!lost_.contains(order.shard))
+      simulated_ ? simulated_->recall(order) : pool_->recall(order);
   }
 
 private:
+  simulated_tasks::setup simulated_setup(const node_context& context) {
+    const auto& simulated = *service_->settings.simulated;
+    return {
+      *service_->code,
+      context,
+      10 * simulated.delay_max,
+      [this](duration delay, std::function<void()> then) {
+        send_after(self_, asker{self_}, delay, resume{std::move(then)});
+      },
+      [this](shard_id to, task_ran ran) { send(self_, service_->addresses.shards.at(to), std::move(ran)); },
+      [observer = simulated.observer](const task_due& due, auto lease_until) {
+        return observer ? observer->time_of_task(due, std::move(lease_until)) : duration::zero();
+      }};
+  }
+
   /// The shard's next owner runs these tasks again. Here they would escape their time limits and operators.
   void stop_tasks_of(shard_id shard) {
     lost_.insert(shard);
-    std::erase_if(hanging_, [shard](const auto& each) { return each.first == shard; });
-    pool_->stop_all_of(shard);
+    simulated_ ? simulated_->stop_all_of(shard) : pool_->stop_all_of(shard);
   }
 
   void report_slow_tasks() {
@@ -119,7 +122,7 @@ private:
   random_stream rng_{0};
   std::optional<task_pool> pool_;
   std::set<shard_id> lost_; // The shards that this worker has given up, and not got again.
-  std::set<std::pair<shard_id, std::string>> hanging_; // The simulated tasks that hang, by shard and key.
+  std::optional<simulated_tasks> simulated_;
   std::optional<machine_shell> core_;
 };
 

@@ -21,7 +21,7 @@ constexpr std::uint32_t task_pause_doublings = 10;
 
 bool exceeds_backlog(const shard_data& data, const std::vector<letter>& orders) {
   return std::ranges::any_of(orders, [&](const letter& order) {
-    return order.role == letter_role::task ? data.head()->tasks >= backlog_max
+    return order.role == letter_role::task ? data.head()->tasks - data.head()->held_tasks >= backlog_max
            : order.role == letter_role::cancel_task
              ? data.tasks().has_backlog(data.clock().time_ms())
              : order.role <= letter_role::question && data.head()->messages >= backlog_max;
@@ -59,6 +59,18 @@ unexpected<call_error> condition_failed() {
 
 unexpected<call_error> actor_paused() {
   return call_failed(call_errc::paused, "the actor is paused (`durable resume` lets it go on)");
+}
+
+constexpr auto may_have_happened_text = " (the task may have happened)";
+
+/// `last` is how the last try has ended, or says that no try runs.
+call_error refusal_of_given_up(const letter& work, const call_error& last) {
+  if (work.is_cancelled && last.is_untouched && work.failures == 0)
+    return {call_errc::refused, "it was cancelled before it began"};
+  const auto text = work.is_cancelled
+                      ? std::string{"it was cancelled"}
+                      : fmt::format("its last try of {} has failed: {}", work.tries_max, last.text);
+  return {.code = call_errc::refused, .text = text + may_have_happened_text, .is_uncertain = true};
 }
 
 } // namespace
@@ -104,7 +116,8 @@ expected<void, call_error> dispatcher::begin_turn(shard_data& data, shared_lette
                        "there are too many actors in memory: try again when some are idle");
   // The turn of an actor in memory cannot be undone. So the backlog is checked before the turn, although the
   // turn may add nothing to it.
-  if (is_call && !of.is_stored() && std::max(data.head()->messages, data.head()->tasks) >= backlog_max)
+  if (is_call && !of.is_stored() &&
+      std::max(data.head()->messages, data.head()->tasks - data.head()->held_tasks) >= backlog_max)
     return call_failed(call_errc::overloaded, backlog_text);
   if (entry == nullptr)
     entry = memory_actors_.try_emplace(key).first;
@@ -116,7 +129,7 @@ expected<void, call_error> dispatcher::begin_turn(shard_data& data, shared_lette
     return call_failed(
       call_errc::failed,
       fmt::format("its state has version {}, but this program only knows {}", actor.version, of.version));
-  if ((*handler)->begin_flow != nullptr)
+  if ((*handler)->begin_flow != nullptr && is_call)
     if (auto fits = check_flow_count(actor, *message); !fits)
       return fits;
   entry->used = now;
@@ -143,13 +156,8 @@ void dispatcher::add_flows(shard_data& data, const loaded_actor& actor, turn_job
   job.flows = flow_work::of(actor, job);
   if (!job.flows)
     return;
-  // The serial orders the flows, and the shard makes their ids unique. The random bits keep an id from coming
-  // again after the store has gone back in time.
-  constexpr std::uint64_t random_values = 1U << 16U;
   if (job.handler->begin_flow != nullptr)
-    job.flows->id =
-      (data.next_serial() * shard_count + shard_of(job.message->to, shard_count)) * random_values +
-      rng_.below(random_values);
+    job.flows->id = first_flow_id(data.next_serial(), job.message->to) + rng_.below(flow_id_random_values);
   job.flows->frames = data.frames().take(job.actor_key);
   job.state = actor.state; // Undoing the turn of one flow needs a new object.
   if (!job.entries)
@@ -160,14 +168,22 @@ void dispatcher::end_flows(shard_data& data, turn_job& ended) {
   data.frames().put(ended.actor_key, std::move(ended.flows->frames), ended.begun);
   for (auto& change : ended.flows->changes) {
     auto& flow = change.record;
-    if (!flow.outcome)
-      continue;
-    // answer_letter() turns a refused `send` into a dead letter, which a cancellation should not leave
-    // behind. An actor that has used `ask` needs its answer in any case.
-    if (!flow.start.from.kind.empty() && (!flow.is_cancelled || awaits_answer(flow.start)))
-      answer_letter(data, flow.start, flow.answer_table, *flow.outcome);
-    flow.start.body.clear();
-    data.keep_result(flow, std::max<duration>(keys_kept_, std::chrono::milliseconds{flow.kept_ms}));
+    const auto result_kept = std::max<duration>(keys_kept_, std::chrono::milliseconds{flow.kept_ms});
+    // A flow that answers in its first turn does so like any handler.
+    if (change.answers && !change.is_new) {
+      // answer_letter() turns a refused `send` into a dead letter, which a cancellation should not leave
+      // behind. An actor that has used `ask` needs its answer in any case.
+      if (!flow.start.from.kind.empty() && (!flow.is_cancelled || awaits_answer(flow.start)))
+        answer_letter(data, flow.start, flow.answer_table, flow.outcome.value());
+      data.keep_result(flow, result_kept);
+    }
+    if (history_ == duration::zero()) {
+      flow.story.clear();
+      flow.start.body.clear();
+    }
+    // Nobody has learnt the id of a flow that answers at once.
+    if ((change.answers || flow.has_ended()) && (history_ != duration::zero() || !change.is_new))
+      data.keep_story(flow, std::max(history_, result_kept));
   }
 }
 
@@ -221,8 +237,6 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
     result.state.reset();
   const bool is_change = result.state || !result.orders.empty() || !result.collections.empty() ||
                          (ended.flows && !ended.flows->changes.empty());
-  if (std::ranges::count(result.orders, letter_role::forget, &letter::role) > 0)
-    undo_object();
   // An actor in memory has no record. Deleting it, or cancelling a timer, would mark one as changed.
   if (in_memory)
     std::erase_if(result.orders, [](const auto& order) {
@@ -411,31 +425,38 @@ void dispatcher::answer_letter(shard_data& data, const letter& handled, std::str
     return_to(data, handled.from, handled, table, *std::move(outcome));
   else if (!outcome && is_question && outcome.error().code == call_errc::refused &&
            takes(handled, refusal_table))
-    return_to(data, handled.from, handled, refusal_table, outcome.error().text);
+    return_refusal(data, handled.from, handled, outcome.error());
   else if (!outcome)
     add_dead_letter(data, handled, outcome.error().text);
 }
 
 void dispatcher::end_task(shard_data& data, const std::string& key, const letter& work, call_outcome result) {
   data.forbid_reserve();
-  if (!result && result.error().code == call_errc::failed) {
+  const bool has_thrown = !result && result.error().code == call_errc::failed;
+  if (has_thrown && !work.is_cancelled && work.failures + 1 != work.tries_max) {
     auto again = work;
-    const auto pause_ms = first_task_pause_ms << std::min(again.failures++, task_pause_doublings);
+    const auto backoff_ms = first_task_pause_ms << std::min(again.failures++, task_pause_doublings);
+    const auto pause_ms = result.error().retry_ms != 0 ? result.error().retry_ms : backoff_ms;
     again.time_ms = data.clock().time_ms() + pause_ms;
     again.reason = result.error().text;
+    again.has_place = false; // Tasks that keep failing would otherwise hold all places.
     notes_.push_back(
       {note::level::warn, fmt::format("the task {} of {} runs again in {} ms: {}", short_name_of(work.table),
                                       text_of(work.to), pause_ms, result.error().text)});
-    return data.retry_task(key, std::move(again));
+    return data.replace_task(key, work, std::move(again));
   }
   data.task_ended(key, work);
+  if (work.is_cancelled && work.is_answered) // It has only stayed for its place.
+    return;
+  if (has_thrown || (!result && result.error().code == call_errc::paused))
+    result = unexpected(refusal_of_given_up(work, result.error()));
   if (result) {
     const auto table = find_kind(*kinds_, work.to.kind)->runner_for(work.table)->result_table;
     // An actor need not take `done`. Sending it anyway would make a dead letter of each such task.
     if (!work.is_answered && (table != done_table || takes(work, table)))
       return_to(data, work.to, work, table, *std::move(result));
   } else if (result.error().code == call_errc::refused && !work.is_answered && takes(work, refusal_table)) {
-    return_to(data, work.to, work, refusal_table, result.error().text);
+    return_refusal(data, work.to, work, result.error());
   } else {
     add_dead_letter(data, work, result.error().text);
   }
@@ -455,6 +476,12 @@ void dispatcher::return_to(shard_data& data, const actor_name& asker, const lett
              .waiter = question.waiter});
 }
 
+void dispatcher::return_refusal(shard_data& data, const actor_name& asker, const letter& question,
+                                const call_error& why) {
+  return_to(data, asker, question,
+            why.is_uncertain && question.waiter.flow != 0 ? uncertain_table : refusal_table, why.text);
+}
+
 void dispatcher::add_dead_letter(shard_data& data, letter dead, std::string reason) {
   notes_.push_back({note::level::warn, fmt::format("{} for {} is a dead letter: {}",
                                                    short_name_of(dead.table), text_of(dead.to), reason)});
@@ -464,24 +491,27 @@ void dispatcher::add_dead_letter(shard_data& data, letter dead, std::string reas
 }
 
 bool dispatcher::refuse_for_answer(shard_data& data, const letter& lost, const std::string& reason) const {
-  return lost.is_answer && lost.table != refusal_table &&
+  return lost.is_answer && !is_refusal_table(lost.table) &&
          refuse(data,
                 {.role = letter_role::question,
                  .to = lost.from,
                  .tag = lost.tag,
                  .from = lost.to,
                  .waiter = lost.waiter},
-                reason + " (what was asked for has happened)");
+                reason + " (what was asked for has happened)", true);
 }
 
-bool dispatcher::refuse(shard_data& data, const letter& unanswered, const std::string& reason) const {
+bool dispatcher::refuse(shard_data& data, const letter& unanswered, const std::string& reason,
+                        bool has_happened) const {
   const bool is_task = unanswered.role == letter_role::task;
   const auto& waiter = is_task ? unanswered.to : unanswered.from;
   if ((!is_task && unanswered.role != letter_role::question) || unanswered.is_answered ||
       !takes(unanswered, refusal_table))
     return false;
-  return_to(data, waiter, unanswered, refusal_table,
-            is_task ? reason + " (the task may have happened)" : reason);
+  return_refusal(data, waiter, unanswered,
+                 {.code = call_errc::refused,
+                  .text = is_task ? reason + may_have_happened_text : reason,
+                  .is_uncertain = is_task || has_happened});
   return true;
 }
 

@@ -29,8 +29,9 @@ public:
   };
 
   /// `kinds` must outlive the dispatcher.
-  dispatcher(const std::vector<kind>& kinds, duration keys_kept, random_stream rng)
-    : kinds_(&kinds), keys_kept_(keys_kept), rng_(rng) {}
+  dispatcher(const std::vector<kind>& kinds, duration keys_kept, random_stream rng,
+             duration history = stories_kept)
+    : kinds_(&kinds), keys_kept_(keys_kept), history_(history), rng_(rng) {}
 
   bool has_kind(const actor_name& actor) const { return find_kind(*kinds_, actor.kind) != nullptr; }
   /// Whether the actor's kind has no state, so that nothing of the actor is stored.
@@ -68,11 +69,12 @@ public:
   static void undo_run(shard_data& data, turn_job& missed, time_point now);
 
   /// Erases the task. Depending on `result`, it sends the result to the actor, plans another run, or stores a
-  /// dead letter.
+  /// dead letter. A cancelled task may have call_errc::paused, with `is_untouched` if no try of it has begun.
   void end_task(shard_data& data, const std::string& key, const letter& work, call_outcome result);
   /// Sends a refusal to the actor that waits for the answer to this question, or for the result of this task.
-  /// Returns false if no actor waits, or if it takes no refusals.
-  bool refuse(shard_data& data, const letter& unanswered, const std::string& reason) const;
+  /// Returns false if no actor waits, or if it takes no refusals. A task may always have happened.
+  bool refuse(shard_data& data, const letter& unanswered, const std::string& reason,
+              bool has_happened = false) const;
   /// Sends a refusal in place of an answer that its actor will not get, or the actor would wait for ever.
   /// Returns false if `lost` is no answer, or is a refusal itself, or if the actor takes no refusals.
   bool refuse_for_answer(shard_data& data, const letter& lost, const std::string& reason) const;
@@ -100,6 +102,8 @@ private:
                    time_point now) const;
   static void return_to(shard_data& data, const actor_name& asker, const letter& question,
                         std::string_view table, std::string body);
+  static void return_refusal(shard_data& data, const actor_name& asker, const letter& question,
+                             const call_error& why);
   void add_flows(shard_data& data, const loaded_actor& actor, turn_job& job);
   void end_flows(shard_data& data, turn_job& ended);
   void answer_letter(shard_data& data, const letter& handled, std::string_view table, call_outcome outcome);
@@ -108,6 +112,7 @@ private:
 
   const std::vector<kind>* kinds_;
   duration keys_kept_;
+  duration history_;
   random_stream rng_;
   hash_map<std::string, shard_data::actor_entry> memory_actors_;
   std::vector<note> notes_;

@@ -96,6 +96,19 @@ activity_record activity_of(const shard_moment& at, const turn_scheduler& turns,
   return found;
 }
 
+/// Spares the places of the `open` flows, whose callers still have to get their outcomes.
+void erase_stories(shard_data& data, const actor_name& actor, const open_flows& open) {
+  if (data.head()->story_sweep_at_ms == 0)
+    return;
+  std::uint64_t from = 0;
+  const auto erase_until = [&](std::uint64_t id) {
+    data.erase_in_background({story_key(actor, std::exchange(from, id + 1)), story_key(actor, id), 0});
+  };
+  for (const auto& [id, mode] : open)
+    erase_until(id);
+  erase_until(first_flow_id(data.next_serial(), actor));
+}
+
 /// A turn that has begun has the state from before the deletion, so it would bring that state back.
 void delete_actor(const shard_moment& at, turn_scheduler& turns, const actor_name& actor) {
   const auto turn = turns.turn_of(actor);
@@ -109,6 +122,7 @@ void delete_actor(const shard_moment& at, turn_scheduler& turns, const actor_nam
   const auto key = actor_key(actor);
   auto& entry = *at.data.actor(key, at.now);
   at.data.forget(key, entry);
+  erase_stories(at.data, actor, entry.record.flows);
   for (const auto& [id, mode] : entry.record.flows)
     at.data.stop_flow(key, entry, id, flow_mode::deleted);
 }
@@ -151,7 +165,7 @@ call_outcome remove_letter(const shard_moment& at, turn_scheduler& turns, const 
   const letter removed = at.data.letter_at(key, at.now)->record;
   if (removed.table.empty() || removed.to != actor)
     return call_failed(call_errc::not_found, "the actor has no such task or message");
-  if (removed.answers_flow() && removed.table == refusal_table && !request.is_forced)
+  if (removed.answers_flow() && is_refusal_table(removed.table) && !request.is_forced)
     return call_failed(
       call_errc::not_found,
       "this refusal is part of a flow, which would wait for it for ever (use `durable flows cancel`)");

@@ -36,6 +36,14 @@ void output_gate::open() {
   committing_.clear();
 }
 
+void output_gate::withdraw_task(const std::string& key) {
+  for (auto* effects : {&committing_, &held_})
+    std::erase_if(*effects, [&](const held_effect& each) {
+      const auto* const due = std::get_if<task_due>(&each.waiting);
+      return due != nullptr && due->key == key;
+    });
+}
+
 void output_gate::drop(bool is_disk_full) {
   const auto end_of = [&](const attempt_ended& ended, change made) -> attempt_ended {
     // A call is usually repeated, and marked as doubtful because its turn may be in the store. But if the
@@ -52,7 +60,7 @@ void output_gate::drop(bool is_disk_full) {
     for (const auto& [waiting, made] : std::exchange(*effects, {}))
       if (const auto* ended = std::get_if<attempt_ended>(&waiting))
         emit(end_of(*ended, made));
-      else if (std::holds_alternative<task_recalled>(waiting))
+      else if (const auto* recalled = std::get_if<task_recalled>(&waiting); recalled && !recalled->wants_end)
         emit(waiting); // The commit may have erased the task, and then nobody would stop it.
   held_bytes_ = 0;
   has_job_ = false;

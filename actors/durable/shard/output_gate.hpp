@@ -27,6 +27,8 @@ public:
 
   /// Keeps the effect back until the next job has succeeded.
   void hold(effect waiting, change made = change::none);
+  /// Drops the task_due with this key, if it is still held.
+  void withdraw_task(const std::string& key);
   std::optional<effect> poll();
 
   bool holds_any() const { return !held_.empty(); }

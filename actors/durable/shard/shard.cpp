@@ -33,9 +33,9 @@ constexpr timer_id alarm_timer{1};
 
 shard::shard(shard_options options, const std::vector<kind>& kinds, wall_clock wall_ms, random_stream rng)
   : options_(options), kinds_(&kinds), wall_ms_(std::move(wall_ms)), terms_(rng.split("terms")),
-    dispatcher_(kinds, options.keys_kept, rng), data_(new_data({})), suspects_(options.id, options.session),
-    turns_(options.id), tasks_(options.id), shipper_(options.id, options.shards),
-    evictions_(rng.split("evictions")) {}
+    dispatcher_(kinds, options.keys_kept, rng, options.flow_history), data_(new_data({})),
+    suspects_(options.id, options.session), turns_(options.id), tasks_(options.id),
+    shipper_(options.id, options.shards), evictions_(rng.split("evictions")) {}
 
 /// A program that lacks a kind may do so by mistake, so the kind's timers and tasks wait for one that has it.
 /// The timer of a stuck flow likewise waits for another build.
@@ -111,7 +111,8 @@ void shard::look_after_records(time_point now) {
     data_.clock().lead_ms() > 0 && (data_.head()->tasks > 0 || std::ranges::any_of(agenda, is_timer));
   if (const auto unsaved = now - *clock_saved_at_;
       needs_lead ? unsaved >= lead_saved_every
-                 : unsaved >= clock_saved_every && (!agenda.empty() || data_.head()->keys > 0)) {
+                 : unsaved >= clock_saved_every &&
+                     (!agenda.empty() || data_.head()->keys > 0 || data_.head()->story_sweep_at_ms != 0)) {
     clock_saved_at_ = now;
     data_.change_head();
   }
@@ -120,11 +121,19 @@ void shard::look_after_records(time_point now) {
 /// Each shard waits for another share of the pause, or all would sweep at the same time.
 void shard::sweep_if_due() {
   const auto pause = std::chrono::milliseconds{options_.keys_kept} / sweeps_per_key;
-  const auto offset_ms = static_cast<std::uint64_t>(pause.count()) * options_.id / options_.shards;
+  const auto offset_of = [this](std::chrono::milliseconds whole) {
+    return static_cast<std::uint64_t>(whole.count()) * options_.id / options_.shards;
+  };
   if (const auto& head = *data_.head();
       head.keys > 0 && may_sweep_ && !data_.is_sweeping() &&
-      (data_.clock().time_ms() >= head.sweep_at_ms + offset_ms || data_.wants_key_filter()))
+      (data_.clock().time_ms() >= head.sweep_at_ms + offset_of(pause) || data_.wants_key_filter()))
     data_.begin_sweep(pause);
+  const auto story_pause =
+    std::chrono::milliseconds{std::max(options_.keys_kept, options_.flow_history)} / sweeps_per_key;
+  if (const auto due_ms = data_.head()->story_sweep_at_ms;
+      due_ms != 0 && may_sweep_ && !data_.is_sweeping() &&
+      data_.clock().time_ms() >= due_ms + offset_of(story_pause))
+    data_.begin_story_sweep(story_pause);
 }
 
 /// Names the actor that most of the waiting messages are for. Nothing else would tell an operator why the
@@ -153,6 +162,9 @@ void shard::report_backlog(time_point now) {
 void shard::drop_records(bool is_disk_full, bool has_lost_lease) {
   out_.drop(is_disk_full);
   turns_.reset(dispatcher_, out_, has_lost_lease);
+  if (is_disk_full) // No new lease follows, with which the pool would drop the tasks that wait there.
+    for (const auto& [key, work] : tasks_.started())
+      out_.emit(task_recalled{options_.id, key, false});
   tasks_.reset(is_disk_full);
   suspects_.return_permit(out_);
   dispatcher_.take_notes();
@@ -290,7 +302,8 @@ void shard::handle(const job_ended& ended, time_point now) {
   if (ended.result.is_damaged && data_.is_sweeping()) { // The damage may only concern some keys.
     may_sweep_ = false;
     drop_records(false, false);
-    out_.emit(note{note::level::error, "expired idempotency keys cannot be erased, as the store is damaged"});
+    out_.emit(note{note::level::error,
+                   "expired idempotency keys and flows cannot be erased, as the store is damaged"});
     return flush(now);
   }
   if (ended.result.is_damaged) {

@@ -18,7 +18,8 @@ constexpr std::size_t fan_out_window_factor = 8;
 
 letter_queue::filter or_paused(const letter_queue::filter& is_left_alone, const mailboxes& of) {
   return [is_left_alone, list = of.shared_list()](const letter& stored) {
-    return covers(list->paused, stored.to) || (is_left_alone && is_left_alone(stored));
+    // The task of a paused actor has to give its place back.
+    return (covers(list->paused, stored.to) && !stored.has_place) || (is_left_alone && is_left_alone(stored));
   };
 }
 
@@ -26,6 +27,29 @@ letter_queue::filter or_blocked(const letter_queue::filter& is_left_alone, const
   return [is_left_alone, blocked = of.blocked()](const letter& timer) {
     return covers(*blocked, timer.to) || is_left_alone(timer);
   };
+}
+
+/// Enters the change in the head and in the actor's record. Returns whether that record has changed.
+bool list_flow(const flow_change& change, head_record& head, state_record& actor) {
+  const auto& [record, mode, is_new, was_stuck, answers] = change;
+  const bool has_ended = record.has_ended();
+  head.flows += is_new ? 1U : 0U;
+  head.flows -= has_ended && head.flows > 0 ? 1U : 0U;
+  head.stuck_flows =
+    std::min(head.flows, head.stuck_flows + (record.is_stuck() ? 1U : 0U) - (was_stuck ? 1U : 0U));
+  if (has_ended)
+    actor.flow_origins.erase(record.id);
+  else if (const auto origin = is_new ? origin_of(record.start) : 0; origin != 0)
+    actor.flow_origins[record.id] = origin;
+  const bool has_changed = has_ended ? actor.flows.erase(record.id) > 0
+                                     : std::exchange(actor.flows[record.id], mode) != mode || is_new;
+  if (has_changed)
+    note_changed_flow(actor, record.id);
+  return has_changed;
+}
+
+std::uint64_t time_after(const shard_clock& clock, duration span) {
+  return clock.time_ms() + static_cast<std::uint64_t>(span / std::chrono::milliseconds{1});
 }
 
 } // namespace
@@ -49,7 +73,8 @@ bool shard_data::has_job() const {
     return false;
   return outbox_.wants_refill() || agenda_.wants_refill() || tasks_.has_job() || !next_.loads.empty() ||
          !next_.commit.changes.empty() || is_head_dirty_ || actors_.has_changes() || answers_.has_changes() ||
-         letters_.has_changes() || mailboxes_.has_job() || entries_.has_job() || filler_.has_job() || sweep_;
+         letters_.has_changes() || mailboxes_.has_job() || entries_.has_job() || filler_.has_job() ||
+         limits_.has_changes() || is_sweeping();
 }
 
 store_job shard_data::take_job() {
@@ -61,36 +86,32 @@ store_job shard_data::take_job() {
   entries_.add_reads(next_);
   mailboxes_.write(next_);
   actors_.write(changes);
-  answers_.write(changes);
-  // The filters need each written key, or a repeat would run again once the cache has dropped its answer.
-  for (const auto& [key, value] : changes) {
-    if (stored_keys_ && key.front() == answers_prefix)
-      stored_keys_->add(key);
-    if (sweep_ && key.front() == answers_prefix)
-      sweep_->seen().add(key);
-  }
   letters_.write(changes);
+  limits_.write(changes);
   outbox_.refill(next_);
   agenda_.refill(next_);
   tasks_.refill(next_);
   filler_.add_reads(next_);
-  if (sweep_)
-    next_.scans.push_back(sweep_->next_page());
+  answers_.write(next_);
   unwritten_bytes_ = 0;
   next_.commit.may_use_reserve = std::exchange(may_use_reserve_, true);
   return std::exchange(next_, {});
 }
 
 std::vector<std::string> shard_data::take_result(const job_result& result) {
+  std::vector<std::string> damaged;
   for (const auto& [key, value] : result.loaded)
     if (actor_cache::owns(key)) {
       actors_.take_loaded(key, value, next_);
-    } else if (key.front() == answers_prefix) {
+    } else if (answer_cache::owns(key)) {
       answers_.take_loaded(key, value);
-      vain_loads_ += value ? 0U : 1U;
+    } else if (task_limits::owns(key)) {
+      if (!limits_.take_loaded(key, value))
+        damaged.push_back(key);
     } else if (key.front() == head_prefix) {
       head_ = value ? decode<head_record>(*value) : head_record{};
       is_head_damaged_ = !head_;
+      loaded_serial_ = head_ ? head_->serial : 0;
       clock_.resume(head_.value_or(head_record{}));
     } else if (key.front() == entry_prefix) {
       continue;
@@ -104,15 +125,17 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
   for (const auto& key : result.left_out)
     if (actor_cache::owns(key))
       actors_.take_left_out(key, next_);
-    else if (key.front() == answers_prefix)
+    else if (answer_cache::owns(key))
       answers_.cancel_load(key);
+    else if (task_limits::owns(key))
+      limits_.cancel_load(key);
     else if (key.front() !=
              entry_prefix) // The head and the list of mailboxes are small, and are loaded first.
       letters_.cancel_load(key);
-  auto damaged = entries_.take_result(result, next_);
+  std::ranges::move(entries_.take_result(result, next_), std::back_inserter(damaged));
   for (const auto& [from, page] : result.pages)
-    if (from.front() == answers_prefix)
-      take_keys(page);
+    if (answer_cache::owns(from))
+      is_head_dirty_ |= answers_.take_page(from, page, clock_, *head_, next_);
     else if (from.front() == actor_prefix || from.front() == index_prefix)
       filler_.take_page(page);
     else if (from.front() != entry_prefix && from.front() != garbage_prefix && from.front() != flow_prefix)
@@ -124,28 +147,11 @@ std::vector<std::string> shard_data::take_result(const job_result& result) {
   return damaged;
 }
 
-void shard_data::take_keys(const record_page& page) {
-  const auto keys_before = head_->keys;
-  if (!sweep_->take_page(page, clock_, answers_, *head_, next_)) {
-    stored_keys_ = std::move(sweep_->seen());
-    uncounted_keys_ = sweep_->uncounted();
-    sweep_.reset();
-    vain_loads_ = 0;
-  }
-  if (!sweep_ || head_->keys != keys_before)
-    change_head();
-}
-
-shard_data::answers_entry* shard_data::answers(const std::string& key, time_point now) {
-  if (stored_keys_ && !answers_.entries().contains(key) && !stored_keys_->may_contain(key))
-    answers_.overwrite(key);
-  return answers_.find(key, next_, now);
-}
-
 void shard_data::limit_memory(std::size_t actors_max) {
   actors_.limit(actors_max, cached_bytes_max);
   answers_.limit(cached_answers_max, kept_answers_max + cached_bytes_max);
   letters_.limit(0, 0);
+  limits_.limit_memory();
 }
 
 void shard_data::drop_unused(time_point since) {
@@ -158,6 +164,7 @@ void shard_data::forget_wants() {
   actors_.forget_wants();
   answers_.forget_wants();
   letters_.forget_wants();
+  limits_.forget_wants();
 }
 
 bool shard_data::wants_enough() const {
@@ -210,7 +217,11 @@ void shard_data::apply(actor_entry& entry, turn_job& ended) {
     if (order.role >= letter_role::timer)
       order.time_ms += ended.lead_ms;
     if (order.role == letter_role::forget) {
-      forget(key, entry);
+      forget_timers(key, entry, true);
+    } else if (order.role == letter_role::dead_letter) {
+      order.role = letter_role::message;
+      auto reason = std::move(order.reason);
+      add_dead_letter(std::move(order), std::move(reason));
     } else if (order.role == letter_role::timer || order.role == letter_role::cancel_timer) {
       actors_.mark_changed(key, entry);
       cancel_timer(actor, order.tag);
@@ -241,22 +252,9 @@ void shard_data::change_flows(const std::string& key, actor_entry& entry, flow_w
     unwritten_bytes_ += written.size() + (value ? value->size() : 0);
     next_.commit.changes[written] = std::move(value);
   }
-  auto& open = entry.record.flows;
-  for (const auto& [record, mode, is_new, was_stuck] : done.changes) {
-    auto& head = change_head();
-    head.flows += is_new ? 1U : 0U;
-    head.flows -= record.outcome && head.flows > 0 ? 1U : 0U;
-    head.stuck_flows =
-      std::min(head.flows, head.stuck_flows + (record.is_stuck() ? 1U : 0U) - (was_stuck ? 1U : 0U));
-    if (record.outcome)
-      entry.record.flow_guests.erase(record.id);
-    else if (const auto guest = is_new ? guest_of(record.start) : 0; guest != 0)
-      entry.record.flow_guests[record.id] = guest;
-    if (record.outcome ? open.erase(record.id) > 0 : std::exchange(open[record.id], mode) != mode || is_new) {
-      note_changed_flow(entry.record, record.id);
+  for (const auto& change : done.changes)
+    if (list_flow(change, change_head(), entry.record))
       actors_.mark_changed(key, entry);
-    }
-  }
 }
 
 void shard_data::stop_flow(const std::string& key, actor_entry& entry, std::uint64_t id, flow_mode mode) {
@@ -264,22 +262,30 @@ void shard_data::stop_flow(const std::string& key, actor_entry& entry, std::uint
   if (open == entry.record.flows.end())
     return;
   open->second = mode;
+  if (mode == flow_mode::deleted && head_->tasks > 0) // A try could otherwise begin before the timer fires.
+    tasks_.cancel(
+      next_serial(),
+      {.role = letter_role::cancel_task, .to = actor_with(key), .time_ms = clock_.time_ms(), .waiter = {id}},
+      next_);
   auto timer = flow_timer(actor_with(key), {id, continue_flow}, clock_.time_ms());
   remove_timer(key, entry, timer.tag);
   set_timer(entry.record, std::move(timer));
 }
 
-void shard_data::keep_result(const flow_record& ended, duration kept_for) {
-  const auto key = ended_flow_key(ended.start.to, ended.id);
-  auto& by_id = answers_.overwrite(key);
-  by_id.record.fingerprint.bytes.resize(message_hashes::stored_size);
-  keep_answer(key, by_id, std::nullopt, ended_flows_.emplace_back(ended.id, encode(ended)).second, kept_for);
-  if (ended.answers_key.empty())
+void shard_data::keep_story(const flow_record& answered, duration kept_for) {
+  const auto& story = ended_flows_.emplace_back(answered.id, encode(answered)).second;
+  unwritten_bytes_ += story.size();
+  answers_.put_story(story_key(answered.start.to, answered.id), story, time_after(clock_, kept_for), clock_,
+                     change_head());
+}
+
+void shard_data::keep_result(const flow_record& answered, duration kept_for) {
+  if (answered.answers_key.empty())
     return;
-  auto& by_key = answers_.overwrite(ended.answers_key);
-  by_key.record.fingerprint = ended.fingerprint;
+  auto& by_key = answers_.overwrite(answered.answers_key);
+  by_key.record.fingerprint = answered.fingerprint;
   by_key.record.is_counted_key = true; // The head has counted the key since the flow began.
-  keep_answer(ended.answers_key, by_key, std::nullopt, ended.outcome.value(), kept_for);
+  keep_answer(answered.answers_key, by_key, std::nullopt, answered.outcome.value(), kept_for);
 }
 
 void shard_data::send(letter order) {
@@ -287,10 +293,12 @@ void shard_data::send(letter order) {
   const auto serial = next_serial();
   if (order.role == letter_role::task) {
     ++head_->tasks;
+    order.has_place = order.is_cancelled = false; // A dead letter may be sent again.
     order.deadline_ms = order.limit_ms == 0 ? 0 : order.time_ms + order.limit_ms;
     tasks_.put(serial, std::move(order), next_);
   } else {
     ++head_->messages;
+    order.time_ms = is_about_place(order) ? clock_.wall_ms() : order.time_ms;
     outbox_.put(serial_key(outbox_prefix, serial), std::move(order), next_);
   }
 }
@@ -322,11 +330,18 @@ void shard_data::restart_timer(actor_entry& entry, letter timer) {
   set_timer(entry.record, std::move(timer));
 }
 
-void shard_data::forget(const std::string& key, actor_entry& entry) {
+void shard_data::forget_timers(const std::string& key, actor_entry& entry, bool spares_fan_outs) {
   auto& actor = entry.record;
   for (auto next = actor.timers.begin(); next != actor.timers.end();)
-    if (const auto& name = next++->first; actor.flows.empty() || !is_flow_timer(name))
+    if (const auto& name = next++->first;
+        (actor.flows.empty() || !is_flow_timer(name)) && (!spares_fan_outs || name != next_page_table))
       cancel_timer(actor, name);
+  actors_.mark_changed(key, entry);
+}
+
+void shard_data::forget(const std::string& key, actor_entry& entry) {
+  auto& actor = entry.record;
+  forget_timers(key, entry, false);
   while (!actor.collections.empty())
     change_collection(key, entry, std::string{actor.collections.begin()->first}, {});
   set_indexed(actor, key, {}, next_.commit.changes);
@@ -377,9 +392,9 @@ void shard_data::keep_answer(const std::string& key, answers_entry& entry,
                              std::optional<std::uint64_t> number, const call_outcome& outcome,
                              duration kept_for) {
   auto& kept = entry.record;
-  const auto expires_ms =
-    clock_.time_ms() + static_cast<std::uint64_t>(kept_for / std::chrono::milliseconds{1});
+  const auto expires_ms = time_after(clock_, kept_for);
   if (!number) {
+    kept.answers.clear();
     auto& head = change_head();
     head.sweep_at_ms = head.keys == 0 ? expires_ms : std::min(head.sweep_at_ms, expires_ms);
     head.keys += std::exchange(kept.is_counted_key, true) ? 0U : 1U;
@@ -388,15 +403,8 @@ void shard_data::keep_answer(const std::string& key, answers_entry& entry,
     // would cost each call two more changes.
     plan_expiry(key, expires_ms);
   }
-  kept.expires_ms = expires_ms;
-  kept.unobserved_ms = clock_.unobserved_ms();
-  if (number)
-    kept.answers.emplace(*number, outcome);
-  else
-    kept.answers = {{0, outcome}};
-  const auto size = outcome ? outcome->size() : outcome.error().text.size();
-  unwritten_bytes_ += size;
-  answers_.mark_changed(key, entry);
+  unwritten_bytes_ += outcome ? outcome->size() : outcome.error().text.size();
+  answers_.add(key, entry, number.value_or(0), outcome, expires_ms, clock_);
 }
 
 void shard_data::plan_expiry(const std::string& key, std::uint64_t at_ms) {
@@ -438,17 +446,31 @@ void shard_data::message_received(const std::string& key) {
     outbox_.scale_window(1);
 }
 
-void shard_data::task_ended(const std::string& key, const letter& work) {
+// ---- tasks
+
+void shard_data::erase_task(const std::string& key, const letter& work) {
   tasks_.erase(key, work, next_);
   letters_.note_erased(key);
   --change_head().tasks;
+  head_->held_tasks -= work.time_ms == held_until_ms ? 1U : 0U;
 }
 
-void shard_data::retry_task(const std::string& key, letter again) {
-  unwritten_bytes_ += again.body.size();
-  task_ended(key, again);
+void shard_data::task_ended(const std::string& key, const letter& work) {
+  if (work.has_place)
+    send(to_limit(place_freed_table, work.to, work.at_once, serial_in(key)));
+  erase_task(key, work);
+}
+
+void shard_data::replace_task(const std::string& key, const letter& work, letter changed) {
+  unwritten_bytes_ += changed.body.size();
+  changed.has_place ? erase_task(key, work) : task_ended(key, work);
   ++head_->tasks;
-  tasks_.put(serial_in(key), std::move(again), next_);
+  head_->held_tasks += changed.time_ms == held_until_ms ? 1U : 0U;
+  // The cache may know the key as one that has no record.
+  if (const auto own = timed_key(task_prefix, changed.time_ms, serial_in(key));
+      letters_.entries().contains(own))
+    static_cast<letter&>(letters_.overwrite(own).record) = changed;
+  tasks_.put(serial_in(key), std::move(changed), next_);
 }
 
 } // namespace troupe::durable

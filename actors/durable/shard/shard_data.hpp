@@ -8,18 +8,13 @@
 #include "actors/durable/flows/frame_cache.hpp"
 #include "actors/durable/indexes/index_filler.hpp"
 #include "actors/durable/shard/actor_cache.hpp"
-#include "actors/durable/shard/key_sweep.hpp"
+#include "actors/durable/shard/answer_cache.hpp"
 #include "actors/durable/shard/mailboxes.hpp"
 #include "actors/durable/shard/stored_tasks.hpp"
+#include "actors/durable/shard/task_limits.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 
 namespace troupe::durable {
-
-/// A letter that an operator has named by its key: a dead letter, a task or a parked message.
-struct loaded_letter : letter {
-  using stored = letter;
-  bool empty() const { return table.empty(); }
-};
 
 class shard_data {
 public:
@@ -76,13 +71,10 @@ public:
   void skip_timer(const std::string& key) { agenda_.skip(key); }
   /// Brings all such letters back. The quarantine puts those off again that still have to wait.
   void end_waits();
-  void begin_sweep(std::chrono::milliseconds pause) { sweep_.emplace(pause, head_->keys + uncounted_keys_); }
-  /// Whether the loads that a new key_filter would have saved have cost as much as the sweep that builds it.
-  bool wants_key_filter() const {
-    const auto keys = head_->keys + uncounted_keys_;
-    return keys <= key_filter::keys_max && vain_loads_ > 2 + keys / 8;
-  }
-  bool is_sweeping() const { return sweep_.has_value(); }
+  void begin_sweep(std::chrono::milliseconds pause) { answers_.begin_sweep(pause, *head_); }
+  void begin_story_sweep(std::chrono::milliseconds pause) { answers_.begin_story_sweep(pause); }
+  bool wants_key_filter() const { return answers_.wants_key_filter(*head_); }
+  bool is_sweeping() const { return answers_.is_sweeping(); }
   void fill_indexes(time_point now) {
     if (filler_.advance(actors_, mailboxes_.list().paused, next_, now))
       forbid_reserve();
@@ -111,7 +103,7 @@ public:
   const head_record* head() const { return head_ ? &*head_ : nullptr; }
   bool is_head_damaged() const { return is_head_damaged_; }
   actor_entry* actor(const std::string& key, time_point now) { return actors_.find(key, next_, now); }
-  answers_entry* answers(const std::string& key, time_point now);
+  answers_entry* answers(const std::string& key, time_point now) { return answers_.find(key, next_, now); }
   letter_entry* letter_at(const std::string& key, time_point now) { return letters_.find(key, next_, now); }
   // A turn pins the records that it needs at its end by raising their `pins`. These two return them.
   actor_entry& unpin_actor(const std::string& key) { return actors_.unpin(key); }
@@ -123,6 +115,8 @@ public:
   const letter_queue& outbox() const { return outbox_; }
   const letter_queue& agenda() const { return agenda_; }
   const stored_tasks& tasks() const { return tasks_; }
+  /// Whether the letter was stored after these records were loaded, so that no earlier run can have seen it.
+  bool is_new(const std::string& key) const { return serial_in(key) > loaded_serial_; }
   bool is_paused(const actor_name& actor) const { return covers(mailboxes_.list().paused, actor); }
   bool is_blocked(const actor_name& actor) const { return covers(*mailboxes_.blocked(), actor); }
 
@@ -138,8 +132,13 @@ public:
   /// Marks a flow as deleted or halted, and wakes it at once. Only a turn can load and change the flow's own
   /// record.
   void stop_flow(const std::string& key, actor_entry& entry, std::uint64_t id, flow_mode mode);
-  /// Keeps the result of a flow that has ended, under its id and under its caller's idempotency key.
-  void keep_result(const flow_record& ended, duration kept_for);
+  /// Keeps the record of a flow that has answered, under its id.
+  void keep_story(const flow_record& answered, duration kept_for);
+  void erase_in_background(key_range records) {
+    entries_.drop(std::move(records), [this] { return next_serial(); }, next_);
+  }
+  /// Keeps the outcome of a flow under its caller's idempotency key, if there is one.
+  void keep_result(const flow_record& answered, duration kept_for);
   std::uint64_t next_serial() { return ++change_head().serial; }
   /// A name with an empty key stands for a whole kind.
   void set_paused(const actor_name& name, bool is_paused);
@@ -152,18 +151,25 @@ public:
   void add_dead_letter(letter dead, std::string reason);
   void erase_dead(const std::string& key, letter_entry& entry);
 
-  // In these six methods, `key` is the key of the letter in its queue.
+  // In the next methods, `key` is the key of the letter in its queue.
   void message_received(const std::string& key);
   void parked_handled(const std::string& key);
   /// Erases the timer, and sets it again if it repeats, its actor lists it, and `may_repeat`.
   void timer_fired(const std::string& key, const letter& timer, actor_entry& entry, bool may_repeat);
   void expiry_reached(const std::string& key, const letter& expiry, answers_entry& entry);
+  /// Erases the task, and frees its place.
   void task_ended(const std::string& key, const letter& work);
-  /// Replaces a task by its next try.
-  void retry_task(const std::string& key, letter again);
+  /// Replaces a task by a changed copy, such as its next try. If the copy lacks the task's place, that is
+  /// freed.
+  void replace_task(const std::string& key, const letter& work, letter changed);
+
+  // See task_limits.
+  bool limit_can_take(const letter& message, time_point now) { return limits_.can_take(message, next_, now); }
+  auto limit_takes(const letter& message, time_point now) { return limits_.take(message, next_, now); }
 
 private:
-  void take_keys(const record_page& page);
+  void forget_timers(const std::string& key, actor_entry& entry, bool spares_fan_outs);
+  void erase_task(const std::string& key, const letter& work);
   void change_collection(const std::string& key, actor_entry& entry, const std::string& name,
                          collection_change change);
   void set_timer(loaded_actor& actor, letter timer);
@@ -178,21 +184,19 @@ private:
   bool is_head_dirty_ = false;
   bool is_head_damaged_ = false;
   actor_cache actors_;
-  record_cache<kept_answers> answers_;
+  answer_cache answers_;
   record_cache<loaded_letter> letters_;
   mailboxes mailboxes_; // It comes before the queues, whose filters share its list.
   letter_queue outbox_{std::string{outbox_prefix}};
   letter_queue agenda_; ///< Timers, and the expiries of recorded answers.
   stored_tasks tasks_;
+  task_limits limits_;
+  std::uint64_t loaded_serial_ = 0;
   stored_entries entries_;
   index_filler filler_;
   std::vector<std::string> changed_logs_;
   frame_cache frames_;
   std::vector<std::pair<std::uint64_t, std::string>> ended_flows_;
-  std::optional<key_sweep> sweep_;
-  std::optional<key_filter> stored_keys_; // Empty until the first sweep has ended.
-  std::uint64_t vain_loads_ = 0;     // The loads of answers since the last sweep that have found nothing.
-  std::uint64_t uncounted_keys_ = 0; // As of the last sweep.
   shard_clock clock_;
 };
 

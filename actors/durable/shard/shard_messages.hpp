@@ -20,6 +20,7 @@ struct shard_options {
   std::size_t entry_bytes_max = 512U << 10U;     ///< The size of the cache for the entries of maps and logs.
   /// For the laboratory: the cache often shrinks to a few entries, so that reads miss.
   bool evicts_at_random = false;
+  std::chrono::seconds flow_history = stories_kept;
 };
 
 struct shard_status {
@@ -28,7 +29,7 @@ struct shard_status {
   std::uint64_t messages = 0; ///< Those of the outbox, and those of the mailboxes.
   std::uint64_t tasks = 0;
   std::uint64_t dead_letters = 0;
-  std::uint64_t keys = 0; ///< Idempotency keys, and the results of flows.
+  std::uint64_t keys = 0; ///< Idempotency keys.
   std::uint64_t flows = 0;
   std::uint64_t stuck_flows = 0;
 };
@@ -160,16 +161,28 @@ struct task_due {
   shard_id shard;
   std::string key;
   shared_letter work;
+  bool wants_notice = false; ///< The shard holds further tasks back until this one begins.
 };
 /// Takes back a task that has not begun. With `stops`, one that runs is asked to stop.
 struct task_recalled {
   shard_id shard;
   std::string key;
   bool stops;
+  /// The shard waits for the end of a try that runs, and needs an answer even if none does.
+  bool wants_end = false;
 };
 struct task_ran {
   std::string key;
-  call_outcome result; ///< call_errc::paused says that the task was recalled or stopped.
+  /// call_errc::paused says that the task was stopped, or with `is_untouched` that it was recalled before it
+  /// began. call_errc::running is the notice that it has begun.
+  call_outcome result;
+
+  static task_ran recalled(std::string key) {
+    return {std::move(key), unexpected(call_error{call_errc::paused, "it has not begun", true})};
+  }
+  static task_ran begun(std::string key) {
+    return {std::move(key), unexpected(call_error{call_errc::running, {}})};
+  }
 };
 
 } // namespace troupe::durable

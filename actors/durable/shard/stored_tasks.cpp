@@ -9,7 +9,8 @@ bool names_task(std::string_view own_key, const letter& order, std::string_view 
   return order.to == work.to &&
          (order.limit_ms != 0 ? serial_in(key) == serial_in(own_key)
                               : serial_in(key) < serial_in(own_key) && order.tag == work.tag &&
-                                  order.waiter.flow == work.waiter.flow);
+                                  order.waiter.flow == work.waiter.flow &&
+                                  (order.waiter.step == 0 || order.waiter.step == work.waiter.step));
 }
 
 } // namespace
@@ -67,13 +68,18 @@ void stored_tasks::cancel(std::uint64_t serial, letter order, store_job& next) {
   cancellations_.put(key, std::move(order), next);
 }
 
-bool stored_tasks::is_cancelled(const std::string& key, const letter& work, std::uint64_t now_ms) const {
+shared_letter stored_tasks::cancellation_of(const std::string& key, const letter& work,
+                                            std::uint64_t now_ms) const {
   for (const auto& [own_key, order] : cancellations_.window())
     if (order->time_ms > now_ms)
       break;
     else if (names_task(own_key, *order, key, work))
-      return true;
-  return false;
+      return order;
+  return nullptr;
+}
+
+bool stored_tasks::may_lack_cancellation(std::uint64_t now_ms) const {
+  return has_backlog(now_ms) || (cancellations_.window().empty() && !cancellations_.is_all_loaded());
 }
 
 bool stored_tasks::has_backlog(std::uint64_t now_ms) const {
@@ -100,11 +106,13 @@ std::vector<stored_tasks::cancelled_task> stored_tasks::take_cancelled(std::uint
   while (!search_->window().empty()) {
     const auto task = *search_->window().begin();
     search_->skip(task.first);
-    const auto cause = std::ranges::find_if(searched_for_, [&](const auto& each) {
-      return names_task(each.first, *each.second, task.first, *task.second);
-    });
-    if (cause != searched_for_.end())
-      found.push_back({task.first, task.second, cause->second->limit_ms != 0});
+    // The cancellation of a step waits for the try, so a time limit has to come before it.
+    shared_letter cause;
+    for (const auto& [key, order] : searched_for_)
+      if ((!cause || cause->waiter.step != 0) && names_task(key, *order, task.first, *task.second))
+        cause = order;
+    if (cause)
+      found.push_back({task.first, task.second, std::move(cause)});
   }
   if (search_->is_all_loaded()) {
     search_.reset();

@@ -17,7 +17,11 @@ public:
   struct cancelled_task {
     std::string key;
     shared_letter work;
-    bool is_late; ///< The task has reached its time limit. Otherwise its actor has cancelled it.
+    shared_letter cause; ///< The cancellation.
+
+    bool is_late() const { return cause->limit_ms != 0; }
+    /// Whether a flow has cancelled its step, and waits to hear what has become of the task.
+    bool is_awaited() const { return cause->waiter.step != 0; }
   };
 
   /// The two filters say which tasks and which cancellations stay in the store as they are.
@@ -42,11 +46,15 @@ public:
   /// put back for another try, or it would escape a cancellation from before that try.
   void put(std::uint64_t serial, letter work, store_job& next);
   void erase(const std::string& key, const letter& work, store_job& next);
-  /// Cancels the tasks below this serial that have the receiver and the tag of `order`.
+  /// Cancels the tasks below this serial that have the receiver, the tag and the flow of `order`, and its
+  /// step unless that is 0.
   void cancel(std::uint64_t serial, letter order, store_job& next);
 
-  /// Whether a cancellation that is due names this task. The search will find it, so it must not start.
-  bool is_cancelled(const std::string& key, const letter& work, std::uint64_t now_ms) const;
+  /// Returns a cancellation that is due and names this task, or null. The search will find the task, so it
+  /// must not start.
+  shared_letter cancellation_of(const std::string& key, const letter& work, std::uint64_t now_ms) const;
+  /// Whether a cancellation may be due that is not in memory. No task may start then.
+  bool may_lack_cancellation(std::uint64_t now_ms) const;
   /// Whether more cancellations are due than fit into memory.
   bool has_backlog(std::uint64_t now_ms) const;
   /// Goes on with the search, and returns the tasks that it has found. The caller must erase them in the next

@@ -12,10 +12,10 @@ namespace troupe::durable {
 
 class task_starter {
 public:
-  /// A kind starts no further task while those that it has started have so many bytes.
+  /// A kind hands no further task over while those that wait for a thread have so many bytes.
   static constexpr std::size_t kind_bytes_max = 128U << 10U;
   /// Only the first tasks are in memory. If those of a kind at its limit filled that window, no other kind
-  /// would start any. So when none of its tasks has ended for this time, they are left in the store.
+  /// would start any. So when none of its tasks has begun or ended for this time, they are left in the store.
   static constexpr duration stalled_after = std::chrono::seconds{2};
 
   /// A task that was handed to the threads so long ago is counted by quarantine::record_long_run().
@@ -30,6 +30,10 @@ public:
   void handle(const shard_moment& at, task_ran ran);
   /// Asks a task to stop if it runs, and forgets it. The caller must erase the task in the same job.
   void stop(const shard_moment& at, const std::string& key);
+  /// Whether the records are loaded that a message with is_about_place() needs. If not, the next job loads
+  /// them.
+  static bool can_take_place_message(const shard_moment& at, const letter& message);
+  static void take_place_message(const shard_moment& at, const letter& message);
   /// Takes back the tasks of paused actors that still wait for a thread.
   void recall_paused(const shard_moment& at) const;
   /// Call this about once a second.
@@ -45,14 +49,20 @@ public:
   std::optional<head_record::letter_id> id_of(const letter& work) const;
 
 private:
+  /// The tasks of a kind that may still wait for a thread, in their order, with their sizes.
   struct kind_load {
-    std::size_t tasks = 0;
-    std::size_t bytes = 0;
+    std::vector<std::pair<std::string, std::size_t>> waiting = {};
     time_point last_change = {};
-    bool is_full() const { return tasks >= shard_tasks_max || bytes >= kind_bytes_max; }
+    bool is_full() const;
   };
 
+  void hand_over(const shard_moment& at, const std::string& key, const shared_letter& work);
   void end_cancelled(const shard_moment& at);
+  void cancel(const shard_moment& at, const stored_tasks::cancelled_task& found);
+  void take_back(const shard_moment& at, const std::string& key) const;
+  void await_try(const shard_moment& at, const std::string& key, const shared_letter& work);
+  void note_begun(const shard_moment& at, const std::string& key);
+  void note_room(const shard_moment& at, const std::string& kind_name);
   shared_letter release(const shard_moment& at, const std::string& key);
   void end(const shard_moment& at, task_ran ran, const letter& work);
   void leave_stalled_out(shard_data& data) const;

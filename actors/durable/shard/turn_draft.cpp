@@ -46,19 +46,25 @@ void check_order(const std::vector<kind>& kinds, const turn_job& job, const lett
       fmt::format("{} needs {} in its `tasks`", of.name, short_name_of(order.table))};
   } else if (order.limit_ms > delay_ms_max) {
     throw std::invalid_argument{"the time limit of a task is more than 100 years"};
+  } else if (order.at_once.name.empty() != (order.at_once.places == 0) ||
+             order.at_once.name.size() > key_max) {
+    throw std::invalid_argument{fmt::format(
+      "`at_once` needs a name of 1 to {} bytes and at least one place, as in {{\"bank\", 10}}", key_max)};
+  } else if (order.role == letter_role::cancel_flows) {
+    if (const auto* const handler = of.handler_for(order.table);
+        handler == nullptr || handler->begin_flow == nullptr)
+      throw std::invalid_argument{
+        fmt::format("{} has no flow for {} to cancel", of.name, short_name_of(order.table))};
   } else if (order.role == letter_role::task && order.waiter.flow == 0 && of.has_flows()) {
     if (const auto result = of.runner_for(order.table)->result_table; result != done_table)
       require_handler(of, result, "the result of its task");
   }
 }
 
-void check_fan_outs(const std::vector<kind>& kinds, const std::vector<letter>& messages,
-                    const std::vector<letter>& orders) {
+void check_fan_outs(const std::vector<kind>& kinds, const std::vector<letter>& messages) {
   for (const auto& message : messages)
     if (const auto handler = find_handler(kinds, message); !handler && !kinds.empty())
       throw std::invalid_argument{handler.error().text};
-  if (!messages.empty() && std::ranges::count(orders, letter_role::forget, &letter::role) > 0)
-    throw std::logic_error{"the turn calls both send_to_all() and forget(), so nobody would get the message"};
 }
 
 } // namespace
@@ -71,7 +77,8 @@ turn_draft::turn_draft(const std::vector<kind>& kinds, turn_job& job, const surr
 
 turn turn_draft::turn_for(const letter& current) {
   return {
-    current, job_.wall_ms, job_.rng, result.orders, around_, &job_.lines, entries_ ? &*entries_ : nullptr};
+    current, job_.wall_ms, job_.rng, result.orders, around_, &job_.lines, entries_ ? &*entries_ : nullptr,
+    this};
 }
 
 void* turn_draft::actor() {
@@ -81,22 +88,45 @@ void* turn_draft::actor() {
   return job_.object.get();
 }
 
+/// After forget(), an actor that has not been written to has no state. Its object goes, too, as the members
+/// beside the state belong to the former actor.
 void turn_draft::save_state() {
-  result.state = job_.of->save(job_.object.get());
+  const auto& of = *job_.of;
+  const auto* const object = job_.object.get();
+  const bool is_blank = !forgotten_.empty() && of.has_blank_state(object);
+  result.state = is_blank ? "" : of.save(object);
   require_at_most(result.state->size(), state_max, "the state", "bytes");
-  result.indexed = job_.of->indexed(job_.object.get());
+  result.indexed = is_blank ? std::vector<std::string>{} : of.indexed(object);
+  if (std::exchange(has_forgotten_, false))
+    job_.object = nullptr;
+}
+
+void turn_draft::forget() {
+  const auto& of = *job_.of;
+  if (entries_)
+    entries_->forget();
+  has_forgotten_ = true;
+  if (of.swap_data != nullptr && !is_in_const_handler_)
+    of.swap_data(job_.object.get(), forgotten_.emplace_back(of.make({}, of.version)).get());
 }
 
 void turn_draft::run_handler() {
   auto context = turn_for(*job_.message);
+  is_in_const_handler_ = job_.handler->is_const;
   result.answer = job_.handler->run(actor(), job_.message->body, context);
+  is_in_const_handler_ = false;
   // If a later release has dropped the message, the receivers make dead letters of it. A page that failed
   // would hold up all later ones.
   if (job_.handler == job_.of->next_page)
     return;
   require_at_most(result.answer.size(), message_max, "the answer", "bytes");
-  if (job_.of->is_stored() && !job_.handler->is_const)
+  if (job_.of->is_stored() && !job_.handler->is_const) {
     save_state();
+  } else if (std::exchange(has_forgotten_, false) &&
+             forgotten_.empty()) { // The object is still the former one.
+    job_.object = nullptr;
+    result.state = job_.of->is_stored() ? std::optional<std::string>{""} : std::nullopt;
+  }
   end_turn(0);
 }
 
@@ -107,12 +137,11 @@ void turn_draft::end_turn(std::size_t first_order) {
   for (const auto& order : orders) {
     check_order(kinds_, job_, order);
     size += order.body.size();
-    forgets_ = forgets_ || order.role == letter_role::forget;
   }
   require_at_most(size, turn_bytes_max, "the turn", "bytes of messages, timers and tasks");
   bytes_ += size + orders.size() * sizeof(letter);
   if (entries_) {
-    check_fan_outs(kinds_, entries_->fan_outs(), result.orders);
+    check_fan_outs(kinds_, entries_->sent_to_all());
     bytes_ += entries_->end_turn();
   }
 }
@@ -120,6 +149,7 @@ void turn_draft::end_turn(std::size_t first_order) {
 turn_result turn_draft::finish() {
   if (entries_)
     result.collections = entries_->take_changes();
+  std::erase_if(result.orders, [](const letter& order) { return order.role == letter_role::cancel_flows; });
   return std::move(result);
 }
 
@@ -142,11 +172,15 @@ call_outcome turn_draft::with(const letter& current, const std::function<std::st
 void turn_draft::order(letter sent) {
   sent.from = job_.message->to;
   sent.time_ms = job_.wall_ms;
+  if (sent.role == letter_role::dead_letter)
+    log(sent.reason + " (this is a dead letter)", log_level::warn);
   sent.task_id = sent.role == letter_role::task ? job_.rng.next() : 0;
   result.orders.push_back(std::move(sent));
 }
 
 void turn_draft::restore(savepoint earlier) {
+  has_forgotten_ = false;
+  forgotten_.resize(earlier.forgotten);
   job_.object = nullptr;
   result.state = std::move(earlier.state);
   result.indexed = std::move(earlier.indexed);

@@ -15,6 +15,7 @@ public:
     std::optional<std::string> state;
     std::vector<std::string> indexed;
     std::size_t orders;
+    std::size_t forgotten;
     std::optional<turn_entries> entries;
   };
 
@@ -23,6 +24,8 @@ public:
   /// Runs the job's handler, which must be no flow, as one turn.
   void run_handler();
   turn_result finish();
+  /// Implements turn::forget().
+  void forget();
 
   // ---- for the turns of flows
 
@@ -37,14 +40,14 @@ public:
   void log(std::string_view text, log_level level) { turn_for(*job_.message).log(text, level); }
   std::uint64_t shard_time_ms() const { return job_.wall_ms + job_.lead_ms; }
 
-  savepoint save() const { return {result.state, result.indexed, result.orders.size(), entries_}; }
+  savepoint save() const {
+    return {result.state, result.indexed, result.orders.size(), forgotten_.size(), entries_};
+  }
   void restore(savepoint earlier);
   /// Throws if the turn has broken a limit. Its orders are those from `first_order` on.
   void end_turn(std::size_t first_order);
-  /// Whether further turns have to wait for the next job, as this one is large or deletes the actor at its
-  /// end.
-  bool is_full() const { return bytes_ >= turn_bytes_max || forgets_; }
-  bool forgets() const { return forgets_; }
+  /// Whether further turns have to wait for the next job, as this one is large.
+  bool is_full() const { return bytes_ >= turn_bytes_max; }
 
   turn_result result;
 
@@ -57,7 +60,10 @@ private:
   const surroundings& around_;
   std::optional<turn_entries> entries_;
   std::size_t bytes_ = 0;
-  bool forgets_ = false;
+  /// What the object had before each forget(). The user's code may still hold references into that.
+  std::vector<std::shared_ptr<void>> forgotten_;
+  bool has_forgotten_ = false; // The code that runs now has called forget().
+  bool is_in_const_handler_ = false;
 };
 
 } // namespace troupe::durable

@@ -42,6 +42,14 @@ destruction_delay::~destruction_delay() {
 call_error error_of_exception() {
   try {
     throw;
+  } catch (const uncertain& refusal) {
+    return {.code = call_errc::refused, .text = printable(refusal.what(), printed_max), .is_uncertain = true};
+  } catch (const retry_after& failure) {
+    constexpr std::chrono::milliseconds pause_max = std::chrono::days{30};
+    const auto pause = std::clamp(failure.pause, std::chrono::milliseconds{1}, pause_max);
+    return {.code = call_errc::failed,
+            .text = printable(failure.what(), printed_max),
+            .retry_ms = static_cast<std::uint32_t>(pause.count())};
   } catch (const refused& refusal) {
     return {call_errc::refused, printable(refusal.what(), printed_max)};
   } catch (const std::exception& failure) {

@@ -4,6 +4,7 @@
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/shard/operator_requests.hpp"
 #include "actors/durable/shard/quarantine.hpp"
+#include "actors/durable/shard/task_starter.hpp"
 
 #include <fmt/format.h>
 
@@ -145,7 +146,9 @@ void turn_scheduler::ask_for_records(const shard_moment& at) {
     return true;
   };
   const auto for_letter = [&](const letter& stored) {
-    if (at.rules.is_active(at.data, stored.to) || stored.role == letter_role::expiry)
+    if (is_about_place(stored))
+      task_starter::can_take_place_message(at, stored);
+    else if (at.rules.is_active(at.data, stored.to) || stored.role == letter_role::expiry)
       at.rules.can_deliver(at.data, stored, at.now);
     return true;
   };
@@ -245,8 +248,15 @@ bool turn_scheduler::try_messages(const shard_moment& at, std::optional<turn_job
     return false;
   stored_letter next{inbound_.queue().front().id, inbound_.queue().front().content};
   const auto& actor = next.content->to;
-  if (!at.is_disk_full && at.rules.is_active(at.data, actor) && !is_busy(actor) &&
-      !at.data.parked().has_one(actor) && !at.suspects.puts_off(at, next.id, *next.content)) {
+  if (is_about_place(*next.content)) { // This needs no turn, so it never waits for an actor.
+    if (!task_starter::can_take_place_message(at, *next.content)) {
+      lacks_records_ = true;
+      return false;
+    }
+    task_starter::take_place_message(at, *next.content);
+    inbound_.received(at.data, next.id);
+  } else if (!at.is_disk_full && at.rules.is_active(at.data, actor) && !is_busy(actor) &&
+             !at.data.parked().has_one(actor) && !at.suspects.puts_off(at, next.id, *next.content)) {
     if (!try_letter(at, std::move(next), job))
       return false;
   } else if (at.data.parked().is_full(actor)) {

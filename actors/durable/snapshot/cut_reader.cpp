@@ -85,10 +85,10 @@ json::object flow_json(const flow_record& flow) {
                      {"is_cancelled", flow.is_cancelled},
                      {"begun_ms", flow.start.time_ms},
                      {"changed_ms", flow.changed_ms}};
-  if (flow.outcome && *flow.outcome)
+  if (flow.outcome && *flow.outcome && !flow.is_stuck())
     shown["answer"] = message_to_json(flow.answer_table, **flow.outcome);
   else if (flow.outcome || flow.is_stuck())
-    shown["reason"] = mended_utf8(flow.outcome ? flow.outcome->error().text : flow.trouble);
+    shown["reason"] = mended_utf8(flow.is_stuck() ? flow.trouble : flow.outcome->error().text);
   if (const auto& trace = flow.start.trace; trace.valid())
     shown["trace"] = fmt::format("{:016x}{:016x}", trace.trace_high, trace.trace_low);
   return shown;
@@ -225,7 +225,8 @@ void cut_reader::add_flow(shard_id shard, const std::string& key, const std::str
 void cut_reader::add_collections(shard_id shard, const std::string& key, const std::string& value) {
   const auto record = decode<state_record>(value).value_or(state_record{});
   for (const auto& [name, collection] : record.collections) {
-    if (collection.is_log() && collection.first > collection.last)
+    if ((collection.is_log() && collection.first > collection.last) ||
+        (belongs_to_runtime(name) && name != fan_outs_name))
       continue;
     unread_.push_back({shard, entries_of(collection, cut_page_bytes)});
     owners_[{shard, unread_.back().keys.until}] = {actor_with(key), name};

@@ -194,7 +194,7 @@ public:
   virtual bool connect() { return true; }
   virtual void disconnect() {}
 
-  /// Locks out the release 0.3.0, which would drop the collections and indexes of each actor that it writes.
+  /// Locks out the earlier releases, which would misread flows, tasks, collections and indexes.
   virtual result<> raise_format() { return {}; }
 
   /// Returns null if the store cannot go back in time while this process has it open. Any thread may call

@@ -30,7 +30,21 @@ namespace {
 namespace fs = std::filesystem;
 using store::store_errc;
 
-enum class store_format : std::uint8_t { lmdb = 1, rocksdb = 2, lmdb_with_collections = 3 };
+/// The last two may have records that the release 0.4.0 would misread, as the third does for 0.3.0.
+enum class store_format : std::uint8_t {
+  lmdb = 1,
+  rocksdb,
+  lmdb_with_collections,
+  raised_rocksdb,
+  raised_lmdb
+};
+bool is_rocksdb(store_format format) {
+  return format == store_format::rocksdb || format == store_format::raised_rocksdb;
+}
+bool is_raised(store_format format) {
+  return format >= store_format::raised_rocksdb;
+}
+
 constexpr auto store_format_file = "format";
 constexpr std::string_view store_format_prefix = "troupe durable actors ";
 
@@ -73,7 +87,8 @@ table_result<store_format> read_format(const fs::path& folder) {
   const auto line = store::read_file(folder / store_format_file, 256);
   if (!line)
     return file_failure("have no readable file `format`", line.error());
-  for (const auto format : {store_format::lmdb, store_format::rocksdb, store_format::lmdb_with_collections})
+  for (const auto format : {store_format::lmdb, store_format::rocksdb, store_format::lmdb_with_collections,
+                            store_format::raised_rocksdb, store_format::raised_lmdb})
     if (as_text(*line) == format_line(format))
       return format;
   if (!as_text(*line).starts_with(store_format_prefix))
@@ -91,10 +106,11 @@ table_result<> write_format(const fs::path& folder, store_format format) {
   return failed == 0 ? table_result<>{} : file_failure("cannot be written", failed);
 }
 
-table_result<> raise_lmdb_format(const fs::path& folder) {
+table_result<> raise_folder_format(const fs::path& folder) {
   return read_format(folder).and_then([&](store_format format) {
-    return format == store_format::lmdb ? write_format(folder, store_format::lmdb_with_collections)
-                                        : table_result<>{};
+    return is_raised(format) ? table_result<>{}
+                             : write_format(folder, is_rocksdb(format) ? store_format::raised_rocksdb
+                                                                       : store_format::raised_lmdb);
   });
 }
 
@@ -110,15 +126,15 @@ std::set<std::string> files_in(const fs::path& folder) {
 /// Removes what a conversion has left behind: the files that are not of the format `kept`.
 void remove_other_files(const fs::path& folder, store_format kept) {
   for (std::error_code ignored; const auto& name : files_in(folder))
-    if (kept != store_format::rocksdb ? rocks_table::has_file(name) || name == reserve_file
-                                      : name == lmdb_table::file_name || name == lmdb_table::mark_name ||
-                                          name == "lock.mdb" || name == old_journal_file)
+    if (!is_rocksdb(kept) ? rocks_table::has_file(name) || name == reserve_file
+                          : name == lmdb_table::file_name || name == lmdb_table::mark_name ||
+                              name == "lock.mdb" || name == old_journal_file)
       fs::remove(folder / name, ignored);
 }
 
 table_result<table_walker> view_table(const fs::path& folder, store_format format,
                                       rocks_table::mode how = rocks_table::mode::reading) {
-  if (format != store_format::rocksdb)
+  if (!is_rocksdb(format))
     return view_lmdb_store(folder);
   return rocks_table::open(folder, how).map([](std::shared_ptr<rocks_table> table) {
     return table_walker{std::bind_front(&rocks_table::walk, std::move(table))};
@@ -137,8 +153,7 @@ table_result<> create_table(const fs::path& folder, store_format format, const t
   };
   std::uint32_t written = 0;
   std::uint32_t read = 0;
-  return (format != store_format::rocksdb ? lmdb_table::create
-                                          : rocks_table::create)(folder, summed(records, written))
+  return (!is_rocksdb(format) ? lmdb_table::create : rocks_table::create)(folder, summed(records, written))
     .and_then([&] { return view_table(folder, format); })
     .and_then([&](const table_walker& made) {
       return each_batch(summed(made, read), [](const record_changes&) { return table_result<>{}; });
@@ -247,10 +262,11 @@ expected<std::shared_ptr<actor_store>, explained>
 open_embedded_store(const fs::path& folder, std::shared_ptr<const node_clock> clock,
                     const std::function<void(const std::string&)>& warn) {
   const auto open = [&](store_format format) {
-    auto opened =
-      format != store_format::rocksdb
-        ? open_lmdb_store(folder, {}, clock, std::bind_front(raise_lmdb_format, folder))
-        : open_rocks_store(folder, clock, [=](const std::string& text) { warn(about_store(folder, text)); });
+    auto opened = !is_rocksdb(format)
+                    ? open_lmdb_store(folder, {}, clock, std::bind_front(raise_folder_format, folder))
+                    : open_rocks_store(
+                        folder, clock, [=](const std::string& text) { warn(about_store(folder, text)); },
+                        std::bind_front(raise_folder_format, folder));
     if (opened)
       remove_other_files(folder, format);
     return opened;
@@ -262,11 +278,14 @@ open_embedded_store(const fs::path& folder, std::shared_ptr<const node_clock> cl
 
 bool needs_migration(const fs::path& folder) {
   const auto format = read_format(folder);
-  return format && *format != store_format::rocksdb;
+  return format && !is_rocksdb(*format);
 }
 
 expected<void, explained> migrate_embedded_store(const fs::path& folder) {
-  return explain(folder, convert_store(folder, store_format::lmdb, store_format::rocksdb));
+  return explain(folder, read_format(folder).and_then([&](store_format format) {
+    return convert_store(folder, store_format::lmdb,
+                         is_raised(format) ? store_format::raised_rocksdb : store_format::rocksdb);
+  }));
 }
 
 expected<std::shared_ptr<actor_store>, explained> open_shared_store(const fs::path& folder,
@@ -282,13 +301,15 @@ expected<std::shared_ptr<actor_store>, explained> open_shared_store(const fs::pa
     // Workers that start together would otherwise each try to create or convert the folder.
     const folder_lock lock{*parent};
     return find_or_create_store(folder, store_format::lmdb).and_then([&](store_format format) {
-      return format != store_format::rocksdb  ? table_result<>{}
-             : rocks_table::is_in_use(folder) ? folder_refused("are used by a node (stop that node first)")
-                                              : convert_store(folder, format, store_format::lmdb);
+      return !is_rocksdb(format) ? table_result<>{}
+             : rocks_table::is_in_use(folder)
+               ? folder_refused("are used by a node (stop that node first)")
+               : convert_store(folder, format,
+                               is_raised(format) ? store_format::raised_lmdb : store_format::lmdb);
     });
   };
   return explain(folder, prepare().and_then([&] {
-    return open_lmdb_store(folder, *std::move(parent), clock, std::bind_front(raise_lmdb_format, folder));
+    return open_lmdb_store(folder, *std::move(parent), clock, std::bind_front(raise_folder_format, folder));
   }));
 }
 

@@ -44,6 +44,10 @@ using collection_records = std::map<std::string, collection_record, std::less<>>
 /// The runtime's own log in an actor. It has a letter for each send_to_all() that is not finished. The
 /// letter's `tag` names the map, and `to.key` is the last key that has been sent to.
 constexpr std::string_view fan_outs_name = "(fan-outs)";
+/// Whether the collection is that log, or another one that send_to_all() needs (collections/fan_outs.hpp).
+inline bool belongs_to_runtime(std::string_view collection) {
+  return collection.starts_with('(');
+}
 
 /// Returns the key of an entry's record. The key of an entry in a log is its big_endian() number.
 std::string entry_key(std::uint64_t space, std::string_view key = {});

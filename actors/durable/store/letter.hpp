@@ -26,16 +26,25 @@ enum class letter_role : std::uint8_t {
   timer = 2,
   task = 3,
   expiry = 4, ///< The runtime's timer that erases kept answers. `tag` is the key of their record.
-  // These three are orders that a turn gives to its shard. They are never stored.
+  // The rest are orders that a turn gives to its shard. They are never stored.
   cancel_timer = 5,
   forget = 6,
   cancel_task = 7,
+  cancel_flows = 8, ///< `table` names the flows, and `waiter` the one that is spared.
+  dead_letter = 9,
 };
 
 /// One step of one flow. A `flow` of 0 stands for none.
 struct flow_step {
   std::uint64_t flow = 0;
   std::uint64_t step = 0;
+  friend bool operator==(const flow_step&, const flow_step&) = default;
+};
+
+/// At most `places` tasks with this name run at the same time, in the whole cluster.
+struct task_limit {
+  std::string name = {};
+  std::uint32_t places = 0;
 };
 
 struct letter {
@@ -62,6 +71,10 @@ struct letter {
   bool is_answer = false;        ///< This message ends a question or a task of its receiver.
   flow_step waiter = {}; ///< The step that waits for the end of this question or task, or for this answer.
   std::shared_ptr<const caller> by = nullptr; ///< Null unless this is a call on the public port.
+  std::uint32_t tries_max = 0;                ///< That of a task, or 0 if it is tried for ever.
+  bool has_place = false;                     ///< The task holds a place in its limit.
+  bool is_cancelled = false; ///< The task begins no further try, and only waits for the end of one that runs.
+  task_limit at_once = {};
 
   const caller& who() const { return by ? *by : caller::none(); }
   bool answers_flow() const { return is_answer && waiter.flow != 0; }

@@ -42,7 +42,7 @@ answers_record decode_key(std::string_view value) {
   for (auto* hash : {&record.fingerprint.bytes, &record.fingerprint.meaning})
     *hash = take(message_hashes::stored_size);
   record.answers[0] =
-    error == call_errc{} ? call_outcome{value} : unexpected(call_error{error, std::string{value}});
+    error == call_errc{} ? call_outcome{value} : unexpected(error_from(error, std::string{value}));
   return record;
 }
 
@@ -100,15 +100,17 @@ std::string encode(const letter& record) {
   // The parts are added in a braced list, which fixes their order. As arguments of one call, they would be
   // evaluated in an order that depends on the compiler, and the same letter would get different bytes.
   const std::array parts{
-    out.add(record.to.kind),  out.add(record.to.key), out.add(record.table),
-    out.add(record.body),     out.add(record.tag),    out.add(record.from.kind),
-    out.add(record.from.key), out.add(record.reason), out.add(record.trace.valid() ? as_text(trace) : "")};
-  const auto& [to_kind, to_key, table, body, tag, from_kind, from_key, reason, trace_bytes] = parts;
+    out.add(record.to.kind),     out.add(record.to.key), out.add(record.table),
+    out.add(record.body),        out.add(record.tag),    out.add(record.from.kind),
+    out.add(record.from.key),    out.add(record.reason), out.add(record.trace.valid() ? as_text(trace) : ""),
+    out.add(record.at_once.name)};
+  const auto& [to_kind, to_key, table, body, tag, from_kind, from_key, reason, trace_bytes, at_once] = parts;
   return out.finish(wire::CreateDurableLetter(
     out, static_cast<std::uint8_t>(record.role), to_kind, to_key, table, body, tag, from_kind, from_key,
     record.time_ms, record.period_ms, record.task_id, record.failures, reason, trace_bytes,
     record.is_answered, record.is_stopped, record.limit_ms, record.deadline_ms, record.is_answer,
-    record.waiter.flow, record.waiter.step));
+    record.waiter.flow, record.waiter.step, record.tries_max, at_once, record.at_once.places,
+    record.has_place, record.is_cancelled));
 }
 
 template <>
@@ -134,7 +136,12 @@ std::optional<letter> decode(const std::string& value) {
                 root->limit(),
                 root->deadline(),
                 root->is_answer(),
-                {root->flow(), root->step()}};
+                {root->flow(), root->step()},
+                nullptr,
+                root->tries(),
+                root->has_place(),
+                root->is_cancelled(),
+                {string_of(root->at_once()), root->places()}};
 }
 
 std::string encode(const state_record& record) {
@@ -157,7 +164,7 @@ std::string encode(const state_record& record) {
   std::vector<wire::DurableOpenFlow> flows;
   for (const auto& [id, mode] : record.flows)
     flows.emplace_back(id, static_cast<std::uint8_t>(mode),
-                       record.flow_guests.contains(id) ? record.flow_guests.at(id) : 0);
+                       record.flow_origins.contains(id) ? record.flow_origins.at(id) : 0);
   const auto listed_flows = flows.empty() ? 0 : out.CreateVectorOfStructs(flows);
   const auto& changed = record.changed_flows;
   const auto changed_flows = changed.empty() ? 0 : out.CreateVector(&*changed.begin(), changed.size());
@@ -181,8 +188,8 @@ std::optional<state_record> decode(const std::string& value) {
   record.indexed = strings_of(root->indexed());
   each_of(root->flows(), [&](const auto& open) {
     record.flows[open.id()] = static_cast<flow_mode>(open.mode());
-    if (open.guest() != 0)
-      record.flow_guests[open.id()] = open.guest();
+    if (open.origin() != 0)
+      record.flow_origins[open.id()] = open.origin();
   });
   record.has_flow_list = root->has_flow_list();
   if (const auto* const changed = root->changed_flows())
@@ -222,7 +229,7 @@ std::optional<answers_record> decode(const std::string& value) {
     auto body = string_of(answer.body());
     record.answers[answer.number()] =
       answer.error() == 0 ? call_outcome{std::move(body)}
-                          : unexpected(call_error{static_cast<call_errc>(answer.error()), std::move(body)});
+                          : unexpected(error_from(static_cast<call_errc>(answer.error()), std::move(body)));
   });
   return record;
 }
@@ -242,7 +249,7 @@ std::string encode(const head_record& record) {
     out, record.serial, record.messages, record.tasks, record.dead_letters,
     received.empty() ? nullptr : &received, suspects.empty() ? nullptr : &suspects, record.time_ms,
     record.unobserved_ms, record.keys, record.sweep_at_ms, record.flows, record.stuck_flows,
-    blames.empty() ? nullptr : &blames));
+    blames.empty() ? nullptr : &blames, record.held_tasks, record.story_sweep_at_ms));
 }
 
 template <>
@@ -261,7 +268,9 @@ std::optional<head_record> decode(const std::string& value) {
                      root->keys(),
                      root->sweep_at(),
                      root->flows(),
-                     root->stuck_flows()};
+                     root->stuck_flows(),
+                     root->held_tasks(),
+                     root->story_sweep_at()};
   each_of(root->received(),
           [&](const wire::DurableReceived& last) { record.received[last.shard()] = last.serial(); });
   each_of(root->suspects(), [&](const wire::DurableSuspect& suspect) {

@@ -28,6 +28,8 @@ constexpr char dead_prefix = 'd';
 constexpr char mailboxes_prefix = 'b';
 constexpr char parked_prefix = 'w';
 constexpr char cancellation_prefix = 'c';
+/// Such a record has the story of an ended flow. It is encoded like the answer for an idempotency key.
+constexpr char story_prefix = 'p';
 
 /// Returns the number in 8 bytes, most significant first, so that keys sort in the order of their numbers.
 std::string big_endian(std::uint64_t number);
@@ -67,6 +69,9 @@ enum class flow_mode : std::uint8_t {
   watching, ///< The flow has an open condition, so each turn that may change the state has to check it.
   deleted,  ///< An operator has deleted the actor, so whatever wakes the flow aborts it.
   halted,   ///< Its code has crashed or hung, so whatever wakes the flow makes it stuck.
+  // Like the first two, for a flow that has answered, and still has work under way.
+  closing,
+  closing_and_watching,
 };
 /// Each turn iterates over all open flows of its actor, which is faster in a flat map.
 using open_flows = boost::container::flat_map<std::uint64_t, flow_mode>;
@@ -87,8 +92,8 @@ struct state_record {
   /// changed could not work them out in order to erase them.
   std::vector<std::string> indexed = {};
   open_flows flows = {};
-  /// Who has begun each open flow, as a hash from guest_of(). The flows of operators and owners are left out.
-  boost::container::flat_map<std::uint64_t, std::uint32_t> flow_guests = {};
+  /// Who has begun each open flow, as a hash from origin_of(), unless that is 0.
+  boost::container::flat_map<std::uint64_t, std::uint32_t> flow_origins = {};
   /// Whether most flows and their timers are in a second record, which decode() skips. See flow_list.hpp.
   bool has_flow_list = false;
   /// The flows that have begun, changed or ended since the flow list was written.
@@ -163,6 +168,8 @@ struct head_record {
   std::uint64_t sweep_at_ms = 0; ///< Before this time, a key_sweep would not be worth its reads.
   std::uint64_t flows = 0;       ///< The open flows, including the stuck ones.
   std::uint64_t stuck_flows = 0;
+  std::uint64_t held_tasks = 0;        ///< Those of `tasks` that wait for a place in their limit.
+  std::uint64_t story_sweep_at_ms = 0; ///< 0 if the shard has no ended flow.
 };
 
 /// Whether the set has the actor, or a name with an empty key, which stands for all actors of its kind.

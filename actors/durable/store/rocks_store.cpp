@@ -86,9 +86,9 @@ private:
 class rocks_store final : public local_store {
 public:
   rocks_store(const std::filesystem::path& folder, const std::shared_ptr<const node_clock>& clock,
-              std::function<void(const std::string&)> warn)
-    : local_store(clock), folder_(folder), clock_(clock), warn_(std::move(warn)), reserve_(folder),
-      file_size_(rocks_file_size(folder)) {}
+              std::function<void(const std::string&)> warn, std::function<table_result<>()> raise)
+    : local_store(clock), raise_format_(std::move(raise)), folder_(folder), clock_(clock),
+      warn_(std::move(warn)), reserve_(folder), file_size_(rocks_file_size(folder)) {}
   rocks_store(const rocks_store&) = delete;
   rocks_store& operator=(const rocks_store&) = delete;
   ~rocks_store() override {
@@ -125,6 +125,9 @@ public:
       [table = table_ ? table_->open_reader() : nullptr](walked_keys keys, const record_visitor& visit) {
         return table && !is_process_exiting ? table(keys, visit) : unexpected(store_errc::io_failed);
       });
+  }
+  result<> raise_format() override {
+    return raise_format_().map_error([](const table_error& why) { return why.code; });
   }
 
 private:
@@ -291,6 +294,7 @@ private:
     }
   }
 
+  std::function<table_result<>()> raise_format_;
   std::filesystem::path folder_;
   std::shared_ptr<const node_clock> clock_;
   std::function<void(const std::string&)> warn_;
@@ -314,8 +318,9 @@ private:
 
 table_result<std::shared_ptr<actor_store>> open_rocks_store(const std::filesystem::path& folder,
                                                             std::shared_ptr<const node_clock> clock,
-                                                            std::function<void(const std::string&)> warn) {
-  const auto opened = std::make_shared<rocks_store>(folder, clock, std::move(warn));
+                                                            std::function<void(const std::string&)> warn,
+                                                            std::function<table_result<>()> raise_format) {
+  const auto opened = std::make_shared<rocks_store>(folder, clock, std::move(warn), std::move(raise_format));
   return opened->start().map([&]() -> std::shared_ptr<actor_store> { return opened; });
 }
 

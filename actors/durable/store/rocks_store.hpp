@@ -18,6 +18,7 @@ constexpr auto reserve_file = "reserve";
 /// `warn` gets texts like that of a table_error, also after this function has returned.
 table_result<std::shared_ptr<actor_store>> open_rocks_store(const std::filesystem::path& folder,
                                                             std::shared_ptr<const node_clock> clock,
-                                                            std::function<void(const std::string&)> warn);
+                                                            std::function<void(const std::string&)> warn,
+                                                            std::function<table_result<>()> raise_format);
 
 } // namespace troupe::durable

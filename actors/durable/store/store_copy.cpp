@@ -96,7 +96,6 @@ expected<std::uint64_t, explained> copy_store(actor_store& source, actor_store& 
     return unexpected(copy.error());
   auto step = require_kinds(from).and_then([&] { return clear_target(to, *copy); });
   std::uint64_t actors = 0;
-  bool has_collections = false;
   const auto renew_both = [&] { return from.renew().and_then([&] { return to.renew(); }); };
   for (const auto shard : all_stored_shards())
     step = step.and_then([&] {
@@ -105,15 +104,12 @@ expected<std::uint64_t, explained> copy_store(actor_store& source, actor_store& 
           records.erase(unfinished_copy_key);
         for (const auto& [key, value] : records) {
           actors += shard < shard_count && key.front() == actor_prefix ? 1U : 0U;
-          has_collections |=
-            shard < shard_count &&
-            (key.front() == entry_prefix || key.front() == fill_prefix || key.front() == flow_prefix);
           progress(key.size() + value->size());
         }
         return to.commit(shard, std::move(records)).and_then(renew_both);
       });
     });
-  if (const auto raised = step && has_collections ? target.raise_format() : actor_store::result<>{}; !raised)
+  if (const auto raised = step ? target.raise_format() : actor_store::result<>{}; !raised)
     return to.failure(describe(raised.error()));
   // The markers change last, and only after a renewal has shown that no other process has had either store.
   return step.and_then(renew_both)

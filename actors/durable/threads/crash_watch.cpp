@@ -6,6 +6,7 @@
 
 #include "actors/durable/api/kind.hpp"
 
+#include <execinfo.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <sys/mman.h>
@@ -68,6 +69,15 @@ void log_crash(const letter& work) {
   (line << " has crashed the process").write();
 }
 
+/// backtrace() allocates at its first call, so watch_for_crashes() has made that one.
+void log_stack() {
+  std::array<void*, 64> frames{};
+  const int count = ::backtrace(frames.data(), frames.size());
+  (crash_line{} << "its stack follows (`addr2line -Cfie FILE OFFSET` names the function and the line):")
+    .write();
+  ::backtrace_symbols_fd(frames.data(), count, STDERR_FILENO);
+}
+
 /// Only the first crash is reported. A later one waits, too, or it would end the process before the report.
 void hold_crashed_thread(const crash_scope& scope) {
   if (const crash_scope* none = nullptr; crashes.first_crash.compare_exchange_strong(none, &scope))
@@ -86,6 +96,7 @@ void blame_current_work() {
   log_crash(scope->work());
   if (scope->listener() != nullptr)
     hold_crashed_thread(*scope);
+  log_stack(); // This comes last, as a smashed stack may crash the unwinder.
 }
 
 /// Notices a handler or task that calls exit(), as some libraries do after an error. exit() first destroys
@@ -137,6 +148,8 @@ void report_first_crash() {
 void watch_for_crashes() {
   static std::once_flag once;
   std::call_once(once, [] {
+    void* frame = nullptr;
+    ::backtrace(&frame, 1);
     ::sem_init(&crashes.has_crashed, 0, 0);
     ::sem_init(&crashes.is_recorded, 0, 0);
     struct sigaction action{};

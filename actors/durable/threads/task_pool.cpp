@@ -51,6 +51,7 @@ struct task_pool::state {
     std::thread::id thread;
     std::optional<time_point> first_seen = std::nullopt;
     bool is_reported = false;
+    bool wants_end = false;
   };
 
   /// Returns the queue whose task may begin now, or null. The kind with the fewest running tasks comes first,
@@ -58,10 +59,12 @@ struct task_pool::state {
   kind_queue* next_queue() {
     kind_queue* next = nullptr;
     for (auto& [name, queue] : queues)
-      if (!queue.waiting.empty() && (next == nullptr || queue.running < next->running))
+      if (!queue.waiting.empty() && has_lease(queue.waiting.front().shard) &&
+          (next == nullptr || queue.running < next->running))
         next = &queue;
     return next != nullptr && (running.size() < threads_max || next->running < share) ? next : nullptr;
   }
+  bool has_lease(shard_id shard) { return !clock || clock->now() < leases[shard]; }
   /// Makes sure that a thread is on its way to a task that may begin. That thread calls this again.
   void staff(const std::shared_ptr<state>& self) {
     if (next_queue() == nullptr)
@@ -95,6 +98,7 @@ struct task_pool::state {
   random_stream rng;
   receiver deliver; // The destructor sets this to null, which tells the threads to end.
   const logger log;
+  const std::shared_ptr<const node_clock> clock;
   std::mutex guard = {};
   std::condition_variable changed = {}; // For the destructor.
   // Each idle thread has its own variable. With a shared one, each task would have to wake all threads,
@@ -105,14 +109,18 @@ struct task_pool::state {
   std::set<std::pair<shard_id, std::string>> known = {}; // The tasks that wait or run, by shard and key.
   std::vector<std::thread> threads = {};
   std::size_t given_up = 0;
+  /// The threads that are given up, but whose shards wait for the ends of their tries. Those stay `known`.
+  std::map<std::pair<shard_id, std::string>, std::thread::id> awaited = {};
+  std::map<shard_id, time_point> leases = {};
 };
 
 task_pool::task_pool(std::shared_ptr<user_code> code, std::size_t threads, random_stream rng,
-                     receiver deliver, logger log) {
+                     receiver deliver, logger log, std::shared_ptr<const node_clock> clock) {
   const auto kinds = static_cast<std::size_t>(
     std::ranges::count_if(code->kinds, [](const kind& each) { return !each.tasks.empty(); }));
   const auto share = std::max<std::size_t>(1, threads / std::max<std::size_t>(1, kinds));
-  state_.reset(new state{std::move(code), threads, share, rng, std::move(deliver), std::move(log)});
+  state_.reset(
+    new state{std::move(code), threads, share, rng, std::move(deliver), std::move(log), std::move(clock)});
 }
 
 task_pool::~task_pool() {
@@ -136,7 +144,7 @@ task_pool::~task_pool() {
 void task_pool::run(task_due due) {
   const std::scoped_lock lock{state_->guard};
   if (!state_->known.emplace(due.shard, due.key).second)
-    return;
+    return due.wants_notice ? state_->deliver(due.shard, task_ran::begun(due.key)) : void();
   auto& queue = state_->queues[due.work->to.kind];
   queue.waiting.push_back(std::move(due));
   state_->staff(state_);
@@ -145,39 +153,60 @@ void task_pool::run(task_due due) {
 void task_pool::recall(const task_recalled& order) {
   const std::scoped_lock lock{state_->guard};
   if (!state_->known.contains({order.shard, order.key}))
+    return order.wants_end ? state_->deliver(order.shard, task_ran::recalled(order.key)) : void();
+  if (const auto awaited = state_->awaited.find({order.shard, order.key}); awaited != state_->awaited.end()) {
+    if (order.stops && !order.wants_end)
+      state_->known.erase(state_->awaited.extract(awaited).key());
     return;
+  }
   const auto is_it = [&](const task_due& due) { return due.shard == order.shard && due.key == order.key; };
   const auto task = std::ranges::find_if(state_->running, [&](const auto& each) { return is_it(each.due); });
   if (task == state_->running.end()) {
     for (auto& [name, queue] : state_->queues)
       std::erase_if(queue.waiting, is_it);
     state_->known.erase({order.shard, order.key});
-    if (!order.stops)
-      state_->deliver(order.shard,
-                      {order.key, unexpected(call_error{call_errc::paused, "it has not begun"})});
-    return;
+    if (!order.stops || order.wants_end)
+      state_->deliver(order.shard, task_ran::recalled(order.key));
+    return state_->staff(state_); // The task may have held up those behind it.
   }
   if (!order.stops)
     return;
+  // The result of a try that was stopped for another reason may be that of half the work.
+  task->wants_end = order.wants_end && (task->wants_end || !task->control.should_stop);
   task->control.should_stop = true;
-  if (state_->given_up >= given_up_max)
+  if (order.wants_end != task->wants_end || state_->given_up >= given_up_max)
     return;
+  if (order.wants_end)
+    state_->awaited[{order.shard, order.key}] = task->thread;
   const auto thread = std::ranges::find(state_->threads, task->thread, &std::thread::get_id);
   thread->detach();
   state_->threads.erase(thread);
   ++state_->given_up;
   state_->end(task);
+  if (order.wants_end)
+    state_->known.emplace(order.shard, order.key);
   state_->staff(state_);
 }
 
+void task_pool::extend_lease(shard_id shard, time_point until) {
+  const std::scoped_lock lock{state_->guard};
+  state_->leases[shard] = until;
+  state_->staff(state_);
+}
+
+void task_pool::drop_waiting(shard_id shard) {
+  const std::scoped_lock lock{state_->guard};
+  for (auto& [name, queue] : state_->queues)
+    std::erase_if(queue.waiting, [&](const task_due& due) {
+      return due.shard == shard && state_->known.erase({shard, due.key}) > 0;
+    });
+}
+
 void task_pool::stop_all_of(shard_id shard) {
+  drop_waiting(shard); // They would take the places that the running ones give up.
   std::vector<task_recalled> orders;
   {
     const std::scoped_lock lock{state_->guard};
-    const auto is_of_shard = [shard](const task_due& due) { return due.shard == shard; };
-    // The waiting ones go first, or they would take the places that the running ones give up.
-    for (auto& [name, queue] : state_->queues)
-      std::erase_if(queue.waiting, is_of_shard);
     for (auto at = state_->known.lower_bound({shard, {}}); at != state_->known.end() && at->first == shard;
          ++at)
       orders.push_back({shard, at->second, true});
@@ -224,6 +253,8 @@ void task_pool::work(const std::shared_ptr<state>& pool) {
     auto& counts = pool->counts_of(*due.work);
     ++counts.running;
     pool->staff(pool);
+    if (due.wants_notice)
+      pool->deliver(due.shard, task_ran::begun(due.key));
     lock.unlock();
     auto result = [&] {
       const crash_scope blame{*due.work, &pool->code->crashes};
@@ -237,13 +268,19 @@ void task_pool::work(const std::shared_ptr<state>& pool) {
       std::ranges::find(pool->running, std::this_thread::get_id(), &state::running_task::thread);
     if (entry == pool->running.end()) {
       --pool->given_up;
+      if (const auto own = pool->awaited.find({due.shard, due.key});
+          pool->deliver && own != pool->awaited.end() && own->second == std::this_thread::get_id()) {
+        pool->known.erase(pool->awaited.extract(own).key());
+        pool->deliver(due.shard, {due.key, std::move(result)});
+      }
       return;
     }
+    const bool wants_end = entry->wants_end;
     pool->end(entry);
     if (!pool->deliver)
       pool->changed.notify_all();
-    else if (control.should_stop) // If its shard still has the task, it has to learn that it can hand it over
-                                  // again.
+    else if (control.should_stop && !wants_end) // If its shard still has the task, it has to learn that it
+                                                // can hand it over again.
       pool->deliver(due.shard, {due.key, unexpected(call_error{call_errc::paused, "it was stopped"})});
     else
       pool->deliver(due.shard, {due.key, std::move(result)});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The threads on which the tasks of durable actors run. A task may block, so on a thread of the runtime it
 // would hold up other actors. The pool starts threads as they are needed. Its queues need no limit of their
-// own, as each shard hands over at most shard_tasks_max tasks of a kind at a time.
+// own, as each shard lets at most shard_tasks_max tasks of a kind wait there.
 //
 // Any kind may use all threads that are free. But each kind with tasks also has an equal share, which it gets
 // even if the tasks of other kinds hang on all threads. So there are at most twice as many threads as the
@@ -16,6 +16,7 @@
 #include "actors/durable/api/turn.hpp"
 #include "actors/durable/shard/shard_messages.hpp"
 #include "actors/durable/threads/turn_loop.hpp"
+#include "actors/runtime/node_context.hpp"
 #include "messages/types/random_stream.hpp"
 
 #include <functional>
@@ -38,7 +39,7 @@ public:
   /// `deliver` gets each result on a thread of the pool, and is never called once the destructor has begun.
   /// It runs under the pool's lock, so calling run() from it would deadlock. The same holds for `log`.
   task_pool(std::shared_ptr<user_code> code, std::size_t threads, random_stream rng, receiver deliver,
-            logger log = nullptr);
+            logger log = nullptr, std::shared_ptr<const node_clock> clock = nullptr);
   /// Drops the waiting tasks, asks the running ones to stop, waits a moment for them, and then detaches their
   /// threads, as a task that hangs must not keep the node from stopping. The tasks are still stored, so they
   /// run again after a restart.
@@ -50,11 +51,16 @@ public:
   /// failed commit, and two runs of one task would otherwise overlap.
   void run(task_due due);
   /// Without `order.stops`, a task that still waits is delivered with call_errc::paused. The result of one
-  /// that is stopped is never delivered.
+  /// that is stopped is only delivered with `order.wants_end`.
   void recall(const task_recalled& order);
+  /// If the pool has a clock, the tasks of a shard only begin until this time. After it, another worker may
+  /// have the shard, and may have cancelled them.
+  void extend_lease(shard_id shard, time_point until);
   /// Stops all tasks of a shard that has gone to another worker. Orders about them would no longer come here.
   void stop_all_of(shard_id shard);
-  /// Returns the tasks that have been running for slow_after, each only once. The pool has no clock, so a
+  /// Forgets the tasks of a shard that have not begun.
+  void drop_waiting(shard_id shard);
+  /// Returns the tasks that have been running for slow_after, each only once. A
   /// task counts as begun when this function first sees it. Call it about once a second.
   std::vector<shared_letter> newly_slow(time_point now);
 

@@ -96,6 +96,22 @@ struct vault {
   }
 };
 
+/// Its flow waits for ever, beside a timer that never stops.
+struct patient {
+  static constexpr auto kind = "patient";
+  using takes = troupe::messages<careless::IssueT, careless::RemindT>;
+  careless::TimeT state;
+
+  static troupe::waits<> on(careless::IssueT, troupe::flow<patient>& flow) {
+    flow.with("remind", [](patient&, troupe::turn& turn) {
+      turn.repeat_timer("remind", std::chrono::hours{1}, careless::RemindT{});
+    });
+    const auto never = flow.until("never", [](const patient&) { return false; });
+    co_await never;
+  }
+  void on(const careless::RemindT&, troupe::turn&) {}
+};
+
 /// Makes three calls, of which the last is refused.
 void redeem_twice(troupe::user& user) {
   const auto key = user.key();
@@ -133,7 +149,7 @@ std::string nothing_refused(const troupe::history& history) {
 int main(int argc, char** argv) {
   const char* const chosen = std::getenv("KIND");
   const std::string_view name = chosen == nullptr ? vault::kind : chosen;
-  std::vector<troupe::durable::kind> kinds = troupe::kinds<observer, person, shop, abyss, vault>;
+  std::vector<troupe::durable::kind> kinds = troupe::kinds<observer, person, shop, abyss, vault, patient>;
   std::erase_if(kinds, [&](const auto& each) { return each.name != name; });
   for (auto& handler : kinds.at(0).handlers)
     handler.is_internal = handler.table == "careless.Remind" || std::getenv("ALL_INTERNAL") != nullptr;

@@ -144,9 +144,10 @@ std::optional<boost::json::value> table_to_json(const table_schema& table, std::
 }
 
 boost::json::value message_to_json(std::string_view table, std::string_view body) {
-  if (table == done_table || table == next_page_table || table == flow_table || table == query_table)
+  if (table == done_table || table == next_page_table || table == flow_table || table == query_table ||
+      table.starts_with(place_table_prefix))
     return boost::json::object{};
-  if (table == refusal_table)
+  if (is_refusal_table(table))
     return boost::json::object{{"reason", mended_utf8(body)}};
   const auto schema = find_table(table);
   return (schema ? table_to_json(*schema, body) : std::nullopt).value_or(nullptr);

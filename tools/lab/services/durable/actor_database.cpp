@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tools/lab/services/durable/actor_database.hpp"
 
+#include "actors/durable/shard/task_limits.hpp"
 #include "actors/durable/store/bookmarks.hpp"
 #include "actors/durable/store/records.hpp"
 #include "tools/lab/services/durable/actor_watch.hpp"
@@ -195,6 +196,18 @@ expected<durable::history, explained> actor_database::read(std::size_t shards) {
   return read_history(records_, shards, 0);
 }
 
+std::vector<durable::flow_record> actor_database::open_flows(std::size_t shards) {
+  using namespace durable;
+  const std::scoped_lock lock{guard_};
+  std::vector<flow_record> found;
+  for (shard_id shard = 0; shard < static_cast<shard_id>(shards); ++shard)
+    for (const auto page = records_.scan(shard, range_of({flow_prefix}, SIZE_MAX));
+         const auto& [key, value] : page.value().records)
+      if (serial_in(key) == 0)
+        found.push_back(decode<flow_record>(value).value());
+  return found;
+}
+
 std::string actor_database::take_history(std::size_t shards, std::uint64_t due_by_ms) {
   const std::scoped_lock lock{guard_};
   auto found = read_history(records_, shards, due_by_ms).and_then([this](durable::history stored) {
@@ -257,21 +270,23 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
       } else if (key.front() == flow_prefix) {
         if (serial_in(key) == 0)
           found.open_flows.push_back(decode<flow_record>(value).value());
-      } else if (key.front() == garbage_prefix) {
-        return unexpected(explained{fmt::format("shard {} has not erased its removed entries", shard)});
+      } else if (key.front() == garbage_prefix || task_limits::owns(key)) {
+        return unexpected(
+          explained{fmt::format("shard {} still has removed entries, or a limit with a place taken", shard)});
       } else if (key.front() == actor_prefix) {
         auto actor = decode<state_record>(value).value();
         for (const auto& [name, timer] : actor.timers)
           named_timers.insert(timed_key(agenda_prefix, timer.due_ms, timer.serial));
         for (const auto& [name, collection] : actor.collections)
-          if (name != fan_outs_name)
+          if (!belongs_to_runtime(name))
             found.all_entries[{actor_with(key), name}] =
               take_entries(entries, entries_of(found.all_collections[{actor_with(key), name}] = collection));
         if (!actor.state.empty())
           found.all_states.emplace(actor_with(key), std::move(actor.state));
       } else if (key.front() == mailboxes_prefix) {
         has_mailboxes = !decode<mailboxes_record>(value).value().by_owner.empty();
-      } else if (key.front() != answers_prefix && key.front() != index_prefix && key.front() != fill_prefix) {
+      } else if (key.front() != answers_prefix && key.front() != story_prefix &&
+                 key.front() != index_prefix && key.front() != fill_prefix) {
         auto stored = decode<letter>(value).value();
         const bool is_due = stored.role == letter_role::timer && stored.period_ms == 0 &&
                             stored.time_ms <= due_by_ms && stored.table != flow_table;
@@ -291,8 +306,8 @@ expected<durable::history, explained> read_history(durable::actor_store& store, 
     }
     if (auto wrong = contradiction_in_indexes(all) + contradiction_in_flows(all); !wrong.empty())
       return unexpected(explained{std::move(wrong)});
-    if (head.messages != 0 || head.tasks != 0 || head.dead_letters != dead || has_mailboxes ||
-        timers != named_timers || !entries.empty())
+    if (head.messages != 0 || head.tasks != 0 || head.held_tasks != 0 || head.dead_letters != dead ||
+        has_mailboxes || timers != named_timers || !entries.empty())
       return unexpected(explained{fmt::format("the records of shard {} contradict each other", shard)});
   }
   return found;

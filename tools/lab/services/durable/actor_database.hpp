@@ -53,6 +53,7 @@ public:
 
   /// Returns what is stored now, without the calls. Fails while messages or tasks wait.
   expected<durable::history, explained> read(std::size_t shards);
+  std::vector<durable::flow_record> open_flows(std::size_t shards);
 
   std::deque<durable::call_record> calls;
   log_readers readers;

@@ -91,9 +91,11 @@ duration actor_watch::blocked_time(const durable::actor_name& actor, duration mo
   return std::min(left, duration{1 + rng_.below(static_cast<std::uint64_t>(most.count()))});
 }
 
-duration actor_watch::time_of_task(const durable::letter& work) {
+duration actor_watch::time_of_task(const durable::task_due& due,
+                                   std::shared_ptr<const time_point> lease_until) {
   const std::scoped_lock lock{guard_};
-  return blocked_time(work.to, spec_.hanging_tasks);
+  judge_try(due, lease_until);
+  return blocked_time(due.work->to, spec_.hanging_tasks);
 }
 
 duration actor_watch::time_of_turn(const durable::shard& in, const durable::turn_job& job) {
@@ -210,6 +212,31 @@ void actor_watch::packet_sent(const durable::packet& content, const std::vector<
              fmt::format("a worker has sent messages while {} bytes of them were on the link", in_flight));
 }
 
+// ---- cancelled-tasks-stop and limits-kept
+
+void actor_watch::judge_try(const durable::task_due& due,
+                            const std::shared_ptr<const time_point>& lease_until) {
+  const auto& work = *due.work;
+  const auto name =
+    fmt::format("the task {} of {} {}", durable::short_name_of(work.table), work.to.kind, work.to.key);
+  if (is_watched_[stopped] && work.waiter.flow != 0) {
+    ++findings_[stopped].count;
+    if (!may_begin_[due.shard].contains(due.key))
+      complain(stopped, name + " has begun a try after its step was cancelled or had ended");
+  }
+  if (!is_watched_[limited] || work.at_once.places == 0)
+    return;
+  ++findings_[limited].count;
+  std::erase_if(tries_, [this](const auto& each) {
+    const auto until = each.second.lock();
+    return !until || *until <= clock_->now();
+  });
+  tries_.emplace(work.at_once.name, lease_until);
+  if (const auto count = tries_.count(work.at_once.name); count > work.at_once.places)
+    complain(limited,
+             fmt::format("{} is one of {} that run in the limit {}", name, count, work.at_once.name));
+}
+
 // ---- shards-consistent
 
 void actor_watch::after_job(durable::shard_id id, const durable::shard& which) {
@@ -221,9 +248,13 @@ void actor_watch::after_job(durable::shard_id id, const durable::shard& which) {
 }
 
 void actor_watch::after_commit(durable::actor_store& store, durable::shard_id id) {
-  if (!is_watched_[consistent] || id >= durable::shard_count) // The others have the plan and the catalog.
+  if (id >= durable::shard_count) // The others have the plan and the catalog.
     return;
   const std::scoped_lock lock{guard_};
+  if (is_watched_[stopped])
+    may_begin_[id] = uncancelled_tasks_in(store, id);
+  if (!is_watched_[consistent])
+    return;
   ++findings_[consistent].count;
   if (const auto wrong = contradiction_in(store, id); !wrong.empty())
     complain(consistent, fmt::format("in the store of shard {}, {}", id, wrong));

@@ -10,6 +10,7 @@
 
 #include <array>
 #include <mutex>
+#include <set>
 
 namespace troupe::lab {
 
@@ -17,7 +18,7 @@ class venue;
 
 class actor_watch final : public durable::simulation_observer {
 public:
-  enum rule : std::uint8_t { in_time, budgets, sent_once, consistent, rule_count };
+  enum rule : std::uint8_t { in_time, budgets, sent_once, consistent, stopped, limited, rule_count };
   struct rule_text {
     std::string_view name;
     std::string_view says;
@@ -32,6 +33,10 @@ public:
     {"sent-once", "no message between durable actors is sent again while its first copy is on the link",
      " transfers"},
     {"shards-consistent", "the records of each shard agree with each other after each commit", " commits"},
+    {"cancelled-tasks-stop", "no try of a flow's task begins after its step was cancelled or has ended",
+     " tries"},
+    {"limits-kept", "no more tasks run than `at_once` allows, on the workers that have their leases",
+     " tries"},
   }};
   struct finding {
     std::size_t count = 0;
@@ -43,7 +48,7 @@ public:
   actor_watch(calls_spec spec, const scenario& what, const venue& at, duration load_from, random_stream rng);
 
   duration time_of_turn(const durable::shard& in, const durable::turn_job& job) override;
-  duration time_of_task(const durable::letter& work) override;
+  duration time_of_task(const durable::task_due& due, std::shared_ptr<const time_point> lease_until) override;
   void after_job(durable::shard_id id, const durable::shard& which) override;
   /// Nobody else may use the store during this call.
   void after_commit(durable::actor_store& store, durable::shard_id id);
@@ -69,6 +74,7 @@ private:
   void expect(const durable::turn_job& job, duration ends);
   void arrived(const durable::letter& message);
   void judge_delay(const durable::letter& message, duration delay);
+  void judge_try(const durable::task_due& due, const std::shared_ptr<const time_point>& lease_until);
   void judge_memory(const durable::shard& in, const durable::turn_job& job);
 
   const calls_spec spec_;
@@ -80,6 +86,9 @@ private:
   random_stream rng_;
   std::array<finding, rule_count> findings_;
   std::map<letter_name, duration> due_; // When each letter that a turn has ordered should reach its handler.
+  std::map<durable::shard_id, std::set<std::string>>
+    may_begin_; // The stored tasks that nothing has cancelled.
+  std::multimap<std::string, std::weak_ptr<const time_point>> tries_; // By the names of their limits.
 };
 
 } // namespace troupe::lab

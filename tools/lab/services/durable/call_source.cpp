@@ -19,6 +19,8 @@ std::function<void(durable::user&)> step_of(const calls_spec& spec, std::uint64_
     return random_pattern(callable_messages(this_program().kinds), spec.count, seed, rng.split("random"));
   if (spec.pattern == saga_pattern_name)
     return call_sagas;
+  if (spec.pattern == booking_pattern_name)
+    return call_bookings;
   return [spec](durable::user& user) { call_ledgers(user, spec); };
 }
 
@@ -30,6 +32,7 @@ std::vector<std::string_view> pattern_names() {
     names.push_back(random_pattern_name);
   names.push_back(ledger_pattern_name);
   names.push_back(saga_pattern_name);
+  names.push_back(booking_pattern_name);
   return names;
 }
 

@@ -69,10 +69,7 @@ public:
 
   std::string missing(const std::map<node_index, node_status>&) override {
     pursue();
-    const auto shards = std::ranges::find(options_.what->workloads, calls_spec::kind, &workload_spec::kind)
-                          ->as<calls_spec>()
-                          ->shards;
-    if (auto waiting = has_flows_ ? let_flows_end(shards) : ""; !waiting.empty())
+    if (auto waiting = has_flows_ ? let_flows_end() : ""; !waiting.empty())
       return waiting;
     if (!open_.empty()) {
       const auto& message = database_->calls[open_.begin()->first].message;
@@ -89,7 +86,7 @@ public:
     if (true_time_ms < *timers_due_by_ms_ &&
         std::ranges::count(options_.what->faults, fault_kind::jump, &fault_spec::kind) > 0)
       return "the time of timers_within is not over";
-    return database_->take_history(shards, *timers_due_by_ms_);
+    return database_->take_history(shards(), *timers_due_by_ms_);
   }
 
   void add_operations(std::vector<operation_record>& to) const override {
@@ -100,8 +97,8 @@ public:
 private:
   /// Once nothing but time can wake the open flows, sets the wall clocks forward to the next timer. Returns
   /// what the run still waits for. The calls of the flows that stay open are given up.
-  std::string let_flows_end(std::size_t shards) {
-    const auto stored = database_->read(shards);
+  std::string let_flows_end() {
+    const auto stored = database_->read(shards());
     if (!stored || stored->open_flows.empty())
       return stored ? "" : stored.error().text;
     const auto waits_for_flow = [&](const auto& open) {
@@ -109,11 +106,14 @@ private:
     };
     if (!std::ranges::all_of(open_, waits_for_flow) || !to_follow_.empty())
       return ""; // The caller reports those calls.
+    // A timer that keeps firing may end a wait, too. But it must not use up the skips that the flows need.
+    const bool follows_all = ++time_skips_ <= time_skips_max;
     auto next_ms = UINT64_MAX;
     for (const auto& timer : stored->timers)
-      if (durable::woken_by(timer).step != durable::retry_flow)
+      if (durable::woken_by(timer).step != durable::retry_flow &&
+          (follows_all || timer.table == durable::flow_table))
         next_ms = std::min(next_ms, timer.time_ms);
-    if (next_ms == UINT64_MAX || ++time_skips_ > time_skips_max) {
+    if (next_ms == UINT64_MAX || time_skips_ > 2 * time_skips_max) {
       while (!open_.empty())
         close_call(open_.begin()->first);
       return "";
@@ -127,9 +127,30 @@ private:
   void plan_step(duration from) {
     options_.plan->at(drawn_after(from, options_.rng, spec_.every), [this](duration when) {
       begin_calls(source_.step(options_.rng));
+      if (spec_.cancels != 0 && options_.rng.below(1'000'000) < spec_.cancels)
+        options_.plan->at(drawn_after(when, options_.rng, spec_.every),
+                          [this](duration) { cancel_some_flow(); });
       if (++steps_ < spec_.count)
         plan_step(when);
     });
+  }
+
+  /// Whether the cancellation arrives does not matter, as all checks must hold either way.
+  void cancel_some_flow() {
+    const auto open = database_->open_flows(shards());
+    const auto node = somebody({});
+    if (auto* const tree = node && !open.empty() ? options_.nodes->life(*node)->tree() : nullptr) {
+      const auto& flow = open[options_.rng.below(open.size())];
+      durable::actors{tree_host{*tree}}.call(
+        {durable::flow_letter(flow.start.to, {flow.id, durable::cancel_flow})}, call_timeout,
+        [](const durable::call_outcome&) {});
+    }
+  }
+
+  std::size_t shards() const {
+    return std::ranges::find(options_.what->workloads, calls_spec::kind, &workload_spec::kind)
+      ->as<calls_spec>()
+      ->shards;
   }
 
   void begin_calls(std::vector<durable::call_record> calls) {
@@ -221,7 +242,7 @@ private:
         simulated->fold(number);
     auto& call = database_->calls[index];
     if (!outcome && outcome.error().code == durable::call_errc::running)
-      flow_of_call_[index] = durable::flow_id_in(outcome.error().flow());
+      flow_of_call_[index] = outcome.error().flow_id;
     if (!open_.contains(index) || (call.is_repeated && !is_final(outcome)))
       return;
     operations_[index].on = node;
@@ -239,7 +260,7 @@ private:
   std::vector<std::size_t> to_follow_;                 // calls that have ended, and have a continuation
   std::exception_ptr thrown_;                          // by a continuation
   std::optional<std::uint64_t> timers_due_by_ms_;
-  bool has_flows_ = spec_.pattern == saga_pattern_name ||
+  bool has_flows_ = spec_.pattern == saga_pattern_name || spec_.pattern == booking_pattern_name ||
                     std::ranges::any_of(this_program().kinds, &durable::kind::has_flows);
   std::map<std::size_t, std::uint64_t> flow_of_call_;
   std::size_t time_skips_ = 0;
@@ -257,6 +278,7 @@ void describe_calls(form& on, workload_spec& value, const scenario& in, node_ind
   on.number("state_bytes", keys.state_bytes, {0, padding_max});
   on.number("map_keys", keys.map_keys, {0, 10'000});
   on.number("shards", keys.shards, {1, durable::shard_count});
+  on.fraction("cancels", keys.cancels);
   on.fraction("lost_answers", keys.lost_answers);
   on.span("store_delay", keys.store_delay, {0s, 500ms}, presence::optional);
   on.number("guilty", keys.guilty, {0, 1'000'000});
@@ -292,6 +314,7 @@ std::vector<durable::kind> lab_kinds(std::uint32_t upgrades) {
   auto kinds = this_program().kinds;
   kinds.push_back(ledger_kind());
   kinds.push_back(saga_kind());
+  kinds.push_back(booking_kind());
   for (auto& each : kinds) {
     each.version += upgrades;
     for (auto& runner : each.tasks)

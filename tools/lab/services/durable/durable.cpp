@@ -72,13 +72,12 @@ std::string stuck_flow(const durable::history& history) {
   return {};
 }
 
-/// While a timer is set, the laboratory cannot tell whether it would end a wait. A stuck flow always has a
-/// timer.
-std::string hopeless_flow(const durable::history& history) {
-  if (history.open_flows.empty() || !history.timers.empty())
-    return stuck_flow(history);
-  return fmt::format("{} waits for `{}`, but nothing is left that could end that wait",
-                     history.open_flows.front().text(), history.open_flows.front().waits_for);
+std::string open_flow(const durable::history& history) {
+  if (auto stuck = stuck_flow(history); history.open_flows.empty() || !stuck.empty())
+    return stuck;
+  return fmt::format("{} still waits for `{}`{} (if it may do so for ever, check `no-stuck-flows` instead)",
+                     history.open_flows.front().text(), history.open_flows.front().waits_for,
+                     history.timers.empty() ? ", but nothing is left that could end that wait" : "");
 }
 
 std::string first_dead_letter(const durable::history& history) {
@@ -106,9 +105,10 @@ const std::vector<history_rule>& history_rules() {
   static const durable::check ordered{"linearizable", not_linearizable};
   static const durable::check fired{"ledger-timers-fired", stalled_timer};
   static const durable::check modelled{"ledger-entries-right", wrong_collection};
-  static const durable::check ending{"flows-end", hopeless_flow};
+  static const durable::check ending{"flows-end", open_flow};
   static const durable::check unstuck{"no-stuck-flows", stuck_flow};
   static const durable::check sagas{"ledger-flows-right", wrong_saga};
+  static const durable::check bookings{"ledger-bookings-right", wrong_booking};
   static const auto all = [] {
     const auto& own = this_program();
     std::vector<history_rule> rules{
@@ -120,10 +120,12 @@ const std::vector<history_rule>& history_rules() {
       {&fired, "no timer of the pattern `ledger` is left at the end", false},
       {&modelled,
        "the maps and logs of the pattern `ledger`, and what their readers get, always equal a model", false},
-      {&ending, "no flow is stuck, differs in a replay, or waits for something that cannot come",
+      {&ending, "each flow ends, and none is stuck or differs in a replay",
        std::ranges::any_of(own.kinds, &durable::kind::has_flows)},
       {&unstuck, "like `flows-end`, but flows may wait for ever", false},
       {&sagas, "each flow of the pattern `ledger-flows` ends once, and each of its steps takes effect once",
+       false},
+      {&bookings, "each flow of the pattern `ledger-bookings` compensates once, however it is cancelled",
        false}};
     for (const auto& rule : own.checks)
       rules.push_back({&rule, "a check of this program", true});
@@ -135,8 +137,8 @@ const std::vector<history_rule>& history_rules() {
 void add_durable(service_tables& to) {
   to.workloads.push_back(calls_kind());
   to.actors.insert(to.actors.end(), {"shard", "leases", "durable-store", "router"});
-  for (const auto rule :
-       {actor_watch::in_time, actor_watch::budgets, actor_watch::sent_once, actor_watch::consistent})
+  for (const auto rule : {actor_watch::in_time, actor_watch::budgets, actor_watch::sent_once,
+                          actor_watch::consistent, actor_watch::stopped, actor_watch::limited})
     to.checks.push_back({actor_watch::rules[rule].name, actor_watch::rules[rule].says,
                          [rule] { return std::make_unique<watched_check>(rule); }, false});
   for (const auto& rule : history_rules()) {

@@ -24,6 +24,7 @@ struct calls_spec {
   std::uint32_t message_bytes = 0;                   ///< padding in each message between ledgers
   std::uint32_t state_bytes = 0; ///< padding in the state of each ledger, and so in its answers
   std::uint32_t map_keys = 0;    ///< the ledgers also use collections, and each map has so many possible keys
+  std::uint32_t cancels = 0;     ///< millionths of the steps, after which a random open flow is cancelled
   // The first workload of this kind decides these for all.
   std::uint32_t shards = 4;
   std::uint32_t lost_answers = 0; ///< millionths
@@ -83,5 +84,11 @@ constexpr std::string_view saga_pattern_name = "ledger-flows";
 durable::kind saga_kind();
 void call_sagas(durable::user& user);
 std::string wrong_saga(const durable::history& history);
+
+// Its flows that are cancelled, and that cancel their steps (booking.cpp).
+constexpr std::string_view booking_pattern_name = "ledger-bookings";
+durable::kind booking_kind();
+void call_bookings(durable::user& user);
+std::string wrong_booking(const durable::history& history);
 
 } // namespace troupe::lab

@@ -120,6 +120,25 @@ std::string contradiction_in(durable::actor_store& store, durable::shard_id shar
   return contradiction_in_indexes(indexed);
 }
 
+std::set<std::string> uncancelled_tasks_in(durable::actor_store& store, durable::shard_id shard) {
+  using namespace durable;
+  const auto letters = [&](char prefix) {
+    std::map<std::string, letter> all;
+    for (const auto page = store.scan(shard, range_of({prefix}, SIZE_MAX));
+         const auto& [key, value] : page.value().records)
+      all.emplace(key, decode<letter>(value).value());
+    return all;
+  };
+  const auto cancellations = letters(cancellation_prefix);
+  std::set<std::string> keys;
+  for (const auto& task : letters(task_prefix))
+    if (!task.second.is_cancelled && std::ranges::none_of(cancellations, [&](const auto& each) {
+          return each.second.waiter.flow != 0 && each.second.waiter == task.second.waiter;
+        }))
+      keys.insert(task.first);
+  return keys;
+}
+
 std::string contradiction_in_indexes(const decltype(durable::record_page::records)& records) {
   using namespace durable;
   static const auto all_kinds = lab_kinds(0);

@@ -27,4 +27,7 @@ bool merge_flow_lists(decltype(durable::record_page::records)& records);
 /// counts.
 std::string contradiction_in_flows(const decltype(durable::record_page::records)& records);
 
+/// Returns the keys of the shard's tasks, without those whose steps a flow has cancelled.
+std::set<std::string> uncancelled_tasks_in(durable::actor_store& store, durable::shard_id shard);
+
 } // namespace troupe::lab

@@ -43,18 +43,6 @@ TEST_CASE("collections: a turn beyond a limit fails, and names the limit", "[uni
         current[notes].get("k");
     },
     "65 reads");
-  fails(
-    [](turn& current) {
-      current.send_to_all<keeper>(notes, NoteT{});
-      current.forget();
-    },
-    "nobody would get");
-  fails(
-    [](turn& current) {
-      current.send_to_all<keeper>(notes, NoteT{});
-      current[notes].clear();
-    },
-    "nobody would get");
   CHECK(one.entries(notes).empty());
   for (int i = 0; i < 17; ++i)
     one.call(doing(filling(i, i + 1, 1'000'000)));
@@ -211,6 +199,82 @@ TEST_CASE_METHOD(cold_shard, "collections: send_to_all reaches each key once and
   turn_entries full{of, reader};
   full.send_to_all({});
   CHECK_THROWS_WITH(full.send_to_all({}), Contains("the limit is 10000"));
+}
+
+TEST_CASE_METHOD(cold_shard, "collections: send_to_all reaches the keys of its turn, whatever follows",
+                 "[unit][durable]") {
+  random_stream rng{static_cast<std::uint64_t>(GENERATE(range(1, 7)))};
+  REQUIRE(run(filling(100, 1'100)));
+  std::set<std::string> keys;
+  for (int key = 0; key < 1'100; ++key)
+    keys.insert(std::to_string(key));
+  std::map<std::string, std::string> wanted, got;
+  std::set<std::string> delivered;
+  const auto deliver = [&] {
+    for (const auto& [key, value] : disk.scan(range_of({outbox_prefix}, SIZE_MAX)).records)
+      if (const auto sent = decode<letter>(value); delivered.insert(key).second)
+        got[sent->to.key] += codec<NoteT>::unpack(sent->body).text;
+    for (const auto receiver : std::array<shard_id, shards>{0, 1, 2, 3})
+      one.feed(receipt{receiver, 0, one.machine.data().head()->serial});
+    one.pass(100ms);
+    one.settle();
+  };
+  // These fill the outbox, so that the later fan-outs have to wait.
+  for (char text = 'a'; text < 'h'; ++text) {
+    REQUIRE(run([=](turn& current) { current.send_to_all<keeper>(notes, NoteT{{text}, 0}); }));
+    for (const auto& key : keys)
+      wanted[key] += text;
+  }
+  for (char text = 'A'; text < 'Z';) {
+    std::vector<script> steps;
+    for (int i = 0; i < 5; ++i) {
+      const auto key = std::to_string(rng.below(2) == 0 ? 990 + rng.below(10) : rng.below(1'200));
+      if (const auto action = rng.below(100); action < 2) {
+        keys.clear();
+        steps.emplace_back([=](turn& current) { action == 0 ? current.forget() : current[notes].clear(); });
+      } else if (action < 15) {
+        for (const auto& each : keys)
+          wanted[each] += text;
+        steps.emplace_back([=](turn& current) { current.send_to_all<keeper>(notes, NoteT{{text}, 0}); });
+        ++text;
+      } else if (action < 60) {
+        keys.insert(key);
+        steps.emplace_back([=](turn& current) { current[notes].put(key, {}); });
+      } else {
+        keys.erase(key);
+        steps.emplace_back([=](turn& current) { current[notes].erase(key); });
+      }
+    }
+    REQUIRE(run([steps](turn& current) {
+      for (const auto& each : steps)
+        each(current);
+    }));
+    if (rng.below(10) == 0)
+      one.grant();
+    if (rng.below(20) == 0)
+      deliver();
+  }
+  while (!disk.letters(outbox_prefix).empty() ||
+         std::ranges::count(disk.letters(agenda_prefix), next_page_table, &letter::table) > 0)
+    deliver();
+  for (const auto& [key, texts] : wanted)
+    REQUIRE(key + got[key] == key + texts);
+  CHECK(got.size() == wanted.size());
+  CHECK(stored() == keys.size());
+}
+
+TEST_CASE_METHOD(cold_shard, "collections: what a turn writes after forget() is stored", "[unit][durable]") {
+  REQUIRE(run([](turn& current) {
+    current[diary].append({"old"});
+    current.forget();
+    if (current[notes].get("3"))
+      throw refused{"an entry has outlasted forget()"};
+    filling(7, 8)(current);
+    current[diary].append({"new"});
+  }));
+  one.grant();
+  CHECK((stored() == 2 && disk.records.contains(actor_key({"adder", "a"}))));
+  CHECK(number_of(run(reading(7))) == 1);
 }
 
 struct later_keeper : keeper {

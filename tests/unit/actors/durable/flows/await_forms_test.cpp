@@ -119,4 +119,15 @@ TEST_CASE("flows: the temporary objects around a co_await are freed once", "[uni
   CHECK(seconds_taken_by(with_temporaries) == 7);
 }
 
+#if defined(__clang__) || __GNUC__ >= 13
+waits<> with_values(flow<runner>& own) {
+  const auto first = co_await doubled(own, {.text = "x"});
+  co_await own.sleep(length_of(co_await doubled(own, first)));
+}
+
+TEST_CASE("flows: with newer compilers, co_await has a value and needs no name", "[unit][durable]") {
+  CHECK(seconds_taken_by(with_values) == 7);
+}
+#endif
+
 } // namespace await_forms_test

@@ -1,41 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The rules of flows, with the test kit and in one shard. The scenario durable-flows runs flows under faults.
-#include "actors/durable/api/test_bed.hpp"
-#include "actors/durable/flows/flow_list.hpp"
 #include "actors/durable/layout.hpp"
-#include "tests/unit/actors/durable/shard/running_shard.hpp"
+#include "tests/unit/actors/durable/flows/flow_fixture.hpp"
 
 namespace flows_test {
 
-using namespace shard_fixture;
-using Catch::Contains;
-
-struct waiter;
-using own_flow = flow<waiter>;
-waits<NoteT> (*script)(JobT, own_flow&) = nullptr;
-bool is_broken = false;
-
-/// A Job begins the script, and a Note adds to the state.
-struct waiter : adder {
-  using takes = messages<NoteT, JobT>;
-  using adder::on;
-  static waits<NoteT> on(JobT job, own_flow& flow) { return script(std::move(job), flow); }
-};
-
-step<> reaches(own_flow& flow, std::int64_t sum) {
-  return flow.until(
-    "sum", [](const waiter& self, std::int64_t least) { return self.state.number >= least; }, sum);
-}
-
-NoteT add_to_state(own_flow& flow, std::int64_t number) {
-  return flow.with(
-    "add", [](waiter& self, turn&, std::int64_t more) { return NoteT{"", self.state.number += more}; },
-    number);
-}
-
-waits<> nap(own_flow& flow) {
-  co_await flow.sleep(24h);
-}
+using namespace flow_fixture;
 
 waits<NoteT> signalled(JobT, own_flow& flow) {
   const auto signal = reaches(flow, 1);
@@ -48,15 +18,6 @@ waits<NoteT> signalled(JobT, own_flow& flow) {
 }
 
 // ---- with the test kit
-
-struct flow_kit {
-  auto begin(decltype(script) code, std::string text = {}) {
-    script = code;
-    is_broken = false;
-    return one.begin(JobT{std::move(text)});
-  }
-  troupe::test::actor<waiter> one;
-};
 
 waits<NoteT> compensating(JobT job, own_flow& flow) {
   [[maybe_unused]] const auto bystander = nap(flow);
@@ -71,6 +32,7 @@ waits<NoteT> compensating(JobT job, own_flow& flow) {
   } catch (const cancelled&) {
     add_to_state(flow, held.get().number);
   }
+  const auto cleanup = flow.cleanup();
   co_await flow.sleep(1s);
   throw refused{"undone"};
 }
@@ -184,73 +146,6 @@ TEST_CASE_METHOD(flow_kit, "flows: a with() that fails in a destructor does not 
 
 // ---- in a shard
 
-struct flow_shard {
-  flow_shard() {
-    is_broken = false;
-    start(1);
-  }
-  void start(std::uint64_t build, std::uint32_t version = 1) {
-    std::vector<kind> program{kind_of<waiter>()};
-    program[0].handlers.push_back(handler_of<adder, PeekT>());
-    program[0].build = build;
-    program[0].version = version;
-    one.emplace(disk, 1, 0s, program, one ? one->wall_ms : 1'000'000);
-  }
-  void send(call_request request) {
-    auto call = attempt_of(++calls, {});
-    call.lowest_open = calls;
-    call.request = std::make_shared<const call_request>(std::move(request));
-    one->call(call);
-    one->run_turns(true);
-  }
-  call_outcome call(call_request request) {
-    send(std::move(request));
-    one->settle();
-    return one->answer();
-  }
-  void begin(decltype(script) code, std::string text = {}, std::string key = {}) {
-    script = code;
-    id = flow_id_in(call({letter_with(JobT{std::move(text)}), std::move(key)}).error().flow());
-  }
-  call_outcome signal() { return call({letter_with(NoteT{"", 1})}); }
-  call_outcome command(flow_command which) { return call({flow_letter(self, {id, which})}); }
-  call_request asking(call_request::action what) const {
-    return {{.to = self, .tag = flow_id_text(id)}, {}, what};
-  }
-  call_outcome result() {
-    return call(asking(call_request::action::read_flow)).and_then([](const auto& value) {
-      return decode<flow_record>(value).value().outcome.value();
-    });
-  }
-  std::string trouble() { return decode<flow_record>(disk.records.at(flow_key(self, id))).value().trouble; }
-  void receive(letter message) {
-    one->feed(transfer{1, 0, {{++serial, std::make_shared<const letter>(std::move(message))}}});
-  }
-  void answer(std::uint64_t step) {
-    auto message = letter_with(NoteT{"", static_cast<std::int64_t>(step)});
-    message.is_answer = true;
-    message.waiter = {id, step};
-    receive(message);
-  }
-  void pass(std::chrono::milliseconds time) {
-    one->pass(time);
-    one->settle();
-  }
-  bool is_clean() {
-    const auto status = one->machine.snapshot();
-    return disk.scan(range_of({flow_prefix}, SIZE_MAX)).records.empty() &&
-           !disk.records.contains(flow_list_key(actor_key(self))) && status.flows + status.stuck_flows == 0 &&
-           std::ranges::count(disk.letters(agenda_prefix), letter_role::timer, &letter::role) == 0;
-  }
-
-  const actor_name self{"adder", "a"};
-  stored_shard disk;
-  std::optional<running_shard> one;
-  std::uint64_t calls = 0;
-  std::uint64_t serial = 0;
-  std::uint64_t id = 0;
-};
-
 TEST_CASE_METHOD(flow_shard, "flows: a signal, the flow's next turn and its answer share a commit",
                  "[unit][durable]") {
   begin(signalled);
@@ -265,7 +160,7 @@ TEST_CASE_METHOD(flow_shard, "flows: a signal, the flow's next turn and its answ
   CHECK(is_clean());
 }
 
-TEST_CASE_METHOD(flow_shard, "flows: an idempotency key and a result last until a day after the end",
+TEST_CASE_METHOD(flow_shard, "flows: after the end, an idempotency key lasts a day, and a result a week",
                  "[unit][durable]") {
   begin(signalled, "", "key");
   pass(239h);
@@ -277,8 +172,14 @@ TEST_CASE_METHOD(flow_shard, "flows: an idempotency key and a result last until 
   pass(23h);
   CHECK(number_of(call({letter_with(JobT{}), "key"})) == 10);
   CHECK(error_of(call({letter_with(JobT{"other"}), "key"})) == call_errc::key_reused);
-  CHECK(one->machine.snapshot().keys == 2);
+  CHECK(one->machine.snapshot().keys == 1);
   pass(2h);
+  CHECK(number_of(result()) == 10);
+  pass(144h);
+  for (int sweeps = 0; sweeps < 2; ++sweeps) { // one for the keys, and one for the stories
+    one->feed(lease_renewed{one->epoch, one->now + 3s});
+    settle();
+  }
   CHECK(error_of(result()) == call_errc::not_found);
 }
 
@@ -344,7 +245,7 @@ TEST_CASE_METHOD(flow_shard, "flows: deleting an actor ends its flows, and tells
   REQUIRE(call(asking(call_request::action::forget)));
   CHECK((error_of(result()) == call_errc::refused && is_clean() && !disk.records.contains(actor_key(self))));
   const auto told = disk.letters(outbox_prefix).at(0);
-  CHECK((told.table == refusal_table && told.waiter.flow == 7));
+  CHECK((told.table == uncertain_table && told.waiter.flow == 7));
 }
 
 TEST_CASE_METHOD(flow_shard, "flows: damage is reported, and an operator can end such a flow",
@@ -377,9 +278,77 @@ waits<NoteT> endless(JobT job, own_flow& flow) {
 
 TEST_CASE_METHOD(flow_shard, "flows: a journal has limits", "[unit][durable]") {
   begin(endless);
-  CHECK_THAT(trouble(), Contains("10001 turns"));
+  CHECK_THAT(trouble(), Contains("50001 turns"));
   begin(endless, std::string(500'000, 'x'));
   CHECK_THAT(trouble(), Contains("bytes of journal"));
+}
+
+waits<> lingering(std::string padding, own_flow& flow) {
+  flow.with("pad", [](waiter&, turn&, const std::string& text) { return text; }, padding);
+  co_await flow.sleep(90s);
+}
+
+/// Each round leaves a sub-flow behind.
+waits<NoteT> overlapping(JobT job, own_flow& flow) {
+  if (add_to_state(flow, 1).number > 1 && is_broken)
+    throw std::runtime_error{"broken"};
+  [[maybe_unused]] const auto child = lingering(job.text, flow);
+  const auto next = job.text.empty() ? reaches(flow, 2) : step<>{flow.sleep(60s)};
+  co_await next;
+  if (add_to_state(flow, 0).number >= 80)
+    co_return {};
+  co_return flow.again(job);
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: again() gets a new journal although its rounds overlap",
+                 "[unit][durable]") {
+  begin(overlapping, std::string(500'000, 'x'));
+  for (int round = 0; round < 200; ++round)
+    pass(30s);
+  CHECK((result() && is_clean()));
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a round that is stuck behind a signal is kept", "[unit][durable]") {
+  begin(overlapping);
+  is_broken = true;
+  signal();
+  is_broken = false;
+  start(2);
+  pass(90s);
+  CHECK((result() && is_clean()));
+}
+
+waits<NoteT> backing_off(JobT, own_flow& flow) {
+  for (auto pause = is_broken ? 2s : 1s; pause < 100s; pause *= 2)
+    co_await flow.sleep(pause);
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: longer sleeps are not taken for swapped ones", "[unit][durable]") {
+  begin(backing_off);
+  pass(1s);
+  is_broken = true;
+  start(2);
+  pass(2s);
+  CHECK(trouble().empty());
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: deleting an actor erases their stories", "[unit][durable]") {
+  std::vector<std::uint64_t> ids;
+  while (ids.size() < 3) {
+    begin(backing_off, "personal");
+    ids.push_back(id);
+    if (ids.size() != 2)
+      command(cancel_flow);
+  }
+  REQUIRE(call(asking(call_request::action::forget)));
+  pass(1s);
+  for (const auto each : ids) {
+    id = each;
+    CHECK(error_of(result()) == (id == ids[1] ? call_errc::refused : call_errc::not_found));
+  }
+  CHECK(std::ranges::none_of(
+    disk.records, [](const auto& each) { return each.second.find("personal") != std::string::npos; }));
 }
 
 waits<NoteT> sending_much(JobT, own_flow& flow) {
@@ -401,13 +370,36 @@ TEST_CASE_METHOD(flow_shard, "flows: one signal wakes as many flows as may watch
   CHECK((is_clean() && disk.letters(outbox_prefix).size() == watching_flows_max));
 }
 
-TEST_CASE_METHOD(flow_shard, "flows: an actor has a limit of open flows", "[unit][durable]") {
+TEST_CASE_METHOD(flow_shard, "flows: the limit of open flows refuses calls, but no accepted message",
+                 "[unit][durable]") {
   state_record full;
   for (std::uint64_t number = 1; number < actor_flows_max; ++number)
     full.flows[number] = flow_mode::waiting;
   disk.records[actor_key(self)] = encode(full);
   begin(signalled);
   CHECK((id != 0 && error_of(call({letter_with(JobT{})})) == call_errc::overloaded));
+  auto message = letter_with(JobT{});
+  message.from = {"adder", "b"};
+  receive(message);
+  one->settle();
+  CHECK((one->machine.snapshot().flows == 2 && disk.letters(dead_prefix).empty()));
+}
+
+waits<NoteT> watching_later(JobT job, own_flow& flow) {
+  co_await flow.sleep(1s);
+  const auto rest = signalled(std::move(job), flow);
+  co_await rest;
+  co_return rest.get();
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: accepted flows may exceed the limit of conditions", "[unit][durable]") {
+  script = watching_later;
+  for (std::size_t count = 0; count <= watching_flows_max; ++count)
+    receive(letter_with(JobT{}));
+  one->settle();
+  pass(1s);
+  signal();
+  CHECK((is_clean() && disk.sum() == 1 + 10 * (watching_flows_max + 1)));
 }
 
 TEST_CASE_METHOD(flow_shard, "flows: a retry checks the condition of an undone turn again",

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
+#include "actors/durable/indexes/index_check.hpp"
 #include "actors/durable/indexes/index_search.hpp"
 #include "actors/durable/layout.hpp"
 #include "actors/durable/store/memory_store.hpp"
@@ -108,6 +109,7 @@ TEST_CASE_METHOD(upgraded_shard, "indexes: a fill outlasts a restart, and leaves
   order(call_request::action::resume, "");
   CHECK(first(2) == key_list{"1", "100"});
   CHECK(first(1'000).size() == 98);
+  disk.records["adder"] = encode(next_layout(one->program[0], {}).value());
   start<2>();
   CHECK_THAT(find(1).error().text, Contains("newer program"));
 }
@@ -184,6 +186,29 @@ TEST_CASE("indexes: a change needs a higher version", "[unit][durable]") {
   CHECK_FALSE(next_layout(later, indexed));
   ++later.version;
   CHECK(next_layout(later, next_layout(later, indexed).value()));
+}
+
+TEST_CASE_METHOD(upgraded_shard, "indexes: a new build finds out which of them have changed",
+                 "[unit][durable]") {
+  start<3>();
+  const bool is_paused = GENERATE(false, true);
+  if (is_paused)
+    order(call_request::action::pause, "");
+  memory_store store{std::make_shared<machine_clock>()};
+  REQUIRE(enter_kinds(one->program, store, "test"));
+  const auto epoch = store.claim("test", std::array{lease_of(0)}, 1h)->front().epoch;
+  store.commit(std::array{shard_commit{0, epoch, {disk.records.begin(), disk.records.end()}}});
+  const bool has_changed = GENERATE(false, true);
+  std::vector later{has_changed ? kind_of<sorted_adder<2>>() : kind_of<sorted_adder<3>>()};
+  later[0].version = 3;
+  const auto fit = fit_indexes(later, store, true);
+  CHECK_THAT(fit ? "fits" : fit.error().text, Contains(has_changed ? "version = 4" : "fits"));
+
+  later[0].version = 4;
+  REQUIRE(fit_indexes(later, store, true));
+  one.emplace(disk, 1, 0s, later, 1'000'000, std::set<std::string>{"22"});
+  REQUIRE(one->blocked.size() == (is_paused ? 0 : 1)); // The fill has not ended.
+  CHECK(find(1).has_value() == !has_changed);
 }
 
 TEST_CASE_METHOD(upgraded_shard, "indexes: a crash stops the fill until an operator resumes it",

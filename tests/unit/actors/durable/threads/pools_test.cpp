@@ -223,6 +223,23 @@ TEST_CASE("task pool: a stopped task frees its place, up to a limit, and is neve
   CHECK((seen->count("done") == 1 && seen->count("watchful a: ") == stopped + 1));
 }
 
+TEST_CASE("task pool: a task whose end is awaited frees its thread, and is delivered", "[unit][durable]") {
+  const auto seen = task_events = std::make_shared<events>();
+  task_pool pool{
+    std::make_shared<user_code>(kinds<watchful>, 0), 1, random_stream{1},
+    [seen](shard_id, const task_ran& ran) { seen->add((ran.result ? "done " : "recalled ") + ran.key); }};
+  const auto work = std::make_shared<const letter>(
+    letter{letter_role::task, {"watchful", "a"}, "probe.Job", codec<probe::JobT>::pack({})});
+  pool.run({0, "awaited", work});
+  pool.run({0, "next", work});
+  REQUIRE(seen->reach("blocked", 1));
+  pool.recall({0, "awaited", true, true});
+  REQUIRE(seen->reach("blocked", 2));
+  pool.recall({0, "awaited", true, true});
+  seen->add("released");
+  CHECK((seen->reach("done awaited") && seen->reach("done next") && seen->count("recalled awaited") == 0));
+}
+
 TEST_CASE("task pool: the tasks of a shard that has moved give way to those of other shards",
           "[unit][durable]") {
   const auto seen = task_events = std::make_shared<events>();

@@ -71,9 +71,11 @@ drop = 1.5
       "fair-payments, fair-blame, "
       "overlay-health, chunks-synced, chunks-readable, acknowledged-readable, feeds-followed, damage-small, "
       "no-false-guilt, losses-blamed, cheats-shunned, bounded-answers, "
-      "few-connections, handled-in-time, budgets-kept, sent-once, shards-consistent, "
+      "few-connections, handled-in-time, budgets-kept, sent-once, shards-consistent, cancelled-tasks-stop, "
+      "limits-kept, "
       "calls-answered, no-dead-letters, exactly-once, linearizable, ledger-timers-fired, "
-      "ledger-entries-right, flows-end, no-stuck-flows, ledger-flows-right, safety, all",
+      "ledger-entries-right, flows-end, no-stuck-flows, ledger-flows-right, ledger-bookings-right, safety, "
+      "all",
       "2: name \"a/b\" cannot name a folder of results: use letters, digits, '-', '_' and '.', which is not "
       "the first",
       "3: nodes is 0, but must be from 1 to 10000",

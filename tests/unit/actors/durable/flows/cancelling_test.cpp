@@ -1,0 +1,402 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Who ends a step, and what its flow learns. The scenario durable-cancellations does that under faults.
+#include "tests/unit/actors/durable/flows/flow_fixture.hpp"
+
+namespace cancelling_test {
+
+using namespace flow_fixture;
+
+/// Says what a wait for the step gives.
+waits<std::string> fate_of(step<> work, own_flow&) {
+  try {
+    co_await work;
+    co_return "done";
+  } catch (const uncertain&) {
+    co_return "uncertain";
+  } catch (const refused&) {
+    co_return "refused";
+  }
+}
+
+struct cancelling_kit : flow_kit {
+  std::string open_tasks() const {
+    std::string texts;
+    for (const auto& each : one.tasks<JobT>())
+      texts += each.message.text;
+    return texts;
+  }
+};
+
+// ---- owners
+
+waits<NoteT> leaving(JobT job, own_flow& flow) {
+  const auto awaited = flow.start(JobT{"a"});
+  [[maybe_unused]] const auto named = flow.start(JobT{"n"});
+  const auto limit = flow.sleep(1s);
+  co_await any(awaited, limit);
+  flow.start(JobT{"r"});
+  if (job.text == "throw")
+    throw refused{"no"};
+  if (job.text == "again")
+    co_return flow.again(JobT{});
+  co_return {};
+}
+
+TEST_CASE_METHOD(cancelling_kit, "cancelling: an owner's end stops what it has awaited or unwound",
+                 "[unit][durable]") {
+  const auto [end, left] =
+    GENERATE(table<std::string, std::string>({{"return", "nr"}, {"throw", "r"}, {"again", "nran"}}));
+  begin(leaving, end);
+  one.pass(1s);
+  CHECK(open_tasks() == left);
+}
+
+waits<> tidy_child(own_flow& flow) {
+  try {
+    co_await flow.sleep(24h);
+  } catch (const cancelled&) {
+    add_to_state(flow, 1);
+  }
+  const auto cleanup = flow.cleanup();
+  co_await flow.sleep(5s);
+  add_to_state(flow, 10);
+}
+
+waits<NoteT> impatient_parent(JobT, own_flow& flow) {
+  const auto child = tidy_child(flow);
+  const auto limit = flow.sleep(1s);
+  co_await any(child, limit);
+  co_return {"answered"};
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: the cleanup of a sub-flow outlasts the answer and a restart",
+                 "[unit][durable]") {
+  begin(impatient_parent);
+  pass(1s);
+  CHECK((result() && disk.sum() == 1));
+  start(2);
+  pass(5s);
+  CHECK((result() && disk.sum() == 11 && is_clean()));
+}
+
+waits<NoteT> outlasting(JobT job, own_flow& flow) {
+  const auto parent = impatient_parent(std::move(job), flow);
+  const auto limit = flow.sleep(1h);
+  co_await all(parent, limit);
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: the loser in a turn of 0.4.0 goes on until its flow ends",
+                 "[unit][durable]") {
+  begin(outlasting);
+  auto first = decode<journal_turn>(disk.records.at(flow_key(self, id, 1))).value();
+  first.owns_steps = false;
+  disk.records[flow_key(self, id, 1)] = encode(first);
+  disk.records[flow_key(self, id, 2)] = encode(journal_turn{.woken_by = 2, .version = 1});
+  auto record = decode<flow_record>(disk.records.at(flow_key(self, id))).value();
+  record.next_turn = record.end_turn = 3;
+  disk.records[flow_key(self, id)] = encode(record);
+  start(2);
+  pass(1min);
+  CHECK((trouble().empty() && disk.sum() == 0));
+  pass(1h);
+  pass(5s);
+  CHECK((result() && disk.sum() == 11 && is_clean()));
+}
+
+waits<NoteT> racing(JobT, own_flow& flow) {
+  for (int round = 0; round < 3; ++round) {
+    const auto limit = flow.sleep(1s);
+    const auto signal = reaches(flow, 100);
+    limit.cancel();
+    signal.cancel();
+    signal.cancel();
+    if (!limit.is_refused() || !signal.is_refused())
+      throw refused{"a cancelled pause is still open"};
+  }
+  co_await flow.sleep(1h);
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: a cancelled pause costs no later turn", "[unit][durable]") {
+  begin(racing);
+  pass(2s);
+  call({letter_with(NoteT{"", 100})});
+  CHECK((trouble().empty() && !disk.records.contains(flow_key(self, id, 2))));
+}
+
+// ---- whole flows
+
+waits<NoteT> charging(JobT job, own_flow& flow) {
+  const auto fate = fate_of(flow.start(job, {.may_cancel = job.text == "may"}), flow);
+  co_await fate;
+  co_return {fate.get()};
+}
+
+TEST_CASE_METHOD(cancelling_kit, "cancelling: a flow's task only stops with may_cancel", "[unit][durable]") {
+  const auto spared = begin(charging, "must"), stopped = begin(charging, "may");
+  spared.cancel();
+  stopped.cancel();
+  CHECK(open_tasks() == "must");
+  one.run_tasks();
+  CHECK((spared.get().text == "done" && stopped.get().text == "refused"));
+}
+
+waits<NoteT> asking_a_flow(JobT job, own_flow& flow) {
+  const auto plain = flow.ask<adder>("plain", PeekT{});
+  const auto other = flow.ask<waiter>("flow", job);
+  co_await all(plain, other);
+  co_return {};
+}
+
+TEST_CASE_METHOD(cancelling_kit, "cancelling: it reaches asked flows, and spares plain asks",
+                 "[unit][durable]") {
+  const auto flow = begin(asking_a_flow);
+  flow.cancel();
+  CHECK((one.cancelled_asks() == std::vector{actor_name{"adder", "flow"}} && !flow.is_done()));
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: the cancellation of an ask finds its flow", "[unit][durable]") {
+  script = impatient_parent;
+  auto question = letter_with(JobT{});
+  question.role = letter_role::question;
+  question.from = {"adder", key_in(1)};
+  for (const auto step : {1U, 2U}) {
+    question.waiter = {7, step};
+    receive(question);
+  }
+  one->settle();
+  start(1);
+  receive(cancellation_of_ask(question.from, question.waiter, self));
+  one->settle();
+  const auto answers = disk.letters(outbox_prefix);
+  CHECK(
+    (answers.size() == 1 && answers.at(0).waiter == question.waiter && answers.at(0).table == refusal_table));
+}
+
+waits<NoteT> swallowing(JobT job, own_flow& flow) {
+  try {
+    co_await flow.sleep(1h);
+  } catch (const refused&) {
+    add_to_state(flow, 1);
+  }
+  if (job.text == "sleep")
+    co_await flow.sleep(1h);
+  co_return flow.again(job);
+}
+
+TEST_CASE_METHOD(cancelling_kit, "cancelling: no catch block swallows it", "[unit][durable]") {
+  const auto looping = begin(swallowing);
+  looping.cancel();
+  CHECK_THROWS_WITH(looping.get(), "the flow was cancelled");
+  CHECK_THROWS_WITH(begin(swallowing, "sleep").cancel(), Contains("stuck") && Contains("flow.cleanup()"));
+}
+
+waits<NoteT> replacing(JobT, own_flow& flow) {
+  flow.with("replace", [](waiter&, turn& current) { current.cancel_flows<JobT>(); });
+  co_await flow.sleep(1h);
+  co_return {"last"};
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: cancel_flows() ends all other flows of its message",
+                 "[unit][durable]") {
+  script = swallowing;
+  for (int count = 0; count < 40; ++count)
+    receive(letter_with(JobT{}));
+  one->settle();
+  start(1);
+  script = [](JobT job, own_flow& flow) {
+    return job.text.empty() ? swallowing(job, flow) : replacing(job, flow);
+  };
+  begin(script, "replace");
+  pass(1ms);
+  CHECK((disk.sum() == 40 && one->machine.snapshot().flows == 1 && disk.letters(dead_prefix).empty()));
+  pass(1h);
+  CHECK((result() && is_clean()));
+}
+
+// ---- tasks
+
+/// Gives its task a second. The text says whether it then waits to hear what has become of that task.
+waits<NoteT> giving_up(JobT job, own_flow& flow) {
+  const auto work = flow.start(job);
+  const auto limit = flow.sleep(1s);
+  co_await any(work, limit);
+  work.cancel();
+  if (job.text == "leave")
+    co_return {};
+  const auto fate = fate_of(work, flow);
+  co_await fate;
+  co_return {fate.get()};
+}
+
+struct task_shard : flow_shard {
+  task_shard() { self.key = key_in(0); }
+  void end_try(const std::string& key, call_outcome outcome) {
+    one->feed(task_ran{key, std::move(outcome)});
+    settle();
+  }
+  std::string fate() { return codec<NoteT>::unpack(result().value()).text; }
+
+  const call_outcome succeeded = codec<NoteT>::pack({});
+  const call_outcome thrown = unexpected(call_error{call_errc::failed, "broken"});
+};
+
+TEST_CASE_METHOD(task_shard, "cancelling: a wait tells what has become of the task", "[unit][durable]") {
+  begin(giving_up);
+  const auto key = one->only<task_due>().key;
+  const bool has_moved = GENERATE(false, true);
+  if (has_moved)
+    start(1);
+  pass(1s);
+  CHECK((one->take<task_recalled>().back().stops && error_of(result()) == call_errc::running));
+  one->out.clear();
+  SECTION("it has returned") {
+    end_try(key, succeeded);
+    CHECK(fate() == "done");
+  }
+  SECTION("it has thrown") {
+    end_try(key, thrown);
+    CHECK(fate() == "uncertain");
+  }
+  SECTION("it has not begun in this process") {
+    end_try(key, task_ran::recalled(key).result);
+    CHECK(fate() == (has_moved ? "uncertain" : "refused"));
+  }
+  pass(1h);
+  CHECK((one->take<task_due>().empty() && disk.letters(dead_prefix).empty() && is_clean()));
+}
+
+TEST_CASE_METHOD(task_shard, "cancelling: a task between two tries gets no further one", "[unit][durable]") {
+  begin(giving_up);
+  end_try(one->only<task_due>().key,
+          unexpected(call_error{.code = call_errc::failed, .text = "busy", .retry_ms = 5'000}));
+  pass(1s);
+  CHECK(fate() == "uncertain");
+  pass(1h);
+  CHECK(one->take<task_due>().empty());
+}
+
+TEST_CASE_METHOD(task_shard, "cancelling: a result that no code waits for is a dead letter",
+                 "[unit][durable]") {
+  begin(giving_up, "leave");
+  const auto key = one->only<task_due>().key;
+  pass(1s);
+  CHECK(result());
+  const bool has_happened = GENERATE(false, true);
+  end_try(key, has_happened ? succeeded : thrown);
+  CHECK((disk.letters(dead_prefix).size() == (has_happened ? 1 : 0) && is_clean()));
+}
+
+waits<> paying(JobT job, own_flow& flow) {
+  const auto charge = flow.start(job);
+  co_await charge;
+}
+
+waits<NoteT> delegating(JobT job, own_flow& flow) {
+  const auto child = paying(job, flow);
+  const auto limit = flow.sleep(1s);
+  if (job.text == "awaited")
+    co_await any(child, limit);
+  co_return {};
+}
+
+TEST_CASE_METHOD(task_shard, "cancelling: the end of a sub-flow that nobody expects is a dead letter",
+                 "[unit][durable]") {
+  const bool is_awaited = GENERATE(false, true), has_happened = GENERATE(false, true);
+  script = delegating;
+  call({letter_with(JobT{is_awaited ? "awaited" : ""}, self)});
+  pass(1s);
+  end_try(one->only<task_due>().key,
+          has_happened ? succeeded : unexpected(call_error{call_errc::refused, "no"}));
+  CHECK((disk.letters(dead_prefix).size() == (is_awaited == has_happened ? 1 : 0) && is_clean()));
+}
+
+TEST_CASE_METHOD(task_shard, "cancelling: no try begins after the actor was deleted", "[unit][durable]") {
+  begin(charging);
+  end_try(one->only<task_due>().key, thrown);
+  call(asking(call_request::action::pause));
+  pass(1min);
+  call(asking(call_request::action::forget));
+  call(asking(call_request::action::resume));
+  pass(1min);
+  CHECK((one->take<task_due>().empty() && disk.letters(task_prefix).empty() && is_clean()));
+}
+
+TEST_CASE_METHOD(task_shard, "cancelling: an order that was not stored stops no try", "[unit][durable]") {
+  begin(charging, "may");
+  send({flow_letter(self, {id, cancel_flow})});
+  one->end_job(commit_outcome::no_space);
+  one->settle();
+  CHECK(std::ranges::count(one->take<task_recalled>(), true, &task_recalled::stops) == 0);
+}
+
+task_options options;
+
+waits<NoteT> limited(JobT job, own_flow& flow) {
+  const auto fate = fate_of(flow.start(job, options), flow);
+  co_await fate;
+  co_return {fate.get()};
+}
+
+TEST_CASE_METHOD(task_shard, "tasks: the last try and the time limit leave the task uncertain",
+                 "[unit][durable]") {
+  options = GENERATE(task_options{.tries = 2}, task_options{.within = 1s});
+  begin(limited);
+  for (int tries = 0; tries < 2; ++tries) {
+    end_try(one->only<task_due>().key, thrown);
+    pass(tries == 0 ? 600ms : 1s);
+  }
+  one->take<task_due>();
+  CHECK((fate() == "uncertain" && disk.letters(task_prefix).empty()));
+}
+
+struct limit_shard : task_shard {
+  limit_shard() {
+    options = {.at_once = {"0", 2}, .may_cancel = true};
+    while (shard_of(to_limit({}, {}, options.at_once, 0).to, shards) != 0)
+      options.at_once.name += '0';
+    for (int number = 0; number < 40; ++number) {
+      begin(limited, std::to_string(number));
+      ids.push_back(id);
+    }
+  }
+  std::vector<task_due> begun() {
+    settle();
+    return one->take<task_due>();
+  }
+  static int number_in(const task_due& due) { return std::stoi(codec<JobT>::unpack(due.work->body).text); }
+
+  std::vector<std::uint64_t> ids;
+};
+
+TEST_CASE_METHOD(limit_shard, "tasks: a limit serves its queue in order, also after a restart",
+                 "[unit][durable]") {
+  auto running = begun();
+  for (int next = 0; next < 40; ++next) {
+    if (next == 7) {
+      start(1);
+      running = begun();
+    }
+    REQUIRE(std::ssize(running) == std::min(2, 40 - next));
+    REQUIRE(number_in(running.front()) == next);
+    end_try(running.front().key, succeeded);
+    running.erase(running.begin());
+    std::ranges::move(begun(), std::back_inserter(running));
+  }
+  pass(1s);
+  CHECK((is_clean() && disk.scan(range_of({limit_prefix}, SIZE_MAX)).records.empty()));
+}
+
+TEST_CASE_METHOD(limit_shard, "tasks: neither a cancelled nor a failing task holds a place",
+                 "[unit][durable]") {
+  const auto running = begun();
+  id = ids[2];
+  command(cancel_flow);
+  CHECK(fate() == "refused");
+  end_try(running.at(0).key, thrown);
+  const auto next = begun();
+  CHECK((next.size() == 1 && number_in(next.at(0)) == 3));
+}
+
+} // namespace cancelling_test
