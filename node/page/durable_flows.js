@@ -46,7 +46,8 @@ export const flow_address = (path, id) =>
 function state_element({state, waits_for, reason, is_cancelled}, length_max) {
   const [look, text] = {waiting: ["", waits_for ? `Waiting: ${waits_for}` : "Waiting"], stuck: ["bad flow-stuck", `Stuck: ${reason}`],
     done: ["ok", "Done"], refused: ["bad", `Refused: ${reason}`]}[state];
-  return make("span", {class: look}, shortened(text, length_max), is_cancelled && state !== "refused" && " (was asked to cancel)");
+  return make("span", {class: look}, shortened(text, length_max), is_cancelled && state !== "refused" && " (was asked to cancel)",
+    waits_for && (state === "done" || state === "refused") && ` (still waits for ${shortened(waits_for, length_max)})`);
 }
 
 /** @param {Flow[]} flows */

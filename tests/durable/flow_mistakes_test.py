@@ -190,7 +190,8 @@ class Mistakes(unittest.TestCase):
         for end in ("co_return {};", "throw troupe::refused{};", "for (int i = 0;; ++i) {}"):
             (self.folder / "a.cpp").write_text(flow.format(end))
             scan(self.folder / "a.cpp")
-        (self.folder / "a.cpp").write_text(flow.format("if (g([] { return 1; })) throw 1; f();") + "int main() { return 0; }")
+        end = "if (g([] { return 1; })) throw 1; f();"
+        (self.folder / "a.cpp").write_text(flow.format(end) + "int main() { return 0; }")
         with self.assertRaisesRegex(AssertionError, r"(?s)a\.cpp:2: .*`co_return`"):
             scan(self.folder / "a.cpp")
 

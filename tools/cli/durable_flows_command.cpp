@@ -17,14 +17,15 @@ namespace {
 
 std::string flow_state_text(const boost::json::object& flow) {
   const auto state = text_in(flow, "state");
+  const auto awaited = text_in(flow, "waits_for");
+  const auto rest = awaited.empty() ? "" : "; but it still waits for: " + awaited;
   if (state == "done")
-    return "is done: " + printable(boost::json::serialize(flow.at("answer")));
+    return "is done: " + printable(boost::json::serialize(flow.at("answer"))) + rest;
   if (state == "refused")
-    return "has ended with a refusal: " + text_in(flow, "reason");
+    return "has ended with a refusal: " + text_in(flow, "reason") + rest;
   const std::string cancelled = flow.at("is_cancelled").as_bool() ? "was asked to cancel, and " : "";
   if (state == "stuck")
     return cancelled + "is stuck: " + text_in(flow, "reason");
-  const auto awaited = text_in(flow, "waits_for");
   return cancelled + (awaited.empty() ? "waits" : "waits for: " + awaited);
 }
 

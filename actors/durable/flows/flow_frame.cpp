@@ -3,6 +3,7 @@
 #include "actors/durable/flows/flow_ownership.hpp"
 #include "actors/durable/shard/turn_draft.hpp"
 #include "messages/coding/crc32c.hpp"
+#include "messages/crypto/sha256.hpp"
 #include "messages/types/branching.hpp"
 
 #include <fmt/format.h>
@@ -79,7 +80,7 @@ void flow_frame::take_exception(flow_slot& own) {
 flow_frame::flow_frame(const kind& of, const flow_record& record, bool is_strict)
   : self(record.start.to), sender(record.start.from), by(record.start.by), id(record.id),
     handler_(of.handler_for(record.start.table)), program_version_(of.version), is_strict_(is_strict),
-    next_step_(record.first_step) {
+    begun_ms_(record.start.time_ms), next_step_(record.first_step) {
   if (handler_ == nullptr || handler_->begin_flow == nullptr || handler_->answer_table != record.answer_table)
     throw std::runtime_error{fmt::format(
       "this program has no flow for {} that answers with {} (keep that handler until its flows have ended)",
@@ -300,6 +301,12 @@ flow_slot* flow_frame::order(journal_step step, letter sent, std::string_view an
   const auto* const noted = note(std::move(step));
   if (noted != nullptr && draft_ != nullptr) {
     sent.waiter = has_result ? flow_step{id, next_step_ - 1} : flow_step{};
+    // After a restore, the step runs again. Its outside service must be able to recognise the repeat.
+    if (sent.role == letter_role::task) {
+      const auto place = big_endian(id) + big_endian(begun_ms_) + big_endian(next_step_);
+      sent.task_id = number_in(as_text(sha256({as_bytes(place), as_bytes(sent.table), as_bytes(sent.body)}))
+                                 .substr(0, sizeof sent.task_id));
+    }
     draft_->order(std::move(sent));
   }
   if (!has_result)

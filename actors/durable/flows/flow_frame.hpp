@@ -181,6 +181,7 @@ private:
   const kind::handler* handler_;
   std::uint32_t program_version_;
   bool is_strict_;
+  std::uint64_t begun_ms_;
   std::vector<std::shared_ptr<void>> handles_;
   flow_slot* root_ = nullptr;
   /// Owns the root, and the steps that the handler begins if it is no coroutine itself.

@@ -35,6 +35,10 @@ call_outcome end_dead_letter(shard_data& data, const call_request& request, time
     return call_failed(call_errc::not_found, "there is no such dead letter");
   if (request.asks == request_action::resend) {
     letter again = entry.record;
+    if (again.is_answered && again.answers_flow())
+      return call_failed(
+        call_errc::refused,
+        "it only says how a step of a flow has ended, and no code waits for that (act on it, and delete it)");
     if (again.is_answered && !request.is_forced)
       return call_failed(
         call_errc::refused,

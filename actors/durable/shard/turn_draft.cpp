@@ -174,7 +174,6 @@ void turn_draft::order(letter sent) {
   sent.time_ms = job_.wall_ms;
   if (sent.role == letter_role::dead_letter)
     log(sent.reason + " (this is a dead letter)", log_level::warn);
-  sent.task_id = sent.role == letter_role::task ? job_.rng.next() : 0;
   result.orders.push_back(std::move(sent));
 }
 

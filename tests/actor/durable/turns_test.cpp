@@ -28,7 +28,7 @@ TEST_CASE("durable: a state outlives the memory and the process, until it is for
   CHECK(now.service().statuses[shard_of({"counter", "0"}, 2)].status.loaded == 1);
   now.restart();
   CHECK(now.number(key) == 6);
-  CHECK(now.ask(key, NoteT{"forget", 1})->number == 7);
+  CHECK(now.ask(key, NoteT{"forget", 1})->number == 0); // The handler returns the state after forget().
   CHECK(now.number(key) == 0);
   CHECK(now.records(actor_prefix).size() == 100);
 }

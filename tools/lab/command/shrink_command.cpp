@@ -23,6 +23,8 @@ namespace {
 
 /// Each change shifts the random numbers, so a smaller scenario may fail only with another seed.
 constexpr std::uint64_t seeds_per_candidate = 5;
+/// A single operation runs quickly, but has only one chance to meet a rare failure.
+constexpr std::uint64_t seeds_per_tiny_candidate = 30;
 
 struct outcome_of_run {
   std::string failed; ///< the check that failed first, or empty
@@ -63,7 +65,8 @@ std::string replay_of(const std::string& file, std::uint64_t seed) {
 /// Tries the seed that failed last, then the following ones.
 shrink_oracle fails_alike(const std::string& failed) {
   return [failed](const scenario& what, std::uint64_t seed) -> std::optional<std::uint64_t> {
-    for (std::uint64_t i = 0; i < seeds_per_candidate && !interrupt_watch::raised(); ++i)
+    const auto seeds = operations_of(what) == 1 ? seeds_per_tiny_candidate : seeds_per_candidate;
+    for (std::uint64_t i = 0; i < seeds && !interrupt_watch::raised(); ++i)
       if (played(what, seed + i).failed == failed)
         return seed + i;
     return std::nullopt;

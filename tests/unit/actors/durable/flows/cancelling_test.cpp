@@ -88,6 +88,7 @@ waits<NoteT> outlasting(JobT job, own_flow& flow) {
 
 TEST_CASE_METHOD(flow_shard, "cancelling: the loser in a turn of 0.4.0 goes on until its flow ends",
                  "[unit][durable]") {
+  signal();
   begin(outlasting);
   auto first = decode<journal_turn>(disk.records.at(flow_key(self, id, 1))).value();
   first.owns_steps = false;
@@ -98,10 +99,10 @@ TEST_CASE_METHOD(flow_shard, "cancelling: the loser in a turn of 0.4.0 goes on u
   disk.records[flow_key(self, id)] = encode(record);
   start(2);
   pass(1min);
-  CHECK((trouble().empty() && disk.sum() == 0));
+  CHECK((trouble().empty() && disk.sum() == 1));
   pass(1h);
   pass(5s);
-  CHECK((result() && disk.sum() == 11 && is_clean()));
+  CHECK((result() && disk.sum() == 12 && is_clean()));
 }
 
 waits<NoteT> racing(JobT, own_flow& flow) {
@@ -329,6 +330,40 @@ TEST_CASE_METHOD(task_shard, "cancelling: an order that was not stored stops no 
   one->end_job(commit_outcome::no_space);
   one->settle();
   CHECK(std::ranges::count(one->take<task_recalled>(), true, &task_recalled::stops) == 0);
+}
+
+waits<NoteT> compensating(JobT job, own_flow& flow) {
+  co_await flow.sleep(1s);
+  flow.start(job);
+  throw refused{"no"};
+}
+
+TEST_CASE_METHOD(task_shard, "cancelling: a compensation that an operator ends leaves a dead letter",
+                 "[unit][durable]") {
+  begin(compensating);
+  pass(1s);
+  command(abort_flow);
+  const auto dead = disk.scan(range_of({dead_prefix}, SIZE_MAX)).records;
+  REQUIRE((dead.size() == 1 && is_clean()));
+  call_request resend{{.tag = dead[0].first}, {}, call_request::action::resend};
+  resend.is_forced = true;
+  CHECK((error_of(call(resend)) == call_errc::refused && disk.records.contains(dead[0].first)));
+}
+
+TEST_CASE_METHOD(task_shard, "tasks: a step has the same id after a restore, and no other step has it",
+                 "[unit][durable]") {
+  begin(compensating);
+  begin(compensating);
+  const auto backup = disk.records;
+  std::set<std::uint64_t> ids;
+  for (int run = 0; run < 2; ++run) {
+    pass(1s);
+    for (const auto& each : disk.letters(task_prefix))
+      ids.insert(each.task_id);
+    disk.records = backup;
+    start(1);
+  }
+  CHECK(ids.size() == 2);
 }
 
 task_options options;
