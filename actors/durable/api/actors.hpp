@@ -177,8 +177,8 @@ private:
   template <class Answer>
   static expected<Answer, call_error> decoded(const call_outcome& outcome) {
     try {
-      return outcome.map(codec<Answer>::unpack);
-    } catch (const std::invalid_argument& error) {
+      return outcome.map(read_answer<Kind, Answer>);
+    } catch (const std::exception& error) {
       return unexpected(
         call_error{call_errc::unavailable,
                    std::string{"the call was handled, but its answer does not fit this program's schema: "} +

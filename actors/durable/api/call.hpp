@@ -36,21 +36,23 @@ struct call_error {
   /// True if the call certainly had no effect, although `code` alone would leave that open. False says
   /// nothing, so ask may_have_happened() instead of reading this flag.
   bool is_untouched = false;
-  bool is_uncertain = false;  ///< Only for the runtime: the refusal is a `troupe::uncertain`.
+  bool is_uncertain = false;  ///< The refusal is a `troupe::uncertain`.
   std::uint32_t retry_ms = 0; ///< Only for the runtime: the pause that a task has asked for.
   std::uint64_t flow_id = 0;  ///< After `running`, the flow that the call has begun.
 
   /// Returns whether the call may have taken effect in spite of the error, or still may. Repeating such a
   /// call without an idempotency key can apply its message twice.
   bool may_have_happened() const {
-    return !is_untouched &&
-           (code == call_errc::timed_out || code == call_errc::unavailable || code == call_errc::running);
+    return !is_untouched && (is_uncertain || code == call_errc::timed_out || code == call_errc::unavailable ||
+                             code == call_errc::running);
   }
   /// Returns `flow_id` as users see it, or an empty text if it is 0.
   std::string flow() const;
 };
 /// Makes an error from the two parts that are stored and sent.
 call_error error_from(call_errc code, std::string text);
+/// Makes the error for a `troupe::uncertain`. Its text says that the work may have happened.
+call_error uncertain_refusal(std::string text);
 
 /// The encoded answer of a handler, or the reason why there is none.
 using call_outcome = expected<std::string, call_error>;

@@ -60,6 +60,9 @@ struct kind {
     /// Takes the place of `run` if the handler is a flow. It runs the user's function up to its first wait.
     void (*begin_flow)(flow_frame& frame, std::string_view body) = nullptr;
     bool is_open = false; ///< The kind lists the message in `opens`.
+    /// Returns an answer of any version as this program would give it. Throws if that would lose a value.
+    /// Null if no answer needs that.
+    std::string (*migrated_answer)(std::string_view body) = nullptr;
 
     /// Whether callers outside may send the message. `refusal` and `done` only come from actors.
     bool is_callable() const;
@@ -124,7 +127,7 @@ struct kind {
   const handler* next_page = nullptr;
   std::vector<index> indexes = {};
   std::vector<std::string_view> recorded_tables = {}; ///< Those that flow::with() returns.
-  /// The results of steps for which there is a `migrate`, each with the old table that this function takes.
+  /// The answers and the results of steps that have a `migrate`, each with the old table that it takes.
   std::map<std::string_view, std::string_view> migrated_results = {};
   std::uint64_t build = 1; ///< A stuck flow is tried again when this has changed.
   /// Whether this caller may use the actor with this key on the public port. Null if the kind opens nothing.

@@ -129,8 +129,15 @@ kind::handler handler_of() {
   kind::handler handler{};
   if constexpr (handles<Kind, Message> || begins_flow<Kind, Message>) {
     describe_message<Kind, Message>(handler);
-    handler.answer_table = codec<answer_of<Kind, Message>>::table;
+    using answer = answer_of<Kind, Message>;
+    handler.answer_table = codec<answer>::table;
     handler.is_internal = is_internal;
+    if constexpr (version_of<Kind>() > 1 && from_schema<answer>) {
+      static_cast<void>(is_result_of<Kind, Kind, answer>);
+      handler.migrated_answer = [](std::string_view body) {
+        return codec<answer>::pack(read_answer<Kind, answer>(body));
+      };
+    }
   }
   if constexpr (begins_flow<Kind, Message>) {
     handler.begin_flow = begin_flow_of<Kind, Message>;
@@ -213,7 +220,7 @@ constexpr void require_usable_migrate() {
       migrates_any_of<Kind>(keeps_of<Kind>()) || migrates_any_of<Kind>(typename Kind::takes{}) ||
       migrates_any_of<Kind>(internal_of<Kind>{}) || migrates_any_of<Kind>(tasks_of<Kind>()) ||
       !requires { &Kind::migrate; } ||
-      requires { migrates_any_table(&Kind::migrate); }, // for the result of a step
+      requires { migrates_any_table(&Kind::migrate); }, // for an answer, or the result of a step
     "troupe: write `static void migrate(State& state, unsigned from_version)`, or with the old table "
     "`migrate(State& state, const Old& old, unsigned from_version)` or `migrate(Message& message, const "
     "Old& old)`");
@@ -317,10 +324,9 @@ kind kind_of() {
   add_collections<Kind>(erased, keeps_of<Kind>());
   if constexpr (opens_messages<Kind>)
     open_messages<Kind>(erased, typename Kind::opens{});
-  if constexpr (has_flows<Kind>) {
+  if constexpr (has_flows<Kind>)
     erased.recorded_tables.assign(recorded_tables<Kind>().begin(), recorded_tables<Kind>().end());
-    erased.migrated_results = migrated_results<Kind>();
-  }
+  erased.migrated_results = migrated_results<Kind>();
   if constexpr (has_state<Kind>) {
     require_usable_migrate<Kind, decltype(Kind::state)>();
     using state_codec = codec<decltype(Kind::state)>;

@@ -55,7 +55,7 @@ bool has_deprecated_value(std::string_view table, std::string_view body) {
 void require_whole(std::string_view table, std::string_view current, std::string_view body) {
   if (has_deprecated_value(table, body))
     throw std::runtime_error{fmt::format(
-      "a step has a {0} with a value in a deprecated field, which would be lost (write `static void "
+      "a stored {0} has a value in a deprecated field, which would be lost (write `static void "
       "migrate({1}T& now, const Old& old)` in the kind, where Old is a copy of {0} without `deprecated`)",
       current, short_name_of(current))};
 }

@@ -83,6 +83,11 @@ constexpr std::string_view uncertain_table = "troupe.uncertain";
 inline bool is_refusal_table(std::string_view table) {
   return table == refusal_table || table == uncertain_table;
 }
+/// The refusal for a flow may have a NUL behind its reason, and then the encoded question or task. That
+/// letter becomes a dead letter if no code waits for the step.
+inline std::string_view reason_in(std::string_view refusal) {
+  return refusal.substr(0, refusal.find('\0'));
+}
 
 /// Returns this thread's builder, emptied. The builder keeps its memory to save allocations, except after a
 /// large message, whose memory each thread would otherwise hold for ever.

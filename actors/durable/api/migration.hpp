@@ -105,6 +105,23 @@ Table read_recorded(std::string_view body, std::uint32_t version) {
   }
 }
 
+/// Decodes an answer for a caller. An older version may have given that answer: it was kept for a repeated
+/// call, its flow has ended before the upgrade, or the actor is still on an older worker. Throws instead of
+/// losing a value.
+template <class Kind, class Answer>
+Answer read_answer(std::string_view body) {
+  if constexpr (version_of<Kind>() == 1) {
+    return codec<Answer>::unpack(body);
+  } else if constexpr (version_of<Kind>() == 2 && migrates_from_old_state<Kind, Answer> &&
+                       !migrates_message<Kind, Answer>) {
+    // An answer has no version, so the `migrate` of a state only fits while there is one older version.
+    auto answer = codec<Answer>::unpack(body);
+    return has_deprecated_value(codec<Answer>::table, body) ? read_recorded<Kind, Answer>(body, 1) : answer;
+  } else {
+    return read_result<Kind, Answer>(body);
+  }
+}
+
 /// Fills kind::migrated_results before main() begins, as a kind does not list the results of its steps.
 template <class Kind>
 std::map<std::string_view, std::string_view>& migrated_results() {

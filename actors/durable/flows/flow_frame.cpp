@@ -163,7 +163,7 @@ void flow_frame::play(journal_turn& next, turn_draft* draft) {
   }
 }
 
-void flow_frame::wake(const journal_turn& next) {
+void flow_frame::wake(journal_turn& next) {
   if (root_ == nullptr || next.woken_by == 0) {
     next_message_.reset();
     current_ = outer_ = coroutines_.emplace_back(&slots_.emplace_front(flow_slot{this, nullptr}));
@@ -178,18 +178,21 @@ void flow_frame::wake(const journal_turn& next) {
   conditions_.erase(next.woken_by);
   sleeps_.erase({step.due_ms, next.woken_by});
   slot->is_done = true;
+  const std::string reason{is_refusal_table(next.table) ? reason_in(next.body) : ""};
   if (next.table == uncertain_table)
-    slot->refusal = std::make_exception_ptr(uncertain{next.body});
+    slot->refusal = std::make_exception_ptr(uncertain{reason});
   else if (next.table == refusal_table && (slot->was_cancelled || (slot->is_cancelled && step.asks_flow)))
-    slot->refusal = std::make_exception_ptr(cancelled{next.body});
+    slot->refusal = std::make_exception_ptr(cancelled{reason});
   else if (next.table == refusal_table)
-    slot->refusal = std::make_exception_ptr(refused{next.body});
+    slot->refusal = std::make_exception_ptr(refused{reason});
   else if (next.table != answer)
     fail(fmt::format("step {}, `{}`, has got a {}, but needs a {}", next.woken_by, step.text(), next.table,
                      answer));
   else if (decode != nullptr)
     slot->value = decode(next.body);
   slot->was_cancelled = slot->was_cancelled && next.table == refusal_table;
+  if (slot->refusal && (slot->is_cancelled || !slot->goes_on_alone()))
+    next.body = reason; // The journal need not keep the letter.
   flow_ownership{*this}.note_news(*slot, step, next);
 }
 
@@ -219,12 +222,15 @@ void flow_frame::fail(std::string why) {
 
 void flow_frame::differ(std::uint64_t step, const std::string& stored, const std::string& now) {
   const auto guard = std::max(program_version_, version + 1);
+  const auto raise =
+    guard == program_version_
+      ? ""
+      : fmt::format("write `static constexpr unsigned version = {};` in the kind, and ", guard);
   fail(fmt::format("at step {}, the journal has {}, but the code has {} ({})", step, stored, now,
-                   is_strict_ ? "a flow must not depend on anything but its message and its steps: use "
-                                "flow.now(), flow.random() and flow.with()"
-                              : fmt::format("write `static constexpr unsigned version = {0};` in the kind, "
-                                            "and make the change only `if (flow.version() >= {0})`",
-                                            guard)));
+                   is_strict_
+                     ? "a flow must not depend on anything but its message and its steps: use "
+                       "flow.now(), flow.random() and flow.with()"
+                     : fmt::format("{}make the change only `if (flow.version() >= {})`", raise, guard)));
 }
 
 // ---- steps

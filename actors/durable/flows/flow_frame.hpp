@@ -55,6 +55,8 @@ struct flow_slot {
   flow_slot* caller = nullptr; ///< The coroutine that goes on when this one first waits.
   std::vector<flow_slot*> owned = {};
 
+  /// Whether the step outlasts its owner, like a `send`.
+  bool goes_on_alone() const { return !is_needed || is_cleanup; }
   bool cleans_up() const { return is_cleanup || cleanup_scopes > 0; }
   bool can_be_cut_short() const { return is_pause && !is_done && !is_cleanup; }
   bool has_ended() { return is_seen = is_done; }
@@ -168,7 +170,7 @@ private:
   };
 
   void play(journal_turn& next, turn_draft* draft);
-  void wake(const journal_turn& next);
+  void wake(journal_turn& next);
   journal_step* note(journal_step step);
   void compare_content(std::uint64_t number, const journal_step* stored, const journal_step& now);
   flow_slot* add_slot();

@@ -4,14 +4,6 @@
 #include <fmt/format.h>
 
 namespace troupe::durable {
-namespace {
-
-/// Whether the step outlasts its owner, like a `send`.
-bool goes_on_alone(const flow_slot& step) {
-  return !step.is_needed || step.is_cleanup;
-}
-
-} // namespace
 
 // ---- waits
 
@@ -125,7 +117,7 @@ void flow_ownership::release(flow_slot& coroutine) {
       frame_.outer_->owned.push_back(each);
     else if (each->is_done)
       report(*each);
-    else if (!goes_on_alone(*each))
+    else if (!each->goes_on_alone())
       cancel(*each);
   if (coroutine.owner != nullptr && coroutine.owner->is_done)
     report(coroutine);
@@ -142,7 +134,7 @@ void flow_ownership::note_refusal(flow_slot& coroutine, const std::string& why) 
 void flow_ownership::note_news(flow_slot& slot, const journal_step& step, const journal_turn& next) {
   const bool is_task = step.sort == step_sort::task;
   // A cancelled sub-flow may pass the result on, although nobody waits for that sub-flow any more.
-  if (is_task && !slot.refusal && !goes_on_alone(slot) && !slot.owner->is_done)
+  if (is_task && !slot.refusal && !slot.goes_on_alone() && !slot.owner->is_done)
     for (auto* above = slot.owner; above != nullptr; above = above->owner)
       if (above->is_cancelled && !above->is_done)
         above->news = std::make_unique<letter>(
@@ -158,7 +150,7 @@ void flow_ownership::note_news(flow_slot& slot, const journal_step& step, const 
 
 void flow_ownership::report(flow_slot& step) {
   if (const auto news = std::move(step.news);
-      news && !step.is_seen && (step.is_cancelled || goes_on_alone(step)) && frame_.draft_ != nullptr)
+      news && !step.is_seen && (step.is_cancelled || step.goes_on_alone()) && frame_.draft_ != nullptr)
     frame_.orders_.push_back(std::move(*news));
 }
 
@@ -167,7 +159,7 @@ std::vector<loose_step> flow_ownership::loose_steps() const {
   for (const auto& [number, each] : frame_.open_)
     if (const auto& slot = *each.slot; slot.is_cancelled
                                          ? each.step.sort == step_sort::task
-                                         : each.step.sort <= step_sort::task && goes_on_alone(slot))
+                                         : each.step.sort <= step_sort::task && slot.goes_on_alone())
       loose.push_back({number, slot.is_cancelled, each.step.text()});
   return loose;
 }
@@ -176,19 +168,28 @@ std::optional<letter> news_of(const actor_name& actor, std::uint64_t flow, const
                               std::string_view table, std::string_view body) {
   if (step.is_cancelled == is_refusal_table(table))
     return std::nullopt;
+  const auto reason = step.is_cancelled ? std::string_view{} : reason_in(body);
+  auto refused = !step.is_cancelled && reason.size() < body.size()
+                   ? decode<letter>(std::string{body.substr(reason.size() + 1)})
+                   : std::nullopt;
+  // A step that may have happened keeps its number, so that only --force sends it again.
+  if (refused && table == refusal_table)
+    refused->waiter.step = 0;
+  auto dead = refused.value_or(letter{.to = actor,
+                                      .table = std::string{table},
+                                      .body = std::string{body},
+                                      .from = actor,
+                                      .is_answer = true,
+                                      .waiter = {flow, step.number}});
+  dead.is_answered = true;
   return letter{.role = letter_role::dead_letter,
                 .to = actor,
-                .table = std::string{table},
-                .body = std::string{body},
-                .from = actor,
+                .body = encode(dead),
                 .reason = step.is_cancelled
                             ? fmt::format("the flow {} has cancelled `{}`, but that has happened",
                                           flow_id_text(flow), step.text)
                             : fmt::format("the flow {} has not waited for `{}`, which was refused: {}",
-                                          flow_id_text(flow), step.text, body),
-                .is_answered = true,
-                .is_answer = true,
-                .waiter = {flow, step.number}};
+                                          flow_id_text(flow), step.text, reason)};
 }
 
 } // namespace troupe::durable

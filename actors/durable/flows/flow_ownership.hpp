@@ -40,7 +40,7 @@ private:
   flow_frame& frame_;
 };
 
-/// Returns the dead letter for the end of a loose step, or nullopt if that end is the expected one.
+/// Returns the order for the dead letter of a loose step, or nullopt if the step has ended as expected.
 std::optional<letter> news_of(const actor_name& actor, std::uint64_t flow, const loose_step& step,
                               std::string_view table, std::string_view body);
 

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t flow_id_digits = 16;
 constexpr std::string_view running_flow_text = "it goes on as the flow ";
+constexpr std::string_view uncertain_ending = " happened)";
 
 flatbuffers::Offset<wire::DurableAnswer> add_outcome(record_builder& out,
                                                      const std::optional<call_outcome>& outcome) {
@@ -30,7 +31,7 @@ std::optional<call_outcome> outcome_in(const wire::DurableAnswer* stored) {
     return std::nullopt;
   return stored->error() == 0
            ? call_outcome{string_of(stored->body())}
-           : unexpected(call_error{static_cast<call_errc>(stored->error()), string_of(stored->body())});
+           : unexpected(error_from(static_cast<call_errc>(stored->error()), string_of(stored->body())));
 }
 
 flatbuffers::Offset<wire::DurableFlowTurn> add_journal_turn(record_builder& out, const journal_turn& turn) {
@@ -125,7 +126,14 @@ call_error error_from(call_errc code, std::string text) {
   const auto id = code == call_errc::running && text.starts_with(running_flow_text)
                     ? flow_id_in(std::string_view{text}.substr(running_flow_text.size()))
                     : 0;
-  return {.code = code, .text = std::move(text), .flow_id = id};
+  const bool is_uncertain = code == call_errc::refused && text.ends_with(uncertain_ending);
+  return {.code = code, .text = std::move(text), .is_uncertain = is_uncertain, .flow_id = id};
+}
+
+call_error uncertain_refusal(std::string text) {
+  if (!text.ends_with(uncertain_ending))
+    text.append(" (it may have").append(uncertain_ending);
+  return error_from(call_errc::refused, std::move(text));
 }
 
 std::string call_error::flow() const {
@@ -168,7 +176,7 @@ void flow_story::add(journal_turn turn) {
                                                .steps = std::move(turn.steps),
                                                .cancelled = std::move(turn.cancelled)});
   if (is_refusal_table(turn.table))
-    std::tie(told.table, told.body) = std::tie(turn.table, turn.body);
+    std::tie(told.table, told.body) = std::pair{turn.table, reason_in(turn.body)};
   for (auto& step : told.steps)
     if (step.result && *step.result)
       step.result = std::string{};

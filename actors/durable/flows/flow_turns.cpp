@@ -283,10 +283,8 @@ private:
     const bool has_code = flow.record.has_code();
     if (!flow.record.outcome) {
       flow.record.is_cancelled = true;
-      answer(flow,
-             unexpected(call_error{.code = call_errc::refused,
-                                   .text = "an operator has ended the flow halfway, or has deleted its actor",
-                                   .is_uncertain = true}));
+      answer(flow, unexpected(
+                     uncertain_refusal("an operator has ended the flow halfway, or has deleted its actor")));
     }
     flow.frame = nullptr;
     if (has_code)

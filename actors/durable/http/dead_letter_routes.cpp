@@ -36,7 +36,7 @@ boost::json::value dead_letter_json(const listed_record& record) {
   const auto dead = decode<letter>(record.value).value_or(letter{.reason = "this dead letter is damaged"});
   auto entry = letter_json(dead);
   entry["id"] = dead_letter_id(record);
-  entry["needs_force"] = dead.is_answered;
+  entry["needs_force"] = dead.needs_force();
   return entry;
 }
 

@@ -278,9 +278,8 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
                    held = permit](const call_outcome& outcome) {
       // During an upgrade, the handler may only be a flow on the worker that has the actor.
       if (handler->begin_flow != nullptr || (!outcome && outcome.error().code == call_errc::running))
-        return reply(response_of_flow(actor, handler->answer_table, outcome, can_repeat));
-      reply(outcome ? json_of(message_to_json(handler->answer_table, *outcome))
-                    : response_to(outcome.error(), can_repeat));
+        return reply(response_of_flow(actor, *handler, outcome, can_repeat));
+      reply(outcome ? response_of_answer(*handler, *outcome) : response_to(outcome.error(), can_repeat));
     };
     // The operator's server begins traces itself. An end user must not choose a trace, or how many there are.
     std::optional<trace_step> step;

@@ -6,6 +6,7 @@
 #include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/http/routes_interface.hpp"
 #include "actors/durable/shard/shared_status.hpp"
+#include "actors/durable/shard/turn_runner.hpp"
 #include "actors/durable/snapshot/cut_reader.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/typed_text.hpp"
@@ -46,6 +47,14 @@ http_response failed_read(call_error error) {
   return response_to(error, true);
 }
 
+/// The program may have dropped the flow's handler since, or have given it another answer.
+http_response response_of_ended(const worker_state& service, const flow_record& flow) {
+  const auto* const now = find_handler(service.settings.kinds, flow.start).value_or(nullptr);
+  const bool is_same = now != nullptr && now->answer_table == flow.answer_table;
+  return response_of_flow(flow.start.to, is_same ? *now : kind::handler{.answer_table = flow.answer_table},
+                          flow.outcome.value(), true);
+}
+
 void serve_result(bool is_public, const worker_pointer& service, const http_request& request,
                   const http_reply& reply) {
   const auto flow = flow_for(*service, request, reply);
@@ -53,11 +62,10 @@ void serve_result(bool is_public, const worker_pointer& service, const http_requ
     return;
   const auto permit = permit_to_wait(*service, request, is_public);
   const auto answer = [=, held = permit](const call_outcome& awaited) {
-    const auto ended = awaited ? decode<flow_record>(*awaited) : std::nullopt;
-    auto response =
-      awaited ? response_of_flow(flow->actor, ended.value().answer_table, ended->outcome.value(), true)
-      : awaited.error().code == call_errc::running ? response_of_flow(flow->actor, {}, awaited, true)
-                                                   : failed_read(awaited.error());
+    auto response = awaited ? response_of_ended(*service, decode<flow_record>(*awaited).value())
+                    : awaited.error().code == call_errc::running
+                      ? response_of_flow(flow->actor, {}, awaited, true)
+                      : failed_read(awaited.error());
     response.headers.emplace_back("Cache-Control", "no-store");
     reply(std::move(response));
   };
@@ -89,7 +97,7 @@ json::array steps_json(std::uint64_t first_step, const std::vector<journal_turn>
   const auto end = [](json::value& step, std::uint64_t time_ms, const std::string* refusal) {
     step.at("ended_ms") = time_ms;
     if (refusal != nullptr)
-      step.as_object()["refusal"] = mended_utf8(*refusal);
+      step.as_object()["refusal"] = mended_utf8(reason_in(*refusal));
   };
   for (const auto& turn : turns) {
     if (const auto place = turn.woken_by - first_step;
@@ -292,10 +300,10 @@ std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_req
            : std::make_shared<std::shared_ptr<void>>(counter);
 }
 
-http_response response_of_flow(const actor_name& actor, std::string_view answer_table,
+http_response response_of_flow(const actor_name& actor, const kind::handler& handler,
                                const call_outcome& outcome, bool can_repeat) {
   if (outcome)
-    return json_of(message_to_json(answer_table, *outcome));
+    return response_of_answer(handler, *outcome);
   if (outcome.error().code == call_errc::refused) // A flow keeps what it has done before its refusal.
     return with_effect(http_error(409, outcome.error().text), true);
   if (outcome.error().code != call_errc::running)

@@ -51,7 +51,7 @@ void deliver_webhook(const worker_pointer& service, const webhook& hook, const w
   if (!handler)
     throw std::logic_error{handler.error().text};
   service->client->call(*std::move(call), http_call_timeout, [=](const call_outcome& outcome) {
-    reply(outcome ? json_of(message_to_json((*handler)->answer_table, *outcome))
+    reply(outcome                                      ? response_of_answer(**handler, *outcome)
           : outcome.error().code == call_errc::running ? http_response{.status = 202, .body = "{}"}
                                                        : response_to(outcome.error(), has_key));
   });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Implements routes_interface.hpp. The functions keep no state, so any thread may call them.
+#include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/http/routes_interface.hpp"
 
 #include "actors/durable/api/limits.hpp"
@@ -33,6 +34,16 @@ http_response json_of(const boost::json::value& value) {
 
 http_response rejection(unsigned status, std::string_view why) {
   return with_effect(http_error(status, why), false);
+}
+
+http_response response_of_answer(const kind::handler& handler, const std::string& body) try {
+  const auto table = handler.answer_table;
+  return json_of(handler.migrated_answer != nullptr ? message_to_json(table, handler.migrated_answer(body))
+                                                    : message_to_json(table, body));
+} catch (const std::exception& loss) {
+  return with_effect(
+    http_error(500, std::string{"the call was handled, but its answer cannot be read: "} + loss.what()),
+    true);
 }
 
 http_response response_to(const call_error& error, bool can_repeat) {

@@ -27,8 +27,9 @@ std::vector<api_route> flow_routes(const worker_pointer& service);
 /// signals.
 std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request,
                                      bool is_public);
+http_response response_of_answer(const kind::handler& handler, const std::string& body);
 /// Returns the response for the outcome of a flow, which is 202 while the flow goes on.
-http_response response_of_flow(const actor_name& actor, std::string_view answer_table,
+http_response response_of_flow(const actor_name& actor, const kind::handler& handler,
                                const call_outcome& outcome, bool can_repeat);
 /// Serves `GET KIND?by=INDEX`.
 void serve_query(worker_state& service, const kind& of, const http_request& request, const http_reply& reply);

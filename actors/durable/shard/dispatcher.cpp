@@ -61,6 +61,17 @@ unexpected<call_error> actor_paused() {
   return call_failed(call_errc::paused, "the actor is paused (`durable resume` lets it go on)");
 }
 
+/// Stands for a dead letter in its refusal. A flow would otherwise make a second dead letter with its
+/// content.
+letter envelope_of(const letter& asked) {
+  return {.role = asked.role,
+          .to = asked.to,
+          .tag = asked.tag,
+          .from = asked.from,
+          .trace = asked.trace,
+          .waiter = asked.waiter};
+}
+
 constexpr auto may_have_happened_text = " (the task may have happened)";
 
 /// `last` is how the last try has ended, or says that no try runs.
@@ -70,7 +81,7 @@ call_error refusal_of_given_up(const letter& work, const call_error& last) {
   const auto text = work.is_cancelled
                       ? std::string{"it was cancelled"}
                       : fmt::format("its last try of {} has failed: {}", work.tries_max, last.text);
-  return {.code = call_errc::refused, .text = text + may_have_happened_text, .is_uncertain = true};
+  return uncertain_refusal(text + may_have_happened_text);
 }
 
 } // namespace
@@ -478,15 +489,17 @@ void dispatcher::return_to(shard_data& data, const actor_name& asker, const lett
 
 void dispatcher::return_refusal(shard_data& data, const actor_name& asker, const letter& question,
                                 const call_error& why) {
-  return_to(data, asker, question,
-            why.is_uncertain && question.waiter.flow != 0 ? uncertain_table : refusal_table, why.text);
+  if (question.waiter.flow == 0)
+    return return_to(data, asker, question, refusal_table, why.text);
+  return_to(data, asker, question, why.is_uncertain ? uncertain_table : refusal_table,
+            question.table.empty() ? why.text : why.text + '\0' + encode(question));
 }
 
 void dispatcher::add_dead_letter(shard_data& data, letter dead, std::string reason) {
   notes_.push_back({note::level::warn, fmt::format("{} for {} is a dead letter: {}",
                                                    short_name_of(dead.table), text_of(dead.to), reason)});
   // Without a refusal, the actor would wait for ever.
-  dead.is_answered = refuse(data, dead, reason) || dead.is_answered;
+  dead.is_answered = dead.is_answered || refuse(data, envelope_of(dead), reason);
   data.add_dead_letter(std::move(dead), std::move(reason));
 }
 

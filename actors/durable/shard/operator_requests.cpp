@@ -39,7 +39,7 @@ call_outcome end_dead_letter(shard_data& data, const call_request& request, time
       return call_failed(
         call_errc::refused,
         "it only says how a step of a flow has ended, and no code waits for that (act on it, and delete it)");
-    if (again.is_answered && !request.is_forced)
+    if (again.needs_force() && !request.is_forced)
       return call_failed(
         call_errc::refused,
         "the actor that waited for it has got a refusal, and would get no answer now (--force, or "

@@ -219,9 +219,7 @@ void shard_data::apply(actor_entry& entry, turn_job& ended) {
     if (order.role == letter_role::forget) {
       forget_timers(key, entry, true);
     } else if (order.role == letter_role::dead_letter) {
-      order.role = letter_role::message;
-      auto reason = std::move(order.reason);
-      add_dead_letter(std::move(order), std::move(reason));
+      add_dead_letter(decode<letter>(order.body).value(), std::move(order.reason));
     } else if (order.role == letter_role::timer || order.role == letter_role::cancel_timer) {
       actors_.mark_changed(key, entry);
       cancel_timer(actor, order.tag);

@@ -43,7 +43,7 @@ call_error error_of_exception() {
   try {
     throw;
   } catch (const uncertain& refusal) {
-    return {.code = call_errc::refused, .text = printable(refusal.what(), printed_max), .is_uncertain = true};
+    return uncertain_refusal(printable(refusal.what(), printed_max));
   } catch (const retry_after& failure) {
     constexpr std::chrono::milliseconds pause_max = std::chrono::days{30};
     const auto pause = std::clamp(failure.pause, std::chrono::milliseconds{1}, pause_max);

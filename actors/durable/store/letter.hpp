@@ -31,7 +31,7 @@ enum class letter_role : std::uint8_t {
   forget = 6,
   cancel_task = 7,
   cancel_flows = 8, ///< `table` names the flows, and `waiter` the one that is spared.
-  dead_letter = 9,
+  dead_letter = 9,  ///< `body` is the encoded letter.
 };
 
 /// One step of one flow. A `flow` of 0 stands for none.
@@ -77,6 +77,8 @@ struct letter {
   task_limit at_once = {};
 
   const caller& who() const { return by ? *by : caller::none(); }
+  /// Whether somebody has acted on the refusal of this dead letter. With the step 0, nobody has waited.
+  bool needs_force() const { return is_answered && (waiter.flow == 0 || waiter.step != 0); }
   bool answers_flow() const { return is_answer && waiter.flow != 0; }
 };
 

@@ -148,7 +148,7 @@ boost::json::value message_to_json(std::string_view table, std::string_view body
       table.starts_with(place_table_prefix))
     return boost::json::object{};
   if (is_refusal_table(table))
-    return boost::json::object{{"reason", mended_utf8(body)}};
+    return boost::json::object{{"reason", mended_utf8(reason_in(body))}};
   const auto schema = find_table(table);
   return (schema ? table_to_json(*schema, body) : std::nullopt).value_or(nullptr);
 }

@@ -40,6 +40,31 @@ TEST_CASE("kind: a migration reads an older state with its deprecated fields", "
   CHECK(kind_of<wallets::forgetful>().old_state_table.empty());
 }
 
+template <unsigned Version>
+struct teller {
+  static constexpr auto kind = "teller";
+  static constexpr unsigned version = Version;
+  using takes = messages<GetT, AddT>;
+  Wallet2T state;
+
+  static void migrate(Wallet2T& now, const Wallet1T& old, unsigned from) { now.wide = old.total * from; }
+  static void migrate(ItemT& now, const OldItemT& old) { now.cents = old.price; }
+  Wallet2T on(const GetT&, turn&) const { return state; }
+  ItemT on(const AddT&, turn&) const { return {}; }
+};
+
+TEST_CASE("kind: an answer of an older version is migrated, or is an error", "[unit][durable]") {
+  const auto migrated = [](const kind& of, std::string_view table, const std::string& body) {
+    return of.handler_for(table)->migrated_answer(body);
+  };
+  const auto second = kind_of<teller<2>>(), third = kind_of<teller<3>>();
+  CHECK(codec<ItemT>::unpack(migrated(third, "changes.Add", codec<OldItemT>::pack({7}))).cents == 7);
+  CHECK(codec<Wallet2T>::unpack(migrated(second, "changes.Get", codec<Wallet1T>::pack({7}))).wide == 7);
+  CHECK(codec<Wallet2T>::unpack(migrated(second, "changes.Get", codec<Wallet2T>::pack({8}))).wide == 8);
+  CHECK_THROWS_WITH(migrated(third, "changes.Get", codec<Wallet1T>::pack({7})),
+                    Catch::Contains("migrate(Wallet2T& now, const Old& old)"));
+}
+
 struct shop {
   static constexpr auto kind = "shop";
   using takes = messages<BuyT>;

@@ -350,6 +350,46 @@ TEST_CASE_METHOD(task_shard, "cancelling: a compensation that an operator ends l
   CHECK((error_of(call(resend)) == call_errc::refused && disk.records.contains(dead[0].first)));
 }
 
+TEST_CASE_METHOD(task_shard, "cancelling: an operator can send a refused compensation again",
+                 "[unit][durable]") {
+  const bool is_uncertain = GENERATE(false, true);
+  begin(compensating, "refund");
+  pass(1s);
+  start(1);
+  end_try(one->only<task_due>().key,
+          unexpected(is_uncertain ? uncertain_refusal("cut off") : call_error{call_errc::refused, "closed"}));
+  const auto dead = disk.scan(range_of({dead_prefix}, SIZE_MAX)).records;
+  REQUIRE((dead.size() == 1 && is_clean()));
+  CHECK_THAT(disk.letters(dead_prefix).at(0).reason, Catch::EndsWith(is_uncertain ? "happened)" : "closed"));
+  call_request resend{{.tag = dead[0].first}, {}, call_request::action::resend};
+  if (is_uncertain) {
+    CHECK(error_of(call(resend)) == call_errc::refused);
+    resend.is_forced = true;
+  }
+  REQUIRE(call(resend));
+  const auto again = one->only<task_due>();
+  CHECK(codec<JobT>::unpack(again.work->body).text == "refund");
+  end_try(again.key, succeeded);
+  CHECK((disk.letters(dead_prefix).empty() && disk.letters(task_prefix).empty()));
+}
+
+waits<NoteT> passing_on(JobT job, own_flow& flow) {
+  const auto charge = paying(job, flow);
+  co_await charge;
+  co_return {};
+}
+
+TEST_CASE_METHOD(task_shard, "cancelling: the caller of a flow learns that its task may have happened",
+                 "[unit][durable]") {
+  const bool is_uncertain = GENERATE(false, true);
+  begin(passing_on, "", "once");
+  end_try(one->only<task_due>().key,
+          unexpected(is_uncertain ? uncertain_refusal("cut off") : call_error{call_errc::refused, "closed"}));
+  start(1);
+  CHECK(result().error().may_have_happened() == is_uncertain);
+  CHECK(call({letter_with(JobT{}, self), "once"}).error().may_have_happened() == is_uncertain);
+}
+
 TEST_CASE_METHOD(task_shard, "tasks: a step has the same id after a restore, and no other step has it",
                  "[unit][durable]") {
   begin(compensating);

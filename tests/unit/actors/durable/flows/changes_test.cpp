@@ -8,6 +8,8 @@
 #include "tests/unit/actors/durable/shard/running_shard.hpp"
 #include "tools/process/machine_clock.hpp"
 
+#include <dlfcn.h>
+
 namespace flow_changes_test {
 
 using namespace shard_fixture;
@@ -218,6 +220,15 @@ struct forgetful {
 
 TEST_CASE("forget() works although a new state lacks a required table", "[unit][durable]") {
   CHECK_NOTHROW(troupe::test::actor<forgetful>{}.call(PeekT{}));
+}
+
+TEST_CASE("a build only changes with the library that has the kind", "[unit][durable]") {
+  const auto build = this_build(&typeid(forgetful));
+  void* const library = ::dlopen("libBrokenLocale.so.1", RTLD_NOW); // a part of glibc that nothing links
+  REQUIRE(library != nullptr);
+  CHECK(this_build(&typeid(forgetful)) == build);
+  CHECK(this_build(::dlsym(library, "__ctype_get_mb_cur_max")) != build);
+  ::dlclose(library);
 }
 
 } // namespace flow_changes_test
