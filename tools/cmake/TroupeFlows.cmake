@@ -148,7 +148,7 @@ function(scan_flows file text)
       continue()
     endif()
     warning_for(warning "${before}" "${CMAKE_MATCH_0}")
-    if(warning)
+    if(warning AND NOT passed MATCHES "#if[^\n]*__GNUC__ *>= *13[^#]*$") # GCC 12 never sees such a block
       line_of(line "${passed}")
       message("${file}:${line}: warning: troupe: GCC 12 ${warning}")
     endif()

@@ -133,7 +133,7 @@ template <class Kind, class Reader, class Result, bool IsRecorded = false>
 inline const bool is_result_of = [] {
   if constexpr (migrates_message<Reader, Result>)
     migrated_results<Kind>().emplace(codec<Result>::table, old_message_codec<Reader, Result>::table);
-  else if constexpr (IsRecorded && migrates_from_old_state<Reader, Result>)
+  if constexpr (IsRecorded && migrates_from_old_state<Reader, Result>) // This replaces no entry.
     migrated_results<Kind>().emplace(codec<Result>::table, old_state_codec<Reader, Result>::table);
   return true;
 }();

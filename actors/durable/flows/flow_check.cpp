@@ -60,7 +60,7 @@ expected<std::size_t, catalog_error> fit_flows(const std::vector<kind>& kinds, a
   };
   watch_for_crashes();
   flow_checker checker{kinds, count, true};
-  const auto read = read_all(store, flow_prefix, std::bind_front(&flow_checker::add, &checker));
+  auto read = read_all(store, flow_prefix, std::bind_front(&flow_checker::add, &checker));
   checker.finish();
   const auto check_answer = [&](const std::string&, const std::string& value) {
     const auto waiting = decode<letter>(value);

@@ -51,7 +51,8 @@ http_response failed_read(call_error error) {
 http_response response_of_ended(const worker_state& service, const flow_record& flow) {
   const auto* const now = find_handler(service.settings.kinds, flow.start).value_or(nullptr);
   const bool is_same = now != nullptr && now->answer_table == flow.answer_table;
-  return response_of_flow(flow.start.to, is_same ? *now : kind::handler{.answer_table = flow.answer_table},
+  return response_of_flow(flow.start.to,
+                          is_same ? *now : kind::handler{{}, flow.answer_table, false, nullptr},
                           flow.outcome.value(), true);
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Implements routes_interface.hpp. The functions keep no state, so any thread may call them.
-#include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/http/routes_interface.hpp"
 
 #include "actors/durable/api/limits.hpp"

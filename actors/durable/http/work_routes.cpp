@@ -13,6 +13,7 @@
 #include "actors/durable/http/call_headers.hpp"
 #include "actors/durable/snapshot/cut_reader.hpp"
 #include "messages/codec/percent_encoding.hpp"
+#include "messages/codec/utf8.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
