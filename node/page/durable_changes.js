@@ -9,6 +9,8 @@ import {count_text} from "./text.js";
 
 // The node waits for messages that are on their way. They never come if their worker is down for good.
 const idle_pause_ms = 250, idle_ms_max = 60_000;
+/** @type {Set<string>} */
+const under_way = new Set();
 
 /**
  * The node's own errors say whether the request may have happened.
@@ -23,6 +25,9 @@ const failure_text = error => error instanceof no_answer ? `${error.message} (th
  * @param {string} path
  */
 export async function change(tell, subject, method, path) {
+  if (under_way.has(method + path)) // A second request would fail because the first one has worked.
+    return;
+  under_way.add(method + path);
   tell(`${subject}..`);
   try {
     // Anything but `{}` is the 202 of a search that has not found its subject in time.
@@ -31,6 +36,7 @@ export async function change(tell, subject, method, path) {
   } catch (error) {
     tell(`${subject} has failed: ${failure_text(error)}`, true);
   }
+  under_way.delete(method + path);
   refresh_now();
 }
 

@@ -61,7 +61,8 @@ async function settle(element, id, outcome, is_forced = false) {
   } catch (error) {
     // Without an answer, or after a timeout, it may have happened all the same.
     const is_doubtful = (error.status ?? 503) === 503;
-    tell(`The letter ${id} ${is_doubtful ? "may not have been" : "was not"} ${outcome}: ${error.message}`, true);
+    tell(error.status === 404 ? `The letter ${id} is gone: it was sent again or deleted already.`
+      : `The letter ${id} ${is_doubtful ? "may not have been" : "was not"} ${outcome}: ${error.message}`, true);
     buttons.disabled = false;
   }
   refresh_now();

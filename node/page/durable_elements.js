@@ -61,7 +61,7 @@ export function background_loader(draw, rest_factor = 0) {
     latest = {path, next_ms: Infinity};
     const own = latest;
     const answer = await load_exactly(path).catch(error => ({error: error.message}));
-    own.next_ms = answer.error ? 0 : performance.now() + rest_factor * (performance.now() - begun_ms);
+    own.next_ms = answer.error ? 0 : performance.now() + Math.min(10_000, rest_factor * (performance.now() - begun_ms));
     if (own === latest)
       draw(answer);
   };

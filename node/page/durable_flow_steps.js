@@ -32,18 +32,21 @@ function places_of(steps) {
   return new Map(times.map((time, i) => [time, 100 * sums[i] / (sums.at(-1) + tail || 1)])).set(null, 100);
 }
 
-/** @param {Step[]} steps */
-export function time_line(steps) {
+/**
+ * @param {Step[]} steps
+ * @param {boolean} has_ended whether the flow waits for nothing any more
+ */
+export function time_line(steps, has_ended) {
   const places = places_of(steps);
   return table(["Step", "Begun", "Took", "Time line"], steps.map(({number, sort, text, begun_ms, ended_ms, due_ms, cancelled_ms, refusal}) => {
     const is_open = ended_ms === null, is_refused = refusal !== undefined;
-    const bar = make("div", {class: "flow-bar", "data-state": is_open ? "open" : is_refused ? "refused" : "done"});
+    const bar = make("div", {class: "flow-bar", "data-state": is_open ? has_ended ? "left" : "open" : is_refused ? "refused" : "done"});
     bar.style.marginLeft = `${places.get(begun_ms)}%`;
     bar.style.width = `${Math.max(0, places.get(ended_ms) - places.get(begun_ms))}%`;
     const name = make("div", {}, make("span", {class: "soft"}, `${number} `), text,
-      is_open && sort === "sleep" && make("span", {class: "soft"}, ` ${due_text(due_ms)}`),
+      is_open && !has_ended && sort === "sleep" && make("span", {class: "soft"}, ` ${due_text(due_ms)}`),
       cancelled_ms !== undefined && make("span", {class: "soft"}, " (cancelled)"),
       is_refused && make("div", {class: "bad"}, `refused: ${shortened(refusal, entry_text_max)}`));
-    return [name, clock_text(begun_ms), is_open ? "open" : length_text(ended_ms - begun_ms), bar];
+    return [name, clock_text(begun_ms), is_open ? has_ended ? "left open" : "open" : length_text(ended_ms - begun_ms), bar];
   }));
 }

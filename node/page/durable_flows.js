@@ -67,8 +67,9 @@ function draw_list({flows, next, error}) {
 /**
  * Draws one page of the steps. Unless the address names a page, the latest steps are shown.
  * @param {Step[]} steps
+ * @param {boolean} has_ended
  */
-function draw_steps(steps) {
+function draw_steps(steps, has_ended) {
   const latest = Math.max(0, steps.length - steps_page_size), wanted = chosen.query.steps_from ?? "";
   const from = /^\d+$/.test(wanted) ? Math.min(Number(wanted), latest) : latest, shown = steps.slice(from, from + steps_page_size);
   const links = {...from > 0 && {First: 0, Earlier: Math.max(0, from - steps_page_size)},
@@ -76,8 +77,8 @@ function draw_steps(steps) {
   redraw(at("flow-pages"), [chosen, steps.length], () => latest > 0 && make("p", {class: "tools"},
     `${count_text(from + 1)} to ${count_text(from + shown.length)} of ${count_text(steps.length)} steps`,
     Object.entries(links).map(([name, to]) => make("a", {href: address_with({steps_from: String(to)})}, name))));
-  redraw_unless_held(at("flow-steps"), shown, () => shown.length > 0 &&
-    [time_line(shown), note("Long times are drawn shorter than they are. A striped step is still open.")]);
+  redraw_unless_held(at("flow-steps"), [shown, has_ended], () => shown.length > 0 &&
+    [time_line(shown, has_ended), note("Long times are drawn shorter than they are. A striped step is still open.")]);
 }
 
 /** @param {FlowWithSteps} flow has no other fields while it loads, and after an error */
@@ -95,7 +96,7 @@ function draw_flow({steps = [], ...flow}) {
   at("flow-buttons").hidden = !is_open;
   button_at("flow-cancel").disabled = flow.is_cancelled;
   button_at("flow-retry").disabled = state !== "stuck";
-  draw_steps(steps);
+  draw_steps(steps, !is_open && !flow.waits_for);
 }
 
 /** @type {FlowWithSteps} A long journal is seldom loaded again, so another page of its steps is drawn from this answer. */

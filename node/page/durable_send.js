@@ -25,7 +25,7 @@ let chosen = {};
 let api = {};
 let described = ""; // the kind as it was when `api` was asked for. A new build of the program may change it
 /** @type {{call: string, key: string} | undefined} the last call while it is unknown whether it has happened */
-let in_doubt;
+let in_doubt = JSON.parse(sessionStorage.getItem("call in doubt")) ?? undefined;
 let is_sending = false;
 
 /**
@@ -107,6 +107,8 @@ function body_text() {
 async function call(path, body, needs_key, is_flow) {
   if (needs_key && in_doubt?.call !== path + body)
     in_doubt = {call: path + body, key: crypto.getRandomValues(new Uint32Array(4)).join("-")};
+  if (needs_key) // The user may reload the page, and send the call again.
+    sessionStorage.setItem("call in doubt", JSON.stringify(in_doubt));
   const headers = {"Content-Type": "application/json", ...needs_key && {"Idempotency-Key": in_doubt.key},
     ...is_flow && {Prefer: "respond-async"}};
   let is_settled = true;
@@ -117,8 +119,10 @@ async function call(path, body, needs_key, is_flow) {
     is_settled = [400, 409, 422].includes(error.status) || (error.status === 500 && error.may_have_happened === false);
     throw is_settled || !needs_key ? error : new Error(`${error.message}. If you send it again unchanged, it takes effect only once.`);
   } finally {
-    if (needs_key && is_settled)
+    if (needs_key && is_settled) {
       in_doubt = undefined;
+      sessionStorage.removeItem("call in doubt");
+    }
   }
 }
 
@@ -147,6 +151,8 @@ export async function refresh(kind, path) {
 }
 
 choice.addEventListener("change", draw_fields);
+// The answer can come between the two halves of a double click.
+send_button.addEventListener("click", event => event.detail > 1 && event.preventDefault());
 form.addEventListener("submit", async event => {
   event.preventDefault();
   const {kind, path} = chosen, {name, answer, changes_state} = kind.messages[choice.selectedIndex], subject = `${name} to ${path}`;

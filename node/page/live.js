@@ -5,6 +5,7 @@ import {is_recorded, no_answer, request} from "./api.js";
 import {read_events} from "./events.js";
 
 const pause_ms = 1000; // between two refreshes
+const pause_ms_max = 5000; // A refresh may only have been slow because the node was frozen.
 const pause_factor = 4; // a node that answers slowly is asked less often
 const poll_ms = 3000, poll_with_events_ms = 15_000;
 const listen_again_ms = 10_000;
@@ -58,6 +59,7 @@ async function run() {
   const changed = urgent || !topics.size ? new Set(view.topics) : topics, begun = Date.now();
   topics = new Set();
   urgent = false;
+  const late = setTimeout(() => failures || show_trouble("The node is slow to answer, so this page may be out of date."), pause_ms_max);
   try {
     await view.refresh(changed);
     failures = 0;
@@ -71,9 +73,10 @@ async function run() {
       console.error(error);
     next_allowed = Date.now() + wait;
   }
+  clearTimeout(late);
   busy = false;
   if (!failures)
-    next_allowed = urgent ? 0 : Date.now() + Math.max(pause_ms, pause_factor * (Date.now() - begun));
+    next_allowed = urgent ? 0 : Date.now() + Math.min(pause_ms_max, Math.max(pause_ms, pause_factor * (Date.now() - begun)));
   show_state();
   const told = stream?.open && !view.topics.includes("trace"); // there are no events about traces
   run_in(urgent || topics.size || failures ? 0 : view.poll_ms ?? (told ? poll_with_events_ms : poll_ms));

@@ -2,6 +2,7 @@
 """Tests the flows of durable actors in Chromium, with a fake node, and with the program that SHOP names.
 Without Chromium it ends as durable_test.py does."""
 
+import json
 import os
 import tempfile
 from pathlib import Path
@@ -108,6 +109,22 @@ class Flows(DurableTest):
         self.wait_for_text(FACTS, "Waiting: until approval, sleep")
         self.wait_for_text(LIST, self.browser.run(text(f"{FACTS} h2 code")))
 
+    def test_neither_a_double_click_nor_a_reload_sends_a_call_twice(self):
+        with tempfile.TemporaryDirectory() as folder, Node(Path(os.environ["SHOP"]), Path(folder) / "data") as shop:
+            self.browser.open(f"http://{shop.api}/#/durable/stock/tea")
+            self.send("done", count="5")
+            second_click = "new MouseEvent('click', {detail: 2, cancelable: true})"
+            self.browser.run(f"document.querySelector('#durable-send-form button').dispatchEvent({second_click})")
+            self.browser.run(
+                "(send => window.fetch = (url, options) => send(url, options).then(answer =>"
+                "options.method === 'POST' ? Promise.reject(new TypeError('lost')) : answer))(fetch), undefined"
+            )
+            self.send("only once", count="7")
+            self.browser.run("window.is_old = true, location.reload()")
+            self.browser.wait("!window.is_old")
+            self.send("done", count="7")
+            self.assertEqual({"free": 12}, json.loads(shop.http("/api/v1/durable/stock/tea/Count", b"{}")))
+
     def test_real_orders_are_begun_cancelled_and_approved(self):
         with tempfile.TemporaryDirectory() as folder, Node(Path(os.environ["SHOP"]), Path(folder) / "data") as shop:
             self.browser.open(f"http://{shop.api}/#/durable/stock/tea")
@@ -123,6 +140,7 @@ class Flows(DurableTest):
                 self.assertTrue(self.browser.run(disabled("#durable-flow-retry")))
                 self.press(button)
                 self.wait_for_text(FACTS, "Refused")
+            self.wait_for_text(STEPS, "left open")
             self.assertEqual(["respond-async"] * 2, self.browser.run("prefers.filter(Boolean)"))
             self.buy()
             self.press("#durable-parts [href$=_snapshot]")
