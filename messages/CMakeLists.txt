@@ -16,8 +16,8 @@ add_dependencies(troupe_interface troupe_wire_headers)
 
 # Every node needs these. All other messages belong to the peer-to-peer services.
 troupe_sources(sources .)
-troupe_take(core sources types/ coding/crc32c "crypto/(box|foreign_key|keys|random|sha256\\.|short_hash|web_token)"
-  "codec/(content_id|frame_|hex|multibase|packed|peer_id_text|signing|traceparent|typed_text|utf8|uvarint)"
+troupe_take(core sources types/ coding/crc32c "crypto/(base64|box|foreign_key|keys|random|sha256\\.|short_hash|web_token)"
+  "codec/(content_id|frame_|hex|multibase|packed|peer_id_text|percent_|signing|traceparent|typed_text|utf8|uvarint)"
   "codec/(cut_|delivered_|identify|introduction_|peer_record|snapshot_|survey_)")
 troupe_part(troupe_messages plain ${core})
 troupe_part(troupe_p2p_messages plain ${sources})

@@ -11,8 +11,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <clocale>
-#include <ctime>
 #include <limits>
 #include <utility>
 
@@ -36,31 +34,6 @@ std::optional<std::uint64_t> count_in(std::string_view text) {
     return std::nullopt;
   std::from_chars(text.data(), text.data() + text.size(), count);
   return count;
-}
-
-/// Seconds since 1970, from one of the three forms of RFC 9110, section 5.6.7.
-std::optional<std::time_t> http_date_in(const std::string& text) {
-  // Not the user's locale, which has other names for the months.
-  static const locale_t english = ::newlocale(LC_TIME_MASK, "C", nullptr);
-  for (const auto* form : {"%a, %d %b %Y %T GMT", "%a, %d-%b-%y %T GMT", "%a %b %d %T %Y"}) {
-    std::tm date{};
-    if (const auto* end = ::strptime_l(text.c_str(), form, &date, english); end && *end == '\0')
-      return ::timegm(&date);
-  }
-  return std::nullopt;
-}
-
-/// How long the answer asks to wait. Zero if it does not, or the date has passed.
-duration retry_after_of(const http_response& answer, std::uint64_t unix_ms) {
-  const auto field = std::ranges::find(answer.headers, "retry-after", &http_fields::value_type::first);
-  if (field == answer.headers.end())
-    return {};
-  const auto now = static_cast<std::time_t>(unix_ms / 1'000);
-  auto seconds = count_in(field->second);
-  if (!seconds)
-    seconds = static_cast<std::uint64_t>(std::max(http_date_in(field->second).value_or(now), now) - now);
-  constexpr std::uint64_t seconds_max = span_push::retry_after_max / std::chrono::seconds{1};
-  return std::chrono::seconds{std::min(*seconds, seconds_max)};
 }
 
 /// A string or a number in the JSON of an answer, ready for the log. Empty if there is none.
@@ -130,7 +103,8 @@ bool span_push::send_batch() {
     outcome_ = unexpected(explained{
       with_reason(fmt::format("it answered with status {}", answer->status), text_at(*answer, "/message"))});
   if (!answer || is_retryable(answer->status)) {
-    const auto asked = answer ? retry_after_of(*answer, context_.clock->wall_ms()) : duration{};
+    const auto asked =
+      answer ? transport::retry_after_in(*answer, context_.clock->wall_ms(), retry_after_max) : duration{};
     if (asked > duration{})
       retry_after_ = context_.clock->now() + asked;
     else

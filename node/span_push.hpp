@@ -26,7 +26,7 @@ public:
   static constexpr std::size_t batch_max = 512;
   static constexpr std::size_t waiting_max = 8'192; ///< further spans are dropped
   /// The longest Retry-After that is followed, so that a wrong one does not end the traces for good.
-  static constexpr duration retry_after_max = std::chrono::hours{1};
+  static constexpr std::chrono::seconds retry_after_max = std::chrono::hours{1};
 
   using fetch = std::function<expected<http_response, explained>(const http_request&)>;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/runtime/message_feed.hpp"
 
-#include "messages/codec/multibase.hpp"
 #include "messages/codec/peer_id_text.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/crypto/base64.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -12,15 +12,6 @@
 
 namespace troupe {
 namespace {
-
-/// RFC 4648 section 4, which is the form that every language can decode.
-std::string padded_base64(byte_view data) {
-  auto text = base64url_encode(data);
-  std::ranges::replace(text, '-', '+');
-  std::ranges::replace(text, '_', '/');
-  text.append((4 - text.size() % 4) % 4, '=');
-  return text;
-}
 
 /// JSON escapes line breaks, so no content can end the event early.
 std::string message_event(const message_feed::message& message) {
@@ -34,7 +25,7 @@ std::string message_event(const message_feed::message& message) {
   if (is_utf8(message.content))
     data["text"] = std::string{as_text(message.content)};
   else
-    data["base64"] = padded_base64(message.content);
+    data["base64"] = base64_encoded(message.content);
   return fmt::format("event: message\ndata: {}\n\n", boost::json::serialize(data));
 }
 

@@ -126,6 +126,8 @@ struct api_route {
   /// `serve` honours the header Idempotency-Key, or refuses it. For all other routes but those of GET, the
   /// server refuses that header, as the client would wrongly believe that a repeat is safe.
   bool takes_idempotency_key = false;
+  /// The server refuses each parameter that `parameters` lacks, as its sender may take it for a filter.
+  bool refuses_other_parameters = false;
 };
 
 /// Returns the route with api_route::stores set.

@@ -2,6 +2,7 @@
 #include "messages/codec/multibase.hpp"
 
 #include "messages/codec/hex.hpp"
+#include "messages/crypto/base64.hpp"
 
 #include <algorithm>
 
@@ -11,8 +12,6 @@ namespace {
 constexpr std::string_view base58_alphabet = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 constexpr std::string_view base36_alphabet = "0123456789abcdefghijklmnopqrstuvwxyz";
 constexpr std::string_view base32_alphabet = "abcdefghijklmnopqrstuvwxyz234567";
-constexpr std::string_view base64url_alphabet =
-  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 // Multiplies the little-endian number in `digits` (base `base`) by `factor` and adds `carry`.
 void multiply_add(bytes& digits, auto base, std::uint64_t factor, std::uint64_t carry) {
@@ -127,10 +126,17 @@ std::optional<bytes> base32_decode(std::string_view text) {
   return bits_decode(text, base32_alphabet, 5);
 }
 std::string base64url_encode(byte_view data) {
-  return bits_encode(data, base64url_alphabet, 6);
+  auto text = base64_encoded(data);
+  std::erase(text, '=');
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return text;
 }
 std::optional<bytes> base64url_decode(std::string_view text) {
-  return bits_decode(text, base64url_alphabet, 6);
+  const bool is_plain =
+    text.size() <= multibase_text_max && text.find_first_of("+/=") == std::string_view::npos;
+  const auto data = is_plain ? base64_decoded(text) : std::nullopt;
+  return data ? std::optional{bytes{data->begin(), data->end()}} : std::nullopt;
 }
 
 std::optional<bytes> multibase_decode(std::string_view text) {

@@ -64,6 +64,22 @@ std::string mended_utf8(std::string_view text) {
   return cleaned(text, [](std::string_view) { return true; });
 }
 
+std::string mended_json(std::string_view text) {
+  constexpr std::size_t escape_size = 6;
+  text.remove_prefix(text.starts_with("\xef\xbb\xbf") ? 3 : 0);
+  auto json = is_utf8(as_bytes(text)) ? std::string{text} : mended_utf8(text);
+  const auto is_half = [&](std::size_t at, std::string_view second_digits) {
+    return at + escape_size <= json.size() && json.compare(at, 2, "\\u") == 0 &&
+           (json[at + 2] | 0x20) == 'd' && second_digits.find(json[at + 3]) != std::string_view::npos;
+  };
+  for (auto at = json.find('\\'); at != std::string::npos; at = json.find('\\', at + 2))
+    if (is_half(at, "89abAB") && is_half(at + escape_size, "cdefCDEF"))
+      at += escape_size;
+    else if (is_half(at, "89abcdefABCDEF"))
+      json.replace(at, escape_size, "\\ufffd");
+  return json;
+}
+
 std::string printable(std::string_view text, std::size_t bytes_max) {
   auto end = std::min(text.size(), bytes_max);
   for (int i = 0; i < 3 && end > 0 && end < text.size() && is_continuation(text[end]); ++i)

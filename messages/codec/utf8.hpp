@@ -16,6 +16,9 @@ bool is_utf8(byte_view data);
 std::size_t utf8_character_size(byte_view rest);
 /// Returns the text with each invalid byte replaced by U+FFFD.
 std::string mended_utf8(std::string_view text);
+/// The same for a JSON text, where half of a surrogate pair is replaced, too. JavaScript's slice() leaves
+/// such halves. A byte order mark is dropped.
+std::string mended_json(std::string_view text);
 constexpr std::size_t printed_max = 1'024;
 /// The same, and control characters are replaced as well. For texts of strangers in terminals and logs. What
 /// is longer than `bytes_max` ends with "...".

@@ -2,9 +2,12 @@
 // The library José reads keys and checks signatures. It lacks EdDSA, which comes from libsodium.
 #include "messages/crypto/web_token.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/utf8.hpp"
 #include "messages/crypto/random.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sodium.h>
 extern "C" {
 #include <jose/jwk.h>
@@ -23,7 +26,8 @@ constexpr int base64url = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
 
 /// A name that occurs twice is refused, as another parser might take the other value.
 jansson_value parse_jansson(std::string_view text, json_error_t* error = nullptr) {
-  return {json_loadb(text.data(), text.size(), JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, error),
+  return {json_loadb(text.data(), text.size(),
+                     JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, error),
           json_decref};
 }
 
@@ -78,24 +82,28 @@ void tidy_key(json_t* key) {
       json_object_set_new(key, name, json_stringn(text.data(), text.find('=')));
 }
 
-/// Returns "" for a key that is too short, or is not meant for these signatures.
-std::string_view algorithm_of(const json_t* key) {
+/// Returns none for a key that is too short, or is not meant for signatures.
+std::vector<std::string_view> algorithms_of(const json_t* key) {
   const auto size_of = [&](const char* name) { return base64_bytes(jansson_text(key, name)).size(); };
   const auto type = jansson_text(key, "kty");
   const auto curve = jansson_text(key, "crv");
-  std::string_view algorithm;
-  if (type == "OKP" && curve == "Ed25519" && size_of("x") == crypto_sign_PUBLICKEYBYTES)
-    algorithm = "EdDSA";
-  else if (type == "EC" && curve == "P-256" && size_of("x") > 0 && size_of("y") > 0)
-    algorithm = "ES256";
-  else if (type == "RSA" && size_of("n") >= 256 && size_of("e") > 0)
-    algorithm = "RS256";
-  else if (type == "oct" && size_of("k") >= 32)
-    algorithm = "HS256";
   const auto stated = jansson_text(key, "alg");
-  return (stated.empty() || stated == algorithm) && jose_jwk_prm(silent_jose(), key, false, "verify")
-           ? algorithm
-           : "";
+  const bool is_point = type == "EC" && size_of("x") > 0 && size_of("y") > 0;
+  std::vector<std::string_view> all;
+  if (type == "OKP" && curve == "Ed25519" && size_of("x") == crypto_sign_PUBLICKEYBYTES)
+    all = {"EdDSA", "Ed25519"}; // These are two names for the same.
+  else if (is_point && (curve == "P-256" || curve == "P-384" || curve == "P-521"))
+    all = {curve == "P-256" ? "ES256" : curve == "P-384" ? "ES384" : "ES512"};
+  else if (type == "RSA" && size_of("n") >= 256 && size_of("e") > 0)
+    all = {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"};
+  for (const auto& [name, size] : {std::pair{"HS256", 32U}, {"HS384", 48U}, {"HS512", 64U}})
+    if (type == "oct" && size_of("k") >= size)
+      all.emplace_back(name);
+  // A key has one algorithm (RFC 8725, 3.1), which is the usual one unless the key names it.
+  const auto own = stated.empty() && !all.empty() ? all.front() : stated;
+  if (type != "OKP" || std::ranges::count(all, own) == 0)
+    std::erase_if(all, [&](std::string_view each) { return each != own; });
+  return jose_jwk_prm(silent_jose(), key, false, "verify") ? all : decltype(all){};
 }
 
 /// The token must have two dots.
@@ -145,20 +153,42 @@ unexpected<token_error> bad_token(const std::string& why, bool lacks_key = false
   return unexpected(token_error{"the token " + why, lacks_key});
 }
 
+/// The token must have a dot.
+std::string claims_text_of(std::string_view token) {
+  const auto rest = token.substr(token.find('.') + 1);
+  return std::string{as_text(base64_bytes(rest.substr(0, rest.find('.'))))};
+}
+
+bool names_issuer(const json_t* claims, const std::string& issuer) {
+  const std::string named{jansson_text(claims, "iss")};
+  const auto wanted =
+    boost::replace_first_copy(issuer, "{tenantid}", std::string{jansson_text(claims, "tid")});
+  return !named.empty() && (named == wanted || "https://" + named == wanted);
+}
+
 expected<valid_token, token_error> check_claims(std::string_view text, const token_rules& rules,
-                                                std::uint64_t now_ms) {
+                                                const json_t* signer, std::uint64_t now_ms) {
   constexpr double early_ms_max = 10'000; // The clock of the issuer may be a little ahead.
   constexpr double latest_ms = 1e15;
-  const auto claims = parse_jansson(text);
+  const auto mended = mended_json(text); // A user's name with half an emoji must not lock that user out.
+  const auto claims = parse_jansson(mended);
   const auto claim = [&](const char* name) { return json_object_get(claims.get(), name); };
   const auto subject = jansson_text(claim("sub"));
-  if (rules.issuer.empty() || jansson_text(claim("iss")) != rules.issuer)
-    return bad_token("needs the issuer (iss) " + rules.issuer);
-  if (rules.audience.empty() || std::ranges::none_of(one_or_many(claim("aud")), [&](auto* each) {
-        return jansson_text(each) == rules.audience;
+  if (!names_issuer(claims.get(), rules.issuer))
+    return bad_token(claims ? "needs the issuer (iss) " + rules.issuer : "has claims that are no JSON");
+  // Entra has the keys of all its tenants in one set, and their subjects are only unique within each tenant.
+  const bool has_tenants = rules.issuer.find("{tenantid}") != std::string::npos;
+  const std::string tenant{jansson_text(claim("tid"))}, bound_to{jansson_text(signer, "issuer")};
+  if (has_tenants && (tenant.empty() || tenant.find('#') != std::string::npos ||
+                      (!bound_to.empty() && !names_issuer(claims.get(), bound_to))))
+    return bad_token("needs a tenant (tid) for which its key may sign");
+  if (std::ranges::none_of(one_or_many(claim("aud")), [&](auto* each) {
+        return !jansson_text(each).empty() && std::ranges::count(rules.audiences, jansson_text(each)) > 0;
       }))
-    return bad_token("needs the audience (aud) " + rules.audience);
-  if (subject.empty() || subject.size() > subject_max)
+    return bad_token(fmt::format("needs the audience (aud) {}", fmt::join(rules.audiences, " or ")));
+  // Two subjects must not become one by being mended.
+  if (subject.empty() || subject.size() > subject_max || subject.find('\0') != std::string_view::npos ||
+      (mended != text && subject.find("\ufffd") != std::string_view::npos))
     return bad_token(fmt::format("needs a subject (sub) that is a text of 1 to {} bytes", subject_max));
   if (!json_is_number(claim("exp")) || (claim("nbf") != nullptr && !json_is_number(claim("nbf"))))
     return bad_token("needs an end (exp), and its times must be numbers");
@@ -167,10 +197,16 @@ expected<valid_token, token_error> check_claims(std::string_view text, const tok
     return bad_token("has expired");
   if (1'000 * json_number_value(claim("nbf")) > static_cast<double>(now_ms) + early_ms_max)
     return bad_token("is not valid yet (nbf)");
-  return valid_token{std::string{subject}, std::string{text}, static_cast<std::uint64_t>(expires_ms)};
+  return valid_token{(has_tenants ? tenant + '#' : "") + std::string{subject}, std::string{text},
+                     static_cast<std::uint64_t>(expires_ms)};
 }
 
 } // namespace
+
+bool token_rules::is_issuer_of(std::string_view token) const {
+  return token.size() <= web_token_max &&
+         names_issuer(parse_jansson(mended_json(claims_text_of(token))).get(), issuer);
+}
 
 expected<key_set, explained> key_set::parse(std::string_view json, bool is_private) {
   json_error_t error{};
@@ -187,12 +223,15 @@ expected<key_set, explained> key_set::parse(std::string_view json, bool is_priva
   key_set set;
   for (auto* each : given) {
     tidy_key(each);
-    const auto algorithm = algorithm_of(each);
-    const bool is_exposed = !is_private && (algorithm == "HS256" || json_object_get(each, "d") != nullptr);
+    const std::string id{jansson_text(each, "kid")};
+    auto algorithms = algorithms_of(each);
+    const bool is_exposed =
+      !is_private && (jansson_text(each, "kty") == "oct" || json_object_get(each, "d") != nullptr);
     // José takes an object with `keys` for a set, whose keys would have escaped these checks.
-    if (!algorithm.empty() && !is_exposed && json_object_get(each, "keys") == nullptr)
-      set.keys_.push_back(
-        {std::string{jansson_text(each, "kid")}, std::string{algorithm}, serialize_jansson(each)});
+    if (!algorithms.empty() && !is_exposed && json_object_get(each, "keys") == nullptr)
+      set.keys_.push_back({id, std::move(algorithms), serialize_jansson(each)});
+    else if (jansson_text(each, "use") != "enc")
+      set.unusable_.push_back(id);
   }
   if (given.empty() && !is_private) // A provider always has a key, so this is a failure, and no revocation.
     return unexpected(explained{"has no keys"});
@@ -215,8 +254,7 @@ expected<valid_token, token_error> key_set::verify(std::string_view token, const
                                                    std::uint64_t now_ms) const {
   if (token.size() > web_token_max || std::ranges::count(token, '.') != 2)
     return bad_token(fmt::format("is no signed JWT of at most {} bytes", web_token_max));
-  const auto dot = token.find('.');
-  const auto header = parse_jansson(as_text(base64_bytes(token.substr(0, dot))));
+  const auto header = parse_jansson(as_text(base64_bytes(token.substr(0, token.find('.')))));
   if (!json_is_object(header.get()) || json_object_get(header.get(), "crit") != nullptr)
     return bad_token("has a header that is malformed, or that needs an extension (crit)");
   // A provider signs these with the same key and the same claims, but they log nobody in.
@@ -225,10 +263,9 @@ expected<valid_token, token_error> key_set::verify(std::string_view token, const
     return bad_token("is a notice of the provider (typ), and no token of a user");
   const auto id = jansson_text(header.get(), "kid");
   for (const auto& each : keys_)
-    if (each.algorithm == jansson_text(header.get(), "alg") &&
+    if (std::ranges::count(each.algorithms, jansson_text(header.get(), "alg")) > 0 &&
         (id.empty() || each.id.empty() || each.id == id) && has_signed(parse_jansson(each.json).get(), token))
-      return check_claims(as_text(base64_bytes(token.substr(dot + 1, token.rfind('.') - dot - 1))), rules,
-                          now_ms)
+      return check_claims(claims_text_of(token), rules, parse_jansson(each.json).get(), now_ms)
         .map([&](valid_token valid) {
           valid.key = each.json;
           return valid;
@@ -238,9 +275,10 @@ expected<valid_token, token_error> key_set::verify(std::string_view token, const
 
 expected<std::string, explained> key_set::sign(std::string_view claims) const {
   for (const auto& each : keys_) {
-    const jansson_value fields{
-      json_pack("{ssssss}", "typ", "JWT", "alg", each.algorithm.c_str(), "kid", each.id.c_str()),
-      json_decref};
+    const jansson_value fields{json_pack("{ssssss}", "typ", "JWT", "alg",
+                                         std::string{each.algorithms.front()}.c_str(), "kid",
+                                         each.id.c_str()),
+                               json_decref};
     const auto header = base64url_text(as_bytes(serialize_jansson(fields.get())));
     const auto payload = base64url_text(as_bytes(claims));
     if (const auto signature = signature_by(parse_jansson(each.json).get(), header, payload);
@@ -248,6 +286,10 @@ expected<std::string, explained> key_set::sign(std::string_view claims) const {
       return fmt::format("{}.{}.{}", header, payload, signature);
   }
   return unexpected(explained{"no key has a private part, so only their owner can make tokens"});
+}
+
+bytes secret_in_base64(std::string_view text) {
+  return base64_bytes(text.substr(0, text.find('=')), sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
 }
 
 bool is_hmac_of(std::string_view content, std::string_view secret, std::string_view signature) {

@@ -167,7 +167,7 @@ bool resembles(std::string_view given, std::string_view known) {
 /// The rest pass, as clients add some to get past caches.
 expected<http_fields, explained> checked_query(http_fields query, const api_route& route,
                                                const std::set<std::string>& of_any_route) {
-  if (route.parameters.empty())
+  if (route.parameters.empty() && !route.refuses_other_parameters)
     return query;
   std::set<std::string> absent{route.parameters.begin(), route.parameters.end()};
   for (const auto& field : query)
@@ -178,10 +178,13 @@ expected<http_fields, explained> checked_query(http_fields query, const api_rout
       field.first = name;
       if (std::ranges::find(query, name, &http_fields::value_type::first)->second != field.second)
         return unexpected(explained{fmt::format("the parameter {} has two values: give one", name)});
-    } else if ((route.method != "GET" && of_any_route.contains(name)) ||
+    } else if (route.takes_idempotency_key && durable::has_idempotency_key({"", "", {field}})) {
+      continue; // The route says where the key belongs.
+    } else if (route.refuses_other_parameters || (route.method != "GET" && of_any_route.contains(name)) ||
                std::ranges::any_of(absent, [&](const auto& known) { return resembles(name, known); })) {
-      return unexpected(explained{fmt::format("this route has no parameter {}: it takes {}", printable(name),
-                                              fmt::join(route.parameters, " and "))});
+      return unexpected(explained{fmt::format(
+        "this route has no parameter {}: it takes {}", printable(name),
+        route.parameters.empty() ? "none" : fmt::to_string(fmt::join(route.parameters, " and ")))});
     }
   }
   return query;

@@ -66,6 +66,7 @@ public:
       auto& parameters = call.at("parameters").as_array();
       parameters.clear();
       parameters.push_back(component("parameters/key"));
+      parameters.push_back(component("parameters/bytes"));
       if (kind.is_stored()) { // other kinds refuse the key, and match no ETag
         parameters.push_back(component("parameters/idempotency_key"));
         parameters.push_back(component("parameters/if_match"));
@@ -224,8 +225,7 @@ private:
       if (segment == "*")
         path += fmt::format("{{segment{}}}", number);
       else
-        for (const char each : segment)
-          path += each == '.' ? std::string{"."} : percent_encoded({&each, 1});
+        path += percent_encoded(segment, "-_~.");
     }
     return path;
   }

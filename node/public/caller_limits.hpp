@@ -18,6 +18,8 @@ public:
     : period_(period), unit_(static_cast<double>(period.count()) / static_cast<double>(capacity)) {}
 
   bool is_spent(time_point now) const { return full_at_.load() >= now + period_; }
+  /// Returns how long the budget stays spent, which is not positive if it has room.
+  duration spent_for(time_point now) const { return full_at_.load() - (now + period_); }
   bool is_full(time_point now) const { return full_at_.load() <= now; }
   /// A budget can go into debt, as the cost of an answer is only known afterwards.
   void charge(std::uint64_t units, time_point now) {
@@ -40,6 +42,7 @@ struct caller_account {
 
   caller_account(std::uint64_t requests_s, std::uint64_t daily_mb)
     : traffic(burst_s * requests_s * request_bytes, std::chrono::seconds{burst_s}),
+      reading(burst_s * requests_s * request_bytes, std::chrono::seconds{burst_s}),
       messages(daily_mb << 20U, std::chrono::days{1}),
       unreported((daily_mb << 20U) / 10, std::chrono::days{1}) {}
 
@@ -63,12 +66,15 @@ struct caller_account {
   }
 
   usage_budget traffic;
+  usage_budget reading;  ///< The bytes of followed logs count apart, so that a busy log holds up no call.
   usage_budget messages; ///< Limits the bytes that the caller gives to actors, which may store them.
   /// This budget is a tenth of `messages`, so even a caller who stays within the limit can use it up.
   usage_budget unreported;
   std::atomic<time_point> next_report;
   std::atomic<std::uint64_t> calls = 0;
   std::atomic<std::uint64_t> streams = 0;
+  std::atomic<std::uint64_t> sockets = 0;
+  std::atomic<std::uint64_t> hook_bytes = 0; ///< What the large bodies of this sender hold now.
 };
 
 class caller_limits {
@@ -77,7 +83,7 @@ public:
   /// left. So does a wrong signature, whose check takes long.
   static constexpr std::uint64_t costly_request = 10;
 
-  enum class request_sort : std::uint8_t { message, stream, other };
+  enum class request_sort : std::uint8_t { message, stream, socket, other };
 
   explicit caller_limits(const public_settings& with) : with_(with) {}
 
@@ -87,7 +93,8 @@ public:
     if (accounts_.size() >= sweep_at_) {
       std::erase_if(accounts_, [&](const auto& each) {
         return each.second.use_count() == 1 && each.second->traffic.is_full(now) &&
-               each.second->messages.is_full(now) && each.second->unreported.is_full(now);
+               each.second->reading.is_full(now) && each.second->messages.is_full(now) &&
+               each.second->unreported.is_full(now);
       });
       sweep_at_ = 2 * accounts_.size() + 1'024;
     }
@@ -108,19 +115,24 @@ public:
   /// caller_limits. The error says which limit the caller has reached.
   expected<std::shared_ptr<caller_account>, explained> admit(const std::string& name, request_sort sort,
                                                              std::uint64_t size, time_point now) {
-    const bool is_stream = sort == request_sort::stream;
+    const bool is_stream = sort == request_sort::stream || sort == request_sort::socket;
     const auto used = account(name, with_.calls_s, now);
-    auto& open = is_stream ? used->streams : used->calls;
+    auto& open = sort == request_sort::socket ? used->sockets : is_stream ? used->streams : used->calls;
     std::shared_ptr<caller_account> permit{used.get(), [used, &open](auto*) { --open; }};
-    if (const auto most = is_stream ? with_.streams : with_.open_calls; ++open > most)
-      return unexpected(explained{"this caller has its limit of " + std::to_string(most) +
-                                  (is_stream ? " streams" : " open calls")});
+    const bool is_surplus = ++open > (is_stream ? with_.streams : with_.open_calls);
     if (used->is_spent(now))
       return unexpected(explained{"this caller has made too many requests: slow down"});
+    used->charge(1, 0, now); // A refusal counts, too, so a flood of those ends above.
+    if (is_surplus)
+      return unexpected(explained{"this caller has its limit of " +
+                                  std::to_string(is_stream ? with_.streams : with_.open_calls) +
+                                  (sort == request_sort::socket ? " WebSockets"
+                                   : is_stream                  ? " streams"
+                                                                : " open calls")});
     if (sort == request_sort::message && used->messages.is_spent(now))
       return unexpected(
         explained{"this caller has sent its limit of " + std::to_string(with_.daily_mb) + " MiB a day"});
-    used->charge(is_stream ? costly_request : 1, size, now);
+    used->charge(sort == request_sort::socket ? costly_request - 1 : 0, size, now);
     return permit;
   }
 

@@ -7,14 +7,13 @@
 #include "messages/codec/utf8.hpp"
 #include "messages/types/http_effect.hpp"
 #include "node/api/openapi.hpp"
-#include "node/public/site_folder.hpp"
+#include "node/public/caller_address.hpp"
+#include "node/public/large_hook_body.hpp"
+#include "node/public/module_types.hpp"
 #include "node/public/socket_session.hpp"
 #include "public_module.hpp"
-#include "transport/http/http_client.hpp"
 
 #include <fmt/format.h>
-
-#include <arpa/inet.h>
 
 namespace troupe {
 namespace {
@@ -27,20 +26,6 @@ http_response turned_down(unsigned status, std::string_view why) {
   if (status == 429 || status == 503)
     response.headers.emplace_back("Retry-After", "1");
   return response;
-}
-
-/// One customer has a whole /64 of IPv6, so only that part of an address counts. A port on [::] sees IPv4
-/// callers as ::ffff:192.0.2.1, which an operator would never write into `blocked`.
-std::string network_of(const std::string& address) {
-  in6_addr six{};
-  if (::inet_pton(AF_INET6, address.c_str(), &six) != 1)
-    return address;
-  const std::span octets{six.s6_addr};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  if (IN6_IS_ADDR_V4MAPPED(&six))
-    return ::inet_ntop(AF_INET, octets.last(4).data(), text.data(), INET6_ADDRSTRLEN);
-  std::ranges::fill(octets.last(8), std::uint8_t{0});
-  return ::inet_ntop(AF_INET6, &six, text.data(), INET6_ADDRSTRLEN);
 }
 
 /// The claim lets shards and handlers tell such callers apart. One of them could otherwise use up the limits
@@ -68,25 +53,43 @@ struct admitted_request {
   std::shared_ptr<const node_clock> clock;
 };
 
-/// Charges the caller for each piece of a stream, and ends the stream once the token is no longer valid. The
+/// Keeps a stream to the rate of its caller, and ends the stream once the token is no longer valid. The
 /// server's timer alone would miss a revoked key, and a jump of the wall clock.
-class guarded_stream final : public http_body {
+class guarded_stream final : public http_body, public std::enable_shared_from_this<guarded_stream> {
 public:
-  guarded_stream(std::shared_ptr<http_body> inner, admitted_request request)
-    : inner_(std::move(inner)), request_(std::move(request)) {}
+  guarded_stream(std::shared_ptr<http_body> inner, admitted_request request, caller_handle timers)
+    : inner_(std::move(inner)), request_(std::move(request)), timers_(std::move(timers)) {}
 
   void next(taker take) override {
+    const auto pause =
+      request_.permit ? request_.permit->reading.spent_for(request_.clock->now()) : duration{};
+    if (pause <= duration{})
+      return read(std::move(take));
+    const resume later{[weak = weak_from_this(), take = std::move(take)] {
+      if (const auto self = weak.lock())
+        self->read(take);
+    }};
+    post(timers_,
+         call{[=](caller_handle::pointer self) { send_after(self, caller_handle{self}, pause, later); }});
+  }
+
+private:
+  void read(taker take) {
+    if (request_.permit && !std::exchange(has_begun_, true))
+      request_.permit->reading.charge(caller_limits::costly_request * caller_account::request_bytes,
+                                      request_.clock->now());
     inner_->next([take = std::move(take), of = request_](expected<std::string, explained> piece) {
       if (piece && of.permit)
-        of.permit->charge(0, piece->size(), of.clock->now());
+        of.permit->reading.charge(piece->size(), of.clock->now());
       take(of.identity->is_valid(of.clock->wall_ms()) ? std::move(piece)
                                                       : unexpected(explained{token_ended_text}));
     });
   }
 
-private:
   std::shared_ptr<http_body> inner_;
   admitted_request request_;
+  caller_handle timers_;
+  bool has_begun_ = false;
 };
 
 /// Charges a body in chunks to the daily budget as it arrives, as its size is not known before.
@@ -141,61 +144,105 @@ http_response fixed_document(const char* type, const std::string& text) {
 public_handler::public_handler(const service_host& host, public_settings with,
                                std::vector<durable::webhook> hooks, const std::string& state_folder)
   : with_(std::move(with)), context_(host.links().context.named(public_section)), hooks_(std::move(hooks)),
-    actors_(host), limits_(with_) {
-  documents_ = {{"/api/v1/openapi.json",
-                 fixed_document("application/json", public_openapi_document(durable::kinds_running_on(host),
-                                                                            hooks_, !with_.anonymous))},
-                {"/api/v1/troupe.js", fixed_document("text/javascript; charset=utf-8", public_module)},
-                {"/api/v1/troupe.d.ts", fixed_document("text/plain; charset=utf-8", public_module_types)}};
+    actors_(host), timers_(host.links().caller), site_(std::make_shared<site_folder>(with_.site)),
+    limits_(with_) {
+  documents_ = {
+    {"/api/v1/openapi.json",
+     fixed_document("application/json",
+                    public_openapi_document(durable::kinds_running_on(host), hooks_, !with_.anonymous))},
+    {"/api/v1/troupe.js", fixed_document("text/javascript; charset=utf-8", public_module)},
+    {"/api/v1/troupe.d.ts",
+     fixed_document("text/plain; charset=utf-8", durable::module_types_of(durable::kinds_running_on(host)))}};
   for (const auto& name : with_.blocked)
     blocked_.insert({"subject " + name, "address " + network_of(name)});
-  if (!with_.keys.empty())
-    tokens_.emplace(with_.keys, with_.tokens, context_, state_folder);
+  for (const auto& each : with_.issuers) {
+    const auto copy = fmt::format("{}/provider-keys{}", state_folder,
+                                  tokens_.empty() ? "" : fmt::format("-{}", tokens_.size() + 1));
+    tokens_.emplace_back(each, context_, state_folder.empty() ? "" : copy);
+  }
+}
+
+/// One provider that is away must not keep the users of the others out.
+bool public_handler::has_keys() const {
+  return tokens_.empty() || std::ranges::any_of(tokens_, &token_checker::has_keys);
+}
+
+std::uint64_t public_handler::body_bytes_of(const http_request& request) const {
+  return hook_for(request) != nullptr ? with_.hook_bytes : with_.body_bytes;
+}
+
+const durable::webhook* public_handler::hook_for(const http_request& request) const {
+  constexpr std::string_view folder = "/hooks/";
+  if (request.method != "POST" || !request.path.starts_with(folder))
+    return nullptr;
+  const auto found = std::ranges::find(hooks_, request.path.substr(folder.size()), &durable::webhook::name);
+  return found == hooks_.end() ? nullptr : &*found;
 }
 
 /// Behind a proxy, all connections come from that proxy.
 bool public_handler::admits_connection(const std::string& peer) {
-  return with_.behind_proxy ||
+  return is_proxy(with_, peer) ||
          limits_.count("connections " + network_of(peer), with_.connections_s, context_.clock->now());
 }
 
 void public_handler::serve(const http_request& request, http_reply reply) {
   if (is_api_request(request) && request.method != "OPTIONS" && allows_origin(request))
     return identify(request, std::move(reply), true);
-  for (const auto& each : hooks_)
-    if (request.method == "POST" && request.path == "/hooks/" + each.name) {
-      const identified_caller sender{{}, request.path + ' ' + address_of(request)};
-      if (auto admitted = admit(std::make_shared<const identified_caller>(sender), request, std::move(reply)))
-        actors_.serve(each, request, admitted);
-      return;
-    }
-  reply(page_for(request));
+  const auto* const hook = hook_for(request);
+  hook != nullptr ? serve_hook(*hook, request, std::move(reply)) : serve_page(request, reply);
+}
+
+void public_handler::serve_hook(const durable::webhook& hook, const http_request& request, http_reply reply) {
+  const identified_caller sender{{}, request.path + ' ' + address_of(with_, request)};
+  reply = admit(std::make_shared<const identified_caller>(sender), request, std::move(reply));
+  if (!reply)
+    return;
+  if (!request.body ||
+      typed::parse_number(request.header("content-length")).value_or(UINT64_MAX) <= with_.body_bytes)
+    return actors_.serve(hook, request, reply);
+  const auto body =
+    std::make_shared<large_hook_body>(request.body, with_, large_hook_bytes_,
+                                      limits_.account(sender.account, with_.calls_s, context_.clock->now()));
+  auto metered = request;
+  metered.body = body;
+  actors_.serve(hook, metered, [body, reply](http_response response) {
+    body->release();
+    reply(body->lacks_room() ? turned_down(503, "too many large requests are on their way")
+                             : std::move(response));
+  });
 }
 
 /// Answers a request that has no caller, and charges it to its address.
-http_response public_handler::page_for(const http_request& request) {
+void public_handler::serve_page(const http_request& request, const http_reply& reply) {
   // Without this limit, one large download would lock its address out of the site for minutes.
   static constexpr std::uint64_t charged_bytes_max = 1U << 20U;
-  const auto used = limits_.count("pages " + address_of(request), with_.pages_s, context_.clock->now());
+  const auto used =
+    limits_.count("pages " + address_of(with_, request), with_.pages_s, context_.clock->now());
   if (!used)
-    return turned_down(429, "too many requests have come from this address: slow down");
+    return reply(turned_down(429, "too many requests have come from this address: slow down"));
   // A browser sends a form or opens a WebSocket without a preflight, so it is not enough to leave out the
   // headers of CORS.
   if (is_api_request(request))
-    return allows_origin(request)
-             ? preflight_response(request)
-             : turned_down(403, "pages of this origin may not call: add it to public.origins");
-  const auto document = documents_.find(request.path);
-  auto page = document != documents_.end() && request.method == "GET" ? document->second
-                                                                      : site_response(with_.site, request);
-  used->charge(0, page.body.size(), context_.clock->now());
-  if (page.file)
-    page.file->open = [used, clock = context_.clock, open = page.file->open](std::uint64_t first,
-                                                                             std::uint64_t size) {
-      used->charge(0, std::min(size, charged_bytes_max), clock->now());
-      return open(first, size);
-    };
-  return page;
+    return reply(allows_origin(request)
+                   ? preflight_response(request)
+                   : turned_down(403, "pages of this origin may not call: add it to public.origins"));
+  const auto send = [used, clock = context_.clock, reply](http_response page) {
+    used->charge(0, page.body.size(), clock->now());
+    if (page.file)
+      page.file->open = [used, clock, open = page.file->open](std::uint64_t first, std::uint64_t size) {
+        used->charge(0, std::min(size, charged_bytes_max), clock->now());
+        return open(first, size);
+      };
+    reply(std::move(page));
+  };
+  if (const auto document = documents_.find(request.path);
+      document != documents_.end() && request.method == "GET")
+    return send(document->second);
+  if (auto page = site_->response_to(request, false))
+    return send(*std::move(page));
+  actors_.run_aside([send, site = site_, asked = http_request{request.method, request.path, request.query}] {
+    send(site->response_to(asked, true).value());
+  });
 }
 
 /// Errors need the headers of CORS, too, or a page could not tell an expired token from a broken network.
@@ -228,46 +275,43 @@ bool public_handler::allows_origin(const http_request& request) const {
          std::ranges::any_of(with_.origins, [&](const auto& each) { return each == "*" || each == origin; });
 }
 
-std::string public_handler::address_of(const http_request& request) const {
-  auto address = request.peer;
-  for (const auto& [name, value] : request.headers)
-    if (with_.behind_proxy &&
-        name == "x-forwarded-for") // The client may have made up all but the last address.
-      address = typed::trimmed(value.substr(value.rfind(',') + 1, 64));
-  // Some proxies add the port, which would give each connection limits of its own.
-  return network_of(
-    transport::parse_http_address(address).map([](const auto& at) { return at.host; }).value_or(address));
-}
-
 void public_handler::identify(const http_request& request, http_reply reply, bool may_refresh) {
   const auto header = request.header("authorization");
   const bool is_in_url = request.has_parameter("access_token");
   if (is_in_url && (!header.empty() || !is_stream_request(request)))
     return reply(turned_down(401, "only a stream without the header Authorization takes access_token"));
   if (header.empty() && !is_in_url && with_.anonymous)
-    return serve_caller(anonymous_caller(address_of(request)), request, std::move(reply));
+    return serve_caller(anonymous_caller(address_of(with_, request)), request, std::move(reply));
   const auto token = is_in_url ? request.parameter("access_token") : bearer_of(header);
-  if (token.empty() || !tokens_)
-    return reply(turned_down(401, tokens_ ? "send a token, as `Authorization: Bearer TOKEN`"
-                                          : "this port cannot check tokens, as public.keys is not set"));
-  if (const auto identity = tokens_->known(token))
-    return serve_caller(identity, request, std::move(reply));
+  if (token.empty() || tokens_.empty())
+    return reply(turned_down(401, !tokens_.empty()
+                                    ? "send a token, as `Authorization: Bearer TOKEN`"
+                                    : "this port cannot check tokens, as public.issuer is not set"));
+  for (const auto& each : tokens_)
+    if (const auto identity = each.known(token))
+      return serve_caller(identity, request, std::move(reply));
   verify(token, request, std::move(reply), may_refresh);
 }
 
 void public_handler::verify(std::string_view token, const http_request& request, http_reply reply,
                             bool may_refresh) {
   const auto now = context_.clock->now();
-  const auto failures = limits_.account("failures " + address_of(request), with_.calls_s, now);
+  const auto failures = limits_.account("failures " + address_of(with_, request), with_.calls_s, now);
   if (may_refresh && failures->is_spent(now))
     return reply(turned_down(429, "too many bad tokens have come from this address"));
-  const auto identity = tokens_->verify(token);
+  // Only the keys of the issuer that a token names may verify it. Else the first issuer explains the refusal.
+  const auto named =
+    tokens_.size() == 1
+      ? tokens_.end()
+      : std::ranges::find_if(tokens_, [&](const auto& each) { return each.rules().is_issuer_of(token); });
+  auto& checker = named != tokens_.end() ? *named : tokens_.front();
+  const auto identity = checker.verify(token);
   if (identity)
     return serve_caller(*identity, request, std::move(reply));
-  const bool needs_refresh = may_refresh && identity.error().lacks_key && has_keys();
+  const bool needs_refresh = may_refresh && identity.error().lacks_key && checker.has_keys();
   failures->charge(needs_refresh ? caller_limits::costly_request : 1, 0, now);
-  if (!needs_refresh || !tokens_->refresh([this, request, reply] { identify(request, reply, false); }))
-    reply(turned_down(has_keys() && !needs_refresh ? 401 : 503, identity.error().text));
+  if (!needs_refresh || !checker.refresh([this, request, reply] { identify(request, reply, false); }))
+    reply(turned_down(checker.has_keys() && !needs_refresh ? 401 : 503, identity.error().text));
 }
 
 /// Returns a reply that counts the request as open until its answer is sent. Returns null after a refusal.
@@ -277,13 +321,13 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
   const auto announced = typed::parse_number(request.header("content-length"));
   const auto size = !request.body ? 0 : announced.value_or(with_.body_bytes);
   using enum caller_limits::request_sort;
-  const auto sort = is_stream_request(request)                            ? stream
+  const auto sort = is_stream_request(request) ? (request.raw_path == socket_path ? socket : stream)
                     : request.method == "POST" && is_api_request(request) ? message
                                                                           : other;
   auto permit =
     limits_.admit(identity->account, sort, std::min(size, with_.body_bytes), context_.clock->now());
-  if (!permit || size > with_.body_bytes) {
-    reply(permit ? turned_down(413, fmt::format("a body has at most {} bytes", with_.body_bytes))
+  if (const auto most = body_bytes_of(request); !permit || announced.value_or(0) > most) {
+    reply(permit ? turned_down(413, fmt::format("a body has at most {} bytes", most))
                  : turned_down(429, permit.error().text));
     return nullptr;
   }
@@ -298,7 +342,7 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
   // Routes copy their reply, and a copy that outlives the answer must not keep the permit.
   const auto open = std::make_shared<std::pair<admitted_request, http_reply>>(
     admitted_request{*std::move(permit), identity, context_.clock}, std::move(reply));
-  return [open](http_response response) {
+  return [open, timers = timers_](http_response response) {
     auto admitted = std::move(open->first);
     admitted.permit->charge(0, response.body.size(), admitted.clock->now());
     response.held = admitted.permit;
@@ -307,7 +351,8 @@ http_reply public_handler::admit(const identity_pointer& identity, const http_re
     if (response.stream) {
       const auto end_ms = admitted.identity->expires_ms;
       response.ends_after = std::chrono::milliseconds{end_ms - std::min(end_ms, admitted.clock->wall_ms())};
-      response.stream = std::make_shared<guarded_stream>(std::move(response.stream), std::move(admitted));
+      response.stream =
+        std::make_shared<guarded_stream>(std::move(response.stream), std::move(admitted), timers);
     }
     open->second(std::move(response));
   };
@@ -343,14 +388,17 @@ void public_handler::open_socket(const identity_pointer& identity, const http_re
     response.headers.emplace_back("Upgrade", "websocket");
     return reply(std::move(response));
   }
+  const auto used = limits_.account(identity->account, with_.calls_s, context_.clock->now());
   const auto session =
-    std::make_shared<socket_session>([this, identity](const http_request& inner, http_reply answer) {
+    std::make_shared<socket_session>([this, identity, used](const http_request& inner, http_reply answer) {
+      const bool is_too_fast = used->is_spent(context_.clock->now());
       serve_caller(
         identity, inner,
         [context = context_, path = inner.raw_path, answer = std::move(answer)](http_response response) {
           hide_failure(context, path, response);
           answer(std::move(response));
         });
+      return !is_too_fast;
     });
   reply({.status = 101,
          .stream = session,

@@ -5,8 +5,10 @@
 
 #include "actors/durable/http/public_interface.hpp"
 #include "node/public/caller_limits.hpp"
+#include "node/public/site_folder.hpp"
 #include "node/public/token_checker.hpp"
 
+#include <list>
 #include <set>
 
 namespace troupe {
@@ -22,27 +24,34 @@ public:
   void serve(const http_request& request, http_reply reply);
   /// Implements listener_options::amend.
   void amend(const http_request& request, http_response& response);
-  bool has_keys() const { return !tokens_ || tokens_->has_keys(); }
+  /// Implements listener_options::body_bytes_of.
+  std::uint64_t body_bytes_of(const http_request& request) const;
+  bool has_keys() const;
 
 private:
-  http_response page_for(const http_request& request);
+  const durable::webhook* hook_for(const http_request& request) const;
+  void serve_hook(const durable::webhook& hook, const http_request& request, http_reply reply);
+  void serve_page(const http_request& request, const http_reply& reply);
   bool allows_origin(const http_request& request) const;
   void identify(const http_request& request, http_reply reply, bool may_refresh);
   void verify(std::string_view token, const http_request& request, http_reply reply, bool may_refresh);
   void serve_caller(const identity_pointer& identity, const http_request& request, http_reply reply);
   void open_socket(const identity_pointer& identity, const http_request& request, const http_reply& reply);
   http_reply admit(const identity_pointer& identity, const http_request& request, http_reply reply);
-  std::string address_of(const http_request& request) const;
 
   const public_settings with_;
   const node_context context_;
   const std::vector<durable::webhook> hooks_;
   const durable::public_routes actors_;
+  const caller_handle timers_;
+  const std::shared_ptr<site_folder> site_;
+  const std::shared_ptr<std::atomic<std::uint64_t>> large_hook_bytes_ =
+    std::make_shared<std::atomic<std::uint64_t>>();
   std::map<std::string, http_response> documents_;
   std::set<std::string> blocked_; // Names as in identified_caller::account.
   caller_limits limits_;
   std::atomic<time_point> next_hook_warning_;
-  std::optional<token_checker> tokens_; // Its thread uses the other members, so it has to end first.
+  std::list<token_checker> tokens_; // Their threads use the other members, so they have to end first.
 };
 
 } // namespace troupe

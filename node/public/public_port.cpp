@@ -21,11 +21,12 @@ transport::http_limits public_limits(const public_settings& with) {
   const auto allowed = std::min(transport::raise_descriptor_limit(wanted), wanted);
   const auto own = allowed - std::min<std::size_t>(8'192, allowed / 2);
   return {.connections = own,
-          .header_bytes = 16'384,
+          .header_bytes = web_token_max + (8U << 10U),
           .body_bytes = with.body_bytes,
           .body_time = 10s,
           .file_time = 30s,
           .stalled_time = 1s,
+          .idle_time = std::chrono::seconds{with.idle_s},
           .live_streams = own / 8 * 7,
           .descriptors = own,
           .refusal_delay = 250ms,
@@ -76,7 +77,8 @@ expected<std::unique_ptr<public_port>, explained> public_port::start(const servi
      .amend = std::bind_front(&public_handler::amend, &handler),
      .admits = std::bind_front(&public_handler::admits_connection, &handler),
      .threads = durable::http_threads_of(node),
-     .is_thread_safe = [](const http_request&) { return true; }});
+     .is_thread_safe = [](const http_request&) { return true; },
+     .body_bytes_of = std::bind_front(&public_handler::body_bytes_of, &handler)});
   if (!server)
     return failed(server.error().text);
   at.port = (*server)->port();

@@ -3,8 +3,9 @@
 #pragma once
 
 #include "actors/runtime/service_interface.hpp"
-#include "messages/crypto/web_token.hpp"
 #include "node/config/node_config.hpp"
+#include "node/public/token_checker.hpp"
+#include "transport/address/ip_network.hpp"
 #include "transport/http/http_server.hpp"
 
 namespace troupe {
@@ -22,12 +23,14 @@ struct public_settings {
   std::string certificate;
   std::string key;
   std::vector<std::string> origins; ///< As browsers send them: in lower case, and without a default port.
-  token_rules tokens;
+  token_rules tokens;               ///< Those of the first issuer, like `keys`.
   std::string keys;
+  std::vector<token_issuer> issuers; ///< Empty if no token is accepted.
   std::string site;
   std::vector<std::string> blocked;
   bool anonymous;
-  bool behind_proxy;
+  std::vector<transport::ip_network> proxies;
+  bool behind_proxy; ///< Also true with `proxies`.
   bool shares_port;
   std::uint64_t calls_s;
   std::uint64_t connections_s;
@@ -36,6 +39,8 @@ struct public_settings {
   std::uint64_t open_calls;
   std::uint64_t streams;
   std::uint64_t body_bytes;
+  std::uint64_t hook_bytes;
+  std::uint64_t idle_s;
   /// The port writes these, and the service shows them as metrics.
   std::shared_ptr<transport::http_counters> counters = std::make_shared<transport::http_counters>();
 };

@@ -2,7 +2,9 @@
 #include "node/public/site_folder.hpp"
 
 #include "actors/store/posix_file.hpp"
+#include "messages/codec/hex.hpp"
 #include "messages/codec/media_type.hpp"
+#include "messages/crypto/sha256.hpp"
 #include "transport/http/request_target.hpp"
 
 #include <fmt/format.h>
@@ -54,6 +56,24 @@ private:
   off_t offset_;
 };
 
+/// A later file may get the same inode. Unlike the tag of a running download, this one may change needlessly.
+std::string version_of(const site_file& file) {
+  return fmt::format("{}-{:x}-{:x}", file.tag, file.status.st_ctim.tv_sec, file.status.st_ctim.tv_nsec);
+}
+
+/// Returns an empty text unless the whole file could be read.
+std::string entity_tag_of(const site_file& file) {
+  digest sum{};
+  bytes piece;
+  for (auto left = static_cast<std::size_t>(file.status.st_size); left > 0; left -= piece.size()) {
+    piece.resize(std::min(left, site_folder::quick_bytes));
+    if (::read(file.descriptor.get(), piece.data(), piece.size()) != std::ssize(piece))
+      return "";
+    sum = sha256({sum, piece});
+  }
+  return fmt::format(R"("{:.32}")", to_hex(sum));
+}
+
 /// Refuses "..", and hidden files such as .git and .env. An empty segment could turn a redirect into one to
 /// another host.
 bool is_site_path(std::string_view path) {
@@ -75,21 +95,41 @@ std::optional<std::filesystem::path> path_within(const std::filesystem::path& fo
            : std::nullopt;
 }
 
-http_response site_response(const std::filesystem::path& folder, const http_request& request) {
+std::string site_folder::known_tag(const std::string& version) {
+  const std::scoped_lock lock{guard_};
+  const auto known = tags_.find(version);
+  return known == tags_.end() ? "" : known->second;
+}
+
+std::optional<http_response> site_folder::response_to(const http_request& request, bool may_block) {
   const auto name = request.path.ends_with('/') ? request.path + "index.html" : request.path;
   const auto path = request.method == "GET" && is_site_path(name)
-                      ? path_within(folder, folder / name.substr(1))
+                      ? path_within(folder_, folder_ / name.substr(1))
                       : std::nullopt;
   const site_file file{path.value_or("")};
   if (S_ISDIR(file.status.st_mode) && name == request.path) // Relative links need the slash.
-    return {.status = 307,
-            .headers = {{"Location", transport::target_of({"GET", name + '/', request.query})}}};
+    return http_response{.status = 307,
+                         .headers = {{"Location", transport::target_of({"GET", name + '/', request.query})}}};
   if (!path || file.tag.empty())
     return http_error(404, "there is no such page");
-  // A later file may get the same inode. Unlike the tag of a running download, this one may change
-  // needlessly.
-  const auto entity_tag =
-    fmt::format(R"("{}-{:x}-{:x}")", file.tag, file.status.st_ctim.tv_sec, file.status.st_ctim.tv_nsec);
+  const auto version = version_of(file);
+  auto entity_tag = known_tag(version);
+  if (entity_tag.empty()) {
+    const bool is_large = std::cmp_greater(file.status.st_size, quick_bytes);
+    if (is_large && !may_block)
+      return std::nullopt;
+    // After a deployment, many clients ask for the same large file at once.
+    const auto one_at_a_time = is_large ? std::unique_lock{reading_} : std::unique_lock<std::mutex>{};
+    entity_tag = known_tag(version);
+    entity_tag = entity_tag.empty() ? entity_tag_of(file) : entity_tag;
+    if (entity_tag.empty())
+      return http_error(503, "the file has changed, or cannot be read");
+    constexpr std::size_t tags_max = 100'000;
+    const std::scoped_lock lock{guard_};
+    if (tags_.size() >= tags_max)
+      tags_.clear();
+    tags_[version] = entity_tag;
+  }
   http_response response{.content_type = media_type_of(name),
                          .headers = {{"ETag", entity_tag}, {"Cache-Control", "no-cache"}}};
   if (file.status.st_size > 0)

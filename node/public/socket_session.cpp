@@ -56,34 +56,39 @@ bool socket_session::receive(std::string_view message) {
   lock held{guard_};
   if (violation_ != nullptr)
     return false;
-  if (method == "STOP") // STOP has no rate limit, so reading pauses if it has stopped nothing.
-    return open_.contains(id) && open_.at(id) && open_.erase(id) > 0;
+  // STOP has no rate limit, so each FOLLOW pays for one. It may cross the end of its log.
+  if (method == "STOP") {
+    if (open_.contains(id) && open_.at(id))
+      open_.erase(id);
+    return std::exchange(free_stops_, free_stops_ - std::min<std::size_t>(free_stops_, 1)) > 0;
+  }
+  constexpr std::size_t free_stops_max = 1'024;
+  free_stops_ += method == "FOLLOW" && free_stops_ < free_stops_max ? 1U : 0U;
   const bool is_new = open_.try_emplace(id).second;
   held.unlock();
   if (!is_new)
     return fail("the number of this request is still in use");
   const auto request = head.size() <= line_max ? socket_request(method, line, message) : std::nullopt;
   if (!request) {
-    take_response(id, http_error(400, "the target is malformed or too long"));
+    take_response(id, http_error(400, "the target is malformed or too long"), false);
     return false;
   }
-  serve_(*request, [weak = weak_from_this(), id](http_response response) {
+  return serve_(*request, [weak = weak_from_this(), id,
+                           is_tagged = request->parameter("bytes") == "tagged"](http_response response) {
     if (const auto self = weak.lock())
-      self->take_response(id, std::move(response));
+      self->take_response(id, std::move(response), is_tagged);
   });
-  held.lock();
-  return !std::exchange(is_over_limit_, false);
 }
 
-void socket_session::take_response(std::uint64_t id, http_response response) {
+void socket_session::take_response(std::uint64_t id, http_response response, bool tells_start) {
   lock held{guard_};
   if (!response.stream) {
     end_request(id, response.status, response.body);
     held_.push_back(std::move(response.held));
     return flush(std::move(held));
   }
-  const auto log = open_[id] =
-    std::make_shared<followed_log>(followed_log{id, std::move(response.stream), std::move(response.held)});
+  const auto log = open_[id] = std::make_shared<followed_log>(
+    followed_log{id, std::move(response.stream), std::move(response.held), tells_start});
   held.unlock();
   read_log(log);
 }
@@ -91,7 +96,6 @@ void socket_session::take_response(std::uint64_t id, http_response response) {
 /// The lock must be held. JSON has no line breaks, so no body can pass for a further line.
 void socket_session::end_request(std::uint64_t id, unsigned status, std::string_view body) {
   open_.erase(id);
-  is_over_limit_ = is_over_limit_ || status == 429;
   fmt::format_to(std::back_inserter(lines_), "{} {} {}\n", id, status, typed::trimmed(body));
 }
 
@@ -124,13 +128,19 @@ void socket_session::take_events(const std::shared_ptr<followed_log>& log, const
       const auto name = take_part(event, ": ");
       fields[name] = take_part(event, "\n");
     }
-    if (fields.contains("id"))
+    if (fields.contains("id") && !fields.contains("data"))
+      lines_ += log->tells_start ? fmt::format("{} start {} {{}}\n", log->id, fields["id"]) : "";
+    else if (fields.contains("id"))
       fmt::format_to(std::back_inserter(lines_), "{} {} {} {}\n", log->id, fields["event"], fields["id"],
                      fields["data"]);
     else // A comment has an empty name, and tells of a temporary failure.
       fields.contains("") ? end_request(log->id, 503, fields[""]) : end_request(log->id, 500, fields["data"]);
   }
   std::string{rest}.swap(log->partial);
+  if (lines_.empty()) { // No write follows, whose end would resume the log.
+    held.unlock();
+    return read_log(log);
+  }
   paused_.push_back(log);
   flush(std::move(held));
 }

@@ -16,7 +16,10 @@ namespace troupe {
 
 class socket_session final : public http_body, public std::enable_shared_from_this<socket_session> {
 public:
-  explicit socket_session(http_handler serve) : serve_(std::move(serve)) {}
+  /// Returns false if the client is too fast.
+  using handler = std::function<bool(const http_request&, http_reply)>;
+
+  explicit socket_session(handler serve) : serve_(std::move(serve)) {}
 
   /// Implements http_response::receive.
   bool receive(std::string_view message);
@@ -29,17 +32,18 @@ private:
     std::uint64_t id;
     std::shared_ptr<http_body> events;
     std::shared_ptr<void> held;
+    bool tells_start;         ///< The client knows the line `start`.
     std::string partial = {}; ///< The start of an event whose end is in a later piece.
   };
 
-  void take_response(std::uint64_t id, http_response response);
+  void take_response(std::uint64_t id, http_response response, bool tells_start);
   void read_log(const std::weak_ptr<followed_log>& log);
   void take_events(const std::shared_ptr<followed_log>& log, const std::string& piece);
   void end_request(std::uint64_t id, unsigned status, std::string_view body);
   bool fail(const char* why);
   void flush(lock held);
 
-  const http_handler serve_;
+  const handler serve_;
   std::mutex guard_;
   std::map<std::uint64_t, std::shared_ptr<followed_log>> open_; // Null for a request that follows no log.
   std::vector<std::weak_ptr<followed_log>> paused_;
@@ -48,7 +52,7 @@ private:
   std::vector<std::shared_ptr<void>> held_;
   std::vector<std::shared_ptr<void>> held_for_sent_;
   const char* violation_ = nullptr;
-  bool is_over_limit_ = false;
+  std::size_t free_stops_ = 0;
   taker wanted_;
 };
 

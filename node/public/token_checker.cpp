@@ -5,56 +5,17 @@
 #include "actors/store/posix_file.hpp"
 #include "messages/codec/hex.hpp"
 #include "messages/codec/typed_text.hpp"
+#include "messages/codec/utf8.hpp"
 #include "transport/http/http_client.hpp"
-#include "transport/http/request_target.hpp"
 
 #include <fmt/format.h>
 
 namespace troupe {
 namespace {
 
-constexpr std::size_t key_set_bytes_max = 1U << 20U;
-constexpr auto no_usable_key =
-  " has no key for EdDSA, ES256, RS256 (from 2048 bits) or, in a file, HS256 (from 32 bytes)";
-
-struct key_url {
-  transport::http_address at;
-  http_request request;
-};
-
-expected<key_url, explained> parse_key_url(const std::string& url) {
-  const auto target = transport::parse_target(url);
-  if (!target || !typed::lower_case(url).starts_with("https://"))
-    return unexpected(
-      explained{"a URL must begin with https://, or others could replace the keys on their way"});
-  const auto& host = target->authority;
-  return transport::parse_http_address(
-           host.ends_with(']') || host.find(':') == std::string::npos ? host + ":443" : host)
-    .map([&](auto at) {
-      at.is_tls = true;
-      return key_url{
-        at,
-        {.method = "GET",
-         .path = target->path,
-         .query = target->query,
-         .headers = {{"Accept", "application/json, application/jwk-set+json"}, {"User-Agent", "troupe"}},
-         .raw_path = target->raw_path}};
-    });
-}
-
-/// A start or a caller may wait for a first try, so only a repeat gives a slow provider much time.
-expected<std::string, explained> fetch_keys(const key_url& url, bool is_repeat, const std::stop_token& stop) {
-  const auto answer = transport::http_fetch(url.at, url.request, std::chrono::seconds{is_repeat ? 30 : 4},
-                                            nullptr, [&] { return stop.stop_requested(); });
-  if (!answer) // The advice in the client's other errors is about nodes.
-    return unexpected(explained{answer.error().text.starts_with("TLS")
-                                  ? answer.error().text
-                                  : answer.error().text.substr(0, answer.error().text.find(": "))});
-  if (answer->status != 200 || answer->body.size() > key_set_bytes_max)
-    return unexpected(explained{
-      fmt::format("the answer has the status {}, and {} bytes", answer->status, answer->body.size())});
-  return answer->body;
-}
+constexpr auto usable_keys =
+  "Ed25519, P-256, P-384, P-521, RSA from 2048 bits or, in a file, a secret from 32 bytes";
+const auto no_usable_key = std::string{" has no key for signatures with "} + usable_keys;
 
 expected<std::string, explained> key_file_text(const std::string& path) {
   const auto content = store::read_file(path, key_set_bytes_max);
@@ -90,14 +51,14 @@ expected<key_set, explained> read_key_file(const std::string& path) {
 expected<void, explained> check_key_source(const std::string& source) {
   if (source.empty())
     return {};
-  return is_key_url(source) ? parse_key_url(source).map([](const auto&) {})
+  return is_key_url(source) ? transport::https_host_of(source).map([](const auto&) {})
                             : read_key_file(source).map([](const auto&) {});
 }
 
-token_checker::token_checker(std::string source, token_rules rules, node_context context,
-                             const std::string& state_folder)
-  : source_(std::move(source)), rules_(std::move(rules)), context_(std::move(context)),
-    copy_path_(state_folder.empty() || !is_key_url(source_) ? "" : state_folder + "/provider-keys") {
+token_checker::token_checker(token_issuer of, node_context context, const std::string& copy_path)
+  : source_(std::move(of.keys)), rules_(std::move(of.rules)), prefix_(std::move(of.prefix)),
+    reserved_(std::move(of.reserved)), context_(std::move(context)),
+    copy_path_(is_key_url(source_) ? copy_path : ""), provider_(source_, rules_.issuer, context_.clock) {
   load_copy();
   read_keys({});
   reader_ = std::jthread{[this](const std::stop_token& stop) { keep_current(stop); }};
@@ -123,6 +84,9 @@ expected<identity_pointer, token_error> token_checker::verify(std::string_view t
   lock.lock();
   if (checked && !keys_->has(checked->key))
     return unexpected(token_error{"the key of the token was removed"});
+  if (checked &&
+      std::ranges::any_of(reserved_, [&](const auto& each) { return checked->subject.starts_with(each); }))
+    return unexpected(token_error{"the token has the subject (sub) of another issuer"});
   return checked.map([&](const valid_token& valid) {
     while (verified_bytes_ > verified_bytes_max) { // The entry behind this hash is a random one to evict.
       const auto next = verified_.lower_bound(hash);
@@ -131,8 +95,10 @@ expected<identity_pointer, token_error> token_checker::verify(std::string_view t
     }
     auto& is_revoked = revocations_[valid.key];
     is_revoked = is_revoked ? is_revoked : std::make_shared<std::atomic<bool>>();
-    const identified_caller identity{
-      {valid.subject, valid.claims}, "subject " + valid.subject, valid.expires_ms, is_revoked};
+    const identified_caller identity{{prefix_ + valid.subject, valid.claims},
+                                     "subject " + prefix_ + valid.subject,
+                                     valid.expires_ms,
+                                     is_revoked};
     verified_bytes_ += verified_.contains(hash) ? 0 : cached_size_of(identity);
     return verified_[hash] = std::make_shared<const identified_caller>(identity);
   });
@@ -172,10 +138,7 @@ void token_checker::keep_current(const std::stop_token& stop) {
 
 /// After a failure, the known keys stay in use.
 void token_checker::read_keys(const std::stop_token& stop) {
-  const auto text = is_key_url(source_) ? parse_key_url(source_).and_then([&](const auto& url) {
-    return fetch_keys(url, is_provider_away_, stop);
-  })
-                                        : key_file_text(source_);
+  const auto text = is_key_url(source_) ? provider_.fetch(is_provider_away_, stop) : key_file_text(source_);
   is_provider_away_ = !text && is_key_url(source_);
   if (!text_.empty() && text && *text == text_ && trouble_.empty())
     return context_.clock->now() >= next_copy_ ? store_copy() : void();
@@ -194,8 +157,13 @@ void token_checker::read_keys(const std::stop_token& stop) {
                                   trouble_));
   if (!keys)
     return;
-  if (std::exchange(text_, *text) != *text)
+  if (std::exchange(text_, *text) != *text) {
     store_copy();
+    for (const auto& id : keys->unusable())
+      context_.line(log_level::warn,
+                    fmt::format("the key '{}' of {} is left out, as it is none for signatures with {}",
+                                printable(id, subject_max), source_, usable_keys));
+  }
   const std::scoped_lock lock{guard_};
   keys_ = *std::move(keys);
   for (const auto& [key, is_revoked] : revocations_)

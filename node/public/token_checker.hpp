@@ -7,6 +7,7 @@
 #include "actors/runtime/node_context.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "messages/crypto/web_token.hpp"
+#include "node/public/key_provider.hpp"
 
 #include <atomic>
 #include <condition_variable>
@@ -35,13 +36,20 @@ expected<key_set, explained> read_key_file(const std::string& path);
 /// Reads a file, but does not ask a provider, whose absence must not keep a node from starting.
 expected<void, explained> check_key_source(const std::string& source);
 
+struct token_issuer {
+  token_rules rules;
+  std::string keys; ///< A file, or what key_provider takes.
+  /// Each subject gets this text in front. A subject is only unique within its issuer.
+  std::string prefix = {};
+  std::vector<std::string> reserved = {}; ///< The prefixes of the others, if this issuer has none.
+};
+
 class token_checker {
 public:
-  /// `source` is a file or an https URL. The keys of a URL are copied into `state_folder`, unless that is
-  /// empty.
-  token_checker(std::string source, token_rules rules, node_context context,
-                const std::string& state_folder = {});
+  /// The keys of a URL are copied to `copy_path`, unless that is empty.
+  token_checker(token_issuer of, node_context context, const std::string& copy_path);
 
+  const token_rules& rules() const { return rules_; }
   /// Returns the caller of a token that verify() has accepted before, or null. That token may have expired
   /// since.
   identity_pointer known(std::string_view token) const;
@@ -60,10 +68,13 @@ private:
 
   const std::string source_;
   const token_rules rules_;
+  const std::string prefix_;
+  const std::vector<std::string> reserved_;
   const node_context context_;
   const std::string copy_path_; // Empty if no copy is kept.
-  std::string text_;            // The text of keys_. Only the reading thread uses it, like trouble_.
-  std::string trouble_;         // The last failure, so that the log has it only once.
+  key_provider provider_;
+  std::string text_;     // The text of keys_. Only the reading thread uses it, like trouble_.
+  std::string trouble_;  // The last failure, so that the log has it only once.
   time_point next_copy_; // Even unchanged keys are copied again then, so that the age of the file is theirs.
   std::atomic<bool> is_provider_away_ = false;
 

@@ -5,7 +5,7 @@
 export function connect(options?: Options): Client;
 
 export interface Options {
-  /** The public port, such as `https://shop.example`. The default is the origin that has served the module. */
+  /** The public port, such as `https://shop.example` or `/backend/`. The default is where the module has come from. */
   url?: string | URL;
   /**
    * A JWT, or a function that is asked for one before each attempt to connect. `refused` says that the server has
@@ -28,22 +28,35 @@ export interface Client {
   /** The `sub` of the first token, once the client has read it. A token of another subject closes the client. */
   readonly subject: string | undefined;
   /** Names an actor, and sends nothing. The module encodes the key for the path. */
-  at(kind: string, key: string): Actor;
+  at<Name extends keyof Kinds>(kind: Name, key: string): Actor<Kinds[Name]>;
   /** Ends all readers, and fails the calls that have no answer yet. */
   close(): void;
 }
 
-export interface Actor {
+/** What one kind opens. `result` is the answer of any of its flows. */
+export interface Kind {
+  messages: Record<string, {body: object; answer: any}>;
+  result: any;
+  logs: Record<string, any>;
+}
+
+/** A body can be left out unless it has a required field. */
+type Sent<Body> = {} extends Body ? [body?: Body, options?: CallOptions] : [body: Body, options?: CallOptions];
+
+export interface Actor<Of extends Kind = Kind> {
   /** Sends a message, and gives its answer. If the message begins a flow, that is the result of the flow. */
-  call<Answer = any>(message: string, body?: object, options?: CallOptions): Promise<Answer>;
+  call<Name extends keyof Of["messages"]>(
+    message: Name,
+    ...rest: Sent<Of["messages"][Name]["body"]>
+  ): Promise<Of["messages"][Name]["answer"]>;
   /** Waits for a flow that this subject has begun earlier. */
-  result<Answer = any>(flow: string, options?: WaitOptions): Promise<Answer>;
+  result<Answer extends Of["result"] = Of["result"]>(flow: string, options?: WaitOptions): Promise<Answer>;
   /** Asks a flow to end. `result` tells how it has ended. */
   cancel(flow: string, options?: WaitOptions): Promise<void>;
   /** Reads one page of a log. */
-  read<Entry = any>(log: string, options?: ReadOptions): Promise<Page<Entry>>;
+  read<Name extends keyof Of["logs"]>(log: Name, options?: ReadOptions): Promise<Page<Of["logs"][Name]>>;
   /** Follows a log. Resolves after the signal or `close()`. Rejects after a final error, or if a callback throws. */
-  follow<Entry = any>(log: string, options: FollowOptions<Entry>): Promise<void>;
+  follow<Name extends keyof Of["logs"]>(log: Name, options: FollowOptions<Of["logs"][Name]>): Promise<void>;
 }
 
 export interface WaitOptions {
@@ -64,7 +77,7 @@ export interface CallOptions extends WaitOptions {
 
 export interface ReadOptions extends WaitOptions {
   /** The number of an entry, or the `next` of the page before. */
-  after?: number | string;
+  after?: number | bigint | string;
   limit?: number;
 }
 
@@ -78,7 +91,7 @@ export interface Page<Entry> {
 
 export interface FollowOptions<Entry> {
   /** The `id` or the number of the last entry that you have. Without it, the reader begins with the oldest entry. */
-  after?: number | string;
+  after?: number | bigint | string;
   /** Gets each entry once and in order. A promise that it returns is not awaited. */
   onEntry: (entry: Entry, place: {number: number; id: string}) => void;
   /** Hears that the log has a gap, and goes on with the entry `first`. Without this callback, a gap is the error 410. */
@@ -87,9 +100,11 @@ export interface FollowOptions<Entry> {
 }
 
 export class TroupeError extends Error {
-  constructor(status: number, message: string, cause?: unknown);
+  constructor(status: number, message: string, cause?: unknown, code?: string);
   /** As in HTTP, or 0 if there was no answer. */
   status: number;
+  /** The code of a refusal, if the program has given it one. */
+  code?: string;
   /** Whether any attempt of the call may have had an effect. */
   may_have_happened: boolean;
   /** The key of the failed call, with which it can be repeated safely. */
@@ -97,3 +112,6 @@ export class TroupeError extends Error {
   /** The id of the flow, if the call is known to have begun one. */
   flow?: string;
 }
+
+/** What the program opens. Its public port and its command `types` fill this in. */
+export type Kinds = Record<string, Kind>;

@@ -11,15 +11,19 @@ const REFUSALS_MAX = 3;
 // A shorter connection counts as a failure, or a server that accepts and closes would be dialled in a tight loop.
 const STABLE_MS = 5000;
 const TIMER_MAX_MS = 2 ** 31 - 1; // setTimeout fires at once for a longer time
+// Readers begin a few at a time, so that those beyond the server's limit do not use up the rate of the calls.
+const STARTING_READERS_MAX = 8;
+const STARTING_MS = 1000;
 const CLOSED_TOO_BIG = 1009; // RFC 6455, section 7.4.1
 
 export class TroupeError extends Error {
   name = "TroupeError";
   may_have_happened = false;
 
-  constructor(status, message, cause) {
+  constructor(status, message, cause, code) {
     super(message, cause === undefined ? {} : {cause});
     this.status = status;
+    this.code = code;
   }
 }
 
@@ -28,8 +32,9 @@ export const connect = (options = {}) => new Client(options);
 
 // The pause is random, or all clients of a dead worker would reach the next one at the same moment.
 const pauseMs = (failures) => Math.min(5000, 100 * 2 ** failures) * (0.5 + Math.random() / 2);
-const isBusy = (status) => status === 429 || status === 503;
-const errorOf = (status, body) => new TroupeError(status, body?.error ?? `the server has answered ${status}`);
+// A refusal with a code is the program's own answer, whatever its status is.
+const isBusy = (status, body) => (status === 429 || status === 503) && !body?.code;
+const errorOf = (status, body) => new TroupeError(status, body?.error ?? `the server has answered ${status}`, undefined, body?.code);
 const byteLength = (text) => new TextEncoder().encode(text).length;
 const segment = encodeURIComponent;
 // crypto.randomUUID is missing on pages without TLS.
@@ -40,12 +45,53 @@ function query(parameters) {
   return given.length ? `?${new URLSearchParams(given)}` : "";
 }
 
+const withTags = (path, parameters = {}) => `${path}${query({...parameters, bytes: "tagged"})}`;
+
+function bytesFrom(base64) {
+  const text = atob(base64), bytes = new Uint8Array(text.length);
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+  return bytes;
+}
+
+function base64Of(bytes) {
+  let text = "";
+  for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode.apply(null, bytes.subarray(at, at + 8192));
+  return btoa(text);
+}
+
+// No field of a table has a $ in its name.
+function untagged(_, value) {
+  if (value?.$integer) return BigInt(value.$integer);
+  if (value?.$float) return Number(value.$float);
+  if (value?.$bytes !== undefined) return bytesFrom(value.$bytes);
+  return value?.$signed_bytes === undefined ? value : new Int8Array(bytesFrom(value.$signed_bytes).buffer);
+}
+
+/** JSON.stringify would send NaN as null, -0 as 0, and a Map as {}. */
+function jsonOf(given, name) {
+  const value = typeof given === "object" && given?.toJSON && !ArrayBuffer.isView(given) ? (given.toJSON() ?? given) : given;
+  if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? String(value) : `{"$integer":"${value}"}`;
+  if (Object.is(value, -0)) return "-0";
+  // A number from 2^53 on may have been rounded. With an exponent, the server only takes it for a float or a double.
+  if (Number.isFinite(value)) return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : String(value);
+  // slice() can cut an emoji in half, which is no text that a handler could get.
+  if (typeof value === "string") return JSON.stringify(value.replace(/\p{Surrogate}/gu, "\ufffd"));
+  if (value === null || typeof value === "boolean") return String(value);
+  if (value instanceof Uint8Array || value instanceof ArrayBuffer) return `{"$bytes":"${base64Of(new Uint8Array(value))}"}`;
+  if (value instanceof Int8Array) return `{"$signed_bytes":"${base64Of(new Uint8Array(value))}"}`;
+  if (Array.isArray(value) || (ArrayBuffer.isView(value) && Symbol.iterator in value))
+    return `[${Array.from(/** @type {any[]} */ (value), (item) => jsonOf(item, name))}]`;
+  if (Object.prototype.toString.call(value) !== "[object Object]")
+    throw new TroupeError(400, `${name} cannot be sent, as it is ${String(value)}`);
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+  return `{${fields.map(([key, field]) => `${JSON.stringify(key)}:${jsonOf(field, `the field ${key}`)}`)}}`;
+}
+
 /** Reads a JWT without checking it, which is the server's job. Returns null for anything else. */
 function claimsOf(token) {
   try {
     const [, payload] = /^[\w-]+\.([\w-]+)\.[\w-]*$/.exec(token);
-    const bytes = Uint8Array.from(atob(payload.replaceAll("-", "+").replaceAll("_", "/")), (c) => c.charCodeAt(0));
-    return JSON.parse(new TextDecoder().decode(bytes));
+    return JSON.parse(new TextDecoder().decode(bytesFrom(payload.replaceAll("-", "+").replaceAll("_", "/"))));
   } catch {
     return null;
   }
@@ -125,11 +171,12 @@ class Link {
   }
 
   #receive(line) {
-    const [, id, status, event, eventId, json] = /^(\d+) (?:(\d+)|(entry|reset) (\S+)) (.*)$/s.exec(line);
+    const [, id, status, event, eventId, json] = /^(\d+) (?:(\d+)|(start|entry|reset) (\S+)) (.*)$/s.exec(line);
     const request = this.#sent.get(Number(id));
     if (!request) return; // a ping, or a request that the page has given up
-    if (status === "401") return this.close(); // the token has expired, and only a new link can have a new one
-    const body = JSON.parse(json);
+    const body = JSON.parse(json, json.includes('{"$') ? untagged : undefined);
+    // The token has expired, and only a new link can have a new one. Without a token, only this request is denied.
+    if (status === "401" && this.#hooks.hasToken && !body.code) return this.close();
     if (status) this.#take(request);
     try {
       if (status) request.answered(Number(status), body);
@@ -227,7 +274,7 @@ class Call extends OpenRequest {
     }
     this.mayHaveHappened ||= this.changes && (body?.may_have_happened ?? status >= 500);
     this.#lastError = errorOf(status, body);
-    if (isBusy(status) && this.#mayRepeat) this.repeatLater();
+    if (isBusy(status, body) && this.#mayRepeat) this.repeatLater();
     else this.fail(this.#lastError);
   }
 
@@ -245,7 +292,7 @@ class Call extends OpenRequest {
     this.flow = flow;
     this.mayHaveHappened = true;
     // Only a subject may read a flow. A caller without one repeats its message, whose key joins the flow.
-    this.text = this.client.subject ? `GET ${this.actor}/_flows/${segment(flow)}` : this.text.replace(/^BEGIN/, "POST");
+    this.text = this.client.subject ? withTags(`GET ${this.actor}/_flows/${segment(flow)}`) : this.text.replace(/^BEGIN/, "POST");
     // A busy server answers 202 at once, so there must be a pause. A long one would delay the result.
     this.failures = Math.min(this.failures, 3);
     this.repeatLater();
@@ -267,8 +314,8 @@ class Call extends OpenRequest {
   }
 
   // The error is copied, as a client that closes gives the same one to all its calls.
-  fail({status, message, cause = undefined}) {
-    this.end(this.reject, Object.assign(new TroupeError(status, message, cause), {
+  fail({status, message, cause = undefined, code = undefined}) {
+    this.end(this.reject, Object.assign(new TroupeError(status, message, cause, code), {
       may_have_happened: this.mayHaveHappened || (this.changes && this.id !== 0),
       idempotencyKey: this.idempotencyKey,
       flow: this.flow,
@@ -285,20 +332,24 @@ class Reader extends OpenRequest {
   }
 
   get text() {
-    return `FOLLOW ${this.log}${query({after: this.after})}`;
+    return withTags(`FOLLOW ${this.log}`, {after: this.after});
   }
 
   heard(event, id, body) {
     this.after = id;
     this.failures = 0;
+    this.client.readers.begun(this);
+    if (event === "start") return;
     if (event === "entry") this.options.onEntry(body, {number: Number(id.split("-").at(-1)), id});
     else if (this.options.onReset) this.options.onReset(body.first);
     else this.fail(new TroupeError(410, "the log cannot go on without a gap, and there is no onReset"));
   }
 
   answered(status, body) {
-    if (isBusy(status)) this.repeatLater();
-    else this.fail(errorOf(status, body));
+    if (!isBusy(status, body)) return this.fail(errorOf(status, body));
+    if (status === 429) return this.client.readers.turnedDown(this);
+    this.client.readers.remove(this);
+    this.repeatLater();
   }
 
   lost() {} // the next link sends `text` again
@@ -309,6 +360,64 @@ class Reader extends OpenRequest {
 
   fail(error) {
     this.end(this.reject, error);
+  }
+}
+
+/** The readers of one link that have not begun. After a 429, only the first one asks from time to time. */
+class ReaderQueue {
+  #send;
+  #waiting = new Set();
+  #starting = new Set();
+  #failures = 0;
+  #pause;
+
+  constructor(send) {
+    this.#send = send;
+  }
+
+  add(reader) {
+    this.#waiting.add(reader);
+    this.#startSome();
+  }
+
+  begun(reader) {
+    if (!this.#starting.delete(reader)) return;
+    this.#failures = 0;
+    this.#startSome();
+  }
+
+  turnedDown(reader) {
+    this.#starting.delete(reader);
+    this.#waiting = new Set([reader, ...this.#waiting]);
+    this.#pause ??= setTimeout(() => this.#goOn(), pauseMs(this.#failures++));
+  }
+
+  /** A reader that has run leaves a place for another one. */
+  remove(reader) {
+    if (this.#waiting.delete(reader) || this.#starting.delete(reader)) this.#startSome();
+    else this.#goOn();
+  }
+
+  clear() {
+    this.#waiting.clear();
+    this.#starting.clear();
+    this.#goOn();
+  }
+
+  #goOn() {
+    clearTimeout(this.#pause);
+    this.#pause = undefined;
+    this.#startSome();
+  }
+
+  #startSome() {
+    for (const reader of this.#waiting) {
+      if (this.#pause || this.#starting.size >= (this.#failures ? 1 : STARTING_READERS_MAX)) return;
+      this.#waiting.delete(reader);
+      this.#starting.add(reader);
+      this.#send(reader);
+      setTimeout(() => this.begun(reader), STARTING_MS); // its actor may be away for long
+    }
   }
 }
 
@@ -325,16 +434,15 @@ class Actor {
     const idempotencyKey = String(options.idempotencyKey ?? randomKey());
     if (!/^[ -~]{1,256}$/.test(idempotencyKey))
       throw new TroupeError(400, "an idempotency key has 1 to 256 printable ASCII characters");
-    const head = `${options.onFlow ? "BEGIN" : "POST"} ${this.#path}/${segment(message)}`;
-    // slice() can cut an emoji in half, which the server would refuse.
-    const json = JSON.stringify(body, (_, value) => (typeof value === "bigint" ? String(value) : value?.toWellFormed?.() ?? value));
+    const head = withTags(`${options.onFlow ? "BEGIN" : "POST"} ${this.#path}/${segment(message)}`);
+    const json = jsonOf(body, "the message");
     const keyless = options.idempotencyKey == null ? `${head}\n${json}` : undefined;
     // For these characters, JSON quotes as RFC 8941 does. Without quotes, a comma would make two keys.
     return this.#ask({text: `${head} ${JSON.stringify(idempotencyKey)}\n${json}`, idempotencyKey, keyless}, options);
   }
 
   async result(flow, options = {}) {
-    return this.#ask({text: `GET ${this.#path}/_flows/${segment(flow)}`, flow}, options);
+    return this.#ask({text: withTags(`GET ${this.#path}/_flows/${segment(flow)}`), flow}, options);
   }
 
   async cancel(flow, options = {}) {
@@ -342,8 +450,8 @@ class Actor {
   }
 
   async read(log, options = {}) {
-    const range = query({after: options.after, limit: options.limit});
-    return this.#ask({text: `GET ${this.#path}/_logs/${segment(log)}${range}`}, options);
+    const {after, limit} = options;
+    return this.#ask({text: withTags(`GET ${this.#path}/_logs/${segment(log)}`, {after, limit})}, options);
   }
 
   async follow(log, options) {
@@ -362,6 +470,7 @@ class Client {
   trouble;
   /** @type {Set<string>} The kinds that have refused a key. Their later calls go without one at once. */
   kindsInMemory = new Set();
+  readers = new ReaderQueue((reader) => this.#link.isOpen && this.#link.send(reader));
   #claims; // of the first token
   #options;
   #url;
@@ -371,7 +480,11 @@ class Client {
 
   constructor({url = /** @type {string | URL} */ (import.meta.url), bodyBytes = 256 << 10, pingMs = 10_000, ...rest}) {
     this.#options = {bodyBytes, pingMs, token: rest.token, onState: rest.onState};
-    this.#url = new URL("/api/v1/socket", url).href.replace(/^ws/, "http");
+    // A proxy may serve the port below a path. The module's own URL has that path before /api/v1/.
+    const base = new URL(url, globalThis.location?.href);
+    const hasPath = url !== import.meta.url || base.pathname.includes("/api/v1/");
+    const path = hasPath ? base.pathname.replace(/\/api\/v1(\/[^/]*)?$|\/$/, "") : "";
+    this.#url = `${base.origin.replace(/^ws/, "http")}${path}/api/v1/socket`;
     this.#stayConnected();
   }
 
@@ -413,13 +526,16 @@ class Client {
   send(request) {
     // Timers stand still while a laptop sleeps. Days later, the server has forgotten the key, and would act twice.
     if (Date.now() > request.deadline) request.expire();
-    else if (this.#link?.isOpen && !request.id && !request.pause) this.#link.send(request);
+    else if (!this.#link?.isOpen || request.id || request.pause) return;
+    else if (request instanceof Reader) this.readers.add(request);
+    else this.#link.send(request);
   }
 
   forget(request) {
     if (!this.#requests.delete(request)) return;
     this.#bytes -= request.bytes;
     this.#link?.forget(request);
+    if (request instanceof Reader) this.readers.remove(request);
   }
 
   async #stayConnected() {
@@ -460,7 +576,11 @@ class Client {
       this.#link = new Link(this.#url.replace(/^http/, "ws") + query({access_token: token}), {
         pingMs: this.#options.pingMs,
         patience: this.#link?.patience ?? 1,
-        onClose: () => resolve(this.#link),
+        hasToken: Boolean(token),
+        onClose: () => {
+          this.readers.clear();
+          resolve(this.#link);
+        },
         onOpen: () => {
           this.#enter("open");
           for (const request of this.#requests) this.send(request);
@@ -488,6 +608,7 @@ class Client {
 
   #end(why) {
     this.#enter("closed", why);
+    this.readers.clear();
     for (const request of this.#requests) this.#dismiss(request);
     this.#link?.close();
   }

@@ -20,6 +20,11 @@ add_test(NAME "browser: the chat, and troupe.js" COMMAND ${Python3_EXECUTABLE} -
 set_tests_properties("browser: the chat, and troupe.js" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77
   ENVIRONMENT PROGRAMS=$<TARGET_FILE_DIR:rooms>)
 
+add_test(NAME "browser: the values, readers and types of troupe.js"
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/module_test.py)
+set_tests_properties("browser: the values, readers and types of troupe.js" PROPERTIES LABELS browser TIMEOUT 600
+  SKIP_RETURN_CODE 77 ENVIRONMENT PROGRAMS=$<TARGET_FILE_DIR:rooms>)
+
 add_test(NAME "browser: results of the laboratory"
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lab_test.py $<TARGET_FILE_DIR:planted>)
 set_tests_properties("browser: results of the laboratory" PROPERTIES LABELS browser TIMEOUT 600 SKIP_RETURN_CODE 77)

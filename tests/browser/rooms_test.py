@@ -185,6 +185,30 @@ class PageTest(unittest.TestCase):
         self.assertEqual(0, browser.run("document.querySelectorAll('body script, img').length"))
         self.assertLessEqual(browser.run("Math.max(document.documentElement.scrollWidth, scroller.scrollWidth)"), 360)
 
+    def test_an_unsent_line_outlasts_a_reload_and_older_lines_load(self):
+        for number in range(230):
+            message = "Say" if number else "Join"
+            body = {"name": "bob", "text": str(number) * 900} if number else {"name": "bob"}
+            rooms.http(f"/api/v1/durable/room/long/{message}", json.dumps(body).encode())
+        browser.join(rooms.url, stage.ada, "long")
+        browser.lines(100)
+        # The first line arrives, but its answer does not. So the second one is not sent.
+        browser.run("{ const {send} = WebSocket.prototype; WebSocket.prototype.send = function (text) {"
+                    "this.onmessage = () => {}; send.call(this, text); }; }")
+        for text in ("sent", "unsent"):
+            browser.submit("text", text)
+        browser.run("text.value = 'draft'; text.dispatchEvent(new Event('input'))")
+        eventually(lambda: expect(json.loads(rooms.http("/api/v1/durable/room/long/Recent", b"{}"))["last"], 230))
+        browser.run("window.isOld = true; location.reload()")
+        browser.wait(f"!window.isOld && {LINES}.at(-1)?.textContent.endsWith('unsent') && !outbox.childElementCount")
+        for count in (200, 231):
+            browser.run("older.click()")
+            lines = browser.lines(count)
+            browser.wait("!older.disabled")
+        self.assertEqual(list(range(1, 232)), [int(number) for number, _, _ in lines])
+        self.assertEqual(["sent", "unsent"], [text for _, _, text in lines[-2:]])
+        self.assertEqual(["draft", True], browser.run("[text.value, older.hidden]"))
+
     def test_the_form_logs_in_with_the_settings_of_the_example(self):
         copy = shutil.copytree(EXAMPLE, stage.folder / "example")
         prefix, config = ["env", "-C", copy, "TROUPE_PUBLIC_LISTEN=127.0.0.1:0"], ["--config", "troupe.toml"]
@@ -346,7 +370,8 @@ class ModuleTest(unittest.TestCase):
 
     def test_a_caller_without_a_token_joins_its_flow_by_the_key(self):
         # No example is open to such callers, so this server is a script.
-        self.assertEqual([{"id": "x"}, ['1 BEGIN order/a/Buy "k"\n{}', '2 POST order/a/Buy "k"\n{}']], self.play(r"""
+        requests = [f'{each} order/a/Buy?bytes=tagged "k"\n{{}}' for each in ("1 BEGIN", "2 POST")]
+        self.assertEqual([{"id": "x"}, requests], self.play(r"""
             const answers = ['1 202 {"flow": "f"}\n', '2 200 {"id": "x"}\n'];
             window.WebSocket = class {
               static OPEN = 1;
@@ -357,7 +382,7 @@ class ModuleTest(unittest.TestCase):
 
     def test_a_kind_in_memory_gets_no_key_and_no_blind_repeat(self):
         # No example opens such a kind, so this server is a script.
-        self.assertEqual([[503, True], "2 POST bucket/a/Take\n{}", [400, False], 4], self.play(r"""
+        self.assertEqual([[503, True], "2 POST bucket/a/Take?bytes=tagged\n{}", [400, False], 4], self.play(r"""
             const refusal = '400 {"error": "no", "may_have_happened": false, "in_memory": true}\n';
             const answers = [`1 ${refusal}`, '2 503 {"error": "late", "may_have_happened": true}\n', `3 ${refusal}`];
             answers.push("4 200 {}\n");
@@ -370,7 +395,7 @@ class ModuleTest(unittest.TestCase):
             const first = [await failure(bucket.call("Take")), sent[1],
                            await failure(bucket.call("Take", {}, {idempotencyKey: "k"}))];
             await bucket.call("Take"); // The client remembers the kind, and sends no key.
-            return [...first, sent.lastIndexOf("4 POST bucket/a/Take\n{}") + 1];"""))
+            return [...first, sent.lastIndexOf("4 POST bucket/a/Take?bytes=tagged\n{}") + 1];"""))
 
     def test_an_origin_that_is_not_listed_cannot_connect(self):
         self.assertEqual("connecting", self.play("return new Promise((onState) => connect({url: to, token, onState}));",

@@ -34,7 +34,7 @@ class Stream:
 
     def next(self):
         event = {}
-        while (line := self.response.readline()) != b"\n" or not event:
+        while (line := self.response.readline()) != b"\n" or event.keys() <= {"id"}:
             if not line.endswith(b"\n"):
                 raise ConnectionError("the stream has ended")
             if b": " in line:

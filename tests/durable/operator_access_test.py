@@ -144,13 +144,13 @@ class Access(Case):
         self.assertIn("TLS with", self.command(*status, code=1))
         self.assertIn("needs https://", self.shell(*status, "--api", self.node.api, code=1))
         by_name = ("--api", self.url.replace("127.0.0.1", "localhost"))
-        self.assertIn("mismatch", self.shell(*status, *by_name, "--ca-file", self.authority, code=1))
+        self.assertIn("host name", self.shell(*status, *by_name, "--ca-file", self.authority, code=1))
         renewed = self.certify("renewed", "DNS:localhost")
         self.assertIn("TLS with", self.shell(*status, *by_name, "--ca-file", renewed, code=1))
         for suffix in (".pem", ".key"):
             shutil.copy(renewed.with_suffix(suffix), self.authority.with_suffix(suffix))
         eventually(lambda: self.shell(*status, *by_name, "--ca-file", renewed))
-        self.assertIn("mismatch", self.command(*status, "--ca-file", renewed, code=1))
+        self.assertIn("host name", self.command(*status, "--ca-file", renewed, code=1))
 
     def test_a_large_file(self) -> None:
         self.serve("troupe")

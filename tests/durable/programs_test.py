@@ -73,7 +73,7 @@ class OnlyDurableActors(Case):
         self.assertNotIn("benchmarks", parts_of("bank_with_all_services"))
 
     def test_commands_settings_and_routes(self):
-        wanted = {"node", "call", "durable", "token", "cluster", "trace", "config", "lab", "completion", "man"}
+        wanted = {"node", "call", "durable", "token", "types", "cluster", "trace", "config", "lab", "completion", "man"}
         self.assertEqual(commands_of(self.program), wanted)
         sections = {key.partition(".")[0] for key in json.loads(run(self.program, "config", "show", "--json"))}
         self.assertEqual(sections, {"node", "durable", "public", "trace"})

@@ -20,17 +20,20 @@ ACTORS = "/api/v1/durable/"
 class Key:
     def __init__(self, algorithm, name, bits=2048):
         self.algorithm, self.name = algorithm, name
+        curve = {"ES384": ec.SECP384R1, "ES512": ec.SECP521R1}.get(algorithm, ec.SECP256R1)
         self.private = {
-            "EdDSA": ed25519.Ed25519PrivateKey.generate,
-            "ES256": lambda: ec.generate_private_key(ec.SECP256R1()),
-            "RS256": lambda: rsa.generate_private_key(65537, bits),
-            "HS256": lambda: os.urandom(bits // 64),
-        }[algorithm]()
+            "Ed": ed25519.Ed25519PrivateKey.generate,
+            "ES": lambda: ec.generate_private_key(curve()),
+            "RS": lambda: rsa.generate_private_key(65537, bits),
+            "PS": lambda: rsa.generate_private_key(65537, bits),
+            "HS": lambda: os.urandom(bits // 64),
+        }[algorithm[:2]]()
         self.public = self.private if algorithm == "HS256" else self.private.public_key()
 
     def jwk(self, with_secret=False):
         codec = jwt.algorithms.get_default_algorithms()[self.algorithm]
-        return json.loads(codec.to_jwk(self.private if with_secret else self.public)) | {"kid": self.name}
+        named = {"alg": self.algorithm} if self.algorithm in ("RS512", "PS256") else {}
+        return json.loads(codec.to_jwk(self.private if with_secret else self.public)) | {"kid": self.name} | named
 
     def token(self, sub="ada", header=None, **changes):
         """A claim that is None is left out."""

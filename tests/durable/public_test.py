@@ -30,7 +30,7 @@ from workers import Server, Worker, make_folder, wait_until_even
 
 ADA, BOB = PublicCase.key.token("ada"), PublicCase.key.token("bob")
 AT_ONCE, ONCE = {"Prefer": "respond-async"}, {"Idempotency-Key": "k"}
-ALGORITHMS = ("EdDSA", "ES256", "RS256", "HS256")
+ALGORITHMS = ("EdDSA", "ES256", "ES384", "ES512", "RS256", "RS512", "PS256", "HS256")
 
 
 def encoded(data):
@@ -69,7 +69,7 @@ class Tokens(PublicCase):
             ({"sub": ""}, "sub"),
             ({"sub": 7}, "sub"),
             ({"sub": "a" * 256}, "sub"),
-            ({"note": "a" * 7000}, "8192"),
+            ({"note": "a" * 19_000}, "24576"),
         ]
         for claims, text in wrong + [({name: None}, name) for name in ("iss", "aud", "exp", "sub")]:
             self.assert_error(self.show(self.key.token(**claims)), 401, text)
@@ -100,6 +100,7 @@ class Tokens(PublicCase):
         eventually(lambda: expect(self.show(ADA)[0], 401))
         line.send("1 POST desk/common/Receipt")
         expect((line.line(), self.node.call("desk/common/Receipt")), (1008, {"free": 1}))
+        expect(events.read(9), b"id: 0-0\n\n")
         self.assertRaises((OSError, http.client.IncompleteRead), events.read, 1)
         (self.folder / "keys.json").write_text('{"keys": [')
         self.node.wait_for_line("(only known ones work)")
@@ -111,7 +112,7 @@ class Tokens(PublicCase):
         end = time.time() + 4
         token = self.key.token(exp=end)
         events, line = self.events(token), self.socket(token)
-        expect((events.status, events.read(), line.line()), (200, b"", 1008))
+        expect((events.status, events.read(), line.line()), (200, b"id: 0-0\n\n", 1008))
         self.assertGreater(time.time(), end - 0.01)
         self.assert_error(self.show(token), 401, "expired")
         for method, path in (("POST", "Show"), ("GET", "_logs/news")):
@@ -186,6 +187,9 @@ class Settings(PublicCase):
             ("key", self.folder / "other.key"),
             ("audience", ""),
             ("origins", ["a.test"]),
+            ("origins", ["https://bücher.test"]),
+            ("proxies", ["proxy.test"]),
+            ("more_issuers", ["http://login.test"]),
             ("blocked", ["192.0.2.0/24"]),
             ("blocked", ["subject ada"]),
         ]
@@ -386,6 +390,12 @@ class Web(PublicCase):
         part = self.response("/app.js", {"Range": "bytes=5-9"})
         expect((part.read(), part.headers["Content-Type"]), (large[5:10], "text/javascript"))
         expect(self.response("/app.js", {"If-None-Match": part.headers["ETag"]}).status, 304)
+        (site / "copy.js").write_bytes(large)
+        (site / "other.js").write_bytes(large[:-1] + bytes([large[-1] ^ 1]))
+        tag = part.headers["ETag"]
+        conditions = [("copy", tag), ("other", tag), ("app", "W/" + tag), ("app", f'"x", {tag}'), ("other", "*")]
+        statuses = [self.response(f"/{name}.js", {"If-Match": value}).status for name, value in conditions]
+        expect(statuses, [200, 412, 412, 200, 200])
         expect(self.response("/a%20b?x=1").headers["Location"], "/a%20b/?x=1")
         for path in (
             "../site.key",
@@ -416,7 +426,7 @@ class Web(PublicCase):
         expect([send(b"t")[0], send(b"s", form=lambda _: "")[0]], [403, 403])
         expect([send(b"s"), send(b"s", form=base64.b64encode)], [(200, {"free": 1})] * 2)
         expect([send(b"s", "other"), send(b"s", "slow")], [(200, {}), (202, {})])
-        for answer in (send(b"s", "broken"), send(b"s", event="null"), send(b"s", event='"\\ud83d"')):
+        for answer in (send(b"s", "broken"), send(b"s", event="null"), send(b"s", event="'a'")):
             self.assert_error(answer, 500, "log says why")
             expect(answer[1]["may_have_happened"], False)
         self.node.wait_for_line("(/hooks/payment has answered 403)")
@@ -473,20 +483,23 @@ class Limits(PublicCase):
         eventually(lambda: expect(self.show(ADA)[0], 200))
 
     def test_a_subject_has_few_open_calls_and_streams(self):
-        self.restart(open_calls=1, streams=3)
+        self.restart(open_calls=1, streams=2)
         line, events = self.socket(ADA), self.events(ADA)
         line.send("1 POST desk/ada/Buy")
         line.send("2 FOLLOW desk/ada/_logs/news")
-        begun = time.monotonic()
-        self.assert_error(line.ask("FOLLOW desk/ada/_logs/news"), 429, "3 streams")
+        self.assert_error(line.ask("FOLLOW desk/ada/_logs/news"), 429, "2 streams")
         self.assert_error(line.ask("POST desk/ada/Show"), 429, "1 open calls")
+        begun = time.monotonic()
         expect(self.events(ADA).headers["Retry-After"], "1")
-        self.assertGreater(time.monotonic() - begun, 0.5)  # The socket has paused, and the last answer has waited.
+        self.assertGreater(time.monotonic() - begun, 0.2)  # The answer has waited.
+        second = self.socket(ADA)
+        self.assertRaises(websocket.WebSocketBadStatusException, self.socket, ADA)
+        second.connection.close()
         expect((self.show(BOB)[0], self.events(BOB).status), (200, 200))
         self.node.call("desk/ada/Approve")
         events.close()
         line.connection.close()
-        for _ in range(3):
+        for _ in range(2):
             eventually(lambda: expect((self.events(ADA).status, self.show(ADA)[0]), (200, 200)))
 
     def test_large_requests_and_bad_tokens_count_for_more(self):
@@ -565,11 +578,19 @@ class Limits(PublicCase):
         threading.Timer(0.5, self.node.call, ["desk/bob/Approve"]).start()
         self.assertNotIn("flow", self.node.call("desk/bob/Buy"))
 
-    def test_a_followed_log_counts_by_its_size(self):
-        self.restart(calls_s=4)
+    def test_a_socket_that_is_too_fast_pauses(self):
+        self.restart(calls_s=3)
+        line, begun = self.socket(ADA), time.monotonic()
+        statuses = [line.ask("PING")[0] for _ in range(16)]
+        self.assertGreater(time.monotonic() - begun, 0.2 * max(1, statuses.count(429) - 1))
+
+    def test_a_busy_log_slows_down_alone(self):
+        self.restart(calls_s=8)  # 131,072 bytes a second, after a burst of 655,360
         self.node.call("desk/common/Receipt", {"id": "a" * 900_000})
+        begun = time.monotonic()
         self.events(ADA).read(900_000)
-        self.assert_error(self.show(ADA), 429)
+        self.assertGreater(time.monotonic() - begun, 1.5)
+        expect({self.show(ADA)[0] for _ in range(20)}, {200})
 
     def test_an_unread_answer_counts_as_open(self):
         self.restart(open_calls=1)
@@ -594,7 +615,7 @@ class Limits(PublicCase):
         for sent, status in (
             (post_head("Show", "Content-Length: 262145"), 413),
             (chunks, 413),
-            (post_head("Show", "A: " + "a" * 16_384), 431),
+            (post_head("Show", "A: " + "a" * 32_768), 431),
         ):
             self.assertIn(b" %d " % status, self.raw(sent).recv(20))
         expect(self.ask(ADA, "POST", "desk/ada/Show", b"{}".ljust(262_144))[0], 200)

@@ -35,7 +35,7 @@ public:
 private:
   later_work& later_;
   std::shared_ptr<std::string_view> rest_ = std::make_shared<std::string_view>(
-    "event: reset\nid: 1-0\ndata: {}\n\nid: 1-1\ndata: {\"a\":\": \"}\n\n: {}\n\n");
+    "id: 1-0\n\nevent: reset\nid: 1-0\ndata: {}\n\nid: 1-1\ndata: {\"a\":\": \"}\n\n: {}\n\n");
 };
 
 } // namespace
@@ -50,6 +50,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
           [reply](std::size_t choice) { reply(http_error(choice % 2 == 0 ? 429 : 200, "a\nb")); });
       else
         reply({.stream = std::make_shared<scripted_log>(later)});
+      return true;
     });
   std::size_t open = 0; // Each request gets at most one line with a status.
   bool may_write = true;
@@ -58,8 +59,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (auto rest = lines.value_or(""); !rest.empty(); rest.erase(0, rest.find('\n') + 1)) {
       const auto line = rest.substr(0, rest.find('\n') + 1);
       require(line.ends_with("}\n") && line.find_first_not_of("0123456789") == line.find(' '));
-      require(line.ends_with(" reset 1-0 {}\n") || line.ends_with(" entry 1-1 {\"a\":\": \"}\n") ||
-              open-- > 0);
+      require(line.ends_with(" start 1-0 {}\n") || line.ends_with(" reset 1-0 {}\n") ||
+              line.ends_with(" entry 1-1 {\"a\":\": \"}\n") || open-- > 0);
     }
   };
   for (auto rest = as_text(byte_view{data, size}); !rest.empty();) {

@@ -11,7 +11,7 @@ using namespace troupe;
 
 namespace {
 
-const token_rules rules{"i", "a"};
+const token_rules rules{"i", {"a"}};
 constexpr std::uint64_t now_ms = 1'000'000;
 constexpr std::string_view good_claims = R"({"iss":"i","aud":"a","sub":"s","exp":2000})";
 

@@ -30,7 +30,6 @@ from workers import Server
 DEPLOY = REPOSITORY / "examples/rooms/deploy"
 GUIDE = (REPOSITORY / "docs/guides/production.md").read_text()
 DOCKERFILE = (DEPLOY / "Dockerfile").read_text()
-KEYS_URL = "https://login.example/.well-known/jwks.json"
 NOBODY = 65534
 # Root could write to a read-only folder.
 UNPRIVILEGED = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
@@ -73,10 +72,11 @@ class Machine:
 
     def local(self, text: str) -> str:
         text = re.sub(r"/etc/rooms|/var/lib/rooms|/usr/local", rf"{self.root}\g<0>", text)
-        text = re.sub(r"(0\.0\.0\.0|127\.0\.0\.1):", f"{self.address}:", text).replace(":443", ":8443")
-        return text.replace(KEYS_URL, str(self.case.folder / "keys.json"))
+        text = re.sub(r"(0\.0\.0\.0|127\.0\.0\.1|\[::\]):", f"{self.address}:", text)
+        return text.replace(":443", ":8443")
 
     def start(self, command: list[str], variables: dict[str, str]) -> None:
+        variables = variables | {"TROUPE_PUBLIC_KEYS": str(self.case.folder / "keys.json")}
         if UNPRIVILEGED:
             run("chown", "-R", f"{NOBODY}:{NOBODY}", self.root)
             run("chown", f"{NOBODY}:{NOBODY}", self.case.folder, *self.case.folder.iterdir())
@@ -144,7 +144,7 @@ class Case(unittest.TestCase):
         self.tls.mkdir()
         make_certificate(self.tls / "tls.crt", self.tls / "tls.key")
         provider = self.folder / "provider.toml"
-        provider.write_text((DEPLOY / "rooms.toml").read_text().replace(KEYS_URL, str(self.folder / "keys.json")))
+        provider.write_text((DEPLOY / "rooms.toml").read_text() + f'keys = "{self.folder}/keys.json"\n')
         self.token = run(self.program, "token", "--config", provider, "--subject", "ada").strip()
 
 

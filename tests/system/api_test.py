@@ -216,7 +216,8 @@ class OpenApi(WithNodes):
 
     def test_a_message_has_its_schemas(self) -> None:
         call = self.document["paths"]["/api/v1/durable/account/{key}/Pay"]["post"]
-        expect([self.resolved(each)["name"] for each in call["parameters"]], ["key", "Idempotency-Key", "If-Match"])
+        names = [self.resolved(each)["name"] for each in call["parameters"]]
+        expect(names, ["key", "bytes", "Idempotency-Key", "If-Match"])
         taken, answered = (
             self.resolved(each["content"]["application/json"]["schema"])
             for each in (call["requestBody"], call["responses"]["200"])

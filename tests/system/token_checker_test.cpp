@@ -23,7 +23,8 @@ struct checker_with_key {
     std::ofstream{folder.path() / "keys"} << key_set::generate();
     return folder.path() / "keys";
   }();
-  token_checker checker{file, {"i", "a"}, {std::make_shared<first_second>(), nullptr, random_stream{0}, {}}};
+  token_checker checker{
+    {{"i", {"a"}}, file}, {std::make_shared<first_second>(), nullptr, random_stream{0}, {}}, ""};
 };
 
 TEST_CASE_METHOD(checker_with_key, "tokens: the cache keeps 32 MiB, and evicted tokens still work",

@@ -76,6 +76,8 @@ private:
     if (field("id").empty())
       return;
     id_ = printable(field("id"));
+    if (field("data").empty()) // The id only says where the stream begins.
+      return;
     const auto number = typed::parse_number(id_.substr(id_.find('-') + 1)).value_or(0);
     const bool is_reset = field("event") == "reset";
     if (options_.json)

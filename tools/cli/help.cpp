@@ -29,7 +29,7 @@ struct command_group {
 /// A command that is in no group is listed behind them.
 constexpr command_group command_groups[] = {
   {"Start here", "demo node testbed config completion man"},
-  {"Actors and clusters", "call durable token cluster snapshot trace"},
+  {"Actors and clusters", "call durable token types cluster snapshot trace"},
   {"Network", "localnet peer keygen"},
   {"Files", "put get ls stat rm pin unpin gc check publish feed challenge verify debts settle"},
   {"Laboratory", "lab bench conform"}};
@@ -48,6 +48,7 @@ constexpr command_example command_examples[] = {
   {"testbed", "troupe testbed --explain --hold"},
   {"config", "troupe config show"},
   {"token", "troupe token --config public.toml --subject ada"},
+  {"types", "troupe types troupe.d.ts"},
   {"config show", "troupe config show --log debug"},
   {"config check", "troupe config check --data state"},
   {"completion", "source <(troupe completion bash)"},

@@ -120,6 +120,15 @@ void add_token(CLI::App& app, action& chosen) {
   command->callback([&chosen, options] { chosen = [options] { return run_token(*options); }; });
 }
 
+void add_types(CLI::App& app, action& chosen) {
+  auto file = std::make_shared<std::string>("-");
+  auto* command = app.add_subcommand("types", "write troupe.d.ts, with this program's kinds for TypeScript");
+  command->add_option("file", *file, "where to write it; the default is the standard output")
+    ->type_name("FILE")
+    ->check(refuse_empty);
+  command->callback([&chosen, file] { chosen = [file] { return run_types(*file); }; });
+}
+
 void add_trace(CLI::App& app, action& chosen) {
   auto* trace = app.add_subcommand("trace", "look at the traces of a running node")->require_subcommand(1);
   const auto add = [&](const char* name, const char* help, int (*run)(const trace_command_options&)) {
@@ -219,7 +228,8 @@ int run(int argc, char** argv, const std::vector<command_adder>& further) {
   app.require_subcommand(1);
   app.set_version_flag("--version", troupe::program_version());
   action chosen;
-  for (const auto add : {add_node, add_durable, add_config, add_token, add_trace, add_cluster, add_lab})
+  for (const auto add :
+       {add_node, add_durable, add_config, add_token, add_types, add_trace, add_cluster, add_lab})
     add(app, chosen);
   for (const auto& add : further)
     add(app, chosen);

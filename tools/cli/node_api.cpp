@@ -166,8 +166,7 @@ expected<http_response, explained> transfer(const api_options& options, http_req
     request.query.emplace_back("max_price", std::to_string(options.max_price));
   request.path = "/api/v1" + request.path;
   if (request.path.starts_with("/api/v1/files/")) // a name may have "%2F" in it
-    for (const char letter : request.path)
-      request.raw_path += letter == '/' ? "/" : percent_encoded({&letter, 1});
+    request.raw_path = percent_encoded(request.path, "-_~/");
   auto answer = transport::http_fetch(*at, request, within, take);
   if (answer && answer->status == 401)
     return unexpected(

@@ -3,6 +3,7 @@
 
 #include "actors/store/posix_file.hpp"
 #include "node/program.hpp"
+#include "node/public/module_types.hpp"
 #include "node/public/public_port.hpp"
 #include "node/public/public_settings.hpp"
 #include "node/public/token_checker.hpp"
@@ -11,8 +12,11 @@
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <fstream>
 #include <iostream>
+#include <ranges>
 #include <unistd.h>
 
 namespace troupe::cli {
@@ -47,13 +51,13 @@ int run_token(const token_options& options) {
   if (!with)
     return refuse({{"token: only a program with durable actors has a public port"}});
   if (with->keys.empty() || is_key_url(with->keys) || with->tokens.issuer.empty() ||
-      with->tokens.audience.empty())
+      with->tokens.audiences.empty())
     return refuse(
       {{"token: give the node's --config, with public.issuer, public.audience, and a file as public.keys"}});
   const auto now_s =
     static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds{1});
   boost::json::object claims{{"iss", with->tokens.issuer},
-                             {"aud", with->tokens.audience},
+                             {"aud", with->tokens.audiences.front()},
                              {"sub", options.subject},
                              {"exp", now_s + options.seconds}};
   for (const auto& each : options.claims) {
@@ -79,6 +83,19 @@ int run_token(const token_options& options) {
                       true, nullptr);
 }
 
+int run_types(const std::string& file) {
+  if (open_routes(this_program().kinds, {}).empty())
+    return refuse({{"types: this program opens no message and no log (give a kind `opens`)"}});
+  std::ofstream written;
+  if (file != "-")
+    written.open(file);
+  auto& out = file != "-" ? written : std::cout;
+  if (!(out << durable::module_types_of(this_program().kinds) << std::flush))
+    return fail("types",
+                fmt::format("{} cannot be written: {}", file, std::generic_category().message(errno)));
+  return exit_ok;
+}
+
 boost::json::object public_summary(const node_config& config) {
   const auto with = public_settings_in(config, services());
   auto routes = open_routes(this_program().kinds, this_program().webhooks);
@@ -95,8 +112,11 @@ boost::json::object public_summary(const node_config& config) {
   for (const auto& [route, to] : routes)
     open.push_back(boost::json::object{{"route", route}, {"to", to}});
   return {{"url", !with->is_on() ? "" : (with->key.empty() ? "http://" : "https://") + with->listen},
-          {"issuer", with->tokens.issuer},
-          {"audience", with->tokens.audience},
+          {"issuer", fmt::to_string(fmt::join(with->issuers | std::views::transform([](const auto& each) {
+                                                return each.rules.issuer;
+                                              }),
+                                              " and "))},
+          {"audience", fmt::to_string(fmt::join(with->tokens.audiences, " or "))},
           {"anonymous", with->anonymous},
           {"origins", boost::json::value_from(with->origins)},
           {"open", open}};

@@ -15,6 +15,8 @@ struct token_options : config_options {
 };
 
 int run_token(const token_options& options);
+/// With "-", the types go to the standard output.
+int run_types(const std::string& file);
 
 /// Returns an empty object if neither the program nor the settings open anything.
 boost::json::object public_summary(const node_config& config);

@@ -10,9 +10,9 @@ target_include_directories(troupe_interface SYSTEM INTERFACE $<BUILD_INTERFACE:$
 target_link_libraries(troupe_interface INTERFACE CAF::io CAF::core flatbuffers::flatbuffers tl::expected Boost::headers fmt::fmt)
 
 # What only the sources need.
-set(troupe_private_libraries OpenSSL::SSL OpenSSL::Crypto Threads::Threads Boost::json tomlplusplus::tomlplusplus
+set(troupe_private_libraries OpenSSL::SSL OpenSSL::Crypto Threads::Threads Boost::json Boost::url tomlplusplus::tomlplusplus
   PkgConfig::troupe_sodium PkgConfig::troupe_isal PkgConfig::troupe_quic PkgConfig::troupe_lmdb PkgConfig::troupe_pq
-  PkgConfig::troupe_prometheus PkgConfig::troupe_edit PkgConfig::troupe_rocksdb PkgConfig::troupe_jose)
+  PkgConfig::troupe_prometheus PkgConfig::troupe_edit PkgConfig::troupe_rocksdb PkgConfig::troupe_jose PkgConfig::troupe_curl)
 
 # troupe_sources(<variable> <folder>...): finds every .cpp below the folders. The build notices new ones.
 function(troupe_sources out)

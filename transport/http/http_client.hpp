@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Sends single requests to the HTTP API of a node, for command line tools and tests. Blocks the calling
-// thread.
+// Sends single requests to the HTTP API of a node, or to a server on the internet. Blocks the calling thread.
 #pragma once
 
 #include "messages/types/http.hpp"
@@ -14,7 +13,7 @@ struct http_address {
   std::uint16_t port = 0;
   std::string token = {}; ///< sent as a bearer token, unless it is empty
   bool is_tls = false;
-  std::string authorities_file = {}; ///< See https_client_context().
+  std::string authorities_file = {}; ///< Without one, those of the system or of SSL_CERT_FILE count.
 
   /// "127.0.0.1:4080", "[::1]:4080"
   std::string text() const;
@@ -39,5 +38,17 @@ expected<http_response, explained> http_fetch(const http_address& at, const http
                                               std::chrono::milliseconds within,
                                               const http_sink& take = nullptr,
                                               const std::function<bool()>& cancelled = nullptr);
+
+/// Fails unless the text is a URL with https.
+expected<http_address, explained> https_host_of(std::string_view url);
+/// Gets a document. Unlike http_fetch(), this follows redirects to other URLs with https, and uses the proxy
+/// that the environment names.
+expected<http_response, explained> https_download(const std::string& url, std::size_t bytes_max,
+                                                  std::chrono::milliseconds within,
+                                                  const std::function<bool()>& cancelled);
+
+/// Returns how long the answer asks its client to wait, or 0.
+std::chrono::seconds retry_after_in(const http_response& answer, std::uint64_t now_ms,
+                                    std::chrono::seconds most);
 
 } // namespace troupe::transport

@@ -302,10 +302,11 @@ std::shared_ptr<http_body> http_connection::body_of_request() {
 void http_connection::call_handler() {
   step(phase::answering, core_->limits.request_time);
   body_time_left_ = core_->limits.body_time;
-  body_left_ = core_->limits.body_bytes;
+  auto& server = *core_->server;
+  body_left_ =
+    server.listener.body_bytes_of ? server.listener.body_bytes_of(asked_) : core_->limits.body_bytes;
   piece_time_ = core_->limits.request_time;
   const auto number = ++number_;
-  auto& server = *core_->server;
   is_thread_safe_ = server.listener.is_thread_safe && server.listener.is_thread_safe(asked_);
   asked_.body = body_of_request();
   auto reply = [core = core_, weak = weak_from_this(), number,

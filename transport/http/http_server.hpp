@@ -61,6 +61,8 @@ struct listener_options {
   /// call back before it returns. The handlers, bodies and streams of all other requests share a lock, so
   /// they run one at a time.
   std::function<bool(const http_request&)> is_thread_safe = nullptr;
+  /// Returns the limit for this request's body, in place of http_limits::body_bytes.
+  std::function<std::uint64_t(const http_request&)> body_bytes_of = nullptr;
   bool tells_users = false; ///< Sets http_request::is_own_user.
 };
 

@@ -53,7 +53,7 @@ const BIO_METHOD* quiet_socket_method() {
 
 } // namespace
 
-void http_socket::use_tls(const https_context& context, const std::string& host) {
+void http_socket::use_tls(const https_context& context) {
   tls_ = {SSL_new(context.get()), SSL_free};
   auto* const bio = tls_ ? BIO_new(quiet_socket_method()) : nullptr;
   if (bio == nullptr)
@@ -61,15 +61,7 @@ void http_socket::use_tls(const https_context& context, const std::string& host)
   BIO_set_data(bio, this);
   BIO_set_init(bio, 1);
   SSL_set_bio(tls_.get(), bio, bio);
-  if (host.empty())
-    return SSL_set_accept_state(tls_.get());
-  SSL_set_connect_state(tls_.get());
-  if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_.get()), host.c_str()) == 1)
-    return;
-  auto name = host;
-  SSL_ctrl(tls_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
-  if (SSL_set1_host(tls_.get(), host.c_str()) != 1)
-    throw std::bad_alloc{};
+  SSL_set_accept_state(tls_.get());
 }
 
 int http_socket::backlog() {
@@ -100,7 +92,7 @@ void http_socket::end_sending() {
 std::size_t http_socket::read_tls(boost::asio::mutable_buffer to, bool has_waited, error_code& failed) {
   std::size_t size = 0;
   // The next request is seldom there already, so reading before the wait would waste a system call.
-  if (to.size() > 0 && !has_waited && handshake_error_.empty() && SSL_has_pending(tls_.get()) == 0) {
+  if (to.size() > 0 && !has_waited && SSL_has_pending(tls_.get()) == 0) {
     waits_for_ = wait_read;
     failed = boost::asio::error::would_block;
   } else if (to.size() > 0) {
@@ -119,7 +111,6 @@ std::size_t http_socket::write_tls(boost::asio::const_buffer from, error_code& f
 /// SSL_get_error() is avoided, as it would blame this socket for an error that other code has left on this
 /// thread.
 http_socket::error_code http_socket::error_of(int result) {
-  has_shaken_hands_ = has_shaken_hands_ || result == 1;
   if (result == 1)
     return {};
   auto* const bio = SSL_get_rbio(tls_.get());
@@ -135,12 +126,6 @@ http_socket::error_code http_socket::error_of(int result) {
       "HTTP/1.1 400 Bad Request\r\nContent-Length: 36\r\nConnection: close\r\n\r\n"
       R"({"error":"this port needs https://"})";
     ::send(native_handle(), hint.data(), hint.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  }
-  if (!has_shaken_hands_ && handshake_error_.empty()) {
-    const auto verdict = SSL_get_verify_result(tls_.get());
-    const auto* const reason =
-      verdict != X509_V_OK ? X509_verify_cert_error_string(verdict) : ERR_reason_error_string(code);
-    handshake_error_ = reason != nullptr ? reason : "the connection has ended";
   }
   if ((SSL_get_shutdown(tls_.get()) & SSL_RECEIVED_SHUTDOWN) != 0)
     return boost::asio::error::eof;

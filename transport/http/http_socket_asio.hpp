@@ -27,11 +27,8 @@ public:
   http_socket(const http_socket&) = delete;
   http_socket& operator=(const http_socket&) = delete;
 
-  /// A client names the host whose certificate it expects, and a server names none.
-  void use_tls(const https_context& context, const std::string& host = {});
+  void use_tls(const https_context& context);
   bool is_tls() const { return tls_ != nullptr; }
-  /// Says why the handshake has failed, or is empty.
-  const std::string& handshake_error() const { return handshake_error_; }
 
   std::size_t available(error_code& failed) const { return tls_ ? 0 : plain::available(failed); }
   /// Tells the peer that nothing more is sent.
@@ -106,8 +103,6 @@ private:
 
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> tls_{nullptr, nullptr};
   wait_type waits_for_ = wait_read; // Set with each `would_block`.
-  bool has_shaken_hands_ = false;
-  std::string handshake_error_;
 };
 
 } // namespace troupe::transport

@@ -12,10 +12,10 @@
 namespace troupe::transport {
 namespace {
 
-https_context new_https_context(const SSL_METHOD* method) {
+https_context new_https_context() {
   tls::skip_cleanup_at_exit();
   ERR_clear_error();
-  https_context context{SSL_CTX_new(method), SSL_CTX_free};
+  https_context context{SSL_CTX_new(TLS_server_method()), SSL_CTX_free};
   if (!context)
     throw std::bad_alloc{};
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
@@ -53,16 +53,6 @@ std::string start_of_pem(const std::string& file) {
 
 } // namespace
 
-expected<https_context, explained> https_client_context(const std::string& authorities_file) {
-  auto context = new_https_context(TLS_client_method());
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  if (authorities_file.empty())
-    SSL_CTX_set_default_verify_paths(context.get());
-  else if (SSL_CTX_load_verify_file(context.get(), authorities_file.c_str()) != 1)
-    return unusable_pem(authorities_file, "certificates");
-  return context;
-}
-
 expected<std::shared_ptr<server_certificate>, explained>
 server_certificate::load(std::string chain_file, std::string key_file,
                          std::function<void(const std::string&)> warn) {
@@ -83,7 +73,7 @@ expected<void, explained> server_certificate::read_if_changed() {
                                              std::to_string(soon / day));
   if (std::exchange(content_hash_, hash) == hash && context_)
     return {};
-  auto context = new_https_context(TLS_server_method());
+  auto context = new_https_context();
   if (SSL_CTX_use_certificate_chain_file(context.get(), chain_file_.c_str()) != 1)
     return unusable_pem(chain_file_, "a chain of certificates");
   if (SSL_CTX_use_PrivateKey_file(context.get(), key_file_.c_str(), SSL_FILETYPE_PEM) != 1 ||

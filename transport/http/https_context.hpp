@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The settings of TLS for the HTTP server and its client: TLS 1.2 or 1.3, and certificates as browsers use
+// The settings of TLS for the HTTP server: TLS 1.2 or 1.3, and certificates as browsers use
 // them.
 #pragma once
 
@@ -14,10 +14,6 @@ struct ssl_ctx_st;
 namespace troupe::transport {
 
 using https_context = std::shared_ptr<ssl_ctx_st>;
-
-/// The client trusts the certificates in this file. Without a file, it trusts those of the system, or of
-/// SSL_CERT_FILE.
-expected<https_context, explained> https_client_context(const std::string& authorities_file);
 
 /// A chain of certificates and its key, in two PEM files that may be replaced at any time. One thread may use
 /// it.

@@ -29,9 +29,9 @@ std::string_view without_weakness(std::string_view tag) {
   return tag.starts_with("W/") ? tag.substr(2) : tag;
 }
 
-/// `list` is the value of an If-None-Match header: `*`, or tags with commas between them. A tag may contain
+/// `list` is the value of If-Match or If-None-Match: `*`, or tags with commas between them. A tag may contain
 /// commas.
-bool lists(std::string_view list, std::string_view tag) {
+bool lists(std::string_view list, std::string_view tag, bool takes_weak) {
   if (trimmed(list) == "*")
     return true;
   for (;;) {
@@ -39,10 +39,20 @@ bool lists(std::string_view list, std::string_view tag) {
     const auto end = begin == list.npos ? begin : list.find('"', begin + 1);
     if (end == list.npos)
       return false;
-    if (list.substr(begin, end + 1 - begin) == without_weakness(tag))
+    if (list.substr(begin, end + 1 - begin) == (takes_weak ? without_weakness(tag) : tag) &&
+        (takes_weak || !list.substr(0, begin).ends_with("W/")))
       return true;
     list.remove_prefix(end + 1);
   }
+}
+
+/// Returns nothing if the request lacks the header, which may have several lines.
+std::optional<bool> header_lists(const http_request& asked, std::string_view header, std::string_view tag) {
+  std::optional<bool> is_listed;
+  for (const auto& [name, value] : asked.headers)
+    if (name == header)
+      is_listed = is_listed == true || lists(value, tag, header == "if-none-match");
+  return is_listed;
 }
 
 std::string_view etag_of(const http_response& response) {
@@ -76,7 +86,9 @@ http_response requested_part(const http_request& asked, http_response whole, boo
   const std::string tag{etag_of(whole)};
   if (whole.status != 200 || asked.method != "GET" || tag.empty())
     return whole;
-  if (lists(asked.header("if-none-match"), tag)) {
+  if (header_lists(asked, "if-match", tag) == false)
+    return http_error(412, "the content is not the one that If-Match names");
+  if (header_lists(asked, "if-none-match", tag) == true) {
     whole.status = 304;
     whole.body.clear();
     whole.stream = nullptr;

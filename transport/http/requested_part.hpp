@@ -18,8 +18,8 @@ struct byte_range {
 /// is malformed, has several ranges or another unit, or the body is empty.
 std::optional<byte_range> parse_range(std::string_view header, std::uint64_t body_size);
 
-/// Applies `If-None-Match`, `Range` and `If-Range` to the whole answer to a GET request, if that has an
-/// `ETag` header. Without `with_body`, as for HEAD, ranges do not count.
+/// Applies `If-Match`, `If-None-Match`, `Range` and `If-Range` to the whole answer to a GET request, if that
+/// has an `ETag` header. Without `with_body`, as for HEAD, ranges do not count.
 http_response requested_part(const http_request& asked, http_response whole, bool with_body = true);
 
 } // namespace troupe::transport

@@ -18,7 +18,9 @@ call_error no_kinds_error() {
 class log_follower final : public log_reader, public std::enable_shared_from_this<log_follower> {
 public:
   log_follower(const std::shared_ptr<call_client>& client, log_place from, page_taker take)
-    : client_(client), place_(std::move(from)), take_(std::make_shared<page_taker>(std::move(take))) {}
+    : client_(client), place_(std::move(from)), take_(std::make_shared<page_taker>(std::move(take))) {
+    place_.is_start = true;
+  }
 
   void ask() {
     if (const auto client = client_.lock())
@@ -43,11 +45,13 @@ private:
     if (!page)
       return may_pass(page.error()) ? ask() : (*callback)(page);
     try {
-      (*callback)(page);
+      if (page->has_news())
+        (*callback)(page);
     } catch (...) {
       return pass_on(unexpected(error_of_exception()));
     }
     place_.after = page->end;
+    place_.is_start = false;
     if (take_)
       ask();
   }

@@ -36,9 +36,11 @@ struct call_error {
   /// True if the call certainly had no effect, although `code` alone would leave that open. False says
   /// nothing, so ask may_have_happened() instead of reading this flag.
   bool is_untouched = false;
-  bool is_uncertain = false;  ///< The refusal is a `troupe::uncertain`.
-  std::uint32_t retry_ms = 0; ///< Only for the runtime: the pause that a task has asked for.
-  std::uint64_t flow_id = 0;  ///< After `running`, the flow that the call has begun.
+  bool is_uncertain = false;     ///< The refusal is a `troupe::uncertain`.
+  std::uint32_t retry_ms = 0;    ///< Only for the runtime: the pause that a task has asked for.
+  std::uint64_t flow_id = 0;     ///< After `running`, the flow that the call has begun.
+  std::string refusal_code = {}; ///< That of a `troupe::refused`, like the next one.
+  unsigned refusal_status = 409;
 
   /// Returns whether the call may have taken effect in spite of the error, or still may. Repeating such a
   /// call without an idempotency key can apply its message twice.
@@ -48,8 +50,10 @@ struct call_error {
   }
   /// Returns `flow_id` as users see it, or an empty text if it is 0.
   std::string flow() const;
+  /// Returns the text, followed by a code_mark, the status and the code if a refusal has a code.
+  std::string stored() const;
 };
-/// Makes an error from the two parts that are stored and sent.
+/// Makes an error from the two parts that are stored and sent: its `code`, and stored().
 call_error error_from(call_errc code, std::string text);
 /// Makes the error for a `troupe::uncertain`. Its text says that the work may have happened.
 call_error uncertain_refusal(std::string text);
@@ -92,6 +96,9 @@ struct call_request {
   /// If the call begins a flow, it ends with `running` as soon as that is committed. This flag stays in the
   /// caller's process.
   bool is_detached = false;
+  /// The call comes from a webhook, whose sender repeats it for days, and until it succeeds. So its key lasts
+  /// at least a week, and does not keep an error of a turn without effect.
+  bool is_event = false;
 
   /// Whether no shard ever keeps an answer for this call, so that the call may wait without holding any.
   bool is_unnumbered() const { return asks >= action::read_log && asks <= action::await_flow; }

@@ -23,15 +23,12 @@ struct caller {
 
   /// Returns a text claim as it is, any other claim as JSON, and "" for a missing one.
   std::string claim(std::string_view name) const;
-  /// Whether the claim is this text, or is a list with it. The claims `scope` and `scp` may be lists with
-  /// spaces.
+  /// Whether claim() gives this text, or the claim is a list with it. The claims `scope` and `scp` may be
+  /// lists with spaces.
   bool has(std::string_view name, std::string_view value) const;
 
   /// Returns the caller without a subject or claims, for which is_public() is false.
   static const caller& none();
 };
-
-/// Implements caller::claim() for any text. Throws if that text is no JSON.
-std::string json_field(std::string_view json, std::string_view name);
 
 } // namespace troupe::durable

@@ -50,6 +50,13 @@ inline constexpr bool can_receive =
 class refused : public std::runtime_error {
 public:
   using std::runtime_error::runtime_error;
+  /// `name` lets programs tell refusals apart, as in "out_of_stock": 1 to 64 letters, digits, '_', '-' and
+  /// '.'. Callers over HTTP get `http_status`, which is from 400 to 499. Throws std::invalid_argument
+  /// otherwise.
+  refused(const std::string& why, std::string name, unsigned http_status = 409);
+
+  std::string code; ///< Empty if the refusal has none.
+  unsigned status = 409;
 };
 
 /// A refusal of work that may have happened all the same, such as a task that has reached its time limit.
@@ -71,6 +78,7 @@ public:
 /// must list `refusal` in its `takes` or `internal`, or the refused question or task becomes a dead letter.
 struct refusal {
   std::string reason;
+  std::string code = {}; ///< That of the `refused`.
 };
 /// Stands for the answer of a handler or a task that returns void.
 struct done {};
@@ -78,16 +86,22 @@ struct done {};
 // `refusal` and `done` are in no schema. Their letters are stored under these names, which must not change.
 constexpr std::string_view refusal_table = "troupe.refusal";
 constexpr std::string_view done_table = "troupe.done";
+constexpr char code_mark = '\x1f'; ///< See call_error::stored().
 /// Only flows get this sort of refusal.
 constexpr std::string_view uncertain_table = "troupe.uncertain";
 inline bool is_refusal_table(std::string_view table) {
   return table == refusal_table || table == uncertain_table;
 }
-/// The refusal for a flow may have a NUL behind its reason, and then the encoded question or task. That
-/// letter becomes a dead letter if no code waits for the step.
-inline std::string_view reason_in(std::string_view refusal) {
+/// The body of a refusal is a call_error::stored(). For a flow, a NUL and the encoded question or task may
+/// follow. That letter becomes a dead letter if no code waits for the step.
+inline std::string_view error_in(std::string_view refusal) {
   return refusal.substr(0, refusal.find('\0'));
 }
+inline std::string_view reason_in(std::string_view refusal) {
+  return error_in(refusal).substr(0, error_in(refusal).find(code_mark));
+}
+/// Returns the exception for such a body.
+refused refused_by(std::string_view refusal);
 
 /// Returns this thread's builder, emptied. The builder keeps its memory to save allocations, except after a
 /// large message, whose memory each thread would otherwise hold for ever.
@@ -158,8 +172,12 @@ private:
 template <>
 struct codec<refusal> {
   static constexpr std::string_view table = refusal_table;
-  static std::string pack(const refusal& message) { return message.reason; }
-  static refusal unpack(std::string_view body) { return {std::string{body}}; }
+  static std::string pack(const refusal& message) {
+    return message.code.empty() ? message.reason : message.reason + code_mark + "409" + message.code;
+  }
+  static refusal unpack(std::string_view body) {
+    return {std::string{reason_in(body)}, refused_by(body).code};
+  }
 };
 
 template <>

@@ -75,7 +75,7 @@ std::string test_bed::run(letter message) {
   const auto checked =
     job.result.and_then([&](const turn_result& result) { return check_timer_count(listed, result.orders); });
   if (!checked && checked.error().code == call_errc::refused)
-    throw refused{checked.error().text};
+    throw refused_by(checked.error().stored());
   if (!checked)
     throw std::runtime_error{checked.error().text};
 
@@ -175,7 +175,7 @@ void test_bed::run_tasks() {
       end_task(work, runner.result_table, *result);
     else
       end_task(work, has_thrown || result.error().is_uncertain ? uncertain_table : refusal_table,
-               result.error().text);
+               result.error().stored());
   }
 }
 
@@ -241,7 +241,7 @@ const std::string& test_bed::result_of(std::uint64_t flow) const {
   if (!record.outcome)
     throw std::logic_error{"the flow has not ended: " + record.trouble + record.waits_for};
   if (!*record.outcome)
-    throw refused{record.outcome->error().text};
+    throw refused_by(record.outcome->error().stored());
   return **record.outcome;
 }
 

@@ -13,13 +13,14 @@ struct webhook_request {
   std::vector<std::pair<std::string, std::string>> headers = {}; ///< The names are in lower case.
   std::vector<std::pair<std::string, std::string>> query = {};
   const surroundings* around = &no_surroundings();
+  wall_time now = {}; ///< The checks below refuse a signature that was made at another time.
 
   // These three return "" for what is missing.
   std::string header(std::string_view name) const;
   std::string parameter(std::string_view name) const;
-  /// Reads a body in JSON like caller::claim(), as in `field("/data/object/id")`. Throws if the body is no
-  /// JSON.
-  std::string field(std::string_view name) const { return json_field(body, name); }
+  /// Reads a form, or a body in JSON like caller::claim(), as in `field("/data/object/id")`. JSON in the
+  /// field `payload` of a form counts, too. Throws if the body is neither.
+  std::string field(std::string_view name) const;
 
   /// Like turn::context().
   template <class Context>
@@ -33,6 +34,21 @@ struct webhook_request {
 /// no webhook.
 bool has_signature(std::string_view content, std::string_view secret, std::string_view signature);
 
+// Each of these throws `troupe::refused` unless its sender has signed the request with this secret, within
+// the last five minutes if the signature has a time. It returns the idempotency key of the event, which comes
+// from the signed content.
+std::string check_stripe(const webhook_request& request, std::string_view secret);
+std::string check_github(const webhook_request& request, std::string_view secret);
+/// Also answers the challenge with which Slack tests a new address, by throwing a webhook_answer.
+std::string check_slack(const webhook_request& request, std::string_view secret);
+/// For the senders that follow https://www.standardwebhooks.com, such as Svix.
+std::string check_standard_webhook(const webhook_request& request, std::string_view secret);
+
+/// A webhook throws this to give the sender 200 with this JSON. No actor gets a message.
+struct webhook_answer {
+  std::string json;
+};
+
 /// What a webhook returns. With `{}`, the request is confirmed, and no actor gets a message.
 using webhook_call = std::optional<call_request>;
 
@@ -42,7 +58,7 @@ webhook_call webhook_to(std::string key, const Message& message,
                         std::optional<std::string> idempotency_key = std::nullopt) {
   if (idempotency_key == "") // It would count as no key, and each repeat would take effect.
     throw std::invalid_argument{"the idempotency key of the webhook is empty: does the event have an id?"};
-  require_message<Kind, Message>();
+  require_message<Kind, Message, true>();
   return call_request{{letter_role::message,
                        {Kind::kind, std::move(key)},
                        std::string{codec<Message>::table},

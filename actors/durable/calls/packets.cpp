@@ -21,7 +21,7 @@ packet_writer::text packet_writer::add_text(const std::string& content, repeated
 }
 
 void packet_writer::add(shard_id shard, const attempt& call, time_point now) {
-  const auto& [message, idempotency_key, asks, if_match, is_forced, is_detached] = *call.request;
+  const auto& [message, idempotency_key, asks, if_match, is_forced, is_detached, is_event] = *call.request;
   // The owner gives up a little earlier than the caller. Its answer can say that the call was never begun,
   // whereas the caller's own timeout would leave that unknown.
   const auto left = std::max(call.deadline - now, duration::zero());
@@ -46,13 +46,13 @@ void packet_writer::add(shard_id shard, const attempt& call, time_point now) {
     wire::CreateWorkerCall(out_, shard, call.number, call.lowest_open, call.tries, call.is_doubtful,
                            static_cast<std::uint64_t>(timeout / std::chrono::microseconds{1}),
                            static_cast<std::uint8_t>(asks), parts[0], parts[1], parts[2], parts[3], parts[4],
-                           parts[5], parts[6], conditions, is_forced, parts[7], parts[8]));
+                           parts[5], parts[6], conditions, is_forced, parts[7], parts[8], is_event));
 }
 
 void packet_writer::add(shard_id shard, const attempt_ended& answer) {
   const auto& outcome = answer.outcome;
   const bool is_error = outcome && !*outcome;
-  const auto body = !outcome ? text{} : add_text(is_error ? outcome->error().text : **outcome);
+  const auto body = !outcome ? text{} : add_text(is_error ? outcome->error().stored() : **outcome);
   answers_.push_back(wire::CreateWorkerAnswer(out_, shard, answer.entry, answer.tries, answer.is_doubtful,
                                               !outcome,
                                               is_error ? static_cast<std::uint8_t>(outcome->error().code) : 0,
@@ -107,6 +107,7 @@ attempt read_call(const wire::WorkerCall& call, std::uint64_t session, time_poin
     request.message.by =
       std::make_shared<const caller>(caller{GetString(call.subject()), call.claims()->str()});
   request.is_forced = call.is_forced();
+  request.is_event = call.is_event();
   if (call.if_match() != nullptr)
     for (const auto* tag : *call.if_match())
       request.if_match.push_back(tag->str());

@@ -15,10 +15,11 @@ expected<log_page, call_error> page_in(const call_outcome& outcome) {
 }
 
 void log_feeds::send(const log_place& place) const {
-  hooks_.watch(place, {.message = {.to = place.actor,
-                                   .body = encode(log_read{place.after, read_entries_max}),
-                                   .tag = place.log},
-                       .asks = call_request::action::watch});
+  hooks_.watch(place,
+               {.message = {.to = place.actor,
+                            .body = encode(log_read{place.after, read_entries_max}),
+                            .tag = place.log},
+                .asks = place.is_start ? call_request::action::read_log : call_request::action::watch});
 }
 
 void log_feeds::wait(const log_place& place, std::weak_ptr<log_reader> reader) {
@@ -40,7 +41,7 @@ void log_feeds::end(const log_place& place, const call_outcome& outcome) {
   failures = page ? 0 : failures + 1;
   const bool gives_up = !page && (!may_pass(page.error()) || page.error().code == call_errc::timed_out ||
                                   failures >= watch_timeout / pause);
-  if (readers.empty() || gives_up || (page && page->has_news())) {
+  if (readers.empty() || gives_up || (page && (page->has_news() || place.is_start))) {
     const auto ended = feeds_.extract(found);
     lock.unlock();
     for (const auto& each : ended.mapped().readers)

@@ -9,6 +9,7 @@
 
 #include "actors/durable/events/log_page.hpp"
 
+#include <array>
 #include <functional>
 #include <mutex>
 
@@ -18,6 +19,9 @@ struct log_place {
   actor_name actor;
   std::string log;
   log_position after;
+  /// The reader gets a page at once, even an empty one. Only with the term in that page can it notice that
+  /// the store goes back before its first entry.
+  bool is_start = false;
 
   friend auto operator<=>(const log_place&, const log_place&) = default;
 };
@@ -32,9 +36,9 @@ inline bool may_pass(const call_error& error) {
 /// failed for about watch_timeout. The client can then try another worker.
 struct log_news {
   expected<log_page, call_error> page;
-  /// The page as server-sent events. The readers take it one after the other, and the first one that needs
-  /// this text writes it for all.
-  std::string events;
+  /// The page as server-sent events, in each json_form. The readers take it one after the other, and the
+  /// first one that needs a text writes it for all.
+  std::array<std::string, 3> events;
   std::optional<call_error> failure = {}; ///< Why that text ends before the page does.
 };
 

@@ -9,6 +9,16 @@
 #include <fmt/format.h>
 
 namespace troupe::durable {
+namespace {
+
+template <class Refusal>
+std::exception_ptr exception_for(std::string_view body) {
+  Refusal made{""};
+  static_cast<refused&>(made) = refused_by(body);
+  return std::make_exception_ptr(made);
+}
+
+} // namespace
 
 const void* flow_slot::get() {
   if (!has_ended())
@@ -178,13 +188,12 @@ void flow_frame::wake(journal_turn& next) {
   conditions_.erase(next.woken_by);
   sleeps_.erase({step.due_ms, next.woken_by});
   slot->is_done = true;
-  const std::string reason{is_refusal_table(next.table) ? reason_in(next.body) : ""};
   if (next.table == uncertain_table)
-    slot->refusal = std::make_exception_ptr(uncertain{reason});
+    slot->refusal = exception_for<uncertain>(next.body);
   else if (next.table == refusal_table && (slot->was_cancelled || (slot->is_cancelled && step.asks_flow)))
-    slot->refusal = std::make_exception_ptr(cancelled{reason});
+    slot->refusal = exception_for<cancelled>(next.body);
   else if (next.table == refusal_table)
-    slot->refusal = std::make_exception_ptr(refused{reason});
+    slot->refusal = exception_for<refused>(next.body);
   else if (next.table != answer)
     fail(fmt::format("step {}, `{}`, has got a {}, but needs a {}", next.woken_by, step.text(), next.table,
                      answer));
@@ -192,7 +201,7 @@ void flow_frame::wake(journal_turn& next) {
     slot->value = decode(next.body);
   slot->was_cancelled = slot->was_cancelled && next.table == refusal_table;
   if (slot->refusal && (slot->is_cancelled || !slot->goes_on_alone()))
-    next.body = reason; // The journal need not keep the letter.
+    next.body.resize(error_in(next.body).size()); // The journal need not keep the letter.
   flow_ownership{*this}.note_news(*slot, step, next);
 }
 
@@ -364,7 +373,7 @@ std::optional<std::string> flow_frame::with(std::string name, std::string type, 
   if (*noted->result)
     return **noted->result;
   if (!is_unwinding())
-    throw refused{noted->result->error().text};
+    throw refused_by(noted->result->error().stored());
   // A second exception that left the destructor would end the process.
   fail(fmt::format("`{}` has refused in a destructor, during another exception: {}", noted->text(),
                    noted->result->error().text));

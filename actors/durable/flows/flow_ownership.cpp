@@ -168,10 +168,9 @@ std::optional<letter> news_of(const actor_name& actor, std::uint64_t flow, const
                               std::string_view table, std::string_view body) {
   if (step.is_cancelled == is_refusal_table(table))
     return std::nullopt;
-  const auto reason = step.is_cancelled ? std::string_view{} : reason_in(body);
-  auto refused = !step.is_cancelled && reason.size() < body.size()
-                   ? decode<letter>(std::string{body.substr(reason.size() + 1)})
-                   : std::nullopt;
+  const auto error = step.is_cancelled ? body : error_in(body);
+  auto refused =
+    error.size() < body.size() ? decode<letter>(std::string{body.substr(error.size() + 1)}) : std::nullopt;
   // A step that may have happened keeps its number, so that only --force sends it again.
   if (refused && table == refusal_table)
     refused->waiter.step = 0;
@@ -189,7 +188,7 @@ std::optional<letter> news_of(const actor_name& actor, std::uint64_t flow, const
                             ? fmt::format("the flow {} has cancelled `{}`, but that has happened",
                                           flow_id_text(flow), step.text)
                             : fmt::format("the flow {} has not waited for `{}`, which was refused: {}",
-                                          flow_id_text(flow), step.text, reason)};
+                                          flow_id_text(flow), step.text, reason_in(body))};
 }
 
 } // namespace troupe::durable

@@ -15,15 +15,13 @@ namespace troupe::durable {
 namespace {
 
 constexpr std::size_t flow_id_digits = 16;
-constexpr std::string_view running_flow_text = "it goes on as the flow ";
-constexpr std::string_view uncertain_ending = " happened)";
 
 flatbuffers::Offset<wire::DurableAnswer> add_outcome(record_builder& out,
                                                      const std::optional<call_outcome>& outcome) {
   if (!outcome)
     return {};
   return wire::CreateDurableAnswer(out, 0, *outcome ? 0 : static_cast<std::uint8_t>(outcome->error().code),
-                                   out.add(*outcome ? **outcome : outcome->error().text));
+                                   out.add(*outcome ? **outcome : outcome->error().stored()));
 }
 
 std::optional<call_outcome> outcome_in(const wire::DurableAnswer* stored) {
@@ -115,29 +113,6 @@ std::uint64_t flow_id_in(std::string_view text) {
   std::uint64_t id = 0;
   const auto* const end = std::from_chars(text.data(), text.data() + text.size(), id, 16).ptr;
   return text.size() == flow_id_digits && end == text.data() + text.size() ? id : 0;
-}
-
-unexpected<call_error> still_running(std::uint64_t id) {
-  return unexpected(call_error{
-    .code = call_errc::running, .text = std::string{running_flow_text} + flow_id_text(id), .flow_id = id});
-}
-
-call_error error_from(call_errc code, std::string text) {
-  const auto id = code == call_errc::running && text.starts_with(running_flow_text)
-                    ? flow_id_in(std::string_view{text}.substr(running_flow_text.size()))
-                    : 0;
-  const bool is_uncertain = code == call_errc::refused && text.ends_with(uncertain_ending);
-  return {.code = code, .text = std::move(text), .is_uncertain = is_uncertain, .flow_id = id};
-}
-
-call_error uncertain_refusal(std::string text) {
-  if (!text.ends_with(uncertain_ending))
-    text.append(" (it may have").append(uncertain_ending);
-  return error_from(call_errc::refused, std::move(text));
-}
-
-std::string call_error::flow() const {
-  return flow_id == 0 ? "" : flow_id_text(flow_id);
 }
 
 const char* name_of(step_sort sort) {

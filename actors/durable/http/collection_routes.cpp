@@ -30,6 +30,7 @@ struct shown_collection {
   actor_name actor;
   const kind* of;
   const kind::collection* kept;
+  json_form form;
 
   expected<json::value, call_error> value_json(std::string_view stored) const try {
     const auto entry = decode_entry(stored);
@@ -37,10 +38,12 @@ struct shown_collection {
         entry->version > of->version) // This program would leave out the fields that it does not know.
       return unexpected(call_error{call_errc::unavailable,
                                    "a newer program has written an entry: ask one of its workers", true});
-    auto value = !entry ? json::value{}
-                        : message_to_json(kept->table, entry->version < of->version
-                                                         ? kept->migrated(entry->body, entry->version)
-                                                         : entry->body);
+    auto value =
+      !entry
+        ? json::value{}
+        : message_to_json(
+            kept->table,
+            entry->version < of->version ? kept->migrated(entry->body, entry->version) : entry->body, form);
     if (value.is_null())
       throw std::runtime_error{"an entry is damaged: restore a backup"};
     return value;
@@ -53,14 +56,9 @@ std::optional<shown_collection> collection_for(const worker_pointer& service, bo
                                                const http_request& request, const http_reply& reply) {
   const auto segments = segments_of(request);
   const auto* const of = kind_for(*service, segments.at(0), reply);
-  if (of == nullptr)
+  const auto form = of == nullptr ? std::nullopt : form_in(request, reply);
+  if (!form)
     return std::nullopt;
-  for (const auto* of_queries : {"is", "from", "until", "backward"})
-    if (request.has_parameter(of_queries)) {
-      reply(
-        rejection(400, fmt::format("this route has no parameter {}: it takes after and limit", of_queries)));
-      return std::nullopt;
-    }
   if (segments.at(1).size() > key_max) {
     reply(rejection(400, fmt::format("a key has 1 to {} bytes, not {}", key_max, segments[1].size())));
     return std::nullopt;
@@ -68,7 +66,7 @@ std::optional<shown_collection> collection_for(const worker_pointer& service, bo
   std::vector<std::string_view> names;
   for (const auto& kept : of->collections)
     if (kept.is_log() == is_log && names.emplace_back(kept.name) == segments.at(3))
-      return shown_collection{service, {segments[0], segments[1]}, of, &kept};
+      return shown_collection{service, {segments[0], segments[1]}, of, &kept, *form};
   reply(rejection(404, fmt::format("{} has no {} {}{}{}", of->name, is_log ? "log" : "map",
                                    printable(segments.at(3), printed_max), names.empty() ? "" : ", but ",
                                    fmt::join(names, ", "))));
@@ -110,7 +108,8 @@ public:
       news_ = nullptr;
       wanted_ = std::move(wanted);
       return log_.service->client->feeds().wait(
-        {log_.actor, std::string{log_.kept->name}, after_.value_or(log_position{})}, weak_from_this());
+        {log_.actor, std::string{log_.kept->name}, after_.value_or(log_position{}), !has_begun_},
+        weak_from_this());
     }
     std::string piece{unsent_.substr(0, event_piece_bytes)};
     unsent_.remove_prefix(piece.size());
@@ -118,10 +117,12 @@ public:
   }
 
   void take(const std::shared_ptr<log_news>& news) override {
-    if (news->events.empty() && !news->failure)
-      write_events(*news);
+    auto& events = news->events.at(static_cast<std::size_t>(log_.form));
+    if (events.empty())
+      write_events(*news, events);
     news_ = news;
-    unsent_ = news->events;
+    unsent_ = events;
+    has_begun_ = true;
     has_failed_ = news->failure.has_value();
     if (news->failure)
       last_event_ = failure_event(*news->failure);
@@ -146,20 +147,22 @@ private:
   }
 
   /// JSON has no line breaks, so no entry can pass for a further field or event.
-  void write_events(log_news& news) const {
+  void write_events(log_news& news, std::string& events) const {
     const auto fail = [&](const call_error& why) { news.failure = why; };
     if (!news.page)
       return fail(news.page.error());
     auto at = news.page->start();
     if (news.page->is_reset)
-      news.events =
-        fmt::format("event: reset\nid: {}\ndata: {{\"first\":{}}}\n\n", event_id(at), at.number + 1);
+      events = fmt::format("event: reset\nid: {}\ndata: {{\"first\":{}}}\n\n", event_id(at), at.number + 1);
+    // An id without data is no event, but a browser sends it when it connects again.
+    if (news.page->entries.empty())
+      events += fmt::format("id: {}\n\n", event_id(at));
     for (const auto& entry : news.page->entries) {
       const auto value = log_.value_json(entry);
       if (!value)
         return fail(value.error());
       ++at.number;
-      news.events += fmt::format("id: {}\ndata: {}\n\n", event_id(at), json::serialize(*value));
+      events += fmt::format("id: {}\ndata: {}\n\n", event_id(at), json::serialize(*value));
     }
   }
 
@@ -170,6 +173,7 @@ private:
   std::shared_ptr<log_news> news_;
   std::string_view unsent_; // A part of the text in news_.
   std::string last_event_;  // Tells of a failure.
+  bool has_begun_ = false;
   bool has_failed_ = false;
 };
 
@@ -270,8 +274,8 @@ void serve_log_to(bool is_public, const worker_pointer& service, const http_requ
 
 std::vector<api_route> collection_routes(const worker_pointer& service) {
   return {route_of(service, "GET", "/*/*/_logs/*",
-                   [](const auto&... given) { serve_log_to(false, given...); }, {"after", "limit"}),
-          route_of(service, "GET", "/*/*/_maps/*", serve_map, {"after", "limit"})};
+                   [](const auto&... given) { serve_log_to(false, given...); }, {"after", "limit", "bytes"}),
+          route_of(service, "GET", "/*/*/_maps/*", serve_map, {"after", "limit", "bytes"})};
 }
 
 } // namespace troupe::durable

@@ -174,7 +174,8 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
   if (*with_work)
     return delete_with_work(service, request, reply);
   const auto* const of = kind_for(*service, segments.at(0), reply);
-  if (of == nullptr)
+  const auto form = of == nullptr ? std::nullopt : form_in(request, reply);
+  if (!form)
     return;
   const actor_name actor{std::move(segments[0]), std::move(segments.at(1))};
   const bool deletes = request.method == "DELETE";
@@ -192,7 +193,8 @@ void serve_actor(const worker_pointer& service, const http_request& request, con
     auto shown = actor_json(actor);
     shown["shard"] = shard_of(actor, service->addresses.shards.size());
     shown["version"] = record.state.empty() ? json::value{} : json::value(record.version);
-    shown["state"] = record.state.empty() ? json::value{} : message_to_json(of->state_table, record.state);
+    shown["state"] =
+      record.state.empty() ? json::value{} : message_to_json(of->state_table, record.state, *form);
     auto& timers = shown["timers"].emplace_array();
     for (const auto& [name, timer] : record.timers)
       if (!is_flow_timer(name))
@@ -246,7 +248,8 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
   auto segments = segments_of(request);
   const auto* const of = kind_for(*service, segments.at(0), reply);
   const auto* const handler = of == nullptr ? nullptr : callable_handler(*of, segments.at(2), reply);
-  if (handler == nullptr)
+  const auto form = handler == nullptr ? std::nullopt : form_in(request, reply);
+  if (!form)
     return;
   auto wanted =
     call_for({std::move(segments[0]), std::move(segments[1])}, call_request::action::handle, request, reply);
@@ -278,8 +281,9 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
                    held = permit](const call_outcome& outcome) {
       // During an upgrade, the handler may only be a flow on the worker that has the actor.
       if (handler->begin_flow != nullptr || (!outcome && outcome.error().code == call_errc::running))
-        return reply(response_of_flow(actor, *handler, outcome, can_repeat));
-      reply(outcome ? response_of_answer(*handler, *outcome) : response_to(outcome.error(), can_repeat));
+        return reply(response_of_flow(actor, *handler, outcome, can_repeat, *form));
+      reply(outcome ? response_of_answer(*handler, *outcome, *form)
+                    : response_to(outcome.error(), can_repeat));
     };
     // The operator's server begins traces itself. An end user must not choose a trace, or how many there are.
     std::optional<trace_step> step;
@@ -292,16 +296,16 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
 }
 
 std::vector<api_route> durable_routes(const worker_pointer& service) {
-  const auto overview = [service](const http_request&, const http_reply& reply) {
-    reply(json_of(overview_of(*service)));
+  const auto overview = [](const worker_pointer& own, const http_request&, const http_reply& reply) {
+    reply(json_of(overview_of(*own)));
   };
   std::vector<api_route> routes{
-    {"", overview},
+    route_of(service, "GET", "", overview),
     route_of(service, "GET", "/*", serve_keys, {"after", "limit", "by", "is", "from", "until", "backward"}),
-    route_of(service, "GET", "/*/*", serve_actor),
+    route_of(service, "GET", "/*/*", serve_actor, {"bytes"}),
     taking_keys(route_of(service, "DELETE", "/*/*", serve_actor, {"work", "after"})),
-    taking_keys(
-      route_of(service, "POST", "/*/*/*", [](const auto&... given) { serve_call_by(nullptr, given...); }))};
+    taking_keys(route_of(service, "POST", "/*/*/*",
+                         [](const auto&... given) { serve_call_by(nullptr, given...); }, {"bytes"}))};
   for (auto* const further :
        {work_routes, collection_routes, flow_routes, pause_routes, dead_letter_routes, cut_routes})
     std::ranges::move(further(service), std::back_inserter(routes));

@@ -48,24 +48,25 @@ http_response failed_read(call_error error) {
 }
 
 /// The program may have dropped the flow's handler since, or have given it another answer.
-http_response response_of_ended(const worker_state& service, const flow_record& flow) {
+http_response response_of_ended(const worker_state& service, const flow_record& flow, json_form form) {
   const auto* const now = find_handler(service.settings.kinds, flow.start).value_or(nullptr);
   const bool is_same = now != nullptr && now->answer_table == flow.answer_table;
   return response_of_flow(flow.start.to,
                           is_same ? *now : kind::handler{{}, flow.answer_table, false, nullptr},
-                          flow.outcome.value(), true);
+                          flow.outcome.value(), true, form);
 }
 
 void serve_result(bool is_public, const worker_pointer& service, const http_request& request,
                   const http_reply& reply) {
   const auto flow = flow_for(*service, request, reply);
-  if (!flow)
+  const auto form = flow ? form_in(request, reply) : std::nullopt;
+  if (!form)
     return;
   const auto permit = permit_to_wait(*service, request, is_public);
   const auto answer = [=, held = permit](const call_outcome& awaited) {
-    auto response = awaited ? response_of_ended(*service, decode<flow_record>(*awaited).value())
+    auto response = awaited ? response_of_ended(*service, decode<flow_record>(*awaited).value(), *form)
                     : awaited.error().code == call_errc::running
-                      ? response_of_flow(flow->actor, {}, awaited, true)
+                      ? response_of_flow(flow->actor, {}, awaited, true, *form)
                       : failed_read(awaited.error());
     response.headers.emplace_back("Cache-Control", "no-store");
     reply(std::move(response));
@@ -302,11 +303,11 @@ std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_req
 }
 
 http_response response_of_flow(const actor_name& actor, const kind::handler& handler,
-                               const call_outcome& outcome, bool can_repeat) {
+                               const call_outcome& outcome, bool can_repeat, json_form form) {
   if (outcome)
-    return response_of_answer(handler, *outcome);
+    return response_of_answer(handler, *outcome, form);
   if (outcome.error().code == call_errc::refused) // A flow keeps what it has done before its refusal.
-    return with_effect(http_error(409, outcome.error().text), true);
+    return response_of_refusal(outcome.error(), true);
   if (outcome.error().code != call_errc::running)
     return response_to(outcome.error(), can_repeat);
   const auto location = fmt::format("/api/v1/durable/{}/_flows/{}",
@@ -318,13 +319,13 @@ http_response response_of_flow(const actor_name& actor, const kind::handler& han
 }
 
 std::vector<api_route> flow_routes(const worker_pointer& service) {
-  return {
-    route_of(service, "GET", "/_flows", serve_flows,
-             {"kind", "key", "stuck", "ended", "outcome", "since_ms", "until_ms", "after", "limit"}),
-    route_of(service, "GET", "/*/*/_flows/*", [](const auto&... given) { serve_result(false, given...); }),
-    route_of(service, "DELETE", "/*/*/_flows/*", serve_command, {"force"}),
-    route_of(service, "GET", "/*/*/_flows/*/steps", serve_steps),
-    route_of(service, "POST", "/*/*/_flows/*/retry", serve_command)};
+  return {route_of(service, "GET", "/_flows", serve_flows,
+                   {"kind", "key", "stuck", "ended", "outcome", "since_ms", "until_ms", "after", "limit"}),
+          route_of(service, "GET", "/*/*/_flows/*",
+                   [](const auto&... given) { serve_result(false, given...); }, {"bytes"}),
+          route_of(service, "DELETE", "/*/*/_flows/*", serve_command, {"force"}),
+          route_of(service, "GET", "/*/*/_flows/*/steps", serve_steps),
+          route_of(service, "POST", "/*/*/_flows/*/retry", serve_command)};
 }
 
 } // namespace troupe::durable

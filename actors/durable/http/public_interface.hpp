@@ -28,6 +28,8 @@ public:
   void serve(const std::shared_ptr<const caller>& who, const http_request& request,
              const http_reply& reply) const;
   void serve(const webhook& hook, const http_request& request, const http_reply& reply) const;
+  /// Runs work that may block on a thread for handlers.
+  void run_aside(std::function<void()> work) const;
 
 private:
   std::shared_ptr<worker_state> service_;

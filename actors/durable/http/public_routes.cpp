@@ -7,6 +7,7 @@
 #include "actors/durable/http/routes_interface.hpp"
 #include "actors/durable/shard/turn_runner.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/utf8.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "messages/types/http_effect.hpp"
 
@@ -32,12 +33,33 @@ public_route open_route_of(const kind& of, const std::string& method,
   return log != nullptr && log->is_open ? public_route::log : public_route::none;
 }
 
+/// Call this in a catch block. `status` is for a refusal without a code.
+http_response response_of_exception(unsigned status) {
+  const auto error = error_of_exception();
+  return error.refusal_code.empty() ? rejection(error.code == call_errc::refused ? status : 500, error.text)
+                                    : response_of_refusal(error, false);
+}
+
+/// Returns an empty text if the route takes all parameters of the request, each with one value.
+std::string wrong_parameter(public_route route, const http_request& request) {
+  for (const auto& [name, value] : request.query) {
+    const bool is_of_logs = name == "after" || name == "limit" || name == "access_token";
+    if (name != "bytes" && (route != public_route::log || !is_of_logs))
+      return fmt::format("this route has no parameter {}: it takes bytes{}", printable(name, printed_max),
+                         route == public_route::log ? ", after and limit" : "");
+    if (request.parameter(name) != value)
+      return fmt::format("the parameter {} has two values: give one", name);
+  }
+  return {};
+}
+
 void deliver_webhook(const worker_pointer& service, const webhook& hook, const webhook_request& request,
                      const http_reply& reply) try {
   auto call = hook.read(request);
   if (!call)
     return reply(json_response("{}"));
-  if (call->idempotency_key.empty()) { // The program names no key, but the sender may have asked for one.
+  const bool names_event = !call->idempotency_key.empty();
+  if (!names_event) { // The program names no key, but the sender may have asked for one.
     auto asked = idempotency_key_of({"POST", "", request.query, request.headers});
     if (!asked)
       return reply(rejection(400, asked.error().text));
@@ -47,17 +69,22 @@ void deliver_webhook(const worker_pointer& service, const webhook& hook, const w
   if (has_key) // Two senders may number their events alike.
     call->idempotency_key = to_hex(sha256({as_bytes(hook.name + '/'), as_bytes(call->idempotency_key)}));
   call->is_detached = true; // Senders give up after a few seconds.
+  call->is_event = true;
   const auto handler = find_handler(service->settings.kinds, call->message);
   if (!handler)
     throw std::logic_error{handler.error().text};
   service->client->call(*std::move(call), http_call_timeout, [=](const call_outcome& outcome) {
-    reply(outcome                                      ? response_of_answer(**handler, *outcome)
+    // The event has happened. Its sender may count the tries in it, or a newer program has made the message.
+    if (!outcome && outcome.error().code == call_errc::key_reused && names_event)
+      return reply(json_response("{}"));
+    reply(outcome ? response_of_answer(**handler, *outcome, json_form::plain)
           : outcome.error().code == call_errc::running ? http_response{.status = 202, .body = "{}"}
                                                        : response_to(outcome.error(), has_key));
   });
+} catch (const webhook_answer& answer) {
+  reply(json_response(answer.json));
 } catch (...) {
-  const auto error = error_of_exception();
-  reply(rejection(error.code == call_errc::refused ? 403 : 500, error.text));
+  reply(response_of_exception(403));
 }
 
 } // namespace
@@ -83,17 +110,15 @@ void public_routes::serve(const std::shared_ptr<const caller>& who, const http_r
     return reply(rejection(400, "If-Match and force are only for operators"));
   if (request.method == "DELETE" && has_idempotency_key(request))
     return reply(rejection(400, unwanted_key_text));
+  if (const auto wrong = wrong_parameter(route, request); !wrong.empty())
+    return reply(rejection(400, wrong));
   try {
     if (!of->allows(*who, segments[1]))
       throw refused{forbidden_text};
     if (route == public_route::flow && who->subject.empty())
       throw refused{"without a token, repeat the call with its Idempotency-Key to get the result"};
   } catch (...) {
-    const auto error = error_of_exception();
-    return reply(rejection(error.code != call_errc::refused ? 500
-                           : who->subject.empty()           ? 401
-                                                            : 403,
-                           error.text));
+    return reply(response_of_exception(who->subject.empty() ? 401 : 403));
   }
   if (route == public_route::call)
     serve_call_by(who, service_, request, reply);
@@ -110,10 +135,15 @@ void public_routes::serve(const webhook& hook, const http_request& request, cons
     if (!body)
       return reply(with_effect(body.error(), false));
     raw.body = *std::move(body);
+    raw.now = wall_time{std::chrono::milliseconds{service->settings.links.context.clock->wall_ms()}};
     service->client->call_back(
       [=, whole = std::move(raw)](const call_outcome&) { deliver_webhook(service, hook, whole, reply); }, {});
   };
   read_whole(request, std::move(take_body), SIZE_MAX); // The server has the limit.
+}
+
+void public_routes::run_aside(std::function<void()> work) const {
+  service_->client->call_back([work = std::move(work)](const call_outcome&) { work(); }, {});
 }
 
 } // namespace troupe::durable

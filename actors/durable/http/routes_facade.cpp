@@ -24,7 +24,8 @@ api_route route_of(const worker_pointer& service, const char* method, std::strin
           .serve = std::bind_front(serve, service),
           .method = method,
           .parameters = std::move(parameters),
-          .takes_any_bytes = true};
+          .takes_any_bytes = true,
+          .refuses_other_parameters = true};
 }
 
 http_response json_of(const boost::json::value& value) {
@@ -35,17 +36,27 @@ http_response rejection(unsigned status, std::string_view why) {
   return with_effect(http_error(status, why), false);
 }
 
-http_response response_of_answer(const kind::handler& handler, const std::string& body) try {
+http_response response_of_answer(const kind::handler& handler, const std::string& body, json_form form) try {
   const auto table = handler.answer_table;
-  return json_of(handler.migrated_answer != nullptr ? message_to_json(table, handler.migrated_answer(body))
-                                                    : message_to_json(table, body));
+  return json_of(handler.migrated_answer != nullptr
+                   ? message_to_json(table, handler.migrated_answer(body), form)
+                   : message_to_json(table, body, form));
 } catch (const std::exception& loss) {
   return with_effect(
     http_error(500, std::string{"the call was handled, but its answer cannot be read: "} + loss.what()),
     true);
 }
 
+http_response response_of_refusal(const call_error& refusal, bool may_have_happened) {
+  auto response = http_error(refusal.refusal_status, refusal.text);
+  if (!refusal.refusal_code.empty()) // A code needs no escapes.
+    response.body.insert(response.body.rfind('}'), fmt::format(R"(, "code": "{}")", refusal.refusal_code));
+  return with_effect(std::move(response), may_have_happened);
+}
+
 http_response response_to(const call_error& error, bool can_repeat) {
+  if (error.code == call_errc::refused)
+    return response_of_refusal(error, error.may_have_happened());
   const bool is_doubtful = error.may_have_happened() && !can_repeat;
   const auto status = call_endings.at(static_cast<std::size_t>(error.code)).http_status;
   const auto* const effect = error.may_have_happened() ? " (it may have happened)" : " (it has not happened)";
@@ -92,6 +103,14 @@ bool knows_message(worker_state& service, std::string_view name, const http_repl
   reply(rejection(404, fmt::format("this program has no message or task {} (leave its namespace out)",
                                    printable(name, printed_max))));
   return false;
+}
+
+std::optional<json_form> form_in(const http_request& request, const http_reply& reply) {
+  const auto name = request.has_parameter("bytes") ? request.parameter("bytes") : "numbers";
+  if (name == "numbers" || name == "base64" || name == "tagged")
+    return name == "numbers" ? json_form::plain : name == "base64" ? json_form::base64 : json_form::tagged;
+  reply(rejection(400, "bytes is numbers, base64 or tagged"));
+  return std::nullopt;
 }
 
 std::optional<bool> switch_in(const http_request& request, const char* name, const http_reply& reply) {

@@ -4,6 +4,7 @@
 // Only for actors/durable.
 #pragma once
 
+#include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/worker_interface.hpp"
 
 #include <boost/json/object.hpp>
@@ -27,10 +28,11 @@ std::vector<api_route> flow_routes(const worker_pointer& service);
 /// signals.
 std::shared_ptr<void> permit_to_wait(const worker_state& service, const http_request& request,
                                      bool is_public);
-http_response response_of_answer(const kind::handler& handler, const std::string& body);
+http_response response_of_refusal(const call_error& refusal, bool may_have_happened);
+http_response response_of_answer(const kind::handler& handler, const std::string& body, json_form form);
 /// Returns the response for the outcome of a flow, which is 202 while the flow goes on.
 http_response response_of_flow(const actor_name& actor, const kind::handler& handler,
-                               const call_outcome& outcome, bool can_repeat);
+                               const call_outcome& outcome, bool can_repeat, json_form form);
 /// Serves `GET KIND?by=INDEX`.
 void serve_query(worker_state& service, const kind& of, const http_request& request, const http_reply& reply);
 /// Describes an index for the list of kinds.
@@ -58,6 +60,8 @@ std::vector<std::string> segments_of(const http_request& request);
 const kind* kind_for(worker_state& service, const std::string& name, const http_reply& reply);
 /// Replies with 404 if no kind has a message or a task with this name.
 bool knows_message(worker_state& service, std::string_view name, const http_reply& reply);
+/// Reads the parameter `bytes`.
+std::optional<json_form> form_in(const http_request& request, const http_reply& reply);
 /// Returns the value of a parameter that is true or false. One that is left out is false.
 std::optional<bool> switch_in(const http_request& request, const char* name, const http_reply& reply);
 /// Returns how many entries a list may have.

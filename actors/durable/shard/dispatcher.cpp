@@ -29,8 +29,10 @@ bool exceeds_backlog(const shard_data& data, const std::vector<letter>& orders) 
 }
 
 /// The runtime itself repeats a call until its deadline, so even a short setting keeps the answer for this
-/// long.
+/// long. The senders of webhooks repeat theirs for days.
 duration repeated_for(const attempt& call, time_point now) {
+  if (call.request->is_event)
+    return std::chrono::weeks{1};
   return 2 * std::min<duration>(call.deadline - now, call_timeout_max);
 }
 
@@ -246,8 +248,11 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
   }
   if (result.state == actor.state && (actor.version == ended.of->version || actor.state.empty()))
     result.state.reset();
-  const bool is_change = result.state || !result.orders.empty() || !result.collections.empty() ||
-                         (ended.flows && !ended.flows->changes.empty());
+  const bool has_effect = result.state || !result.orders.empty() || !result.collections.empty() ||
+                          (ended.flows && std::ranges::any_of(ended.flows->changes, [](const auto& each) {
+                             return !each.is_new || !each.record.has_ended();
+                           }));
+  const bool is_change = has_effect || (ended.flows && !ended.flows->changes.empty());
   // An actor in memory has no record. Deleting it, or cancelling a timer, would mark one as changed.
   if (in_memory)
     std::erase_if(result.orders, [](const auto& order) {
@@ -259,10 +264,10 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
   if (ended.flows)
     end_flows(data, ended);
   if (ended.flows && ended.flows->outcome)
-    return {*std::move(ended.flows->outcome), is_change};
+    return {*std::move(ended.flows->outcome), is_change, has_effect};
   if (is_call && ended.handler == &kind::wakes_flow && result.answer.empty())
     return {call_failed(call_errc::not_found, "the actor has no such open flow")};
-  return {std::move(result.answer), is_change};
+  return {std::move(result.answer), is_change, has_effect};
 }
 
 // ---- calls
@@ -371,6 +376,8 @@ void dispatcher::keep_answer(shard_data& data, const attempt& call, const std::s
   if (!result.outcome && result.outcome.error().code == call_errc::overloaded)
     return;
   const bool has_key = !call.request->idempotency_key.empty();
+  if (!result.outcome && !result.has_effect && has_key && call.request->is_event)
+    return;
   entry.record.fingerprint = std::move(fingerprint);
   data.keep_answer(key, entry, has_key ? std::nullopt : std::optional{call.number}, result.outcome,
                    !has_key                  ? answers_kept
@@ -490,9 +497,9 @@ void dispatcher::return_to(shard_data& data, const actor_name& asker, const lett
 void dispatcher::return_refusal(shard_data& data, const actor_name& asker, const letter& question,
                                 const call_error& why) {
   if (question.waiter.flow == 0)
-    return return_to(data, asker, question, refusal_table, why.text);
+    return return_to(data, asker, question, refusal_table, why.stored());
   return_to(data, asker, question, why.is_uncertain ? uncertain_table : refusal_table,
-            question.table.empty() ? why.text : why.text + '\0' + encode(question));
+            question.table.empty() ? why.stored() : why.stored() + '\0' + encode(question));
 }
 
 void dispatcher::add_dead_letter(shard_data& data, letter dead, std::string reason) {

@@ -26,6 +26,7 @@ public:
     /// The call has changed a record, so its outcome is only true if the next job is written. When the disk
     /// is full, such a call is refused, and any other is repeated.
     bool is_change = false;
+    bool has_effect = false; ///< The turn has left more than the story of a flow.
   };
 
   /// `kinds` must outlive the dispatcher.

@@ -42,8 +42,6 @@ destruction_delay::~destruction_delay() {
 call_error error_of_exception() {
   try {
     throw;
-  } catch (const uncertain& refusal) {
-    return uncertain_refusal(printable(refusal.what(), printed_max));
   } catch (const retry_after& failure) {
     constexpr std::chrono::milliseconds pause_max = std::chrono::days{30};
     const auto pause = std::clamp(failure.pause, std::chrono::milliseconds{1}, pause_max);
@@ -51,7 +49,18 @@ call_error error_of_exception() {
             .text = printable(failure.what(), printed_max),
             .retry_ms = static_cast<std::uint32_t>(pause.count())};
   } catch (const refused& refusal) {
-    return {call_errc::refused, printable(refusal.what(), printed_max)};
+    const auto text = printable(refusal.what(), printed_max);
+    auto error = dynamic_cast<const uncertain*>(&refusal) != nullptr ? uncertain_refusal(text)
+                                                                     : call_error{call_errc::refused, text};
+    error.refusal_code = refusal.code;
+    error.refusal_status = refusal.status;
+    try { // The program may have changed both since the constructor has checked them.
+      if (!refusal.code.empty() || refusal.status != call_error{}.refusal_status)
+        std::ignore = refused{text, refusal.code, refusal.status};
+    } catch (const std::invalid_argument& mistake) {
+      return {call_errc::failed, mistake.what()};
+    }
+    return error;
   } catch (const std::exception& failure) {
     return {call_errc::failed, printable(failure.what(), printed_max)};
   } catch (...) {

@@ -262,12 +262,14 @@ private:
 std::vector<api_route> cut_routes(const worker_pointer& service) {
   const auto desk = std::make_shared<cut_desk>(service);
   const std::string path{cut_path};
-  return {{.path = path,
-           .serve = std::bind_front(&cut_desk::take, desk),
-           .method = "POST",
-           .parameters = {"limit"}},
-          {path, std::bind_front(&cut_desk::list, desk)},
-          {path + "/*", std::bind_front(&cut_desk::show, desk)}};
+  return {
+    {.path = path,
+     .serve = std::bind_front(&cut_desk::take, desk),
+     .method = "POST",
+     .parameters = {"limit"},
+     .refuses_other_parameters = true},
+    {.path = path, .serve = std::bind_front(&cut_desk::list, desk), .refuses_other_parameters = true},
+    {.path = path + "/*", .serve = std::bind_front(&cut_desk::show, desk), .refuses_other_parameters = true}};
 }
 
 } // namespace troupe::durable

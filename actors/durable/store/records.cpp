@@ -28,7 +28,7 @@ std::string encode_key(const answers_record& record) {
     value += big_endian(time).substr(sizeof time - key_time_size);
   for (const auto* hash : {&of_bytes, of_meaning.empty() ? &of_bytes : &of_meaning})
     value.append(*hash, 0, message_hashes::stored_size);
-  return value += outcome ? *outcome : outcome.error().text;
+  return value += outcome ? *outcome : outcome.error().stored();
 }
 
 answers_record decode_key(std::string_view value) {
@@ -207,7 +207,7 @@ std::string encode(const answers_record& record) {
   for (const auto& [number, outcome] : record.answers)
     answers.push_back(wire::CreateDurableAnswer(out, number,
                                                 outcome ? 0 : static_cast<std::uint8_t>(outcome.error().code),
-                                                out.add(outcome ? *outcome : outcome.error().text)));
+                                                out.add(outcome ? *outcome : outcome.error().stored())));
   const std::array hashes{out.add(record.fingerprint.bytes), out.add(record.fingerprint.meaning)};
   return out.finish(wire::CreateDurableAnswers(out, out.add(answers), record.lowest_open, record.expires_ms,
                                                hashes[0], record.unobserved_ms, hashes[1]));

@@ -33,7 +33,7 @@ COPY --from=build /out/rooms /usr/local/bin/
 COPY examples/rooms/www /usr/local/share/rooms/www
 # Numbers, so that Kubernetes can tell that the user is not root.
 USER 10001:10001
-ENV TROUPE_PUBLIC_LISTEN=0.0.0.0:8443
+ENV TROUPE_PUBLIC_LISTEN=[::]:8443
 ENV TROUPE_PUBLIC_CERTIFICATE=/etc/rooms/tls/tls.crt
 ENV TROUPE_PUBLIC_KEY=/etc/rooms/tls/tls.key
 ENV TROUPE_PUBLIC_SITE=/usr/local/share/rooms/www

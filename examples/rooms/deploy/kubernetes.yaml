@@ -38,8 +38,8 @@ spec:
             - worker
             - --name=$(POD_NAME)
             - --folder=/etc/rooms/cluster
-            - --listen=$(POD_IP):4100
-            - --api=0.0.0.0:4080
+            - --listen=[$(POD_IP)]:4100
+            - --api=[::]:4080
             - --stop-delay=7
           env:
             - name: POD_NAME
@@ -60,10 +60,9 @@ spec:
             # Other pods can reach the operator's API, so its tokens need TLS.
             - {name: TROUPE_NODE_API_CERTIFICATE, value: /etc/rooms/tls/tls.crt}
             - {name: TROUPE_NODE_API_KEY, value: /etc/rooms/tls/tls.key}
-            # Take these three from your OpenID provider. The image has the other settings of the public port.
+            # Take these two from your OpenID provider. The image has the other settings of the public port.
             - {name: TROUPE_PUBLIC_ISSUER, value: "https://login.example/"}
             - {name: TROUPE_PUBLIC_AUDIENCE, value: rooms}
-            - {name: TROUPE_PUBLIC_KEYS, value: "https://login.example/.well-known/jwks.json"}
           ports:
             - {name: public, containerPort: 8443}
             - {name: api, containerPort: 4080}

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Parses JSON without changing what it says. boost::json::parse() does not: before Boost 1.83 it gets the
+// Parses JSON without changing its numbers. boost::json::parse() does not: before Boost 1.83 it gets the
 // last digit of some doubles wrong, it drops the sign of -0, and of two equal keys it silently keeps the
 // second. The function keeps no state, and any thread may call it.
 #pragma once
@@ -16,5 +16,13 @@ namespace troupe::durable {
 /// infinite if the number is too large. Fails if an object has a key twice, or if arrays and objects are
 /// nested deeper than `depth_max`. The error completes "the body ...".
 expected<boost::json::value, explained> parse_exactly(std::string_view text, unsigned depth_max);
+
+/// Returns one field of the JSON that another service has sent, or null. A name that begins with a slash is a
+/// JSON pointer. Nobody can ask that service for better JSON, so broken characters become U+FFFD, and of two
+/// equal keys the second counts. Throws if the text is no JSON.
+boost::json::value foreign_field(std::string_view json, std::string_view name);
+/// Returns a part of such a field as text: a string as it is, null as "", and all else as JSON. Each number
+/// has the digits that were sent, and one that stands alone has no exponent.
+std::string foreign_text(const boost::json::value& value);
 
 } // namespace troupe::durable

@@ -5,9 +5,9 @@
 
 #include "actors/durable/http/json/exact_parser.hpp"
 #include "actors/durable/http/json/table_buffer.hpp"
-#include "messages/codec/multibase.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/crypto/base64.hpp"
 #include "messages/types/bytes.hpp"
 
 #include <boost/json.hpp>
@@ -53,6 +53,13 @@ std::optional<float> nearest_float(double real) {
   return std::abs(real) < 1 ? std::optional{static_cast<float>(real)} : std::nullopt;
 }
 
+/// Returns the text of a value in json_form::tagged, or null if the JSON lacks this tag.
+const boost::json::string* tagged_text(const boost::json::value& json, std::string_view tag) {
+  const auto* const only =
+    json.is_object() && json.get_object().size() == 1 ? json.get_object().if_contains(tag) : nullptr;
+  return only != nullptr ? only->if_string() : nullptr;
+}
+
 /// Returns nullopt if the JSON is not a number that this type can hold. An integer may be written like 5.0.
 /// One of 64 bits may also be a string of digits, as JavaScript's own numbers would round it.
 template <class Number>
@@ -67,7 +74,8 @@ std::optional<Number> number_from(const boost::json::value& json) {
     else
       return json.get_double();
   } else {
-    if (const auto* digits = json.if_string(); digits != nullptr && sizeof(Number) == sizeof(std::int64_t)) {
+    if (const auto* digits = json.is_string() ? json.if_string() : tagged_text(json, "$integer");
+        digits != nullptr && sizeof(Number) == sizeof(std::int64_t)) {
       Number whole = 0;
       const auto [end, failed] = std::from_chars(digits->begin(), digits->end(), whole);
       return failed == std::errc{} && end == digits->end() ? std::optional{whole} : std::nullopt;
@@ -113,22 +121,10 @@ Number enum_from(const reflection::Enum& of, const boost::json::value& json) {
   return static_cast<Number>(member_named(of, &json).value());
 }
 
-/// Decodes base64 in either alphabet of RFC 4648, with or without padding, as libraries differ in both.
-std::string bytes_from_base64(std::string text) {
-  if (text.size() % 4 == 0 && text.ends_with('='))
-    text.resize(text.size() - (text.ends_with("==") ? 2 : 1));
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  // The decoder only takes short texts. Each four letters stand for three bytes, so a text can be cut there.
-  static_assert(multibase_text_max % 4 == 0);
-  std::string data;
-  for (std::size_t at = 0; at < text.size(); at += multibase_text_max) {
-    const auto part = base64url_decode(std::string_view{text}.substr(at, multibase_text_max));
-    if (!part)
-      throw misfit{"", "must be an array, or a string in base64"};
-    data += as_text(*part);
-  }
-  return data;
+std::string bytes_from_base64(std::string_view text) {
+  if (auto data = base64_decoded(text))
+    return *std::move(data);
+  throw misfit{"", "must be an array, or a string in base64"};
 }
 
 const boost::json::array& array_in(const boost::json::value& json) {
@@ -198,10 +194,13 @@ private:
         if (const auto* const members = owner.enum_of(type))
           number = enum_from<Number>(*members, json);
       using limits = std::numeric_limits<Number>;
+      const bool may_be_rounded =
+        limits::digits > 53 && json.is_double() && std::abs(json.get_double()) > 1e15;
       if (!number)
-        throw misfit{"",
-                     fmt::format("must be a {} from {} to {}", limits::is_integer ? "whole number" : "number",
-                                 limits::lowest(), limits::max())};
+        throw misfit{
+          "", fmt::format("must be a {} from {} to {}{}", limits::is_integer ? "whole number" : "number",
+                          limits::lowest(), limits::max(),
+                          may_be_rounded ? ", with all its digits (in JavaScript, a BigInt)" : "")};
       const auto stored = flatbuffers::EndianScalar(*number);
       std::string data(sizeof stored, '\0');
       std::memcpy(data.data(), &stored, sizeof stored);
@@ -235,6 +234,15 @@ private:
                                   const boost::json::value& json) {
     if (json.is_string() && holds_bytes(owner, type))
       return bytes_from_base64({json.get_string().data(), json.get_string().size()});
+    for (const auto& [tag, sort] :
+         {std::pair{"$bytes", reflection::UByte}, {"$signed_bytes", reflection::Byte}})
+      if (const auto* const text = holds_bytes(owner, type) ? tagged_text(json, tag) : nullptr) {
+        auto data = bytes_from_base64(*text);
+        if (sort != type.element() && std::ranges::any_of(data, [](char each) { return (each & 0x80) != 0; }))
+          throw misfit{"", sort == reflection::Byte ? "must not have a negative byte"
+                                                    : "must not have a byte above 127"};
+        return data;
+      }
     std::string data;
     for (std::size_t i = 0; const auto& item : array_in(json))
       data += below(fmt::format("[{}]", i++), [&] { return inline_bytes(owner, type, item); });

@@ -23,14 +23,25 @@ bool has_flags(const reflection::Enum& of);
 /// Returns whether the type is a vector or an array of plain bytes, which a request may write as base64.
 bool holds_bytes(const table_schema& owner, const reflection::Type& type);
 
+/// How an answer writes the values that JSON has no type for.
+enum class json_form : std::uint8_t {
+  plain,  ///< Bytes are an array of numbers, and NaN and the infinities are null.
+  base64, ///< Bytes are a string.
+  /// For JavaScript, which has to find these values without the schema: `{"$bytes": BASE64}`,
+  /// `{"$signed_bytes": BASE64}`, `{"$float": "NaN"}`, and `{"$integer": DIGITS}` from 2^53 on.
+  tagged,
+};
+
 /// Returns the table as JSON, with all fields, including those that have their default. A deprecated
 /// field is only included if `body` has a value for it. Returns nullopt if
 /// `body` is not a valid table of this type. It is safe to pass damaged bytes.
-std::optional<boost::json::value> table_to_json(const table_schema& table, std::string_view body);
+std::optional<boost::json::value> table_to_json(const table_schema& table, std::string_view body,
+                                                json_form form = json_form::plain);
 
 /// Like table_to_json(), but finds the table by its name, and also knows `done` and `refusal`. Returns a JSON
 /// null if this program has no such table, or if `body` is not valid.
-boost::json::value message_to_json(std::string_view table, std::string_view body);
+boost::json::value message_to_json(std::string_view table, std::string_view body,
+                                   json_form form = json_form::plain);
 
 /// Returns bytes that are equal for two bodies of a table exactly if a handler would see the same message in
 /// both. So it does not matter who has encoded a body, in which order its fields are, or whether it leaves

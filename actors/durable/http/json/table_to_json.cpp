@@ -7,27 +7,42 @@
 #include "actors/durable/api/message.hpp"
 #include "actors/durable/http/json/table_buffer.hpp"
 #include "messages/codec/utf8.hpp"
+#include "messages/crypto/base64.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
 #include <charconv>
 #include <cmath>
+#include <utility>
 
 namespace troupe::durable {
 namespace {
 
 class table_reader {
 public:
-  explicit table_reader(std::string_view body) : body_(body) {}
+  table_reader(std::string_view body, json_form form) : body_(body), raw_(body), form_(form) {}
 
   boost::json::value read_root(const table_schema& table) { return read_table(table, body_.follow(0), 0); }
 
 private:
+  static boost::json::value tagged(const char* tag, std::string_view text) {
+    return boost::json::object{{tag, text}};
+  }
+
+  boost::json::value bytes_json(const reflection::Type& type, std::string_view data) const {
+    const auto text = base64_encoded(as_bytes(data));
+    return form_ == json_form::base64
+             ? boost::json::value(text)
+             : tagged(type.element() == reflection::UByte ? "$bytes" : "$signed_bytes", text);
+  }
+
   template <class Number>
-  static boost::json::value scalar_json(const table_schema& owner, const reflection::Type& type,
-                                        Number number) {
+  boost::json::value scalar_json(const table_schema& owner, const reflection::Type& type,
+                                 Number number) const {
     if constexpr (std::is_floating_point_v<Number>) {
+      if (!std::isfinite(number) && form_ == json_form::tagged)
+        return tagged("$float", std::isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity");
       if (!std::isfinite(number))
         return nullptr;
       // Convert by way of the number's shortest text. A plain cast would show the float 0.1 as 0.10000000149.
@@ -42,6 +57,10 @@ private:
         for (const auto* member : *names->values())
           if (member->value() == static_cast<std::int64_t>(number))
             return boost::json::string{member->name()->string_view()};
+      constexpr std::int64_t exact_max = (std::int64_t{1} << 53) - 1;
+      if (form_ == json_form::tagged &&
+          (std::cmp_greater(number, exact_max) || std::cmp_less(number, -exact_max)))
+        return tagged("$integer", std::to_string(number));
       return number;
     }
   }
@@ -80,6 +99,12 @@ private:
     if (!is_sequence(type))
       return read_item(owner, type, at, depth);
     const auto [first, count] = body_.items_of(type, at);
+    if (form_ != json_form::plain && holds_bytes(owner, type)) {
+      if (first > raw_.size() || count > raw_.size() - first)
+        throw malformed_table{};
+      count_output(count);
+      return bytes_json(type, raw_.substr(first, count));
+    }
     boost::json::array items;
     for (std::size_t i = 0, size = item_size(owner, type); i < count; ++i)
       items.push_back(read_item(owner, type, first + i * size, depth));
@@ -88,10 +113,12 @@ private:
 
   /// Returns the value that the user's struct has for a missing field, so that the JSON shows what a handler
   /// sees.
-  static boost::json::value default_of(const table_schema& owner, const reflection::Field& field) {
+  boost::json::value default_of(const table_schema& owner, const reflection::Field& field) const {
     const auto& type = *field.type();
     if (type.base_type() == reflection::String)
       return "";
+    if (form_ != json_form::plain && holds_bytes(owner, type))
+      return bytes_json(type, "");
     if (is_sequence(type))
       return boost::json::array{};
     if (!is_scalar(type.base_type()) || field.optional())
@@ -130,27 +157,32 @@ private:
   }
 
   table_buffer body_;
+  std::string_view raw_;
+  json_form form_;
   std::size_t items_ = 0;
 };
 
 } // namespace
 
-std::optional<boost::json::value> table_to_json(const table_schema& table, std::string_view body) {
+std::optional<boost::json::value> table_to_json(const table_schema& table, std::string_view body,
+                                                json_form form) {
   try {
-    return table_reader{body}.read_root(table);
+    return table_reader{body, form}.read_root(table);
   } catch (const malformed_table&) {
     return std::nullopt;
   }
 }
 
-boost::json::value message_to_json(std::string_view table, std::string_view body) {
+boost::json::value message_to_json(std::string_view table, std::string_view body, json_form form) {
   if (table == done_table || table == next_page_table || table == flow_table || table == query_table ||
       table.starts_with(place_table_prefix))
     return boost::json::object{};
+  if (is_refusal_table(table) && !refused_by(body).code.empty())
+    return boost::json::object{{"reason", mended_utf8(reason_in(body))}, {"code", refused_by(body).code}};
   if (is_refusal_table(table))
     return boost::json::object{{"reason", mended_utf8(reason_in(body))}};
   const auto schema = find_table(table);
-  return (schema ? table_to_json(*schema, body) : std::nullopt).value_or(nullptr);
+  return (schema ? table_to_json(*schema, body, form) : std::nullopt).value_or(nullptr);
 }
 
 } // namespace troupe::durable

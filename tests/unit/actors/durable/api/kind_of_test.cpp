@@ -47,7 +47,9 @@ struct teller {
   using takes = messages<GetT, AddT>;
   Wallet2T state;
 
-  static void migrate(Wallet2T& now, const Wallet1T& old, unsigned from) { now.wide = old.total * from; }
+  static void migrate(Wallet2T& now, const Wallet1T& old, unsigned from) {
+    now.wide = std::int64_t{old.total} * from;
+  }
   static void migrate(ItemT& now, const OldItemT& old) { now.cents = old.price; }
   Wallet2T on(const GetT&, turn&) const { return state; }
   ItemT on(const AddT&, turn&) const { return {}; }
