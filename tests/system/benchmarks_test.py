@@ -197,14 +197,15 @@ class Quick(ShortRun):
         self.assertEqual(report["sleeping"]["flows"], 100)
 
     def test_the_public_port_answers_over_tls_and_websockets_and_beside_floods(self):
-        words = "bench durable --json --only public --seconds 0.1 --keys 20"
+        words = "bench durable --json --only public --rivals --seconds 0.1 --keys 20"
         # The memory of so few connections can be 0, and so short a flood may stay within its limits.
         may_be_zero = "idle_https_kib idle_socket_kib https_flood_429_s socket_flood_429_s"
         [report] = self.reports(TROUPE, *words.split(), free=f"runs trouble collections flows sleeping {may_be_zero}")
         ways = ("https", "one_socket", "sockets", "https_flood", "socket_flood")
         rates = [f"{way}_{figure}" for way in ways for figure in ("calls_s", "ratio")]
         others = f"operator_calls_s calm_calls_s idle_connections {may_be_zero}".split()
-        self.assertCountEqual(report["public"], rates + others)
+        times = [f"{who}_{way}_ms" for who in ("base64", "python") for way in ("read", "write")]
+        self.assertCountEqual(report["public"], rates + others + times)
         self.assertEqual(report["public"]["idle_connections"], 20)
 
     def test_ratios_tell_met_missed_and_failed_apart(self):

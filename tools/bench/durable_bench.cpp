@@ -6,6 +6,7 @@
 #include "node/cluster/cluster_client.hpp"
 #include "node/cluster/worker.hpp"
 #include "node/public/public_port.hpp"
+#include "tools/bench/base64_bench.hpp"
 #include "tools/bench/collections_bench.hpp"
 #include "tools/bench/counter_load.hpp"
 #include "tools/bench/counter_servers.hpp"
@@ -267,9 +268,11 @@ int run_bench_durable(const durable_bench_options& options) {
   const auto sleeping = !options.only.empty() && has_part("sleeping")
                           ? bench::measure_sleeping(10 * options.keys, all.lasts())
                           : boost::json::object{};
-  const auto port = !options.only.empty() && has_part("public")
-                      ? bench::measure_public(options.keys, all.lasts())
-                      : boost::json::object{};
+  boost::json::object port;
+  if (!options.only.empty() && has_part("public")) {
+    port = bench::measure_public(options.keys, all.lasts());
+    bench::measure_base64(options.rivals, port);
+  }
   if (options.json) {
     std::cout << boost::json::object{{"runs", all.runs},   {"sync_ms", sync},
                                      {"trouble", trouble}, {"collections", collections},

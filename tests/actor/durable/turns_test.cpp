@@ -71,6 +71,22 @@ TEST_CASE("durable: an exception undoes all of its turn, and nothing else", "[ac
   CHECK((now.number("a") == 2 && now.number("b") == 0));
 }
 
+TEST_CASE("durable: a refusal keeps its code and its status, also for a repeat after a restart",
+          "[actor][durable]") {
+  scene now{1};
+  scripts["sold out"] = [](NoteT&, turn&) { throw refused{"no tea", "out_of_stock", 422}; };
+  for (int round = 0; round < 2; ++round) {
+    const auto refusal = now.ask("a", NoteT{"sold out", 1}, "key").error();
+    CHECK(refusal.text == "no tea");
+    CHECK(refusal.refusal_code == "out_of_stock");
+    CHECK(refusal.refusal_status == 422);
+    now.restart();
+    scripts.clear();
+  }
+  CHECK_THROWS_AS((refused{"no tea", "two words"}), std::invalid_argument);
+  CHECK_THROWS_AS((refused{"no tea", "out_of_stock", 500}), std::invalid_argument);
+}
+
 TEST_CASE("durable: calls share a commit, and a read writes nothing", "[actor][durable]") {
   scene now;
   now.ask("a", NoteT{"", 1});
