@@ -170,7 +170,7 @@ def with_stale_read(history: list[Operation]) -> tuple[str, list[Operation]]:
 
 def has_go() -> bool:
     version = re.match(r"go1\.(\d+)", run("go", "env", "GOVERSION")) if shutil.which("go") else None
-    return bool(version and int(version[1]) >= 24)
+    return bool(version and int(version[1]) >= 27)
 
 
 def build_checker(folder: Path) -> Path:
@@ -206,7 +206,7 @@ def main(bank: Path, kills: int) -> int:
         with DurableNode(bank, data) as node:
             history = finish(node, load, node.wait_for_messages)
         if not has_go():
-            print("no Go >= 1.24: the history is not checked for linearizability")
+            print("no Go >= 1.27: the history is not checked for linearizability")
             return 1 if os.environ.get("CI") == "true" else SKIPPED
         check_order(history, Path(name))
     return 0

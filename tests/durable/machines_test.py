@@ -158,7 +158,7 @@ def main(bank: Path, seconds: float) -> int:
     os.environ["GOTOOLCHAIN"] = "local"
     os.environ["PATH"] += ":/usr/sbin"
     if not has_go():
-        print("no Go >= 1.24, which checks the history")
+        print("no Go >= 1.27, which checks the history")
         return 1 if os.environ.get("CI") == "true" else SKIPPED
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)

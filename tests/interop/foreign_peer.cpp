@@ -52,16 +52,16 @@ void build_rust_peer() {
 
 std::string missing(foreign kind) {
   if (kind == foreign::rust)
-    return version_of({"cargo", "--version"}, "cargo 1.") < 89 ? "Rust >= 1.89 is not installed" : "";
+    return version_of({"cargo", "--version"}, "cargo 1.") < 100 ? "Rust >= 1.100 is not installed" : "";
   if (kind == foreign::js) {
-    if (version_of({"node", "--version"}, "v") < 20)
-      return "Node >= 20 is not installed";
+    if (version_of({"node", "--version"}, "v") < 26)
+      return "Node >= 26 is not installed";
     return std::filesystem::exists(folder + "/js/node_modules/libp2p")
              ? ""
              : "run tools/dev interop first: npm packages are missing";
   }
-  if (version_of({"go", "version"}, "go1.") < 24)
-    return "Go >= 1.24 is not installed";
+  if (version_of({"go", "version"}, "go1.") < 27)
+    return "Go >= 1.27 is not installed";
   return std::filesystem::exists(TROUPE_GO_PEER) ? ""
                                                  : "run tools/dev interop first: the Go peer is not built";
 }

@@ -65,9 +65,9 @@ expected<std::vector<std::string>, explained> rival_command(rival which, const s
   if (!prepared().empty())
     return unexpected(explained{prepared()});
   if (which == rival::js && !std::filesystem::exists(folder + "/js/node_modules/libp2p"))
-    return unexpected(explained{"Node >= 20 with npm is not installed"});
+    return unexpected(explained{"Node >= 26 with npm is not installed"});
   if (which == rival::go && !std::filesystem::exists(go_binary))
-    return unexpected(explained{"Go >= 1.24 is not installed"});
+    return unexpected(explained{"Go >= 1.27 is not installed"});
   auto command = which == rival::js ? std::vector<std::string>{"node", folder + "/js/" + script + ".mjs"}
                                     : std::vector<std::string>{go_binary, script};
   command.insert(command.end(), arguments.begin(), arguments.end());

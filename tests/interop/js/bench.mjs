@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Two js-libp2p processes over loopback and PEER_TRANSPORT: prints one JSON object with the figures of `troupe bench link`.
 // Usage: node bench.mjs [MEGABYTES]. The child process listens; this one dials, measures and ends it.
-import './promise_with_resolvers.mjs'
 import { fork } from 'node:child_process'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'

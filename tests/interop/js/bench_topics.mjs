@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A process of `troupe bench gossip` that runs js-libp2p. The commands are in tools/bench/gossip_member.hpp.
 // Usage: node bench_topics.mjs StrictSign|StrictNoSign
-import './promise_with_resolvers.mjs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gossipsub } from '@libp2p/gossipsub'

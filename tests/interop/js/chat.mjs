@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Joins the topic "chat" of a troupe node: sends each line that you type, and prints those of others (docs/guides/messages.md).
 // Usage: node chat.mjs MULTIADDR
-import './promise_with_resolvers.mjs'
 import { createInterface } from 'node:readline'
 import { gossipsub } from '@libp2p/gossipsub'
 import { identify } from '@libp2p/identify'

@@ -3,7 +3,6 @@
 // With the argument StrictSign or StrictNoSign it speaks gossipsub, with or without signatures.
 // A second argument, defaults or scoring, is for ../gossip_test.py.
 // The first line is {"event":"ready","peer":ID,"addrs":[...]}. Commands are in ../README.md; the Go peer takes the same ones.
-import './promise_with_resolvers.mjs'
 import { createHash } from 'node:crypto'
 import { createInterface } from 'node:readline'
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'

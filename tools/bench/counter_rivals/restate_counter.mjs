@@ -7,13 +7,6 @@ import http2 from "node:http2";
 import * as restate from "@restatedev/restate-sdk";
 import {alone, beside, postUntilItWorks, start} from "./servers.mjs";
 
-// The SDK needs this function, which Node has from version 22 on.
-Promise["withResolvers"] ??= () => {
-  let resolve, reject;
-  const promise = new Promise((...both) => ([resolve, reject] = both));
-  return {promise, resolve, reject};
-};
-
 const countIn = async (context) => (await context.get("count")) ?? 0;
 const counter = restate.object({
   name: "counter",
