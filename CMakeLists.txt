@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The layers, and who may include whom, are in docs/internals/architecture.md. TroupeParts.cmake says how they become libraries.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 if(TROUPE_FUZZ)
-  find_program(CMAKE_CXX_COMPILER NAMES clang++-16 clang++-19 clang++-18 clang++ REQUIRED)
+  find_program(CMAKE_CXX_COMPILER NAMES clang++-22 clang++ REQUIRED)
 endif()
 project(troupe VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "Actor-model distributed runtime")
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Each folder is a program of its own (README.md). To build them with an installed troupe: cmake -S examples -B build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(troupe_examples LANGUAGES CXX)
 if(NOT TARGET troupe::node)
   find_package(troupe REQUIRED)

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # A protocol of your own, tested on simulated nodes while these fail: docs/guides/testing.md.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(protocol_under_faults LANGUAGES CXX)
-set(CMAKE_CXX_STANDARD 20)
 if(NOT TARGET troupe::test)
   find_package(troupe REQUIRED)
 endif()

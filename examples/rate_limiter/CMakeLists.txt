@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(rate_limiter LANGUAGES CXX)
 if(NOT TARGET troupe::durable_main)
   find_package(troupe REQUIRED)

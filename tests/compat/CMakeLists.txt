@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The two promises (docs/reference/compatibility.md). Each folder in releases/ is what one release stored and offered.
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 set(python ${Python3_EXECUTABLE} -B)
 set(check ${python} ${CMAKE_CURRENT_SOURCE_DIR}/check.py)
 

@@ -11,11 +11,10 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 PATIENCE_S = 90  # for anything that takes a moment on an idle machine
-Result = TypeVar("Result")
 
 
 def run(*words: str | Path, typed: str = "", timeout: int = PATIENCE_S) -> str:
@@ -26,7 +25,7 @@ def run(*words: str | Path, typed: str = "", timeout: int = PATIENCE_S) -> str:
     return done.stdout
 
 
-def eventually(attempt: Callable[[], Result], patience_s: int = PATIENCE_S) -> Result:
+def eventually[Result](attempt: Callable[[], Result], patience_s: int = PATIENCE_S) -> Result:
     """Repeats `attempt` until it raises no AssertionError, and returns its result."""
     deadline = time.monotonic() + patience_s
     while True:

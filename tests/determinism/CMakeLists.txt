@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # One seed, one trace: in three processes of different surroundings, and in builds by g++ and clang.
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 set(same_hash ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/same_hash.py ${CMAKE_SOURCE_DIR}/tools/lab/scenarios)
 
 add_test(NAME "determinism: three processes give one hash" COMMAND ${same_hash} $<TARGET_FILE:troupe>)
 set_tests_properties("determinism: three processes give one hash" PROPERTIES LABELS determinism TIMEOUT 600
   PROCESSORS ${whole_core} COST 100)
 
-find_program(TROUPE_OTHER_COMPILER NAMES clang++-16 clang++-19 clang++-18 clang++)
+find_program(TROUPE_OTHER_COMPILER NAMES clang++-22 clang++)
 set(other ${CMAKE_BINARY_DIR}/other-compiler)
 if(TROUPE_OTHER_COMPILER AND NOT CMAKE_CXX_COMPILER_ID MATCHES Clang)
   add_test(NAME "determinism: build with the other compiler"

@@ -76,7 +76,7 @@ durable_test("events and queries over HTTP" events_test.py $<TARGET_FILE_DIR:roo
 durable_test("flows are called, operated and changed" flows_test.py $<TARGET_FILE_DIR:shop> Http Shell Stores Changes)
 durable_test("flows survive kills and upgrades" flows_test.py $<TARGET_FILE_DIR:shop> Kills Cluster)
 block()
-  set(python /usr/bin/python3 -B) # Only the system's Python finds the packages of PyJWT and of the WebSocket client.
+  list(APPEND python ${PROJECT_SOURCE_DIR}/tests/with_clients.py)
   durable_test("the public port checks tokens" public_test.py $<TARGET_FILE_DIR:shop> Tokens Provider Settings)
   durable_test("the public port serves only what is open" public_test.py $<TARGET_FILE_DIR:shop> Access Sockets Web Cluster)
   durable_test("the public port has limits" public_test.py $<TARGET_FILE_DIR:shop> Limits)

@@ -9,7 +9,7 @@ import sys
 from durable_node import REPOSITORY, expect, run
 
 BANK = (REPOSITORY / "examples/bank/bank.cpp").read_text()
-COMPILE = [sys.argv[1], "-std=c++20", *(f"-I{folder}" for folder in sys.argv[2].split(";") if folder), "-xc++", "-"]
+COMPILE = [sys.argv[1], "-std=c++23", *(f"-I{folder}" for folder in sys.argv[2].split(";") if folder), "-xc++", "-"]
 # A kind with an internal message, and all that may be done with it.
 INTERNAL = """
 struct teller : account {

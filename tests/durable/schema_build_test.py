@@ -12,9 +12,9 @@ from pathlib import Path
 from durable_node import PATIENCE_S, REPOSITORY, eventually, run
 
 CMAKE, COMPILER = sys.argv[1:3]
-PROJECT = f"""cmake_minimum_required(VERSION 3.25)
+PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(app LANGUAGES CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 include("{REPOSITORY}/tools/cmake/TroupeSchema.cmake")
 add_library(library STATIC empty.cpp)
 troupe_schema(library "../far away/types/money.fbs" "../far away/types/unit.fbs" INCLUDE_DIRECTORIES "../far away")

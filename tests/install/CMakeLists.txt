@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # A project outside of this repository: it uses an installed troupe, with -DTROUPE_SOURCE=FOLDER a checkout, or with
 # -DTROUPE_GIT=URL a repository.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(outside LANGUAGES CXX)
 include_directories(own) # which troupe inherits if it is built here
 if(TROUPE_SOURCE)

@@ -23,6 +23,8 @@ import unittest
 from pathlib import Path
 from typing import Any
 
+import yaml
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "durable"))
 from durable_node import PATIENCE_S, REPOSITORY, eventually, expect, run
 from workers import Server
@@ -45,9 +47,7 @@ ENTRYPOINT = json.loads(values(DOCKERFILE, "ENTRYPOINT ")[0])
 
 
 def manifests() -> list[Any]:
-    """Asks the system's Python, as the one that runs this test may not see Debian's python3-yaml."""
-    convert = "import json, sys, yaml; print(json.dumps(list(yaml.safe_load_all(sys.stdin))))"
-    return json.loads(run("/usr/bin/python3", "-c", convert, typed=(DEPLOY / "kubernetes.yaml").read_text()))
+    return list(yaml.safe_load_all((DEPLOY / "kubernetes.yaml").read_text()))
 
 
 def make_certificate(certificate: Path, key: Path) -> None:

@@ -174,7 +174,7 @@ class Choosing(WithRepository):
 
     def test_a_changed_header_is_compiled_even_if_an_unchanged_one_begins_with_it(self):
         for wanted, broken in {"node/inner.hpp": ["node/inner.hpp"], "node/good.hpp": []}.items():
-            count, found = headers.findings(self.root, "c++", ["-std=c++20"], 1, wanted.__eq__)
+            count, found = headers.findings(self.root, "c++", ["-std=c++23"], 1, wanted.__eq__)
             self.assertEqual((count, [finding.path for finding in found]), (1, broken))
 
 

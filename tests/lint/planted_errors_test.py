@@ -57,7 +57,7 @@ class LintTest(unittest.TestCase):
 
     def configure(self, flags: str) -> None:
         """Writes what CMake writes for a unity build with g++ and a precompiled header."""
-        command = f"g++ -I{self.root} {flags} -std=c++20 -Wshadow=local -Werror -include cmake_pch.hxx -c unity.cxx"
+        command = f"g++ -I{self.root} {flags} -std=c++23 -Wshadow=local -Werror -include cmake_pch.hxx -c unity.cxx"
         (self.build / "compile_commands.json").write_text(json.dumps([{"command": command}]))
 
     def write(self, path: str, text: str) -> None:

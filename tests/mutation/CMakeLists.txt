@@ -2,7 +2,7 @@
 # Safety rules broken on purpose, each in a `troupe` of its own that the laboratory must find out. One object with the
 # wrong source stands in front of the libraries, so that its definitions are the ones that count.
 # A rule that only a crafted order of messages can break names a UNIT_TEST instead of a scenario.
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 
 function(troupe_mutation name)
   cmake_parse_arguments(of "" "SOURCE;FIND;REPLACE;SCENARIO;CHECK;SEEDS;UNIT_TEST" "" ${ARGN})

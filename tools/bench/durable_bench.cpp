@@ -282,7 +282,7 @@ int run_bench_durable(const durable_bench_options& options) {
   } else {
     bench::print_durable_runs(all.runs, sync);
     bench::print_flows(flows);
-    for (const auto* figures : {&trouble, &collections, &sleeping, &port})
+    for (const auto* figures : {&trouble, &collections, &sleeping, &std::as_const(port)})
       for (const auto& each : *figures)
         std::cout << fmt::format("{:<21}{:>11.2f}\n", each.key_c_str(), each.value().to_number<double>());
   }

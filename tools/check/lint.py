@@ -137,7 +137,8 @@ def tsc(job: Job) -> None:
     modules = node_tools() / "node_modules"
     options = {
         **dict.fromkeys(("allowJs", "checkJs", "noEmit", "skipLibCheck"), True),
-        "target": "es2022",
+        "strict": False,
+        "target": "es2024",
         "module": "preserve",
         "typeRoots": [f"{modules}/@types"],
         "types": ["node"],

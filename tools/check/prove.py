@@ -18,7 +18,7 @@ def new_paths(case):
 
 
 def reported(case, compiler):
-    _, alone = headers.findings(case, compiler, ["-std=c++20"], 1)
+    _, alone = headers.findings(case, compiler, ["-std=c++23"], 1)
     return {finding.rule for finding in check.findings(case, new_paths(case)) + alone}
 
 

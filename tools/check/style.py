@@ -5,7 +5,7 @@ import re
 
 from sources import Finding
 
-SLEEP = r"\b(?:sleep_for|sleep_until|usleep|nanosleep)\s*\(|(?<![\w.>])(?<!sleep_step )sleep\s*\("
+SLEEP = r"\b(?:sleep_for|sleep_until|usleep|nanosleep)\s*\(|(?<![\w.>])(?<!step<> )sleep\s*\("
 # Waits that nothing but the time can end.
 DISGUISED_SLEEP = "|".join((
     r"\b(?:promise|packaged_task)\s*<[^;{}]*>\s*(?:\{\s*\}|\(\s*\))\s*\.\s*get_future\b",

@@ -19,7 +19,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-TIDY, SCAN_DEPS, COMPILER = PROGRAMS = ("clang-tidy-19", "clang-scan-deps-19", "clang++-19")
+TIDY, SCAN_DEPS, COMPILER = PROGRAMS = ("clang-tidy-22", "clang-scan-deps-22", "clang++-22")
 CONFIGURATION = Path(__file__).resolve().parents[2] / ".clang-tidy"
 # The analyzer is slow, and the others look only at the file that is named on the command line.
 FULL_CHECKS = "clang-analyzer-*,-clang-analyzer-optin.*,misc-unused-alias-decls,misc-unused-using-decls"

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The libraries that programs with troupe link. Each is a package of Debian 12 and 13
 # (docs/decisions/0002-dependencies.md). It is installed, too: find_package(troupe) finds them on other machines with it.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "troupe needs GCC 16 or later, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
+    "troupe's tools/toolchain installs it. Then configure a new build folder.")
+endif()
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_dependency(PkgConfig)

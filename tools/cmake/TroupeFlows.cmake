@@ -1,27 +1,19 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# troupe_check_flows(<target>): a flow without its co_return stops the build. With GCC below 13, the build also warns of each
-# co_await in the target's flows that this compiler may get wrong.
+# troupe_check_flows(<target>): a flow without its co_return stops the build. GCC does not notice that, so this script reads the text.
 # troupe_schema() calls this function for its target (docs/guides/flows.md, "Writing a flow").
 #
-# In a statement with co_await, GCC 12 frees the members of a temporary aggregate or lambda twice, and may evaluate `?:` twice.
-# The types in flow.hpp refuse most such statements, but cannot see how an argument was written. So this script reads the text.
-#
 # Without a CMake project: cmake "-Dsources=a.cpp;b.cpp" -P TroupeFlows.cmake
-cmake_policy(VERSION 3.20...3.25)
+cmake_policy(VERSION 4.4)
 
 function(troupe_check_flows target)
   get_target_property(is_checked ${target} TROUPE_CHECKS_FLOWS)
   if(is_checked)
     return()
   endif()
-  set(is_safe ON)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-    set(is_safe OFF)
-  endif()
   set_target_properties(${target} PROPERTIES TROUPE_CHECKS_FLOWS ON)
   get_target_property(type ${target} TYPE)
   get_target_property(folder ${target} SOURCE_DIR)
-  set(scan COMMAND ${CMAKE_COMMAND} "-Dsources=$<TARGET_PROPERTY:${target},SOURCES>" -Droot=${CMAKE_SOURCE_DIR} -Dis_safe=${is_safe}
+  set(scan COMMAND ${CMAKE_COMMAND} "-Dsources=$<TARGET_PROPERTY:${target},SOURCES>" -Droot=${CMAKE_SOURCE_DIR}
     "-Dincludes=$<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>" -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE}
     WORKING_DIRECTORY ${folder} VERBATIM)
   if(folder STREQUAL CMAKE_CURRENT_SOURCE_DIR AND NOT type STREQUAL "OBJECT_LIBRARY")
@@ -36,7 +28,7 @@ if(NOT CMAKE_SCRIPT_MODE_FILE)
   return()
 endif()
 
-# Replaces comments, strings and characters with spaces. Their line breaks stay, so that warnings name the right line.
+# Replaces comments, strings and characters with spaces. Their line breaks stay, so that errors name the right line.
 function(only_code result rest)
   set(code "")
   # A number such as 60'000 is a token, too, or its apostrophe would begin a character.
@@ -71,37 +63,13 @@ function(split_at mark to from)
   set(${from} "${tail}" PARENT_SCOPE)
 endfunction()
 
-# Gives the warning for one co_await, or nothing. `before` is the code before that word, and `operand` reaches to the semicolon.
-function(warning_for result before operand)
-  string(REGEX REPLACE "[ \t\r\n]+|\\(void\\)" "" before "${before}")
-  string(REGEX REPLACE "[ \t\r\n]+" "" operand "${operand}")
-  # Durations and numbers own nothing, so their braces do no harm.
-  set(plain "(nano|micro|milli)?seconds|minutes|hours|days|weeks|months|years|duration<[^{}]*>|u?int[0-9]+_t|size_t|int|long|double")
-  string(REGEX REPLACE "[^A-Za-z0-9_](${plain}){" "((" operand "${operand}")
-  string(REGEX REPLACE "[^A-Za-z0-9_](${plain}){" "((" operand "${operand}") # for a number directly inside a duration
-  # A choice between two named steps is compiled correctly. A choice without calls may be evaluated twice without harm.
-  set(name "[A-Za-z0-9_.]+")
-  string(REGEX REPLACE "^(\\([^?]*)\\?${name}:${name}\\)$" "\\1)" operand "${operand}")
-  string(REGEX REPLACE "(\\([^()?+-]*)\\?${name}:${name}[)}]" "\\1)" operand "${operand}")
-  set(advice "Give the step a name in a statement of its own: `auto step = ...; co_await step;`")
-  set(warning "")
-  if(before MATCHES "[,(?]$|\\?[^;]*:$")
-    set(warning "may free temporary objects twice if co_await is part of a larger expression. ${advice}")
-  elseif(operand MATCHES "{|[a-z0-9]T\\([^)]") # the struct of a table may also be made with parentheses
-    set(warning "may free an object or a lambda twice if it is made in a statement with co_await. ${advice}")
-  elseif(operand MATCHES "\\?")
-    set(warning "may evaluate `?:` twice in a statement with co_await. ${advice}")
-  endif()
-  set(${result} "${warning}" PARENT_SCOPE)
-endfunction()
-
 function(line_of result passed)
   string(REGEX REPLACE "[^\n]+" "" breaks "\n${passed}")
   string(LENGTH "${breaks}" line)
   set(${result} ${line} PARENT_SCOPE)
 endfunction()
 
-# GCC does not notice a coroutine that can only run off its end. This finds one that neither returns, loops, nor ends with a throw.
+# Finds a coroutine that can only run off its end: it neither returns, loops, nor ends with a throw.
 function(require_co_return file rest)
   set(passed "")
   while(rest MATCHES "waits *<([^;{}()]*)>[ \t\r\n]*[A-Za-z0-9_:]+ *\\([^;{}]*\\)[ \t\r\n]*{")
@@ -128,33 +96,6 @@ function(require_co_return file rest)
   endwhile()
 endfunction()
 
-function(scan_flows file text)
-  only_code(rest "${text}")
-  if(NOT rest MATCHES "waits *<|[^a-z]flow *[<.&]")
-    return()
-  endif()
-  require_co_return("${file}" "${rest}")
-  if(is_safe)
-    return()
-  endif()
-  set(passed "")
-  while(rest MATCHES "co_await")
-    split_at(co_await before rest)
-    string(APPEND passed "${before}")
-    # The same file may have coroutines of Asio, which the advice does not fit.
-    string(FIND "${passed}" "waits<" last_flow REVERSE)
-    string(FIND "${passed}" "awaitable<" last_of_asio REVERSE)
-    if(last_of_asio GREATER last_flow OR before MATCHES "[A-Za-z0-9_]$" OR NOT rest MATCHES "^[^A-Za-z0-9_][^;]*")
-      continue()
-    endif()
-    warning_for(warning "${before}" "${CMAKE_MATCH_0}")
-    if(warning AND NOT passed MATCHES "#if[^\n]*__GNUC__ *>= *13[^#]*$") # GCC 12 never sees such a block
-      line_of(line "${passed}")
-      message("${file}:${line}: warning: troupe: GCC 12 ${warning}")
-    endif()
-  endwhile()
-endfunction()
-
 # The scan follows each #include that is beside its file, or in an include folder of the project `root`.
 set(own_folders "")
 foreach(folder IN LISTS includes)
@@ -172,8 +113,9 @@ while(sources)
   endif()
   list(APPEND seen "${file}")
   file(READ "${file}" text)
-  if(text MATCHES "co_await|waits *<")
-    scan_flows("${file}" "${text}")
+  if(text MATCHES "waits *<")
+    only_code(code "${text}")
+    require_co_return("${file}" "${code}")
   endif()
   cmake_path(GET file PARENT_PATH beside)
   string(REGEX MATCHALL "\n[ \t]*#[ \t]*include[ \t]*[\"<][^\">\n]+" headers "\n${text}")

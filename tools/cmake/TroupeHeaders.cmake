@@ -2,7 +2,7 @@
 # The copy of the headers that other projects get (docs/decisions/0026-guest-in-other-programs.md). In it, the headers include
 # each other as <troupe/internal/...>, so a project's own "node/runtime.hpp" is never taken for ours.
 if(CMAKE_SCRIPT_MODE_FILE) # the build runs this part, with copy and list
-  cmake_minimum_required(VERSION 3.25)
+  cmake_minimum_required(VERSION 4.4)
   include(${list})
   file(GLOB_RECURSE stale ${copy}/*.hpp)
   foreach(header target IN ZIP_LISTS headers copies)

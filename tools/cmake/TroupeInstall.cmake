@@ -40,6 +40,17 @@ foreach(name troupe troupe-static troupe-test)
 endforeach()
 install(TARGETS troupe troupe-bench RUNTIME COMPONENT program)
 
+# Debian's runtime of C++ is older than the compiler. So the programs bring the compiler's, and run where that is absent.
+set(own_runtime ${CMAKE_INSTALL_LIBDIR}/troupe)
+foreach(name libstdc++.so.6 libgcc_s.so.1)
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name} OUTPUT_VARIABLE file OUTPUT_STRIP_TRAILING_WHITESPACE)
+  file(REAL_PATH ${file} file)
+  install(FILES ${file} DESTINATION ${own_runtime} RENAME ${name} COMPONENT program)
+endforeach()
+file(RELATIVE_PATH to_runtime ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_LIBDIR}/troupe)
+set_target_properties(troupe troupe-bench PROPERTIES INSTALL_RPATH $ORIGIN/${to_runtime})
+set_target_properties(troupe troupe-bench troupe_shared PROPERTIES INSTALL_REMOVE_ENVIRONMENT_RPATH ON)
+
 # ---- Debian packages
 
 set(CPACK_GENERATOR DEB)

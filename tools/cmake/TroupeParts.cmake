@@ -4,7 +4,7 @@
 
 # What the headers of troupe need, and so every program that includes them.
 add_library(troupe_interface INTERFACE)
-target_compile_features(troupe_interface INTERFACE cxx_std_20)
+target_compile_features(troupe_interface INTERFACE cxx_std_23)
 target_include_directories(troupe_interface INTERFACE "$<BUILD_INTERFACE:${troupe_include_paths}>")
 target_include_directories(troupe_interface SYSTEM INTERFACE $<BUILD_INTERFACE:${troupe_generated}>)
 target_link_libraries(troupe_interface INTERFACE CAF::io CAF::core flatbuffers::flatbuffers tl::expected Boost::headers fmt::fmt)

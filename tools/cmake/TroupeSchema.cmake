@@ -5,7 +5,7 @@
 #
 # Two schemas may have the same name, so each header is made in a folder of its own. What programs include are small files
 # that lead there.
-cmake_policy(VERSION 3.20...3.25)
+cmake_policy(VERSION 4.4)
 
 # Gives the path of a schema's header below the target's folder. The path depends only on the schema's place in the project
 # `root`, so a header can name the header of an included schema, whichever target makes that.

@@ -4,9 +4,10 @@ option(TROUPE_TESTS "Build the test binaries" ${PROJECT_IS_TOP_LEVEL})
 option(TROUPE_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 set(TROUPE_SANITIZE "" CACHE STRING "Sanitizers, comma separated, e.g. address,undefined")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # troupe has none, and the scan would keep each source out of the unity build
 set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the static libraries can become part of shared ones
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUTINE)

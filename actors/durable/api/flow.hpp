@@ -2,9 +2,6 @@
 // A flow is a handler that waits: for other actors, for tasks, for time, or for a change of its actor's state
 // (docs/guides/flows.md). The runtime owns all objects here, and keeps them for as long as the flow is in
 // memory.
-//
-// GCC 12 frees temporaries twice if they share a statement with a co_await. So with that compiler, co_await
-// yields nothing and only takes steps that have a name, and all that it takes may be destroyed twice.
 #pragma once
 
 #include "actors/durable/api/index.hpp"
@@ -12,13 +9,12 @@
 #include "actors/durable/flows/flow_frame.hpp"
 #include "actors/durable/flows/recorded_value.hpp"
 
-namespace troupe::durable {
-
-#if defined(__clang__) || __GNUC__ >= 13
-constexpr bool awaits_yield_values = true;
-#else
-constexpr bool awaits_yield_values = false;
+// Older versions compile some statements with co_await wrongly, and say nothing.
+#if !defined(__clang__) && __GNUC__ < 16
+#error "troupe needs GCC 16 or later"
 #endif
+
+namespace troupe::durable {
 
 /// Something that a flow has begun, and whose result comes later. `co_await step` waits for its end, and
 /// throws its refusal. A step is a handle, so copying it is cheap.
@@ -66,11 +62,6 @@ struct [[nodiscard]] waits : step<Result> {
   using step<Result>::step;
 };
 
-/// The only step that GCC 12 may await without a name.
-struct [[nodiscard]] sleep_step : step<> {
-  using step::step;
-};
-
 template <class Step>
 concept any_step =
   std::is_base_of_v<step<typename std::remove_cvref_t<Step>::result_type>, std::remove_cvref_t<Step>>;
@@ -83,6 +74,7 @@ struct [[nodiscard]] step_group {
     void (*add)(const void* steps, std::vector<flow_slot*>& to);
   };
 
+  /// Steps must begin in the same order in each replay, but the compiler chooses the order of arguments.
   template <class Steps>
   static part part_of(Steps&& steps) {
     static_assert(std::is_lvalue_reference_v<Steps>,
@@ -192,7 +184,7 @@ public:
   /// `const auto cleanup = flow.cleanup();` marks the rest of its block as cleanup.
   cleanup_scope cleanup() { return cleanup_scope{frame_.current()}; }
 
-  sleep_step sleep(std::chrono::milliseconds length) { return sleep_step{frame_.begin_sleep(length)}; }
+  [[nodiscard]] step<> sleep(std::chrono::milliseconds length) { return step<>{frame_.begin_sleep(length)}; }
 
   /// Asks an index, like actors::find(). While the index is being filled, the step waits.
   template <class Indexed, class Getter>
@@ -342,34 +334,12 @@ private:
 template <class Parameter>
 concept flow_parameter = std::is_convertible_v<std::remove_cvref_t<Parameter>*, flow_base*>;
 
-/// What co_await yields with GCC 12. Any use of it stops the compilation, with advice.
-template <class Result>
-struct use_get_after_co_await {
-  use_get_after_co_await() = default;
-  use_get_after_co_await(const use_get_after_co_await&) { explain(); }
-  template <class Value>
-  operator Value() const { // NOLINT(*-explicit-*): only for the advice
-    explain();
-    std::terminate();
-  }
-  static void explain() {
-    static_assert(std::is_void_v<Result>,
-                  "troupe: with GCC 12, co_await has no value. Write `co_await paid;` as "
-                  "a statement of its own, and then use `paid.get()`");
-  }
-};
-
 /// The awaiter of one step that has a result.
 template <class Result>
 struct wait_for_result : flow_frame::wait {
   decltype(auto) await_resume() const {
     wait::await_resume();
-    if constexpr (awaits_yield_values) {
-      return step<Result>{slots.front()}.get();
-    } else {
-      static constexpr use_get_after_co_await<Result> none;
-      return (none);
-    }
+    return step<Result>{slots.front()}.get();
   }
 };
 
@@ -397,10 +367,6 @@ public:
         part.add(part.steps, waiting.slots);
       return waiting;
     } else if constexpr (any_step<Awaited>) {
-      static_assert(awaits_yield_values || std::is_lvalue_reference_v<Awaited> ||
-                      std::is_same_v<Awaited, sleep_step>,
-                    "troupe: give the step a name first, as GCC 12 would compile this wrongly: `auto paid = "
-                    "flow.ask<...>(...); co_await paid;`. Its result is `paid.get()`");
       waiting.slots.push_back(awaited.slot);
       using result = typename std::remove_cvref_t<Awaited>::result_type;
       if constexpr (std::is_void_v<result>)

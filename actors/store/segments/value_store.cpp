@@ -393,8 +393,9 @@ value_store::result value_store::remove(const digest& collection) {
   if (is_.punch_hole && !parts->empty() && !reserve_.can_lend(log_.largest_size() + index_change_size))
     if (const auto done = punch_out(collection, *parts); !done)
       return done;
-  return *known || !parts->empty() ? append(std::array{value_log::new_record{removal_record{collection}}})
-                                   : result{};
+  if (!*known && parts->empty())
+    return {};
+  return append(std::array{value_log::new_record{removal_record{collection}}});
 }
 
 /// Gives the disk the space of the values that only these parts contain. That needs no room, unlike the

@@ -6,19 +6,21 @@ ARG BASE=debian:12-slim
 FROM ${BASE} AS build
 ARG DEBIAN_FRONTEND=noninteractive
 WORKDIR /src
-COPY tools/packages.txt tools/
+COPY tools/packages.txt tools/toolchain tools/
 RUN apt-get update \
  && apt-get satisfy -y --no-install-recommends "$(awk '$1 == "build" { printf "%s, ", $2 }' tools/packages.txt) dpkg-dev"
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+RUN tools/toolchain /opt/toolchain
 COPY . .
-RUN cmake --preset release
+RUN PATH=/opt/toolchain/bin:$PATH cmake --preset release
 # Each job can take 3 GB of memory.
 ARG JOBS=2
-RUN cmake --build build/release --target rooms -j "${JOBS}"
+RUN PATH=/opt/toolchain/bin:$PATH cmake --build build/release --target rooms -j "${JOBS}"
 # Lists the packages with the libraries that the program needs. dpkg-shlibdeps insists on a file debian/control.
 WORKDIR /out
 RUN install -s /src/build/release/bin/rooms . \
  && mkdir debian && touch debian/control \
- && dpkg-shlibdeps -Tpackages rooms && sed -i 's/^shlibs:Depends=//' packages
+ && dpkg-shlibdeps --ignore-missing-info -Tpackages rooms && sed -i 's/^shlibs:Depends=//' packages
 
 FROM ${BASE}
 ARG DEBIAN_FRONTEND=noninteractive
@@ -30,6 +32,8 @@ RUN apt-get update \
  && groupadd --gid 10001 rooms && useradd --uid 10001 --gid rooms --home-dir /var/lib/rooms rooms \
  && install -d -m 700 -o rooms -g rooms /var/lib/rooms
 COPY --from=build /out/rooms /usr/local/bin/
+# The program needs the runtime of its compiler, which is newer than Debian's, and looks for it in this folder.
+COPY --from=build /opt/toolchain/gcc/lib/libstdc++.so.6 /opt/toolchain/gcc/lib/libgcc_s.so.1 /opt/toolchain/gcc/lib/
 COPY examples/rooms/www /usr/local/share/rooms/www
 # Numbers, so that Kubernetes can tell that the user is not root.
 USER 10001:10001

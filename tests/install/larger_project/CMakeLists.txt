@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Finds troupe in several folders, and keeps its own variables and names. It is only configured.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(larger_project LANGUAGES CXX)
 set(CMAKE_MODULE_PATH mine)
 set(Boost_LIBRARIES mine)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # CAF with ThreadSanitizer (../build_caf). It takes the installed headers, so it fits programs that are compiled with them.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(caf_with_sanitizer LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 14)
 add_compile_options(-fsanitize=thread -Og -g1 -w)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// GCC 12 compiles some statements with co_await wrongly. These tests run the forms that get neither an error
-// nor a warning. tests/durable/flow_mistakes_test.py has the other forms.
+// Compilers have freed the temporaries of a statement with co_await twice. These tests run such statements.
+// tests/durable/flow_mistakes_test.py has the forms that do not compile.
 #include "actors/durable/api/test_bed.hpp"
 #include "tests/unit/actors/durable/shard/running_shard.hpp"
 
@@ -110,7 +110,7 @@ waits<> with_temporaries(flow<runner>& own) {
     co_await own.sleep(1s);
   for (const auto& each : std::vector{parcel{.text = "x"}, parcel{.text = "y"}})
     co_await own.sleep(length_of(each));
-  std::vector<sleep_step> steps;
+  std::vector<step<>> steps;
   co_await steps.emplace_back(own.sleep(length_of(made())));
   co_await (steps[0] = own.sleep(length_of(made())));
 }
@@ -119,15 +119,13 @@ TEST_CASE("flows: the temporary objects around a co_await are freed once", "[uni
   CHECK(seconds_taken_by(with_temporaries) == 7);
 }
 
-#if defined(__clang__) || __GNUC__ >= 13
 waits<> with_values(flow<runner>& own) {
   const auto first = co_await doubled(own, {.text = "x"});
   co_await own.sleep(length_of(co_await doubled(own, first)));
 }
 
-TEST_CASE("flows: with newer compilers, co_await has a value and needs no name", "[unit][durable]") {
+TEST_CASE("flows: co_await has a value and needs no name", "[unit][durable]") {
   CHECK(seconds_taken_by(with_values) == 7);
 }
-#endif
 
 } // namespace await_forms_test

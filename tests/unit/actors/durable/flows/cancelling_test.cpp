@@ -154,7 +154,8 @@ TEST_CASE_METHOD(cancelling_kit, "cancelling: it reaches asked flows, and spares
                  "[unit][durable]") {
   const auto flow = begin(asking_a_flow);
   flow.cancel();
-  CHECK((one.cancelled_asks() == std::vector{actor_name{"adder", "flow"}} && !flow.is_done()));
+  const std::vector asked{actor_name{"adder", "flow"}};
+  CHECK((one.cancelled_asks() == asked && !flow.is_done()));
 }
 
 TEST_CASE_METHOD(flow_shard, "cancelling: the cancellation of an ask finds its flow", "[unit][durable]") {
