@@ -48,8 +48,7 @@ private:
       return reference_to(owner.nested(type));
     if (sort == reflection::String || sort == reflection::Bool)
       return sort == reflection::String ? "string" : "boolean";
-    const std::string number =
-      sort == reflection::Long || sort == reflection::ULong ? "number | bigint" : "number";
+    std::string number = sort == reflection::Long || sort == reflection::ULong ? "number | bigint" : "number";
     const auto* const members = owner.enum_of(type);
     if (members == nullptr)
       return number;

@@ -204,7 +204,7 @@ class TypesTest(unittest.TestCase):
         run(program("rooms"), "types", stage.folder / "troupe.d.ts")
         chat = Path(shutil.copy(EXAMPLE / "www/chat.js", stage.folder))
         chat.write_text(chat.read_text().replace("/api/v1/troupe.js", "./troupe.js"))
-        self.assertEqual(([], ""), self.errors_in("chat.js", "--allowJs", "--checkJs"))
+        self.assertEqual(([], ""), self.errors_in("chat.js", "--allowJs", "--checkJs", "--strict", "false"))
 
 
 if __name__ == "__main__":

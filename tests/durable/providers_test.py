@@ -123,7 +123,7 @@ class Providers(MirrorCase):
     def test_claims_stay_exact(self):
         more = r'"price": 100.0, "name": "a\u0000\ud83d", "big": 123456789012345678901234, "list": [7, 0.10]'
         claims = '{"iss": "https://login.test", "aud": "desk", "sub": "ada", "exp": 4e9, ' + more + "}"
-        token = jwt.api_jws.encode(claims.encode(), self.key.private, "EdDSA")
+        token = jwt.api_jws.encode(claims.encode(), self.key.signer(), "EdDSA")
         seen = [self.claim(token, name) for name in ("price", "name", "big", "list", "exp")]
         expect(seen, ["100.0", "a\0\ufffd", "123456789012345678901234", "[7,0.10]", "4000000000"])
         expect(self.ask(token, "POST", "mirror/a/Strict", {"name": "list"})[1]["number"], 1)
@@ -196,10 +196,17 @@ class Webhooks(MirrorCase):
         for _ in range(10):
             self.raw(head.format(100_000))
         expect(self.send("github", large)[0], 200)
-        unfinished = [self.raw(head.format(100_000) + " " * 99_000) for _ in range(2)]
-        eventually(lambda: expect(self.send("github", large)[0], 503))
+        unfinished = []
+
+        def fill():
+            """Adds a body in each try, as the whole one may come first and take the room of an unfinished one."""
+            unfinished.append(self.raw(head.format(100_000) + " " * 99_000))
+            expect(self.send("github", large)[0], 503)
+
+        eventually(fill)
         expect(self.send("github", b"{}")[0], 200)
-        unfinished[0].close()
+        for each in unfinished:
+            each.close()
         eventually(lambda: expect(self.send("github", large)[0], 200))
 
     def test_an_event_that_has_failed_is_handled_after_the_bug_is_mended(self):

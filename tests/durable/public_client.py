@@ -35,11 +35,14 @@ class Key:
         named = {"alg": self.algorithm} if self.algorithm in ("RS512", "PS256") else {}
         return json.loads(codec.to_jwk(self.private if with_secret else self.public)) | {"kid": self.name} | named
 
+    def signer(self, algorithm=None):
+        return jwt.Key.load(self.private, algorithm or self.algorithm)
+
     def token(self, sub="ada", header=None, **changes):
         """A claim that is None is left out."""
         claims = {"iss": "https://login.test", "aud": "desk", "sub": sub, "exp": time.time() + 3600} | changes
         claims = {name: value for name, value in claims.items() if value is not None}
-        return jwt.encode(claims, self.private, self.algorithm, {"kid": self.name} if header is None else header)
+        return jwt.encode(claims, self.signer(), self.algorithm, {"kid": self.name} if header is None else header)
 
 
 def key_set(*keys):

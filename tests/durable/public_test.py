@@ -83,7 +83,7 @@ class Tokens(PublicCase):
             key.public.public_bytes(form, PublicFormat.SubjectPublicKeyInfo) for form in (Encoding.PEM, Encoding.DER)
         ]
         tokens = [with_hmac({"alg": "HS256", "kid": "rsa"}, secret) for secret in [*forms, b""]]
-        tokens += [jwt.encode(claims, None, "none"), jwt.encode(claims, key.private, "PS256"), "", "a.b.c"]
+        tokens += [jwt.encode(claims, None, "none"), jwt.encode(claims, key.signer("PS256"), "PS256"), "", "a.b.c"]
         tokens += [stranger.token(header={"jwk": stranger.jwk()})]
         tokens += [key.token(header=each) for each in ({"kid": "unknown"}, {"typ": "logout+jwt"})]
         for token in tokens:
@@ -214,7 +214,8 @@ class Settings(PublicCase):
         expect((self.show(token, "ada"), made.stat().st_mode & 0o777), ((200, {"id": "eve!"}), 0o600))
         for key in (Key(name, name) for name in ALGORITHMS):
             made.write_text(json.dumps(key.jwk(with_secret=True) | {"key_ops": ["sign", "verify"]}))
-            expect(jwt.decode(run(*words).strip(), key.public, [key.algorithm], audience="desk")["sub"], "eve")
+            public = jwt.Key.load(key.public, key.algorithm)
+            expect(jwt.decode(run(*words).strip(), public, [key.algorithm], audience="desk")["sub"], "eve")
 
     def test_a_renewed_certificate_is_used_once_both_files_fit(self):
         line, renewed = self.socket(ADA), make_certificate(self.folder / "new")

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The scheduler and the clock of a runtime, on real threads.
+#include "actors/runtime/shell/spawn_without_arguments.hpp"
 #include "node/runtime.hpp"
 
 #include <caf/actor_system_config.hpp>

@@ -11,6 +11,7 @@
 #include "actors/runtime/node_context.hpp"
 #include "actors/runtime/shell/observed.hpp"
 #include "actors/runtime/shell/send.hpp"
+#include "actors/runtime/shell/spawn_without_arguments.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>

@@ -2,6 +2,7 @@
 // The configuration of all actor systems: threads, fairness and error categories.
 #pragma once
 
+#include "actors/runtime/shell/spawn_without_arguments.hpp"
 #include "actors/runtime/shell/tickets.hpp"
 
 #include <caf/actor_system_config.hpp>
