@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Compilers have freed the temporaries of a statement with co_await twice. These tests run such statements.
+// Checks that each temporary object in a statement with co_await is destroyed exactly once.
 // tests/durable/flow_mistakes_test.py has the forms that do not compile.
 #include "actors/durable/api/test_bed.hpp"
 #include "tests/unit/actors/durable/shard/running_shard.hpp"
