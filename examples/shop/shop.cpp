@@ -37,8 +37,7 @@ struct order {
   static troupe::waits<shop::ReceiptT> on(shop::BuyT buy, troupe::flow<order>& flow) {
     if (buy.item.empty() || buy.item.size() > 100)
       throw troupe::refused{"an item has 1 to 100 bytes"};
-    auto held = flow.ask<stock>(buy.item, shop::HoldT{.count = buy.count});
-    co_await held;
+    co_await flow.ask<stock>(buy.item, shop::HoldT{.count = buy.count});
     auto approval = flow.until("approval", [](const order& self) { return self.state.approved; });
     auto limit = flow.sleep(std::chrono::milliseconds{buy.approve_within_ms});
     try {
@@ -50,10 +49,9 @@ struct order {
       if (flow.version() >= 2)
         flow.with("use approval", use_approval);
       // The charge has no time limit, so only the provider refuses it, and then the card was not charged.
-      auto charge = flow.start(shop::ChargeT{.count = buy.count});
-      co_await charge;
+      const auto receipt = co_await flow.start(shop::ChargeT{.count = buy.count});
       flow.with("paid", mark_paid, buy.count);
-      co_return charge.get();
+      co_return receipt;
     } catch (const troupe::refused&) { // This also catches troupe::cancelled.
       flow.send<stock>(buy.item, shop::ReleaseT{.count = buy.count});
       throw;
