@@ -177,6 +177,33 @@ class Rollbacks(DatabaseCase):
         worker.start(self.bank).wait_until_ready()
         eventually(lambda: self.assertIn("damaged", str(worker.post("account/ada/Balance")[1])))
 
+    def test_a_flipped_bit_that_undoes_an_unread_transaction_is_noticed(self):
+        server = self.start_server("-c", "autovacuum=off")
+        worker = self.lone_worker(server.url)
+        worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5})
+        server.sql("CHECKPOINT")
+        worker.call("account/ada/Deposit", {"amount": 1})
+        worker.stop()
+        newest = "SELECT max(xmin::text::int) FROM troupe_{} WHERE position('ada' IN key) > 0"
+        transactions = {int(server.sql(newest.format(table))) for table in ("records", "witnesses")}
+        server.kill()  # The crash drops the hint bits, and the next start recovers.
+        server.start()
+        server.kill(signal.SIGINT)
+        data, recovered = server.folder / "data", server.folder / "recovered"
+        run("cp", "-a", data, recovered)
+        for transaction in transactions:
+            run("rm", "-r", data)
+            run("cp", "-a", recovered, data)
+            content = bytearray((data / "pg_xact/0000").read_bytes())
+            content[transaction // 4] ^= 1 << 2 * (transaction % 4)
+            (data / "pg_xact/0000").write_bytes(content)
+            server.start()
+            (worker.folder / "worker-1.bookmark").unlink()  # it only covers the last transaction
+            worker.start(self.bank).wait_until_ready()
+            eventually(lambda: self.assertIn("damaged", str(worker.post("account/ada/Balance")[1])))
+            worker.stop()
+            server.kill()
+
 
 class Writers(DatabaseCase):
     """Slow commits let the jobs of 200 callers pile up, so that the further writers get groups."""

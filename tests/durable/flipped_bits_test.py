@@ -2,6 +2,7 @@
 """flipped_bits_test.py BANK FLIPS [SEED]: flips bits in the files of PostgreSQL.
 
 FLIPS go to the store's tables and indexes, and half as many again to the log, to pg_xact and to any other file.
+After a crash, the rows no longer say which transactions have committed. Then pg_xact gets single flips, too.
 The server has no checksums of its own. The bank may then refuse to start, or fail calls, but each answer must be right.
 """
 
@@ -87,6 +88,11 @@ def place_in_any_file(draw, data):
             return draw.choice(places)
 
 
+def restore(data, image):
+    shutil.rmtree(data)
+    run("cp", "-a", image, data)
+
+
 def has_started(server):
     try:
         server.start_once()
@@ -115,6 +121,11 @@ def main(bank, flips, seed):
         (folder / "crashed/postmaster.pid").unlink()
         server.kill(signal.SIGINT)
         run("cp", "-a", data, folder / "stopped")
+        restore(data, folder / "crashed")
+        server.start_once()
+        server.kill(signal.SIGINT)
+        run("cp", "-a", data, folder / "recovered")
+        restore(data, folder / "stopped")
         tables = [[place for name in group for place in used_bytes(data / name)] for group in groups]
         logged = used_bytes(folder / "crashed/pg_wal" / log)
         in_log = [(data / "pg_wal" / log, at) for _, at in logged if at >= int(begun)]
@@ -122,15 +133,16 @@ def main(bank, flips, seed):
         others = [
             ("log", "crashed", lambda: draw.choice(in_log)),
             ("pg_xact", "stopped", lambda: draw.choice(states)),
+            ("pg_xact after a crash", "recovered", lambda: draw.choice(states)),
             ("any file", "stopped", lambda: place_in_any_file(draw, data)),
         ]
         starts = flips // FLIPS_PER_START
         rounds = [("tables", "stopped", lambda: draw.choice(draw.choice(tables)))] * starts
         for target, image, place in rounds + others * math.ceil(starts / 6):
-            shutil.rmtree(data)
-            run("cp", "-a", folder / image, data)
+            restore(data, folder / image)
             (folder / "node/store.bookmark").write_bytes(bookmark)
-            flipped = [(*place(), 1 << draw.randrange(8)) for _ in range(FLIPS_PER_START)]
+            count = 1 if image == "recovered" else FLIPS_PER_START
+            flipped = [(*place(), 1 << draw.randrange(8)) for _ in range(count)]
             for file, at, bit in flipped:
                 content = bytearray(file.read_bytes())
                 content[at] ^= bit

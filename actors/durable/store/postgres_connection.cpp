@@ -322,16 +322,50 @@ expected<sql_rows, sql_error> postgres_connection::ask(const char* sql) {
 
 expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
                                                        std::span<const std::string> parameters) {
+  return connect().and_then([&] { return prepare(sql); }).and_then([&](const std::string& statement) {
+    return finish(send(statement, parameters));
+  });
+}
+
+expected<sql_rows, sql_error> postgres_connection::run_together(std::initializer_list<sql_call> calls) {
   if (const auto connected = connect(); !connected)
     return unexpected(connected.error());
+  std::vector<sql_call> all{{"BEGIN"}};
+  all.append_range(calls);
+  all.push_back({"COMMIT"});
+  std::vector<std::string> statements;
+  for (const auto& each : all) {
+    auto statement = prepare(each.sql);
+    if (!statement)
+      return unexpected(statement.error());
+    statements.push_back(*std::move(statement));
+  }
+  bool is_sent = ::PQenterPipelineMode(link_.get()) != 0;
+  for (const auto& [statement, call] : std::views::zip(statements, all))
+    is_sent = is_sent && send(statement, call.parameters) != 0;
+  auto rows = finish(is_sent ? ::PQpipelineSync(link_.get()) : 0);
+  // After an error the server skips the COMMIT, and keeps the transaction open.
+  if (link_ && ::PQtransactionStatus(link_.get()) != PQTRANS_IDLE) {
+    TROUPE_ASSERT(!rows);
+    if (!finish(::PQsendQuery(link_.get(), "ROLLBACK")))
+      close();
+  }
+  return rows;
+}
+
+expected<std::string, sql_error> postgres_connection::prepare(const char* sql) {
   const auto place = std::ranges::find(prepared_, sql) - prepared_.begin();
-  const auto statement = fmt::format("troupe_{}", place);
+  auto statement = fmt::format("troupe_{}", place);
   if (place == std::ssize(prepared_)) {
     if (const auto prepared = finish(::PQsendPrepare(link_.get(), statement.c_str(), sql, 0, nullptr));
         !prepared)
       return unexpected(prepared.error());
     prepared_.push_back(sql);
   }
+  return statement;
+}
+
+int postgres_connection::send(const std::string& statement, std::span<const std::string> parameters) {
   std::vector<const char*> values;
   std::vector<int> sizes;
   for (const auto& parameter : parameters) {
@@ -339,9 +373,8 @@ expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
     sizes.push_back(static_cast<int>(parameter.size()));
   }
   const std::vector<int> binary(parameters.size(), 1);
-  const int is_sent = ::PQsendQueryPrepared(link_.get(), statement.c_str(), static_cast<int>(values.size()),
-                                            values.data(), sizes.data(), binary.data(), 1);
-  return finish(is_sent);
+  return ::PQsendQueryPrepared(link_.get(), statement.c_str(), static_cast<int>(values.size()), values.data(),
+                               sizes.data(), binary.data(), 1);
 }
 
 expected<void, sql_error> postgres_connection::flush() {
@@ -374,8 +407,13 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
         return broken();
     const std::unique_ptr<PGresult, decltype(&::PQclear)> result{::PQgetResult(link), ::PQclear};
     const auto* const part = result.get();
-    if (part == nullptr)
+    // In a pipeline, null only ends one statement.
+    if (part == nullptr && (::PQpipelineStatus(link) == PQ_PIPELINE_OFF || ::PQstatus(link) != CONNECTION_OK))
       break;
+    if (part == nullptr)
+      continue;
+    if (::PQresultStatus(part) == PGRES_PIPELINE_SYNC && ::PQexitPipelineMode(link) == 0)
+      return broken();
     if (::PQresultStatus(part) == PGRES_FATAL_ERROR && !failure)
       failure = {first_line_of(::PQresultErrorMessage(part)),
                  first_line_of(::PQresultErrorField(part, PG_DIAG_SQLSTATE))};

@@ -54,6 +54,12 @@ private:
   std::string items_;
 };
 
+/// A statement with its parameters, as postgres_connection::run() takes them.
+struct sql_call {
+  const char* sql;
+  std::span<const std::string> parameters = {};
+};
+
 class postgres_connection {
 public:
   /// Checks the URL, and returns a connection that is not open yet. The error does not quote the URL, which
@@ -93,6 +99,8 @@ public:
   /// Runs one statement, and returns its rows. The statement is prepared once for each connection and
   /// recognised by its address, so `sql` must be a constant.
   expected<sql_rows, sql_error> run(const char* sql, std::span<const std::string> parameters = {});
+  /// Like run(), for several statements in one transaction and one round trip. Returns the rows of all.
+  expected<sql_rows, sql_error> run_together(std::initializer_list<sql_call> calls);
   /// Runs several statements without parameters in one transaction.
   expected<void, sql_error> run_script(const char* sql);
   /// Like run_script(), but returns the rows of all statements, as text.
@@ -119,8 +127,11 @@ private:
   bool was_closed_meanwhile() const;
   expected<void, sql_error> refuse_pooler();
   expected<sql_rows, sql_error> ask_for_backend();
-  /// Waits for the result of the statement that was sent last. `is_sent` is what libpq's PQsend function
-  /// returned.
+  /// Returns the name of the statement on the open connection.
+  expected<std::string, sql_error> prepare(const char* sql);
+  int send(const std::string& statement, std::span<const std::string> parameters);
+  /// Waits for the result of the statement or the pipeline that was sent last. `is_sent` is what libpq's
+  /// PQsend function returned.
   expected<sql_rows, sql_error> finish(int is_sent);
   expected<void, sql_error> flush();
   bool wait_for_socket(short events);

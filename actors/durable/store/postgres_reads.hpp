@@ -32,9 +32,9 @@ std::vector<actor_store::result<read_records>>
 read_checked(std::span<const shard_reads> reads, table_format format, const sql_runner& run,
              const std::function<void(shard_id)>& report_damage);
 
-/// The witnesses that were written, but not read since. Until a row is read, only two bits in the server's
-/// folder pg_xact say that its transaction has committed, and damage to these would undo a record together
-/// with its witness. A read copies that fact into the row, as a hint bit. Thread-safe.
+/// The witnesses that were written, but not read since. A read notes in the row that its transaction has
+/// committed, as a hint bit. Then even the loss of a whole page of the server's folder pg_xact cannot undo a
+/// record together with its witness. Thread-safe.
 class unread_witnesses {
 public:
   /// Returns whether so many have gathered that read() should not wait for the next renewal of a lease.

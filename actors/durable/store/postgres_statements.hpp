@@ -2,9 +2,9 @@
 // The SQL with which postgres_store changes and reads leases and records. A constant whose name ends in
 // `_steps` is no whole statement: postgres_bookmarks::marking() completes it.
 //
-// Each change is a single statement, and so one transaction and one round trip. The rows of a batch travel as
-// arrays, which unnest() turns into a table. Leases expire by the server's clock, so the clocks of the
-// workers need not agree. The comment on commit_steps explains the fencing.
+// Each change is one transaction and one round trip. The rows of a batch travel as arrays, which unnest()
+// turns into a table. Leases expire by the server's clock, so the clocks of the workers need not agree. The
+// comment on commit_steps explains the fencing.
 #pragma once
 
 #include "actors/durable/store/actor_store.hpp"
@@ -134,20 +134,36 @@ constexpr auto commit_steps = R"(
     ORDER BY troupe_leases.name FOR SHARE OF troupe_leases),
   changes AS MATERIALIZED (
     SELECT shard::int, key, value, checksum
-    FROM unnest($4::bigint[], $5::bigint[], $6::bytea[], $7::bytea[], $8::bytea[]) change(place, shard, key, value, checksum)
+    FROM unnest($4::bigint[], $5::bigint[], $6::bytea[], $7::bytea[], $8::bytea[]) change(place, shard, key, checksum, value)
     WHERE (place IN (SELECT place FROM owned)) IS TRUE),
   written AS (
     INSERT INTO troupe_records (shard, key, value, checksum) SELECT * FROM changes WHERE value <> ''
     ON CONFLICT (shard, key) DO UPDATE SET value = excluded.value, checksum = excluded.checksum),
   erased AS (
     DELETE FROM troupe_records old USING changes
-    WHERE changes.value = '' AND old.shard = ANY(ARRAY[changes.shard]) AND old.key BETWEEN changes.key AND changes.key),
-  witnesses_written AS (
-    INSERT INTO troupe_witnesses (shard, key, checksum) SELECT shard, key, checksum FROM changes WHERE value <> ''
-    ON CONFLICT (shard, key) DO UPDATE SET checksum = excluded.checksum),
-  witnesses_erased AS (
-    DELETE FROM troupe_witnesses old USING changes
     WHERE changes.value = '' AND old.shard = ANY(ARRAY[changes.shard]) AND old.key BETWEEN changes.key AND changes.key))";
+
+// Follows commit_steps in the same transaction, with its first seven parameters. The leases are still locked,
+// so the same commits count. An empty checksum erases the witness.
+//
+// The savepoint gives the witnesses a transaction id of their own. Until a row is read, only two bits in the
+// server's folder pg_xact say that its id has committed. With one id, a flipped bit there would undo a record
+// together with its witness, and nobody would notice.
+constexpr auto savepoint_sql = "SAVEPOINT witnesses";
+constexpr auto write_witnesses_sql = R"(
+  WITH changes AS MATERIALIZED (
+    SELECT shard::int, key, checksum
+    FROM unnest($4::bigint[], $5::bigint[], $6::bytea[], $7::bytea[]) change(place, shard, key, checksum)
+    WHERE (place IN (
+      SELECT place FROM troupe_leases
+      JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
+      WHERE CASE claimant WHEN $3::bigint THEN owner END IS NOT NULL)) IS TRUE),
+  written AS (
+    INSERT INTO troupe_witnesses (shard, key, checksum) SELECT * FROM changes WHERE checksum <> ''
+    ON CONFLICT (shard, key) DO UPDATE SET checksum = excluded.checksum)
+  DELETE FROM troupe_witnesses old USING changes
+  WHERE changes.checksum = '' AND old.shard = ANY(ARRAY[changes.shard]) AND old.key BETWEEN changes.key AND changes.key)";
+constexpr std::size_t witness_parameters = 7;
 
 // Reads the witnesses of the shards $1 and the keys $2, for unread_witnesses.
 constexpr auto read_witnesses_sql = R"(

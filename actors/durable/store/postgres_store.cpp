@@ -259,12 +259,17 @@ private:
     *is_reader_lost_ = true;
   }
 
-  /// Runs a statement from postgres_bookmarks::marking().
+  /// Runs a statement from postgres_bookmarks::marking(). A commit also writes its witnesses.
   result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters) {
     if (writer_ == 0 && shared_->has_server_changed.exchange(false))
       connection_.close();
     const auto sent = marks_.mark(std::move(parameters), connection_.now(), shared_->accepts_loss);
-    auto rows = connection_.run(sql.c_str(), sent.parameters);
+    const std::span given{sent.parameters};
+    auto rows =
+      &sql != &sql_for().commit
+        ? connection_.run(sql.c_str(), given)
+        : connection_.run_together(
+            {{sql.c_str(), given}, {savepoint_sql}, {write_witnesses_sql, given.first(witness_parameters)}});
     if (rows && !rows->empty()) {
       marks_.confirm(sent);
       if (shared_->last_write)
@@ -371,8 +376,8 @@ private:
         checksums.add(value ? record_checksum(commits[i].shard, key, *value) : std::string{});
       }
     }
-    return {names.encoded(),  epochs.encoded(), shared_->claimant, places.encoded(),
-            shards.encoded(), keys.encoded(),   values.encoded(),  checksums.encoded()};
+    return {names.encoded(),  epochs.encoded(), shared_->claimant,   places.encoded(),
+            shards.encoded(), keys.encoded(),   checksums.encoded(), values.encoded()};
   }
 
   /// `owned` lists the commits whose epochs were current, so all others are fenced. After an error, the
