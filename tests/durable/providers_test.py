@@ -199,14 +199,15 @@ class Webhooks(MirrorCase):
         unfinished = []
 
         def fill():
-            """Adds a body in each try, as the whole one may come first and take the room of an unfinished one."""
-            unfinished.append(self.raw(head.format(100_000) + " " * 99_000))
+            """Each try begins anew, as the whole body may come first and take the room of an unfinished one."""
+            while unfinished:
+                unfinished.pop().close()
+            unfinished.extend(self.raw(head.format(100_000) + " " * 99_000) for _ in range(2))
             expect(self.send("github", large)[0], 503)
 
         eventually(fill)
         expect(self.send("github", b"{}")[0], 200)
-        for each in unfinished:
-            each.close()
+        unfinished[0].close()
         eventually(lambda: expect(self.send("github", large)[0], 200))
 
     def test_an_event_that_has_failed_is_handled_after_the_bug_is_mended(self):
