@@ -113,7 +113,7 @@ def follow_shop() -> None:
         edit_shop(re.search(r" *co_await troupe::any.*co_return[^\n]*\n", program, re.DOTALL)[0], fix)
         shell(sweep + try_build)
 
-        edit_shop("    auto held", pause + "    auto held")
+        edit_shop("    co_await flow.ask<stock>", pause + "    co_await flow.ask<stock>")
         expect_lines(f"{flow}\n{refusal}", shell(try_build, exit_code=1))
         node.process.kill()
     expect_lines(refusal, shell(f"{start.strip()} --api 127.0.0.1:0 </dev/null", exit_code=1))
