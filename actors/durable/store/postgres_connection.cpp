@@ -22,7 +22,7 @@ namespace troupe::durable {
 namespace {
 
 /// How long the server may be silent before the connection is closed. This is longer than statement_timeout,
-/// so a server that is only slow reports its own error first.
+/// so a single slow statement reports its own error first. A transaction of several can end as unknown.
 constexpr int server_silence_max_ms = 7'000;
 
 /// The pauses between tries to connect stay below the controller's grace after an outage. Otherwise the first
@@ -327,7 +327,7 @@ expected<sql_rows, sql_error> postgres_connection::run(const char* sql,
   });
 }
 
-expected<sql_rows, sql_error> postgres_connection::run_together(std::initializer_list<sql_call> calls) {
+expected<sql_rows, sql_error> postgres_connection::run_transaction(std::initializer_list<sql_call> calls) {
   if (const auto connected = connect(); !connected)
     return unexpected(connected.error());
   std::vector<sql_call> all{{"BEGIN"}};
@@ -408,10 +408,10 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
     const std::unique_ptr<PGresult, decltype(&::PQclear)> result{::PQgetResult(link), ::PQclear};
     const auto* const part = result.get();
     // In a pipeline, null only ends one statement.
-    if (part == nullptr && (::PQpipelineStatus(link) == PQ_PIPELINE_OFF || ::PQstatus(link) != CONNECTION_OK))
-      break;
-    if (part == nullptr)
+    if (part == nullptr && ::PQtransactionStatus(link) == PQTRANS_ACTIVE)
       continue;
+    if (part == nullptr)
+      break;
     if (::PQresultStatus(part) == PGRES_PIPELINE_SYNC && ::PQexitPipelineMode(link) == 0)
       return broken();
     if (::PQresultStatus(part) == PGRES_FATAL_ERROR && !failure)
@@ -424,7 +424,8 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
                              static_cast<std::size_t>(::PQgetlength(part, row, column)));
     }
   }
-  if (::PQstatus(link) != CONNECTION_OK)
+  // Before version 15.6, libpq misses the end of a pipeline if the server's last words come just before it.
+  if (::PQstatus(link) != CONNECTION_OK || ::PQpipelineStatus(link) != PQ_PIPELINE_OFF)
     return broken();
   used_at_ = now();
   // This SQLSTATE says that the server has become read-only, and only a new connection finds the primary.

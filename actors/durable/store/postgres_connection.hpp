@@ -100,7 +100,7 @@ public:
   /// recognised by its address, so `sql` must be a constant.
   expected<sql_rows, sql_error> run(const char* sql, std::span<const std::string> parameters = {});
   /// Like run(), for several statements in one transaction and one round trip. Returns the rows of all.
-  expected<sql_rows, sql_error> run_together(std::initializer_list<sql_call> calls);
+  expected<sql_rows, sql_error> run_transaction(std::initializer_list<sql_call> calls);
   /// Runs several statements without parameters in one transaction.
   expected<void, sql_error> run_script(const char* sql);
   /// Like run_script(), but returns the rows of all statements, as text.

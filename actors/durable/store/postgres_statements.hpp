@@ -122,7 +122,8 @@ constexpr auto earlier_format_steps = R"(
 //
 // $1 and $2 have the lease and the epoch of each commit, and `place` is a commit's index in these arrays. $3
 // is the claimant. $4 to $8 have one element for each change, where an empty value erases the record. IS TRUE
-// makes the planner run the IN as a hashed subplan instead of a join.
+// makes the planner run the IN as a hashed subplan instead of a join. The setting troupe.owned keeps the
+// places until the end of the transaction, for write_witnesses_sql.
 //
 // ANY and BETWEEN mean `=` here, but leave the planner only one plan, which looks each key up. With `=`, it
 // would read the whole table if that was small when the statement was prepared.
@@ -133,18 +134,19 @@ constexpr auto commit_steps = R"(
     WHERE CASE claimant WHEN $3::bigint THEN owner END IS NOT NULL
     ORDER BY troupe_leases.name FOR SHARE OF troupe_leases),
   changes AS MATERIALIZED (
-    SELECT shard::int, key, value, checksum
+    SELECT shard::int, key, checksum, value
     FROM unnest($4::bigint[], $5::bigint[], $6::bytea[], $7::bytea[], $8::bytea[]) change(place, shard, key, checksum, value)
-    WHERE (place IN (SELECT place FROM owned)) IS TRUE),
+    WHERE (place IN (SELECT unnest(
+      set_config('troupe.owned', ARRAY(SELECT place FROM owned)::text, true)::bigint[]))) IS TRUE),
   written AS (
-    INSERT INTO troupe_records (shard, key, value, checksum) SELECT * FROM changes WHERE value <> ''
+    INSERT INTO troupe_records (shard, key, checksum, value) SELECT * FROM changes WHERE value <> ''
     ON CONFLICT (shard, key) DO UPDATE SET value = excluded.value, checksum = excluded.checksum),
   erased AS (
     DELETE FROM troupe_records old USING changes
     WHERE changes.value = '' AND old.shard = ANY(ARRAY[changes.shard]) AND old.key BETWEEN changes.key AND changes.key))";
 
-// Follows commit_steps in the same transaction, with its first seven parameters. The leases are still locked,
-// so the same commits count. An empty checksum erases the witness.
+// Follows commit_steps in the same transaction, and takes its parameters $4 to $7. An empty checksum erases
+// the witness.
 //
 // The savepoint gives the witnesses a transaction id of their own. Until a row is read, only two bits in the
 // server's folder pg_xact say that its id has committed. With one id, a flipped bit there would undo a record
@@ -153,17 +155,16 @@ constexpr auto savepoint_sql = "SAVEPOINT witnesses";
 constexpr auto write_witnesses_sql = R"(
   WITH changes AS MATERIALIZED (
     SELECT shard::int, key, checksum
-    FROM unnest($4::bigint[], $5::bigint[], $6::bytea[], $7::bytea[]) change(place, shard, key, checksum)
-    WHERE (place IN (
-      SELECT place FROM troupe_leases
-      JOIN unnest($1::text[], $2::bigint[]) WITH ORDINALITY given(name, epoch, place) USING (name, epoch)
-      WHERE CASE claimant WHEN $3::bigint THEN owner END IS NOT NULL)) IS TRUE),
+    FROM unnest($1::bigint[], $2::bigint[], $3::bytea[], $4::bytea[]) change(place, shard, key, checksum)
+    WHERE (place IN (SELECT unnest(current_setting('troupe.owned')::bigint[]))) IS TRUE),
   written AS (
     INSERT INTO troupe_witnesses (shard, key, checksum) SELECT * FROM changes WHERE checksum <> ''
     ON CONFLICT (shard, key) DO UPDATE SET checksum = excluded.checksum)
   DELETE FROM troupe_witnesses old USING changes
   WHERE changes.checksum = '' AND old.shard = ANY(ARRAY[changes.shard]) AND old.key BETWEEN changes.key AND changes.key)";
-constexpr std::size_t witness_parameters = 7;
+inline std::span<const std::string> witness_parameters(std::span<const std::string> of_commit) {
+  return of_commit.subspan(3, 4);
+}
 
 // Reads the witnesses of the shards $1 and the keys $2, for unread_witnesses.
 constexpr auto read_witnesses_sql = R"(

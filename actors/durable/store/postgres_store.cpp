@@ -259,17 +259,17 @@ private:
     *is_reader_lost_ = true;
   }
 
-  /// Runs a statement from postgres_bookmarks::marking(). A commit also writes its witnesses.
-  result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters) {
+  /// Runs a statement from postgres_bookmarks::marking(). One with records is followed by their witnesses.
+  result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters,
+                         bool has_records = false) {
     if (writer_ == 0 && shared_->has_server_changed.exchange(false))
       connection_.close();
     const auto sent = marks_.mark(std::move(parameters), connection_.now(), shared_->accepts_loss);
-    const std::span given{sent.parameters};
-    auto rows =
-      &sql != &sql_for().commit
-        ? connection_.run(sql.c_str(), given)
-        : connection_.run_together(
-            {{sql.c_str(), given}, {savepoint_sql}, {write_witnesses_sql, given.first(witness_parameters)}});
+    auto rows = has_records
+                  ? connection_.run_transaction({{sql.c_str(), sent.parameters},
+                                                 {savepoint_sql},
+                                                 {write_witnesses_sql, witness_parameters(sent.parameters)}})
+                  : connection_.run(sql.c_str(), sent.parameters);
     if (rows && !rows->empty()) {
       marks_.confirm(sent);
       if (shared_->last_write)
@@ -343,7 +343,8 @@ private:
   /// Commits a group in which no shard appears twice.
   std::vector<commit_outcome> commit_together(std::span<const shard_commit> commits) {
     const bool only_checks = std::ranges::all_of(commits, &record_changes::empty, &shard_commit::changes);
-    auto owned = only_checks ? check_epochs_of(commits) : write(sql_for().commit, commit_parameters(commits));
+    auto owned = only_checks ? check_epochs_of(commits)
+                             : write(sql_for().commit, commit_parameters(commits), /*has_records=*/true);
     if (owned && !only_checks && shared_->unread.add(commits))
       shared_->unread.read(connection_);
     if (owned || owned.error() != store::store_errc::record_damaged || commits.size() == 1)
@@ -373,7 +374,8 @@ private:
         shards.add(commits[i].shard);
         keys.add(key);
         values.add(value ? std::string_view{*value} : std::string_view{});
-        checksums.add(value ? record_checksum(commits[i].shard, key, *value) : std::string{});
+        checksums.add(value && !value->empty() ? record_checksum(commits[i].shard, key, *value)
+                                               : std::string{});
       }
     }
     return {names.encoded(),  epochs.encoded(), shared_->claimant,   places.encoded(),
