@@ -5,6 +5,9 @@
 # What the headers of troupe need, and so every program that includes them.
 add_library(troupe_interface INTERFACE)
 target_compile_features(troupe_interface INTERFACE cxx_std_23)
+# A GCC that was built for an old glibc, such as that of conda-forge, would wait by the wall clock. Then all timers would stall
+# when that clock is set back, and a wait without an end would spin. Programs need the same choice, as these waits are inline.
+target_compile_definitions(troupe_interface INTERFACE _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1 _GLIBCXX_USE_PTHREAD_MUTEX_CLOCKLOCK=1)
 target_include_directories(troupe_interface INTERFACE "$<BUILD_INTERFACE:${troupe_include_paths}>")
 target_include_directories(troupe_interface SYSTEM INTERFACE $<BUILD_INTERFACE:${troupe_generated}>)
 target_link_libraries(troupe_interface INTERFACE CAF::io CAF::core flatbuffers::flatbuffers tl::expected Boost::headers fmt::fmt)
