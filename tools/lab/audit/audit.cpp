@@ -280,6 +280,10 @@ std::string agreed_name(const std::vector<stored_node>& nodes, const std::string
   for (const auto& node : nodes)
     if (auto found = brb::signed_network(node.promises, names))
       return *std::move(found);
+  // No promise has a signature if a checkpoint covers all operations. Then the recorded type decides.
+  for (const auto& node : nodes)
+    if (node.type && *node.type != default_data_type)
+      return fmt::format("{}/{}", network, *node.type);
   return network;
 }
 

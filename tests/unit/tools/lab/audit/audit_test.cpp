@@ -308,4 +308,13 @@ TEST_CASE("audit: the network is read from the directories, or given for older o
   CHECK_THAT(expect_one_group(read()).error().text, Contains("belongs to the network elsewhere"));
 }
 
+TEST_CASE("audit: without a signed promise, the recorded type names the network", "[unit][lab]") {
+  const group_on_disk group;
+  CHECK(group.report().network == "troupe");
+  REQUIRE(store::data_directory::open(group.path(0), group.keys[0])
+            .value()
+            .record(store::purpose::type, "orswot+approved"));
+  CHECK(group.report().network == "troupe/orswot+approved");
+}
+
 } // namespace audit_test
