@@ -8,7 +8,7 @@
 
 namespace steady_waits_test {
 
-// A library that converts the time to the wall clock overflows here, and returns at once.
+// If libstdc++ waited by the wall clock, this deadline would overflow, and each wait would return at once.
 TEST_CASE("waits: a wait until the end of the steady clock lasts until it is woken", "[system]") {
   std::mutex guard;
   std::condition_variable changed;

@@ -22,7 +22,7 @@ namespace troupe::durable {
 namespace {
 
 /// How long the server may be silent before the connection is closed. This is longer than statement_timeout,
-/// so a single slow statement reports its own error first. A transaction of several can end as unknown.
+/// so one slow statement reports its own error first. Several in a row can exceed it together.
 constexpr int server_silence_max_ms = 7'000;
 
 /// The pauses between tries to connect stay below the controller's grace after an outage. Otherwise the first
@@ -424,7 +424,7 @@ expected<sql_rows, sql_error> postgres_connection::finish(int is_sent) {
                              static_cast<std::size_t>(::PQgetlength(part, row, column)));
     }
   }
-  // Before version 15.6, libpq misses the end of a pipeline if the server's last words come just before it.
+  // Before version 15.6, libpq stays in pipeline mode if the server shuts down right after the COMMIT.
   if (::PQstatus(link) != CONNECTION_OK || ::PQpipelineStatus(link) != PQ_PIPELINE_OFF)
     return broken();
   used_at_ = now();

@@ -259,7 +259,7 @@ private:
     *is_reader_lost_ = true;
   }
 
-  /// Runs a statement from postgres_bookmarks::marking(). One with records is followed by their witnesses.
+  /// Runs a statement from postgres_bookmarks::marking(). With `has_records`, also writes the witnesses.
   result<sql_rows> write(const std::string& sql, std::vector<std::string> parameters,
                          bool has_records = false) {
     if (writer_ == 0 && shared_->has_server_changed.exchange(false))
