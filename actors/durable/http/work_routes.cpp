@@ -196,7 +196,8 @@ public:
   /// some, and the actor must learn from them that its tasks and questions have ended.
   void remove_many(const std::optional<std::string>& message, std::string cursor) {
     is_chosen_ = [message](const listed_record&, const letter& work) {
-      return message ? short_name_of(work.table) == *message : !is_refusal_table(work.table);
+      return !work.is_given_up() &&
+             (message ? short_name_of(work.table) == *message : !is_refusal_table(work.table));
     };
     message_ = message;
     cursor_ = std::move(cursor);
@@ -209,7 +210,7 @@ public:
   }
 
   void delete_actor(std::string cursor) {
-    is_chosen_ = [](const listed_record&, const letter&) { return true; };
+    is_chosen_ = [](const listed_record&, const letter& work) { return !work.is_given_up(); };
     cursor_ = std::move(cursor);
     deletes_ = true;
     ask(shard, request_to(work_action::pause), [this](const std::string&) { interrupt_and_drain(); });

@@ -3,6 +3,7 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
+#include "actors/durable/flows/flow_ownership.hpp"
 #include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>
@@ -464,12 +465,17 @@ void dispatcher::end_task(shard_data& data, const std::string& key, const letter
     return data.replace_task(key, work, std::move(again));
   }
   data.task_ended(key, work);
-  if (work.is_cancelled && work.is_answered) // It has only stayed for its place.
+  if (work.is_given_up() && (!result || work.waiter.flow == 0))
     return;
   if (has_thrown || (!result && result.error().code == call_errc::paused))
     result = unexpected(refusal_of_given_up(work, result.error()));
   if (result) {
     const auto table = find_kind(*kinds_, work.to.kind)->runner_for(work.table)->result_table;
+    if (work.is_given_up()) { // An operator has ended the flow, so no code can report this result.
+      const loose_step step{work.waiter.step, true, journal_step{step_sort::task, work.table}.text()};
+      const auto news = news_of(work.to, work.waiter.flow, step, table, *result).value();
+      return add_dead_letter(data, decode<letter>(news.body).value(), news.reason);
+    }
     // An actor need not take `done`. Sending it anyway would make a dead letter of each such task.
     if (!work.is_answered && (table != done_table || takes(work, table)))
       return_to(data, work.to, work, table, *std::move(result));

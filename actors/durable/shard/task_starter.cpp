@@ -15,6 +15,15 @@ void ask_for_place(shard_data& data, const std::string& key, const letter& work)
   data.replace_task(key, work, std::move(held));
 }
 
+/// With `reports_result`, a late result becomes a dead letter that names the task's flow.
+letter given_up(letter work, bool reports_result) {
+  work.is_cancelled = work.is_answered = true;
+  work.limit_ms = 0;
+  if (!reports_result)
+    work.waiter = {};
+  return work;
+}
+
 } // namespace
 
 bool task_starter::kind_load::is_full() const {
@@ -131,7 +140,7 @@ void task_starter::end_cancelled(const shard_moment& at) {
 
 void task_starter::cancel(const shard_moment& at, const stored_tasks::cancelled_task& found) {
   const auto& [key, work, cause] = found;
-  if (work->is_cancelled && (found.is_awaited() || work->is_answered))
+  if (work->is_given_up() || (work->is_cancelled && found.is_awaited()))
     return;
   if (work->waiter.flow != 0 && running_.contains(key))
     take_back(at, key);
@@ -143,20 +152,30 @@ void task_starter::cancel(const shard_moment& at, const stored_tasks::cancelled_
     // Nobody would learn of a time limit otherwise, whereas the actor knows that it has cancelled the task.
     if (!at.rules.refuse(at.data, *work, reason) && found.is_late())
       at.rules.add_dead_letter(at.data, *work, reason);
-    marked.is_answered = true;
-    marked.limit_ms = 0;
+    marked = given_up(*work, cause->waiter.flow != 0);
   }
-  // A try that still runs also keeps its place, or the limit would be exceeded.
-  if (work->time_ms <= at.data.clock().time_ms() && (found.is_awaited() || work->has_place)) {
-    at.data.replace_task(key, *work, marked);
-    return await_try(at, key, std::make_shared<const letter>(std::move(marked)));
-  }
+  if (work->time_ms <= at.data.clock().time_ms() && (marked.waiter.flow != 0 || work->has_place))
+    return keep_for_try(at, key, *work, std::move(marked));
   stop(at, key);
   if (found.is_awaited()) // An earlier owner of the shard may have tried a task that is not new.
     at.rules.end_task(at.data, key, marked,
                       unexpected(call_error{call_errc::paused, {}, at.data.is_new(key)}));
   else
     at.data.task_ended(key, *work);
+}
+
+void task_starter::remove(const shard_moment& at, const std::string& key, const letter& work) {
+  if (work.has_place && !work.is_given_up())
+    return keep_for_try(at, key, work, given_up(work, false));
+  stop(at, key);
+  at.data.task_ended(key, work);
+}
+
+/// A try that still runs keeps its place, or the limit would be exceeded.
+void task_starter::keep_for_try(const shard_moment& at, const std::string& key, const letter& work,
+                                letter marked) {
+  at.data.replace_task(key, work, marked);
+  await_try(at, key, std::make_shared<const letter>(std::move(marked)));
 }
 
 /// If the next commit fails, the task is only handed over again. So this need not wait for that commit, and

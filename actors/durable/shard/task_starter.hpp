@@ -28,8 +28,9 @@ public:
   /// A task that is not running was stopped, or started before the last reset(). Its result is only kept
   /// while the disk is full. Otherwise the task is gone, or is loaded and run again.
   void handle(const shard_moment& at, task_ran ran);
-  /// Asks a task to stop if it runs, and forgets it. The caller must erase the task in the same job.
-  void stop(const shard_moment& at, const std::string& key);
+  /// Ends a task for an operator. A task with a place stays until its try returns, or until it is removed
+  /// again.
+  void remove(const shard_moment& at, const std::string& key, const letter& work);
   /// Whether the records are loaded that a message with is_about_place() needs. If not, the next job loads
   /// them.
   static bool can_take_place_message(const shard_moment& at, const letter& message);
@@ -59,6 +60,9 @@ private:
   void hand_over(const shard_moment& at, const std::string& key, const shared_letter& work);
   void end_cancelled(const shard_moment& at);
   void cancel(const shard_moment& at, const stored_tasks::cancelled_task& found);
+  /// Asks a task to stop if it runs, and forgets it. The caller must erase the task in the same job.
+  void stop(const shard_moment& at, const std::string& key);
+  void keep_for_try(const shard_moment& at, const std::string& key, const letter& work, letter marked);
   void take_back(const shard_moment& at, const std::string& key) const;
   void await_try(const shard_moment& at, const std::string& key, const shared_letter& work);
   void note_begun(const shard_moment& at, const std::string& key);

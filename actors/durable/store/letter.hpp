@@ -79,6 +79,8 @@ struct letter {
   const caller& who() const { return by ? *by : caller::none(); }
   /// Whether somebody has acted on the refusal of this dead letter. With the step 0, nobody has waited.
   bool needs_force() const { return is_answered && (waiter.flow == 0 || waiter.step != 0); }
+  /// Whether this task has ended for its actor, and only stays until its last try returns.
+  bool is_given_up() const { return is_cancelled && is_answered; }
   bool answers_flow() const { return is_answer && waiter.flow != 0; }
 };
 

@@ -290,6 +290,22 @@ TEST_CASE_METHOD(task_shard, "cancelling: a result that no code waits for is a d
   CHECK((disk.letters(dead_prefix).size() == (has_happened ? 1 : 0) && is_clean()));
 }
 
+TEST_CASE_METHOD(task_shard, "cancelling: a result that comes after --force is a dead letter",
+                 "[unit][durable]") {
+  const bool is_cancelled = GENERATE(false, true), has_happened = GENERATE(false, true);
+  begin(giving_up);
+  const auto key = one->only<task_due>().key;
+  if (is_cancelled)
+    pass(1s);
+  command(abort_flow);
+  CHECK((result().error().may_have_happened() && one->take<task_recalled>().back().stops));
+  end_try(key, has_happened ? succeeded : thrown);
+  const auto dead = disk.letters(dead_prefix);
+  REQUIRE((dead.size() == (has_happened ? 1 : 0) && disk.letters(task_prefix).empty() && is_clean()));
+  if (has_happened)
+    CHECK_THAT(dead.at(0).reason, Catch::EndsWith("but that has happened"));
+}
+
 waits<> paying(JobT job, own_flow& flow) {
   const auto charge = flow.start(job);
   co_await charge;
@@ -322,6 +338,8 @@ TEST_CASE_METHOD(task_shard, "cancelling: no try begins after the actor was dele
   call(asking(call_request::action::forget));
   call(asking(call_request::action::resume));
   pass(1min);
+  const auto key = one->take<task_recalled>().at(0).key;
+  end_try(key, task_ran::recalled(key).result);
   CHECK((one->take<task_due>().empty() && disk.letters(task_prefix).empty() && is_clean()));
 }
 
@@ -473,6 +491,22 @@ TEST_CASE_METHOD(limit_shard, "tasks: neither a cancelled nor a failing task hol
   end_try(running.at(0).key, thrown);
   const auto next = begun();
   CHECK((next.size() == 1 && number_in(next.at(0)) == 3));
+}
+
+TEST_CASE_METHOD(limit_shard, "tasks: a removed task holds its place until its try ends, or a second removal",
+                 "[unit][durable]") {
+  const auto running = begun();
+  const call_request removal{{.to = self, .tag = running.at(0).key}, {}, call_request::action::remove_letter};
+  REQUIRE(call(removal));
+  CHECK((begun().empty() && one->take<task_recalled>().back().stops));
+  id = ids[0];
+  CHECK(fate() == "uncertain");
+  if (GENERATE(false, true))
+    REQUIRE(call(removal));
+  else
+    end_try(running.at(0).key, succeeded);
+  const auto next = begun();
+  CHECK((next.size() == 1 && number_in(next.at(0)) == 2 && disk.letters(dead_prefix).empty()));
 }
 
 } // namespace cancelling_test

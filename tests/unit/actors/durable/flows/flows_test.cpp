@@ -434,6 +434,10 @@ TEST_CASE_METHOD(flow_shard, "flows: too many timers make a flow stuck, and an a
   pass(1s);
   CHECK_THAT(trouble(), Contains("101 timers"));
   command(abort_flow);
+  for (const auto& each : one->take<task_recalled>())
+    if (each.stops)
+      one->feed(task_ran::recalled(each.key));
+  settle();
   CHECK((disk.letters(task_prefix).empty() && disk.letters(dead_prefix).empty() && number_of(signal()) == 1));
   CHECK(next_layout(kind_of<waiter>(), {}).value().fields.contains(std::string{codec<PeekT>::table}));
 }
