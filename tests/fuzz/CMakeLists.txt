@@ -19,20 +19,31 @@ endif()
 
 add_executable(fuzz_replays replay.cpp)
 target_link_libraries(fuzz_replays PRIVATE troupe_tools)
-set_target_properties(fuzz_replays PROPERTIES UNITY_BUILD OFF) # the targets use the same names for different things
+set_target_properties(fuzz_replays PROPERTIES UNITY_BUILD OFF)
 troupe_precompile(unoptimised fuzz_replays)
 troupe_schema(fuzz_replays ../support/probe.fbs)
+# The targets are compiled as one unit. They use the same names for different things, so each gets a namespace, and its headers
+# come before that. libFuzzer also wants the same name for the function of each target.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${targets})
+set(unit "#include <cstdint>\nbool add_fuzz_target(const char*, int (*)(const std::uint8_t*, std::size_t));\n")
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
   string(REGEX REPLACE "_fuzz$" "" subject ${name})
-  # libFuzzer wants the same name for the function of each target, so a generated file gives it another one.
-  file(CONFIGURE OUTPUT ${name}.cpp @ONLY CONTENT [[
-#define LLVMFuzzerTestOneInput @name@
+  file(STRINGS ${source} headers REGEX "^#include ")
+  list(JOIN headers "\n" headers)
+  string(CONFIGURE [[
+@headers@
+namespace @name@ {
+#define LLVMFuzzerTestOneInput fuzz_@subject@
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t*, std::size_t);
 #include "@source@"
-bool add_fuzz_target(const char*, int (*)(const std::uint8_t*, std::size_t));
-static const bool is_added = add_fuzz_target("@subject@", @name@);
-]])
-  target_sources(fuzz_replays PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
+const bool is_added = add_fuzz_target("@subject@", LLVMFuzzerTestOneInput);
+#undef LLVMFuzzerTestOneInput
+}
+]] wrapped @ONLY)
+  string(APPEND unit "${wrapped}")
   add_test(NAME "fuzz: ${subject} corpus" COMMAND fuzz_replays ${subject} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${subject})
   set_tests_properties("fuzz: ${subject} corpus" PROPERTIES LABELS fuzz TIMEOUT 60)
 endforeach()
+file(CONFIGURE OUTPUT all_targets.cpp CONTENT "${unit}" @ONLY)
+target_sources(fuzz_replays PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/all_targets.cpp)
