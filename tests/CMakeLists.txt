@@ -11,6 +11,18 @@ function(give_sanitized_tests_a_core)
   endif()
 endfunction()
 cmake_language(DEFER CALL give_sanitized_tests_a_core)
+# Starting unit_tests takes longer than most of its cases, so the cases of one file share a process. Catch2 tags them with the
+# name of that file. If it did not, the test would fail, and not pass without any case.
+function(add_unit_tests)
+  list(TRANSFORM ARGN REPLACE ".*/(.*)\\.cpp$" "\\1" OUTPUT_VARIABLE names)
+  list(REMOVE_DUPLICATES names)
+  list(REMOVE_ITEM names random_scenario) # It has no cases.
+  foreach(name ${names})
+    add_test(NAME "unit: ${name}" COMMAND unit_tests --filenames-as-tags "[#${name}]~[.]")
+    set_tests_properties("unit: ${name}" PROPERTIES LABELS unit TIMEOUT ${case_seconds} PROCESSORS ${whole_core}
+      FAIL_REGULAR_EXPRESSION "No tests ran")
+  endforeach()
+endfunction()
 # Tests with the label `full` only run with `tools/dev test --full`.
 if(TROUPE_TESTS)
   find_package(Catch2 CONFIG REQUIRED)
@@ -72,8 +84,12 @@ if(TROUPE_TESTS)
         catch_discover_tests(system_tests SKIP_IS_FAILURE TEST_SPEC "[bench]~[.]" TEST_PREFIX "system: "
           PROPERTIES LABELS bench TIMEOUT ${case_seconds} RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
       endif()
-      catch_discover_tests(${tier}_tests SKIP_IS_FAILURE ${cases} TEST_PREFIX "${tier}: "
-        PROPERTIES LABELS ${tier} TIMEOUT ${case_seconds} PROCESSORS ${places} SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
+      if(tier STREQUAL "unit")
+        add_unit_tests(${tier_sources})
+      else()
+        catch_discover_tests(${tier}_tests SKIP_IS_FAILURE ${cases} TEST_PREFIX "${tier}: "
+          PROPERTIES LABELS ${tier} TIMEOUT ${case_seconds} PROCESSORS ${places} SKIP_REGULAR_EXPRESSION "TEST SKIPPED:")
+      endif()
       add_test(NAME "${tier}: the hidden cases" COMMAND ${tier}_tests "[.]" ${even_none})
       set_tests_properties("${tier}: the hidden cases" PROPERTIES LABELS full TIMEOUT 3600 PROCESSORS ${whole_core})
     endif()

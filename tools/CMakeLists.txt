@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The laboratory, the test kit, the command line and the benchmarks.
 troupe_sources(sources .)
-troupe_take(unused sources bench/cryptopp_addresses) # a benchmark compiles it while it runs
+troupe_take(unused sources bench/cryptopp_addresses cmake/) # a benchmark compiles the first while it runs
 
 # ---- the laboratory: its engine, and a plug-in for each service
 

@@ -14,7 +14,8 @@ FLAGS = ["--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--remote
 
 
 def find_chromium():
-    return next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
+    names = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")  # the first needs half the CPU time
+    return next(filter(None, map(shutil.which, names)), None)
 
 
 class Browser:

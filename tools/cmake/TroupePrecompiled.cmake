@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Precompiled headers for the unity builds (docs/decisions/0022-build-time.md). A build without unity has none, so that it
 # finds missing includes.
-set(troupe_plain_headers
+set(troupe_plain_headers <tools/cmake/library_templates.hpp>
   <algorithm> <array> <atomic> <charconv> <chrono> <deque> <filesystem> <fstream> <functional> <map> <memory> <mutex>
   <optional> <set> <span> <variant> <vector> <fmt/format.h> <flatbuffers/flatbuffers.h> <tl/expected.hpp>)
 set(troupe_actor_headers ${troupe_plain_headers}

@@ -42,6 +42,11 @@ if(MOLD_PROGRAM)
   add_link_options(-fuse-ld=mold)
 endif()
 
+# Defined before the flags below, as a preloaded library must bring neither a sanitizer nor a runtime of C++.
+add_library(huge_pages MODULE EXCLUDE_FROM_ALL ${CMAKE_CURRENT_LIST_DIR}/huge_pages.cpp)
+target_link_options(huge_pages PRIVATE -nostdlib++ -static-libgcc)
+set_target_properties(huge_pages PROPERTIES UNITY_BUILD OFF LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/preloaded)
+
 # Source paths in the binary are relative to the checkout, so the same files always give the same objects.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow -Wold-style-cast
