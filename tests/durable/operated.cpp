@@ -63,7 +63,10 @@ struct counter {
     turn.send<counter>(order.to, operated::HangT{});
   }
   void on(const operated::StartHangT& start, troupe::turn& turn) const {
-    turn.start(operated::HangT{}, "", {.within = std::chrono::milliseconds{start.within_ms}});
+    troupe::task_options options{.within = std::chrono::milliseconds{start.within_ms}};
+    if (start.is_limited)
+      options.at_once = {"hangs", 1};
+    turn.start(operated::HangT{}, "", options);
   }
   void on(const operated::StartKillT&, troupe::turn& turn) const { turn.start(operated::KillT{}); }
   void on(const operated::FillT& fill, troupe::turn&) {

@@ -112,6 +112,18 @@ class Work(Operated):
         self.node.call("counter/last/StartHang")
         self.node.wait_for_line("(counter last: hangs)")
 
+    def test_a_task_that_hangs_keeps_its_place_until_its_id_is_removed(self):
+        self.node.call("counter/ada/StartHang", {"is_limited": True})
+        self.node.wait_for_line("(counter ada: hangs)")
+        self.node.call("counter/bob/StartHang", {"is_limited": True})
+        self.durable("delete", "counter", "ada", "--with-work")
+        [(task, state)] = self.work("ada", "id", "state")
+        expect(state, "stopping")
+        self.assertIn("its try has not returned", self.durable("work", "list", "counter", "ada"))
+        eventually(lambda: expect(self.work("bob", "state"), [("queued",)]))
+        self.durable("work", "remove", "counter", "ada", task)
+        self.node.wait_for_line("(counter bob: hangs)")
+
     def test_a_kind_is_paused_before_the_start(self):
         with contextlib.suppress(ConnectionError, http.client.HTTPException):  # the crash may overtake the answer
             self.node.call("counter/ada/StartKill")

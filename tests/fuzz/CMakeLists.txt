@@ -22,10 +22,10 @@ target_link_libraries(fuzz_replays PRIVATE troupe_tools)
 set_target_properties(fuzz_replays PROPERTIES UNITY_BUILD OFF)
 troupe_precompile(unoptimised fuzz_replays)
 troupe_schema(fuzz_replays ../support/probe.fbs)
-# The targets are compiled as one unit. They use the same names for different things, so each gets a namespace, and its headers
+# A unity build compiles the targets as one unit. They use the same names for different things, so each gets a namespace, and its headers
 # come before that. libFuzzer also wants the same name for the function of each target.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${targets})
-set(unit "#include <cstdint>\nbool add_fuzz_target(const char*, int (*)(const std::uint8_t*, std::size_t));\n")
+set(units)
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
   string(REGEX REPLACE "_fuzz$" "" subject ${name})
@@ -33,6 +33,7 @@ foreach(source ${targets})
   list(JOIN headers "\n" headers)
   string(CONFIGURE [[
 @headers@
+bool add_fuzz_target(const char*, int (*)(const std::uint8_t*, std::size_t));
 namespace @name@ {
 #define LLVMFuzzerTestOneInput fuzz_@subject@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t*, std::size_t);
@@ -41,9 +42,17 @@ const bool is_added = add_fuzz_target("@subject@", LLVMFuzzerTestOneInput);
 #undef LLVMFuzzerTestOneInput
 }
 ]] wrapped @ONLY)
-  string(APPEND unit "${wrapped}")
+  set(unit ${name})
+  if(CMAKE_UNITY_BUILD)
+    set(unit all_targets)
+  endif()
+  list(APPEND units ${unit})
+  string(APPEND text_of_${unit} "${wrapped}")
   add_test(NAME "fuzz: ${subject} corpus" COMMAND fuzz_replays ${subject} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${subject})
   set_tests_properties("fuzz: ${subject} corpus" PROPERTIES LABELS fuzz TIMEOUT 60)
 endforeach()
-file(CONFIGURE OUTPUT all_targets.cpp CONTENT "${unit}" @ONLY)
-target_sources(fuzz_replays PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/all_targets.cpp)
+list(REMOVE_DUPLICATES units)
+foreach(unit ${units})
+  file(CONFIGURE OUTPUT ${unit}.cpp CONTENT "${text_of_${unit}}" @ONLY)
+  target_sources(fuzz_replays PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${unit}.cpp)
+endforeach()

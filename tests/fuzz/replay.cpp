@@ -17,7 +17,7 @@ static std::map<std::string, fuzz_target>& fuzz_targets() {
   return by_name;
 }
 
-/// The file that CMakeLists.txt generates calls this function before main begins.
+/// The files that CMakeLists.txt generates call this function before main begins.
 bool add_fuzz_target(const char* name, fuzz_target target) {
   return fuzz_targets().emplace(name, target).second;
 }

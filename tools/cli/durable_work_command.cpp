@@ -34,6 +34,8 @@ std::string work_state_text(const boost::json::object& work) {
     return fmt::format("has been running for {:.1f} s", work.at("running_ms").to_number<double>() / 1000);
   if (state == "queued")
     return "waits for a place in the limit " + text_in(work, "at_once");
+  if (state == "stopping")
+    return "was ended, but its try has not returned (removing its id stops the wait)";
   if (state != "waiting")
     return state == "sent" ? "is on its way" : "has been started";
   const auto role = text_in(work, "role");

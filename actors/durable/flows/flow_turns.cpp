@@ -291,7 +291,8 @@ private:
       end_journal(flow);
     // A compensation may be among these steps, and nobody else would learn that it has not happened.
     for (const auto& step : std::exchange(flow.record.loose, {}))
-      if (auto news = news_of(self_, work_.id, step, uncertain_table, "an operator has ended its flow"))
+      if (auto news = news_of(self_, work_.id, step, uncertain_table,
+                              "an operator has ended its flow (the step may still happen)"))
         draft_.order(*std::move(news));
     if (const auto mode = work_.open.find(work_.id);
         mode != work_.open.end() && mode->second == flow_mode::deleted)

@@ -143,6 +143,7 @@ private:
     auto entry = letter_json(work);
     entry["id"] = is_sent ? boost::json::value{} : boost::json::value(work_id(record.key, work));
     entry["state"] = is_sent                                                      ? "sent"
+                     : work.is_given_up()                                         ? "stopping"
                      : is_in_turn                                                 ? "running"
                      : std::ranges::count(activity.started_tasks, record.key) > 0 ? "started"
                      : is_held                                                    ? "queued"
@@ -196,8 +197,7 @@ public:
   /// some, and the actor must learn from them that its tasks and questions have ended.
   void remove_many(const std::optional<std::string>& message, std::string cursor) {
     is_chosen_ = [message](const listed_record&, const letter& work) {
-      return !work.is_given_up() &&
-             (message ? short_name_of(work.table) == *message : !is_refusal_table(work.table));
+      return message ? short_name_of(work.table) == *message : !is_refusal_table(work.table);
     };
     message_ = message;
     cursor_ = std::move(cursor);
@@ -210,7 +210,7 @@ public:
   }
 
   void delete_actor(std::string cursor) {
-    is_chosen_ = [](const listed_record&, const letter& work) { return !work.is_given_up(); };
+    is_chosen_ = [](const listed_record&, const letter&) { return true; };
     cursor_ = std::move(cursor);
     deletes_ = true;
     ask(shard, request_to(work_action::pause), [this](const std::string&) { interrupt_and_drain(); });
@@ -265,7 +265,12 @@ private:
   }
 
   void remove_in(std::vector<shard_range> ranges, std::function<void()> then) {
-    read({std::move(ranges), batch_max, own_letters(is_chosen_)},
+    // A second removal would free the place of a task whose try still runs, so that takes the task's id.
+    const auto is_removed = [is_chosen = is_chosen_, spares_tries = !is_for_one_ && has_kind()](
+                              const listed_record& record, const letter& work) {
+      return is_chosen(record, work) && !(spares_tries && work.is_given_up());
+    };
+    read({std::move(ranges), batch_max, own_letters(is_removed)},
          [this, then = std::move(then)](const listing& found) {
            std::vector<shard_request> requests;
            for (const auto& each : found.records) {

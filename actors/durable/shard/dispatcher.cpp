@@ -3,7 +3,6 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
-#include "actors/durable/flows/flow_ownership.hpp"
 #include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>
@@ -471,11 +470,17 @@ void dispatcher::end_task(shard_data& data, const std::string& key, const letter
     result = unexpected(refusal_of_given_up(work, result.error()));
   if (result) {
     const auto table = find_kind(*kinds_, work.to.kind)->runner_for(work.table)->result_table;
-    if (work.is_given_up()) { // An operator has ended the flow, so no code can report this result.
-      const loose_step step{work.waiter.step, true, journal_step{step_sort::task, work.table}.text()};
-      const auto news = news_of(work.to, work.waiter.flow, step, table, *result).value();
-      return add_dead_letter(data, decode<letter>(news.body).value(), news.reason);
-    }
+    if (work.is_given_up())
+      return add_dead_letter(data,
+                             {.to = work.to,
+                              .table = std::string{table},
+                              .body = *std::move(result),
+                              .from = work.to,
+                              .is_answered = true,
+                              .is_answer = true,
+                              .waiter = work.waiter},
+                             fmt::format("an operator has ended the flow {}, but its task {} has happened",
+                                         flow_id_text(work.waiter.flow), short_name_of(work.table)));
     // An actor need not take `done`. Sending it anyway would make a dead letter of each such task.
     if (!work.is_answered && (table != done_table || takes(work, table)))
       return_to(data, work.to, work, table, *std::move(result));

@@ -174,7 +174,7 @@ call_outcome remove_letter(const shard_moment& at, turn_scheduler& turns, const 
       call_errc::not_found,
       "this refusal is part of a flow, which would wait for it for ever (use `durable flows cancel`)");
   if (key.front() == task_prefix) {
-    at.tasks.remove(at, key, removed);
+    at.tasks.remove(at, key, removed, request.is_forced);
   } else {
     if (const auto turn = turns.turn_of(actor); turn && turn->key == key)
       turns.abandon_turn_of(at, actor, removed_text);

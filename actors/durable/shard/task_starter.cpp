@@ -24,6 +24,13 @@ letter given_up(letter work, bool reports_result) {
   return work;
 }
 
+/// Somebody has to learn how the try of a flow's task ends. And a try that still runs keeps its place, or the
+/// limit would be exceeded.
+bool must_wait_for_try(const shard_moment& at, const letter& cancelled) {
+  return cancelled.time_ms <= at.data.clock().time_ms() &&
+         (cancelled.waiter.flow != 0 || cancelled.has_place);
+}
+
 } // namespace
 
 bool task_starter::kind_load::is_full() const {
@@ -154,7 +161,7 @@ void task_starter::cancel(const shard_moment& at, const stored_tasks::cancelled_
       at.rules.add_dead_letter(at.data, *work, reason);
     marked = given_up(*work, cause->waiter.flow != 0);
   }
-  if (work->time_ms <= at.data.clock().time_ms() && (marked.waiter.flow != 0 || work->has_place))
+  if (must_wait_for_try(at, marked))
     return keep_for_try(at, key, *work, std::move(marked));
   stop(at, key);
   if (found.is_awaited()) // An earlier owner of the shard may have tried a task that is not new.
@@ -164,14 +171,14 @@ void task_starter::cancel(const shard_moment& at, const stored_tasks::cancelled_
     at.data.task_ended(key, *work);
 }
 
-void task_starter::remove(const shard_moment& at, const std::string& key, const letter& work) {
-  if (work.has_place && !work.is_given_up())
-    return keep_for_try(at, key, work, given_up(work, false));
+void task_starter::remove(const shard_moment& at, const std::string& key, const letter& work,
+                          bool ends_flow) {
+  if (auto marked = given_up(work, ends_flow); !work.is_given_up() && must_wait_for_try(at, marked))
+    return keep_for_try(at, key, work, std::move(marked));
   stop(at, key);
   at.data.task_ended(key, work);
 }
 
-/// A try that still runs keeps its place, or the limit would be exceeded.
 void task_starter::keep_for_try(const shard_moment& at, const std::string& key, const letter& work,
                                 letter marked) {
   at.data.replace_task(key, work, marked);

@@ -28,9 +28,9 @@ public:
   /// A task that is not running was stopped, or started before the last reset(). Its result is only kept
   /// while the disk is full. Otherwise the task is gone, or is loaded and run again.
   void handle(const shard_moment& at, task_ran ran);
-  /// Ends a task for an operator. A task with a place stays until its try returns, or until it is removed
-  /// again.
-  void remove(const shard_moment& at, const std::string& key, const letter& work);
+  /// Ends a task for an operator. A task that has a place, or whose flow ends with it, stays until its try
+  /// returns, or until it is removed again.
+  void remove(const shard_moment& at, const std::string& key, const letter& work, bool ends_flow);
   /// Whether the records are loaded that a message with is_about_place() needs. If not, the next job loads
   /// them.
   static bool can_take_place_message(const shard_moment& at, const letter& message);

@@ -297,13 +297,18 @@ TEST_CASE_METHOD(task_shard, "cancelling: a result that comes after --force is a
   const auto key = one->only<task_due>().key;
   if (is_cancelled)
     pass(1s);
+  if (GENERATE(false, true)) { // A deletion with all work removes the tasks first.
+    call_request removal{{.to = self, .tag = key}, {}, call_request::action::remove_letter};
+    removal.is_forced = true;
+    REQUIRE(call(removal));
+  }
   command(abort_flow);
   CHECK((result().error().may_have_happened() && one->take<task_recalled>().back().stops));
   end_try(key, has_happened ? succeeded : thrown);
   const auto dead = disk.letters(dead_prefix);
   REQUIRE((dead.size() == (has_happened ? 1 : 0) && disk.letters(task_prefix).empty() && is_clean()));
   if (has_happened)
-    CHECK_THAT(dead.at(0).reason, Catch::EndsWith("but that has happened"));
+    CHECK_THAT(dead.at(0).reason, Catch::EndsWith("but its task Job has happened"));
 }
 
 waits<> paying(JobT job, own_flow& flow) {
