@@ -97,6 +97,7 @@ durable_test("shards move between workers with several routers" cluster_test.py 
 durable_test("a cluster is upgraded" cluster_test.py $<TARGET_FILE_DIR:bank> Upgrades)
 durable_test("workers stop, wait and run in containers" cluster_test.py $<TARGET_FILE_DIR:bank> Restarts)
 durable_test("a database goes back in time" database_test.py $<TARGET_FILE_DIR:bank> Rollbacks)
+durable_test("a database forgets transactions" database_test.py $<TARGET_FILE_DIR:bank> ForgottenTransactions)
 durable_test("several connections commit" database_test.py $<TARGET_FILE_DIR:bank> Writers)
 durable_test("a worker knows its store" database_test.py $<TARGET_FILE_DIR:bank> Identity)
 durable_test("databases as they are run" database_test.py $<TARGET_FILE_DIR:bank> Servers)

@@ -158,51 +158,103 @@ class Rollbacks(DatabaseCase):
         expect(worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 5})
         worker.wait_for_line("(lacks commits)", worker.log_start)
 
-    def test_a_transaction_that_damage_has_undone_is_noticed(self):
-        server = self.start_server("-c", "autovacuum=off")
-        worker = self.lone_worker(server.url)
-        worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5})
-        first = int(server.sql("SELECT pg_current_xact_id()"))
-        worker.call("account/ada/Deposit", {"amount": 1})
-        end = int(server.sql("SELECT pg_current_xact_id()"))
-        worker.stop()
-        server.kill(signal.SIGINT)
-        states = server.folder / "data/pg_xact/0000"
-        content = bytearray(states.read_bytes())
-        for transaction in range(first, end):
-            content[transaction // 4] &= ~(3 << 2 * (transaction % 4))
-        states.write_bytes(content)
-        server.start()
-        (worker.folder / "worker-1.bookmark").unlink()  # it only covers the last transaction
-        worker.start(self.bank).wait_until_ready()
-        eventually(lambda: self.assertIn("damaged", str(worker.post("account/ada/Balance")[1])))
 
-    def test_a_flipped_bit_that_undoes_an_unread_transaction_is_noticed(self):
-        server = self.start_server("-c", "autovacuum=off")
-        worker = self.lone_worker(server.url)
-        worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5})
-        server.sql("CHECKPOINT")
-        worker.call("account/ada/Deposit", {"amount": 1})
-        worker.stop()
+class ForgottenTransactions(DatabaseCase):
+    """Damage to pg_xact undoes the second of two deposits. The worker's last commit stays."""
+
+    def setUp(self):
+        super().setUp()
+        self.server = self.start_server("-c", "autovacuum=off")
+        self.worker = self.lone_worker(self.server.url)
+        self.worker.start(self.bank).wait_until_ready().call("account/ada/Deposit", {"amount": 5})
+        self.skip_ids(2048)
+        self.server.sql("CHECKPOINT")
+        self.worker.call("account/ada/Deposit", {"amount": 1})
         newest = "SELECT max(xmin::text::int) FROM troupe_{} WHERE position('ada' IN key) > 0"
-        transactions = {int(server.sql(newest.format(table))) for table in ("records", "witnesses")}
-        server.kill()  # The crash drops the hint bits, and the next start recovers.
-        server.start()
-        server.kill(signal.SIGINT)
-        data, recovered = server.folder / "data", server.folder / "recovered"
-        run("cp", "-a", data, recovered)
-        for transaction in transactions:
-            run("rm", "-r", data)
-            run("cp", "-a", recovered, data)
-            content = bytearray((data / "pg_xact/0000").read_bytes())
-            content[transaction // 4] ^= 1 << 2 * (transaction % 4)
-            (data / "pg_xact/0000").write_bytes(content)
-            server.start()
-            (worker.folder / "worker-1.bookmark").unlink()  # it only covers the last transaction
-            worker.start(self.bank).wait_until_ready()
-            eventually(lambda: self.assertIn("damaged", str(worker.post("account/ada/Balance")[1])))
-            worker.stop()
-            server.kill()
+        self.ids = [int(self.server.sql(newest.format(table))) for table in ("records", "witnesses")]
+        self.skip_ids(2048)
+
+    def skip_ids(self, count):
+        loop = f"FOR i IN 1..{count} LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP"
+        self.server.sql(f"SET synchronous_commit = off; DO $$ BEGIN {loop}; END $$")
+
+    def drop_hint_bits(self):
+        self.server.kill()
+        self.server.start()
+
+    def forget(self, ids):
+        """Toggles the bit that says that each of these transactions has committed."""
+        self.server.kill(signal.SIGINT)
+        states = self.server.folder / "data/pg_xact/0000"
+        content = bytearray(states.read_bytes())
+        for each in ids:
+            content[each // 4] ^= 1 << 2 * (each % 4)
+        states.write_bytes(content)
+        self.server.start()
+
+    def expect_damaged_record(self):
+        self.server.sql("TRUNCATE troupe_transactions")
+        self.worker.start(self.bank).wait_until_ready()
+        eventually(lambda: self.assertIn("damaged", str(self.worker.post("account/ada/Balance")[1])))
+
+    def test_the_loss_of_a_record_with_its_witness_is_refused_until_it_is_accepted(self):
+        self.worker.stop()
+        self.drop_hint_bits()
+        self.forget(self.ids)
+        self.assertRegex(self.refusal_of(self.worker), "pg_xact is damaged.*TRUNCATE troupe_transactions")
+        with self.assertRaisesRegex(AssertionError, "pg_xact is damaged"):
+            run(self.bank, "durable", "check", "--store", self.server.url)
+        self.server.sql("TRUNCATE troupe_transactions")
+        expect(self.worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 5})
+
+    def test_an_old_sector_is_checked_too(self):
+        self.worker.stop()
+        self.skip_ids(257 * 2048)
+        self.worker.start(self.bank).wait_until_ready().stop()
+        first = self.ids[0] // 2048 * 2048
+        self.forget(range(first, first + 2048))
+        self.assertIn("pg_xact is damaged", self.refusal_of(self.worker))
+
+    def test_a_running_worker_waits_until_the_damage_is_mended(self):
+        is_copied = f"SELECT bool_or(committed @> {self.ids[1]}::bigint) FROM troupe_transactions"
+        eventually(lambda: expect(self.server.sql(is_copied), "t"))
+        self.forget(self.ids)
+        self.worker.wait_for_line("(pg_xact is damaged)")
+        self.forget(self.ids)
+        expect(eventually(lambda: self.worker.call("account/ada/Balance")), {"total": 6})
+
+    def test_a_dump_does_not_describe_another_server(self):
+        self.worker.stop()
+        other = self.start_server(name="other")
+        other.sql(run("pg_dump", self.server.url))
+        self.worker.store = other.url
+        expect(self.worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 6})
+        self.worker.stop()
+        expect(other.sql("SELECT bool_and(xmin = noted_by) FROM troupe_transactions"), "t")
+
+    # The next tests empty the copy, as a running worker does not look at it.
+
+    def test_a_witness_that_was_read_reveals_the_loss_of_both_ids(self):
+        self.worker.call("account/bob/Deposit", {"amount": 1})
+        first = int(self.server.sql("SELECT pg_current_xact_id()"))
+        self.worker.call("account/ada/Deposit", {"amount": 1})
+        end = int(self.server.sql("SELECT pg_current_xact_id()"))
+        self.worker.call("account/bob/Deposit", {"amount": 1})
+        self.worker.stop()
+        self.forget(range(first + 1, end))
+        self.expect_damaged_record()
+
+    def test_a_witness_reveals_the_loss_of_its_record(self):
+        self.worker.stop()
+        self.drop_hint_bits()
+        self.forget(self.ids[:1])
+        self.expect_damaged_record()
+
+    def test_a_record_reveals_the_loss_of_its_witness(self):
+        self.worker.stop()
+        self.drop_hint_bits()
+        self.forget(self.ids[1:])
+        self.expect_damaged_record()
 
 
 class Writers(DatabaseCase):
@@ -288,7 +340,7 @@ class Identity(DatabaseCase):
         worker.call("account/ada/Deposit", {"amount": 5})
         worker.stop()
         dump = run("pg_dump", self.server.url)
-        self.server.sql("DROP TABLE troupe_format, troupe_leases, troupe_records, troupe_witnesses")
+        self.server.sql("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
         self.assertIn("it is empty, but this folder has used the store", self.refusal_of(worker))
         expect(self.server.sql("SELECT count(*) FROM pg_tables WHERE tablename LIKE 'troupe%'"), "0")
         self.server.sql(dump)
@@ -626,7 +678,7 @@ class Tables(DatabaseCase):
         self.assertIn("belong to the role bank", self.refusal_of(shop))
         expect([self.total_after_deposit(each) for each in (bank, shop, bank, shop)], [2, 1, 3, 2])
         tables = "SELECT schemaname, tableowner, count(*) FROM pg_tables WHERE tablename ~ '^troupe' GROUP BY 1, 2"
-        expect(set(self.server.sql(tables).split()), {"public|bank|4", "shop|shop|4"})
+        expect(set(self.server.sql(tables).split()), {"public|bank|5", "shop|shop|5"})
 
     def test_other_roles_have_no_rights_on_new_or_restored_tables(self):
         self.server.sql("ALTER DEFAULT PRIVILEGES FOR ROLE bank GRANT ALL ON TABLES TO shop")

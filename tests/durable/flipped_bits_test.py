@@ -2,7 +2,7 @@
 """flipped_bits_test.py BANK FLIPS [SEED]: flips bits in the files of PostgreSQL.
 
 FLIPS go to the store's tables and indexes, and half as many again to the log, to pg_xact and to any other file.
-After a crash, the rows no longer say which transactions have committed. Then pg_xact gets single flips, too.
+After a crash, the rows no longer say which transactions have committed. Then pg_xact loses single bits or bytes, too.
 The server has no checksums of its own. The bank may then refuse to start, or fail calls, but each answer must be right.
 """
 
@@ -26,6 +26,7 @@ from workers import Server
 FLIPS_PER_START = 5  # Each start costs about a second. With many more, a refusal would hide most flips.
 KEPT = [f"k{number}" for number in range(60)]
 DELETED = [f"gone{number}" for number in range(10)]
+ZEROED = "a zeroed byte of pg_xact after a crash"
 FILES = "SELECT pg_relation_filepath(oid) FROM pg_class WHERE relname LIKE '{}' ORDER BY relname"
 
 
@@ -134,6 +135,7 @@ def main(bank, flips, seed):
             ("log", "crashed", lambda: draw.choice(in_log)),
             ("pg_xact", "stopped", lambda: draw.choice(states)),
             ("pg_xact after a crash", "recovered", lambda: draw.choice(states)),
+            (ZEROED, "recovered", lambda: draw.choice(states)),
             ("any file", "stopped", lambda: place_in_any_file(draw, data)),
         ]
         starts = flips // FLIPS_PER_START
@@ -145,7 +147,7 @@ def main(bank, flips, seed):
             flipped = [(*place(), 1 << draw.randrange(8)) for _ in range(count)]
             for file, at, bit in flipped:
                 content = bytearray(file.read_bytes())
-                content[at] ^= bit
+                content[at] = 0 if target == ZEROED else content[at] ^ bit
                 file.write_bytes(content)
             try:
                 is_up = has_started(server)

@@ -175,8 +175,10 @@ expected<void, sql_error> postgres_connection::connect() {
     return {};
   if (now() < next_try_)
     return unexpected(refusal_);
-  const auto opened =
+  auto opened =
     log_in().and_then([this] { return refuse_pooler(); }).and_then([this] { return set_up_session(); });
+  if (opened && check_ != nullptr)
+    opened = check_(*this);
   if (opened) {
     pauses_.reset();
     keeps_sessions_ = is_behind_pooler_;

@@ -83,9 +83,14 @@ public:
     made.keeps_sessions_ = keeps_sessions_;
     made.is_behind_pooler_ = is_behind_pooler_;
     made.schema_ = schema_;
+    made.check_ = check_;
     return made;
   }
   bool is_behind_pooler() const { return is_behind_pooler_; }
+
+  using server_check = expected<void, sql_error> (*)(postgres_connection&);
+  /// From now on, connecting fails unless the server passes `check`, also for twins. It may be null.
+  void require(server_check check) { check_ = check; }
 
   /// A patient connection waits for an answer for as long as the server's machine answers the keepalives.
   void set_patient(bool is_patient) { is_patient_ = is_patient; }
@@ -140,6 +145,7 @@ private:
   std::string url_;
   std::string name_;
   std::string schema_;
+  server_check check_ = nullptr;
   std::shared_ptr<const node_clock> clock_;
   // On the heap because libpq keeps the address, and this object can move.
   std::unique_ptr<server_notices> notices_ = std::make_unique<server_notices>();

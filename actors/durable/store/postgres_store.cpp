@@ -9,6 +9,7 @@
 #include "actors/durable/store/postgres_risks.hpp"
 #include "actors/durable/store/postgres_statements.hpp"
 #include "actors/durable/store/postgres_tables.hpp"
+#include "actors/durable/store/postgres_transactions.hpp"
 #include "actors/durable/store/records.hpp"
 #include "messages/codec/typed_text.hpp"
 #include "messages/crypto/random.hpp"
@@ -54,6 +55,12 @@ std::string sql_names(std::span<const std::string> names) {
 
 explained unusable(const postgres_connection& connection, const sql_error& why) {
   return {fmt::format("PostgreSQL at {} cannot be used: {}", connection.name(), why.text)};
+}
+
+/// Checks the server now, and whenever the connection opens again, as the server may have restarted.
+expected<void, sql_error> require_whole_pg_xact(postgres_connection& connection) {
+  connection.require(check_transaction_states);
+  return check_transaction_states(connection);
 }
 
 struct shared_by_writers {
@@ -120,6 +127,8 @@ public:
                     {names.encoded(), epochs.encoded(), sql_milliseconds(term), shared_->claimant});
     return owned.map([&](const sql_rows& rows) {
       shared_->unread.read(connection_);
+      if (term != while_member)
+        copy_transaction_states(connection_);
       std::vector<bool> renewed(leases.size());
       for (const auto& row : rows)
         renewed.at(index_in(row)) = true;
@@ -132,6 +141,7 @@ public:
       return {};
     return run(release_sql, std::array{sql_names(names), owner}).map([this](const sql_rows&) {
       shared_->unread.read(connection_);
+      copy_transaction_states(connection_);
     });
   }
 
@@ -194,7 +204,9 @@ public:
   expected<std::unique_ptr<frozen_store>, explained> freeze() override;
   std::unique_ptr<frozen_store> open_reader() override;
   std::unique_ptr<actor_store> open_writer(std::size_t number) override {
-    return std::make_unique<postgres_store>(connection_.twin(), warn_, shared_, number);
+    auto further = connection_.twin();
+    further.require(nullptr); // It connects often, and only commits while the first writer renews the leases.
+    return std::make_unique<postgres_store>(std::move(further), warn_, shared_, number);
   }
   bool connect() override {
     if (const auto failures = shared_->failures.load(); std::exchange(seen_failures_, failures) != failures)
@@ -472,6 +484,8 @@ view_postgres_store(const std::string& url, std::shared_ptr<const node_clock> cl
   const auto format = require_tables(*connection);
   if (!format)
     return unexpected(unusable(*connection, format.error()));
+  if (const auto whole = require_whole_pg_xact(*connection); !whole)
+    return unexpected(unusable(*connection, whole.error()));
   return std::make_unique<frozen_postgres>(*std::move(connection), *format);
 }
 
@@ -511,6 +525,8 @@ open_postgres_store(const std::string& url, std::shared_ptr<const node_clock> cl
         terms.accepts_loss ? expected<void, sql_error>{} : refuse_unlogged_tables(*connection);
       !logged)
     return unexpected(unusable(*connection, logged.error()));
+  if (const auto whole = require_whole_pg_xact(*connection); !whole)
+    return unexpected(unusable(*connection, whole.error()));
   if (*format == table_format::current)
     postgres_bookmarks::tidy_up(*connection);
   return std::make_shared<postgres_store>(*std::move(connection), std::move(warn),

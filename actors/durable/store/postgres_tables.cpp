@@ -71,8 +71,8 @@ constexpr auto migrate_to_4_sql = R"(
   ALTER TABLE troupe_format REPLICA IDENTITY FULL;
   UPDATE troupe_format SET version = 4)";
 
-constexpr auto has_witnesses_sql =
-  "SELECT FROM pg_tables WHERE schemaname = current_schema() AND tablename = 'troupe_witnesses'";
+constexpr auto has_table_sql =
+  "SELECT FROM pg_tables WHERE schemaname = current_schema() AND tablename = $1::text";
 
 // The restore of an earlier release's dump leaves the table behind. An administrator may run this, too, so
 // the new table is given to the owner of the others.
@@ -84,6 +84,13 @@ constexpr auto make_witnesses_sql = R"(
   TRUNCATE troupe_witnesses;
   INSERT INTO troupe_witnesses (shard, key, checksum) SELECT shard, key, checksum FROM troupe_records)";
 
+// postgres_transactions.cpp explains the columns.
+constexpr auto make_transactions_sql = R"(
+  CREATE TABLE IF NOT EXISTS troupe_transactions (
+    sector bigint PRIMARY KEY, committed int8multirange NOT NULL, noted_by xid NOT NULL, noted_in oid NOT NULL)
+    WITH (fillfactor = 85);
+  ALTER TABLE troupe_transactions OWNER TO {})";
+
 // Returns the tables, and the other roles that have rights on them or on their columns. Default privileges
 // give such rights to each new table, also in a restore.
 constexpr auto strangers_sql = R"(
@@ -93,7 +100,7 @@ constexpr auto strangers_sql = R"(
        LATERAL (SELECT relacl UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = pg_class.oid) rights(list),
        aclexplode(list)
   WHERE nspname = current_schema() AND grantee <> relowner
-    AND relname IN ('troupe_format', 'troupe_leases', 'troupe_records', 'troupe_witnesses')
+    AND relname IN ('troupe_format', 'troupe_leases', 'troupe_records', 'troupe_transactions', 'troupe_witnesses')
   HAVING count(*) > 0)";
 
 struct found_tables {
@@ -161,6 +168,10 @@ sql_step make_witnesses(postgres_connection& connection, const found_tables& tab
   return connection.run_script(fmt::format(make_witnesses_sql, tables.owner).c_str());
 }
 
+sql_step make_transactions(postgres_connection& connection, const found_tables& tables) {
+  return connection.run_script(fmt::format(make_transactions_sql, tables.owner).c_str());
+}
+
 sql_step revoke_rights(postgres_connection& connection, const line_logger& say) {
   return connection.run(strangers_sql).and_then([&](const sql_rows& rows) {
     if (rows.empty())
@@ -174,7 +185,8 @@ sql_step revoke_rights(postgres_connection& connection, const line_logger& say) 
 
 sql_step migrate_to_4(postgres_connection& connection, const found_tables& tables) {
   return connection.run_script(fmt::format(migrate_to_4_sql, postgres_statements::checksum_term).c_str())
-    .and_then([&] { return make_witnesses(connection, tables); });
+    .and_then([&] { return make_witnesses(connection, tables); })
+    .and_then([&] { return make_transactions(connection, tables); });
 }
 
 sql_step create_tables(postgres_connection& connection) {
@@ -185,20 +197,27 @@ sql_step create_tables(postgres_connection& connection) {
     });
 }
 
+expected<bool, sql_error> lacks_table(postgres_connection& connection, std::string name) {
+  return connection.run(has_table_sql, std::array{std::move(name)}).map(&sql_rows::empty);
+}
+
 /// Whether the tables need a change that locks no process out.
 expected<bool, sql_error> needs_mending(postgres_connection& connection, const found_tables& tables) {
   if (tables.format != postgres_format)
     return tables.format < 2;
-  return connection.run(has_witnesses_sql).map(&sql_rows::empty);
+  return lacks_table(connection, "troupe_witnesses").and_then([&](bool is_lacking) {
+    return is_lacking ? true : lacks_table(connection, "troupe_transactions");
+  });
 }
 
 sql_step mend(postgres_connection& connection, const found_tables& tables) {
-  return needs_mending(connection, tables).and_then([&](bool is_needed) {
-    return !is_needed           ? sql_step{}
-           : tables.format == 0 ? create_tables(connection)
+  if (tables.format != postgres_format)
+    return tables.format == 0   ? create_tables(connection)
            : tables.format == 1 ? connection.run_script(migrate_to_2_sql)
-                                : make_witnesses(connection, tables);
-  });
+                                : sql_step{};
+  return lacks_table(connection, "troupe_witnesses")
+    .and_then([&](bool is_lacking) { return is_lacking ? make_witnesses(connection, tables) : sql_step{}; })
+    .and_then([&] { return make_transactions(connection, tables); });
 }
 
 } // namespace
