@@ -178,6 +178,13 @@ class ForgottenTransactions(DatabaseCase):
         loop = f"FOR i IN 1..{count} LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP"
         self.server.sql(f"SET synchronous_commit = off; DO $$ BEGIN {loop}; END $$")
 
+    def next_id(self):
+        return int(self.server.sql("SELECT pg_current_xact_id()"))
+
+    def wait_for_copy(self, committed):
+        is_copied = f"SELECT bool_or(committed @> {committed}::bigint) FROM troupe_transactions"
+        eventually(lambda: expect(self.server.sql(is_copied), "t"))
+
     def drop_hint_bits(self):
         self.server.kill()
         self.server.start()
@@ -207,17 +214,47 @@ class ForgottenTransactions(DatabaseCase):
         self.server.sql("TRUNCATE troupe_transactions")
         expect(self.worker.start(self.bank).wait_until_ready().call("account/ada/Balance"), {"total": 5})
 
-    def test_an_old_sector_is_checked_too(self):
+    def test_an_old_sector_and_an_old_file_are_checked_too(self):
+        for _ in range(5):  # One copy takes at most 64 sectors.
+            self.skip_ids(52 * 2048)
+            self.wait_for_copy(self.next_id())
         self.worker.stop()
-        self.skip_ids(257 * 2048)
-        self.worker.start(self.bank).wait_until_ready().stop()
         first = self.ids[0] // 2048 * 2048
+        width = f"SELECT upper(committed) - lower(committed) FROM troupe_transactions WHERE sector = {first // 2048}"
+        expect(self.server.sql(width), "1")
+        self.skip_ids(2**19)  # The server itself needs the newest file.
+        self.forget(range(first, first + 2048))
+        self.assertIn("pg_xact is damaged: it has undone", self.refusal_of(self.worker))
+        self.forget(range(first, first + 2048))
+        self.server.kill(signal.SIGINT)
+        os.truncate(self.server.folder / "data/pg_xact/0000", 8192)
+        self.server.start()
+        self.assertRegex(self.refusal_of(self.worker), "pg_xact is damaged: .*could not access.*TRUNCATE")
+
+    def test_a_sector_is_checked_although_the_worker_dies_just_behind_it(self):
+        self.skip_ids(2048 - self.next_id() % 2048)
+        self.worker.call("account/bob/Deposit", {"amount": 1})
+        first = self.next_id() // 2048 * 2048
+        self.skip_ids(2040 - self.next_id() % 2048)
+        for _ in range(20):
+            self.worker.call("account/bob/Deposit", {"amount": 1})
+        self.worker.kill()
+        self.drop_hint_bits()
         self.forget(range(first, first + 2048))
         self.assertIn("pg_xact is damaged", self.refusal_of(self.worker))
 
+    def test_a_slow_transaction_is_copied_when_it_ends(self):
+        command = ["psql", "-XqAt", self.server.url]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as slow:
+            print("BEGIN; SELECT pg_current_xact_id();", file=slow.stdin, flush=True)
+            slow_id = int(slow.stdout.readline())
+            self.skip_ids(4096)
+            self.wait_for_copy(self.next_id())
+            print("COMMIT;", file=slow.stdin)
+        self.wait_for_copy(slow_id)
+
     def test_a_running_worker_waits_until_the_damage_is_mended(self):
-        is_copied = f"SELECT bool_or(committed @> {self.ids[1]}::bigint) FROM troupe_transactions"
-        eventually(lambda: expect(self.server.sql(is_copied), "t"))
+        self.wait_for_copy(self.ids[1])
         self.forget(self.ids)
         self.worker.wait_for_line("(pg_xact is damaged)")
         self.forget(self.ids)
@@ -236,9 +273,9 @@ class ForgottenTransactions(DatabaseCase):
 
     def test_a_witness_that_was_read_reveals_the_loss_of_both_ids(self):
         self.worker.call("account/bob/Deposit", {"amount": 1})
-        first = int(self.server.sql("SELECT pg_current_xact_id()"))
+        first = self.next_id()
         self.worker.call("account/ada/Deposit", {"amount": 1})
-        end = int(self.server.sql("SELECT pg_current_xact_id()"))
+        end = self.next_id()
         self.worker.call("account/bob/Deposit", {"amount": 1})
         self.worker.stop()
         self.forget(range(first + 1, end))

@@ -38,7 +38,7 @@ constexpr auto marking_sql = R"(
                THEN EXISTS (SELECT FROM owned) END
     ON CONFLICT (name) DO UPDATE SET epoch = greatest(mark.epoch, excluded.epoch), expires = excluded.expires),
   moved_on AS (DELETE FROM troupe_leases WHERE name = ${2}::text AND EXISTS (SELECT FROM owned))
-  SELECT * FROM owned)";
+  SELECT *, (SELECT pg_current_xact_id()::text::bigint) FROM owned)";
 
 // Returns the time of the last write that the store has of the writers whose bookmarks it lacks. For a writer
 // without any row, it takes the last write of any process before this one began, which was $1 seconds ago.

@@ -25,6 +25,7 @@ public:
   static std::string lacking(int parameters);
   /// Returns a statement that runs `steps`, returns the rows of the step `owned`, and fails if the store
   /// lacks a required bookmark. If there are such rows, the statement also leaves a new bookmark. See mark().
+  /// Each row ends with the id of the transaction.
   static std::string marking(const char* steps, int parameters);
   static bool means_loss(const sql_error& error);
   static bool means_no_fsync(const sql_error& error);

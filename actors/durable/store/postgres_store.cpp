@@ -73,6 +73,7 @@ struct shared_by_writers {
   bookmarks history{random_stream{seed_from_system()}};
   std::optional<bookmark_file> last_write; ///< It only changes before there is a further writer.
   unread_witnesses unread;
+  std::atomic<std::int64_t> last_sector = -1; ///< The sector of pg_xact that has this process's last write.
   /// Only the first writer begins a generation, and never during the commit of another writer. That commit
   /// could otherwise have the epochs of the old generation, without the bookmarks that reveal their loss.
   std::shared_mutex generation_guard;
@@ -128,7 +129,7 @@ public:
     return owned.map([&](const sql_rows& rows) {
       shared_->unread.read(connection_);
       if (term != while_member)
-        copy_transaction_states(connection_);
+        note_copy(copy_transaction_states(connection_));
       std::vector<bool> renewed(leases.size());
       for (const auto& row : rows)
         renewed.at(index_in(row)) = true;
@@ -141,7 +142,7 @@ public:
       return {};
     return run(release_sql, std::array{sql_names(names), owner}).map([this](const sql_rows&) {
       shared_->unread.read(connection_);
-      copy_transaction_states(connection_);
+      note_copy(copy_transaction_states(connection_));
     });
   }
 
@@ -286,6 +287,9 @@ private:
       marks_.confirm(sent);
       if (shared_->last_write)
         shared_->last_write->set(sent.written);
+      if (const auto sector = sql_number(rows->front().back()) / ids_per_sector;
+          shared_->last_sector.exchange(sector) != sector)
+        note_copy(copy_up_to_sector(connection_, sector));
     }
     if (rows || !postgres_bookmarks::means_loss(rows.error()))
       return judge(std::move(rows));
@@ -301,6 +305,12 @@ private:
                       "{} may be lost, and this process loads its actors again",
                       connection_.name(), time.empty() ? "since an unknown time" : "after " + time + " UTC"));
     return unexpected(store::store_errc::io_failed);
+  }
+
+  /// A failure of the copy fails no call, as the writes before it are safe.
+  void note_copy(const expected<void, sql_error>& copied) {
+    if (!copied)
+      complain("copy", "the table troupe_transactions cannot be written: " + copied.error().text);
   }
 
   /// If the store lacks a bookmark, no epoch counts as current. The claim that follows then reports the loss.

@@ -87,8 +87,8 @@ constexpr auto make_witnesses_sql = R"(
 // postgres_transactions.cpp explains the columns.
 constexpr auto make_transactions_sql = R"(
   CREATE TABLE IF NOT EXISTS troupe_transactions (
-    sector bigint PRIMARY KEY, committed int8multirange NOT NULL, noted_by xid NOT NULL, noted_in oid NOT NULL)
-    WITH (fillfactor = 85);
+    sector bigint PRIMARY KEY, committed int8multirange NOT NULL, in_progress xid8[] NOT NULL,
+    noted_by xid NOT NULL, noted_in oid NOT NULL) WITH (fillfactor = 85);
   ALTER TABLE troupe_transactions OWNER TO {})";
 
 // Returns the tables, and the other roles that have rights on them or on their columns. Default privileges

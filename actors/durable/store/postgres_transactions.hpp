@@ -12,8 +12,14 @@
 
 namespace troupe::durable {
 
-/// Adds the latest transactions to the copy. A failure is ignored, as the next call covers them, too.
-void copy_transaction_states(postgres_connection& connection);
+/// A sector of 512 bytes in pg_xact has the states of so many transactions.
+constexpr std::int64_t ids_per_sector = 2'048;
+
+/// Adds the latest transactions to the copy. After a failure, the next call covers them, too.
+expected<void, sql_error> copy_transaction_states(postgres_connection& connection);
+/// Does the same unless the copy has reached this sector. Until then, the copy of the sector before it was
+/// written by a transaction of that very sector, and would be lost with it.
+expected<void, sql_error> copy_up_to_sector(postgres_connection& connection, std::int64_t sector);
 /// Fails if the server has forgotten a commit. Tables without a copy pass.
 expected<void, sql_error> check_transaction_states(postgres_connection& connection);
 
