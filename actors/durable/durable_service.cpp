@@ -87,7 +87,7 @@ expected<void, catalog_error> check_open_flows(const std::vector<kind>& kinds, a
   if (breaks_flows) {
     context.line(log_level::warn,
                  "durable.break_flows is set, so open flows are not checked. Those that this program breaks "
-                 "become stuck when they wake, and `durable check` finds them now");
+                 "may become stuck when they wake, and `durable check` finds them now");
     return {};
   }
   if (!is_new)
@@ -355,7 +355,7 @@ service clustered_service(std::vector<kind> kinds, cluster_options cluster,
        .range(0, shared_routes::routers_max),
      setting{"accept_loss", "use a database that can lose answered calls, such as one without fsync", false},
      setting{"break_flows",
-             "start even if this program cannot replay some open flows, which then become stuck", false}},
+             "start even if this program cannot replay some open flows, which may then become stuck", false}},
     [kinds, cluster, simulated](const service_links& links, const section_values& with,
                                 const stored_state& state) {
       return make_parts(kinds, cluster, simulated, links, with, state);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // One program that stands for several later releases of examples/shop. The variable RELEASE chooses one:
-// `guarded` and `unguarded` have a new step, `patient` also sleeps longer, and `throwing` and `crashing` fail
-// after an approval.
+// `guarded` and `unguarded` have a new step, `patient` also sleeps longer, `greedy` holds more goods, and
+// `throwing` and `crashing` fail after an approval.
 #include "shop_generated.h"
 
 #include <troupe/actor.hpp>
@@ -42,7 +42,7 @@ struct order {
   static troupe::waits<shop::ReceiptT> on(shop::BuyT buy, troupe::flow<order>& flow) {
     if (flow.version() >= 3 || is_release("unguarded"))
       flow.send<stock>("audit", shop::RestockT{.count = 1});
-    auto held = flow.ask<stock>(buy.item, shop::HoldT{.count = buy.count});
+    auto held = flow.ask<stock>(buy.item, shop::HoldT{.count = buy.count + (is_release("greedy") ? 1 : 0)});
     co_await held;
     auto approval = flow.until("approval", [](const order& self) { return self.state.approved; });
     auto limit =

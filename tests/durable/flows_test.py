@@ -291,6 +291,7 @@ class Changes(Shop):
         flow = words_for(begin(self.node, "ada"))[2]
         self.assertRegex(self.check("guarded"), "order: .*, flows 1\n")
         self.assertRegex(self.check("unguarded", code=1), f"would break: 1 .*ada {flow}.*Restock")
+        self.assertRegex(self.check("greedy", code=1), rf"ada {flow}.*Hold.*other values.*version\(\) >= 3")
         self.assertRegex(self.check("patient"), f"warning: order: .*{flow}")
         report = json.loads(self.check("patient", "--json"))
         expect(([kind["flows"] for kind in report["kinds"]], len(report["warnings"])), ([1, 0], 1))

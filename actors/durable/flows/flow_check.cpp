@@ -81,7 +81,7 @@ expected<std::size_t, catalog_error> fit_flows(const std::vector<kind>& kinds, a
     return read;
   return unexpected(
     catalog_error{{fmt::format("this program would break {}{}. With the setting durable.break_flows, it "
-                               "starts all the same, and such flows become stuck",
+                               "starts all the same, and such flows may become stuck",
                                broken == 1 ? "" : fmt::format("{} open flows, such as ", broken), first)}});
 }
 
@@ -112,6 +112,8 @@ void flow_checker::finish() {
     for (const auto& due : std::span{flow->journal}.subspan(flow->record.next_turn - flow->record.first_turn))
       if (due.woken_by != 0)
         require_whole_result(*of, due.table, due.body);
+    if (!frame.objection().empty())
+      return report_(flow->record, verdict::differs, frame.objection());
     report_(flow->record, frame.warning().empty() ? verdict::fits : verdict::has_other_values,
             frame.warning());
   } catch (...) {

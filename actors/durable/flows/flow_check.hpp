@@ -31,8 +31,8 @@ private:
   std::optional<stored_flow> flow_;
 };
 
-/// Fails if this build would make an open flow stuck. Otherwise returns the number of shards in which damage
-/// has ended the scan early.
+/// Fails if this build would make an open flow stuck, or could give it the result of another step. Otherwise
+/// returns the number of shards in which damage has ended the scan early.
 expected<std::size_t, catalog_error> fit_flows(const std::vector<kind>& kinds, actor_store& store);
 
 } // namespace troupe::durable

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/flows/flow_frame.hpp"
 #include "actors/durable/flows/flow_ownership.hpp"
+#include "actors/durable/http/json/table_schema.hpp"
 #include "actors/durable/shard/turn_draft.hpp"
 #include "messages/coding/crc32c.hpp"
 #include "messages/crypto/sha256.hpp"
@@ -229,17 +230,18 @@ void flow_frame::fail(std::string why) {
     trouble_ = std::move(why);
 }
 
-void flow_frame::differ(std::uint64_t step, const std::string& stored, const std::string& now) {
+std::string flow_frame::difference(std::uint64_t step, const std::string& stored,
+                                   const std::string& now) const {
   const auto guard = std::max(program_version_, version + 1);
   const auto raise =
     guard == program_version_
       ? ""
       : fmt::format("write `static constexpr unsigned version = {};` in the kind, and ", guard);
-  fail(fmt::format("at step {}, the journal has {}, but the code has {} ({})", step, stored, now,
-                   is_strict_
-                     ? "a flow must not depend on anything but its message and its steps: use "
-                       "flow.now(), flow.random() and flow.with()"
-                     : fmt::format("{}make the change only `if (flow.version() >= {})`", raise, guard)));
+  return fmt::format("at step {}, the journal has {}, but the code has {} ({})", step, stored, now,
+                     is_strict_
+                       ? "a flow must not depend on anything but its message and its steps: use "
+                         "flow.now(), flow.random() and flow.with()"
+                       : fmt::format("{}make the change only `if (flow.version() >= {})`", raise, guard));
 }
 
 // ---- steps
@@ -268,8 +270,8 @@ journal_step* flow_frame::note(journal_step step) {
   return trouble_ ? nullptr : stored;
 }
 
-/// Other values alone are allowed, as they follow from most changes of a schema. But if the values of one
-/// step turn up in another, the steps have changed places, and each would get the result of the other.
+/// Other values alone only stop a new build, and no flow. But if the values of one step turn up in another,
+/// the steps have changed places, and each would get the result of the other.
 void flow_frame::compare_content(std::uint64_t number, const journal_step* stored, const journal_step& now) {
   const bool differs = stored != nullptr && stored->content != now.content;
   if (!differs && (stored != nullptr || only_stored_.empty() || now.sort == step_sort::sleep))
@@ -287,6 +289,9 @@ void flow_frame::compare_content(std::uint64_t number, const journal_step* store
     return;
   only_stored_.emplace(name, stored->content);
   only_in_code_.emplace(name, now.content);
+  // A sleep has no result. After a change of the encoding, no code could give a message its former bytes.
+  if (objection_.empty() && now.sort != step_sort::sleep && stored->encoding == now.encoding)
+    objection_ = difference(number, '`' + text + '`', "other values in it");
   if (warning_.empty())
     warning_ =
       fmt::format("step {}, `{}`, has begun with other values than this code would give it", number, text);
@@ -313,6 +318,7 @@ flow_slot* flow_frame::order(journal_step step, letter sent, std::string_view an
                              bool may_cancel) {
   const bool has_result = step.sort != step_sort::send;
   step.content = crc32c(as_bytes(sent.body));
+  step.encoding = encoding_of(sent.table);
   const auto* const noted = note(std::move(step));
   if (noted != nullptr && draft_ != nullptr) {
     sent.waiter = has_result ? flow_step{id, next_step_ - 1} : flow_step{};

@@ -120,6 +120,9 @@ public:
   std::uint64_t next_step() const { return next_step_; }
   /// Names a step whose values differed in the replay.
   const std::string& warning() const { return warning_; }
+  /// Says why a new build must not start, or is empty. A step whose message has other values may be another
+  /// step than the one that has begun, and would get that one's result.
+  const std::string& objection() const { return objection_; }
 
   // ---- for api/flow.hpp. After a failure, and while the frame is destroyed, no step begins or ends.
 
@@ -176,7 +179,10 @@ private:
   flow_slot* add_slot();
   flow_slot* open(const journal_step* noted, std::string_view answer = {}, decoder decode = nullptr);
   void compare_end(bool returns);
-  void differ(std::uint64_t step, const std::string& stored, const std::string& now);
+  std::string difference(std::uint64_t step, const std::string& stored, const std::string& now) const;
+  void differ(std::uint64_t step, const std::string& stored, const std::string& now) {
+    fail(difference(step, stored, now));
+  }
 
   bool is_running() const { return turn_ != nullptr && !trouble_; }
 
@@ -210,6 +216,7 @@ private:
 
   std::optional<std::string> trouble_; // No catch block of the user can clear this.
   std::string warning_;
+  std::string objection_;
   call_outcome outcome_;
   std::optional<std::string> next_message_;
 };

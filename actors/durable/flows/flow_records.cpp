@@ -38,7 +38,7 @@ flatbuffers::Offset<wire::DurableFlowTurn> add_journal_turn(record_builder& out,
     const std::array parts{out.add(each.name), out.add(each.subject)};
     steps.push_back(wire::CreateDurableFlowStep(out, static_cast<std::uint8_t>(each.sort), parts[0], parts[1],
                                                 each.content, each.due_ms, add_outcome(out, each.result),
-                                                each.asks_flow));
+                                                each.asks_flow, each.encoding));
   }
   const std::array parts{out.add(turn.table), out.add(turn.body)};
   const auto cancelled = turn.cancelled.empty() ? 0 : out.CreateVector(turn.cancelled);
@@ -53,7 +53,7 @@ std::optional<journal_turn> journal_turn_in(const wire::DurableFlowTurn& stored)
   each_of(stored.steps(), [&](const wire::DurableFlowStep& each) {
     turn.steps.push_back({static_cast<step_sort>(each.sort()), string_of(each.name()),
                           string_of(each.subject()), each.content(), each.due(), outcome_in(each.result()),
-                          each.asks_flow()});
+                          each.asks_flow(), each.encoding()});
   });
   turn.owns_steps = stored.owns_steps();
   if (const auto* const cancelled = stored.cancelled())
@@ -204,6 +204,11 @@ flow_step woken_by(const letter& message) {
 
 // ---- encodings
 
+stored_flow::stored_flow(flow_record stored) : record(std::move(stored)) {
+  for (const auto& value : record.short_journal)
+    add_turn(big_endian(record.first_turn + journal.size()), value);
+}
+
 void stored_flow::add_turn(std::string_view key, const std::string& value) {
   if (auto turn = decode<journal_turn>(value);
       turn && !is_complete() && serial_in(key) == record.first_turn + journal.size())
@@ -228,11 +233,12 @@ std::string encode(const flow_record& record) {
   for (const auto& each : record.loose)
     steps.push_back(wire::CreateDurableLooseStep(out, each.number, each.is_cancelled, out.add(each.text)));
   const auto loose = out.add(steps);
+  const auto short_journal = out.add(record.short_journal);
   return out.finish(wire::CreateDurableFlow(
     out, record.id, start, answer_table, answers_key, fingerprint, meaning, record.first_turn,
     record.next_turn, record.end_turn, record.first_step, record.bytes, record.alarm, record.is_cancelled,
     record.changed_ms, waits_for, trouble, add_outcome(out, record.outcome), record.kept_ms, subject, claims,
-    loose, story));
+    loose, story, short_journal));
 }
 
 template <>
@@ -265,7 +271,8 @@ std::optional<flow_record> decode(const std::string& value) {
                      outcome_in(root->outcome()),
                      root->kept(),
                      std::move(loose),
-                     string_of(root->story())};
+                     string_of(root->story()),
+                     strings_of(root->short_journal())};
 }
 
 std::string encode(const journal_turn& record) {

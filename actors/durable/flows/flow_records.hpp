@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How flows are stored (docs/protocols/durable.md, "Flows"). An open flow has one flow_record, and behind it
-// one record for each turn of its journal, so that one scan reads it all. The functions are pure.
+// How flows are stored (docs/protocols/durable.md, "Flows"). An open flow has one flow_record, which
+// holds a short journal itself. A longer journal has one record for each turn, behind the flow_record, so
+// that one scan reads it all. The functions are pure.
 #pragma once
 
 #include "actors/durable/store/records.hpp"
@@ -88,7 +89,8 @@ struct journal_step {
   std::uint64_t due_ms = 0;  ///< When a sleep ends, by the shard_clock.
   /// What `with` has returned. A condition that held at once has an empty result.
   std::optional<call_outcome> result = std::nullopt;
-  bool asks_flow = false; ///< The receiver's handler is a flow, so the step can be cancelled.
+  bool asks_flow = false;     ///< The receiver's handler is a flow, so the step can be cancelled.
+  std::uint32_t encoding = 0; ///< The encoding_of() the message's table. 0 in the steps of the release 0.4.0.
 
   std::string text() const;
   /// Only for an ask.
@@ -155,6 +157,10 @@ struct flow_record {
 
   std::vector<loose_step> loose = {}; ///< Those that are open, and no longer in the journal.
   std::string story = {};             ///< An encoded flow_story. `start` then has its body again.
+  /// All turns from `first_turn` on, encoded, or none if they have records of their own.
+  std::vector<std::string> short_journal = {};
+
+  bool has_short_journal() const { return first_turn + short_journal.size() == end_turn; }
 
   // A flow that has answered stays open while its sub-flows run, and then until its loose steps have ended.
   bool has_code() const { return !outcome || first_turn < end_turn; }
@@ -169,8 +175,10 @@ struct flow_record {
 flow_record flow_named_by(std::string_view key);
 
 struct stored_flow {
+  explicit stored_flow(flow_record stored);
+
   flow_record record;
-  std::vector<journal_turn> journal = {};
+  std::vector<journal_turn> journal;
 
   /// Takes the next record behind the flow_record. A damaged one leaves the journal incomplete.
   void add_turn(std::string_view key, const std::string& value);

@@ -17,6 +17,10 @@ constexpr std::size_t cancelled_at_once_max = 16;
 /// A flow that refuses its call at once only keeps a message of this size, or callers could fill the store.
 constexpr std::size_t refused_message_bytes_max = 4'096;
 
+/// Up to this size, rewriting a journal with its flow costs less than writing and erasing a record for each
+/// turn. The flow's record then still fits into a row of PostgreSQL without compression.
+constexpr std::size_t short_journal_bytes_max = 1'024;
+
 bool is_half_full(std::size_t turns, std::size_t bytes) {
   return turns >= flow_turns_max / 2 || bytes >= journal_bytes_max / 2;
 }
@@ -92,6 +96,8 @@ private:
 
   stored_flow read_journal(const flow_record& record) const {
     stored_flow stored{record};
+    if (record.has_short_journal())
+      return stored;
     for (const auto& each : job_.entries->scan(flow_range(self_, record.id)).entries)
       if (serial_in(each.key) != 0)
         stored.add_turn(each.key, *each.value);
@@ -366,7 +372,7 @@ private:
     run_due_turns(flow);
     // A retry has to check the condition again, as another flow may have taken a lock by then.
     if (flow.record.is_stuck() && flow.record.next_turn == own_turn)
-      records_.erase(flow_key(self_, id, --flow.record.end_turn));
+      drop_last_turn(flow.record);
     cancel_named_flows();
     return true;
   }
@@ -379,8 +385,33 @@ private:
   /// The turn is stored even if it cannot run, so a stuck flow loses no result.
   void add_turn(changed_flow& flow, journal_turn next) {
     next.time_ms = job_.wall_ms;
-    records_[flow_key(self_, flow.record.id, flow.record.end_turn++)] = encode(next);
+    if (flow.record.has_short_journal())
+      flow.record.short_journal.emplace_back();
+    write_turn(flow.record, flow.record.end_turn++, encode(next));
     flow.due.push_back(std::move(next));
+  }
+
+  void write_turn(flow_record& record, std::uint64_t number, std::string value) {
+    if (record.has_short_journal())
+      record.short_journal.at(number - record.first_turn) = std::move(value);
+    else
+      records_[flow_key(self_, record.id, number)] = std::move(value);
+  }
+
+  /// This job must have added the turn.
+  void drop_last_turn(flow_record& record) {
+    if (record.has_short_journal())
+      record.short_journal.pop_back();
+    records_.erase(flow_key(self_, record.id, --record.end_turn));
+  }
+
+  void move_long_journal_out(flow_record& record) {
+    std::size_t size = 0;
+    for (const auto& each : record.short_journal)
+      size += each.size();
+    if (size > short_journal_bytes_max)
+      for (auto number = record.first_turn; auto& each : std::exchange(record.short_journal, {}))
+        write_turn(record, number++, std::move(each));
   }
 
   void run_due_turns(changed_flow& flow) {
@@ -457,7 +488,7 @@ private:
         log_level::warn);
     record.bytes += value.size();
     written_bytes_ += value.size();
-    records_[flow_key(self_, record.id, record.next_turn++)] = std::move(value);
+    write_turn(record, record.next_turn++, std::move(value));
   }
 
   // ---- the end
@@ -478,10 +509,10 @@ private:
       std::ranges::move(flow_ownership{*frame}.loose_steps(), std::back_inserter(record.loose));
       record.first_step = frame->next_step();
     }
-    // A turn that was never written needs no erasing.
-    for (auto turn = record.first_turn; turn < record.end_turn; ++turn)
-      flow.is_new ? void(records_.erase(flow_key(self_, record.id, turn)))
-                  : void(records_[flow_key(self_, record.id, turn)] = std::nullopt);
+    if (!record.has_short_journal())
+      for (auto turn = record.first_turn; turn < record.end_turn; ++turn)
+        records_[flow_key(self_, record.id, turn)] = std::nullopt;
+    record.short_journal.clear();
     record.first_turn = record.next_turn = record.end_turn;
     record.bytes = 0;
     if (record.outcome)
@@ -541,22 +572,26 @@ private:
   void store(changed_flow& flow) {
     auto& record = flow.record;
     set_timer(flow);
+    move_long_journal_out(record);
     record.changed_ms = job_.wall_ms;
     record.waits_for = flow.frame                                  ? flow.frame->waits_for()
                        : record.has_code() || record.loose.empty() ? ""
                                                                    : record.loose.front().text;
     if (flow.is_new)
       work_.outcome = record.outcome.value_or(still_running(record.id));
-    if (record.id == work_.id && job_.message->table == flow_table)
-      draft_.result.answer = encode(record);
     if (!flow.is_new || !record.has_ended())
       records_[flow_key(self_, record.id)] =
         record.has_ended() ? std::nullopt : std::optional{encode(record)};
     const bool watches = watching_.contains(record.id);
     const auto mode = record.outcome ? (watches ? flow_mode::closing_and_watching : flow_mode::closing)
                                      : (watches ? flow_mode::watching : flow_mode::waiting);
+    // Answers and stories are kept for longer than the flow, so they must not have the results of its steps.
+    auto journal = std::exchange(record.short_journal, {});
+    if (record.id == work_.id && job_.message->table == flow_table)
+      draft_.result.answer = encode(record);
     auto& told = work_.changes.emplace_back(
       flow_change{flow.frame ? record : std::move(record), mode, flow.is_new, flow.was_stuck, flow.answers});
+    flow.record.short_journal = std::move(journal);
     if (flow.answers && told.record.has_code())
       tell_story(flow, told.record);
     if (flow.frame && (watches || work_.frames->memory < actor_frames_bytes_max))

@@ -29,7 +29,7 @@ struct flow_frames {
 };
 
 struct flow_change {
-  flow_record record; ///< If the flow answers or ends, this has its story.
+  flow_record record; ///< It has no journal. If the flow answers or ends, it has its story.
   flow_mode mode;
   bool is_new;
   bool was_stuck;

@@ -162,9 +162,9 @@ void serve_steps(const worker_pointer& service, const http_request& request, con
       return reply(failed_read({call_errc::unavailable, describe(found.error())}));
     if (found->records.empty() || serial_in(found->records.front().key) != 0)
       return service->client->call(flow->read(), http_call_timeout, [=](const call_outcome& ended) {
-        reply(ended ? flow_with_steps({decode<flow_record>(*ended).value()})
+        reply(ended ? flow_with_steps(stored_flow{decode<flow_record>(*ended).value()})
               : ended.error().code == call_errc::running
-                ? flow_with_steps({flow_named_by(flow_key(flow->actor, flow->id))})
+                ? flow_with_steps(stored_flow{flow_named_by(flow_key(flow->actor, flow->id))})
                 : failed_read(ended.error()));
       });
     stored_flow stored{flow_in(found->records.front())};

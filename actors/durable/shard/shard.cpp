@@ -195,10 +195,10 @@ std::optional<turn_job> shard::handle(turn_wanted, time_point now) {
     tasks_.start_due(moment);
   if (!job && suspects_.waits_for_letter())
     suspects_.return_permit(out_);
-  if (job)
-    flush_if_batch_is_full(now);
-  else
+  if (!job)
     flush(now);
+  else if (batch_turns_ > 0)
+    flush_if_batch_is_full(now);
   if (job && batch_turns_++ == 0)
     batch_begun_ = now;
   return job;
@@ -325,8 +325,11 @@ void shard::handle(const job_ended& ended, time_point now) {
     out_.emit(note{note::level::error, "the head of this shard is damaged: restore a backup"});
   turns_.committed();
   suspects_.committed(out_, ended.number);
-  // If the job has loaded records, their turns come first, so that they share the next job.
-  if (ended.result.loaded.empty() || !has_work())
+  // If the job has loaded records, their turns come first, so that they share the next job. So does the turn
+  // for a message from this shard itself, which then need not be written.
+  const auto& inbound = turns_.messages().queue();
+  const bool has_own_message = !inbound.empty() && inbound.front().id.first == options_.id;
+  if ((ended.result.loaded.empty() && !has_own_message) || !has_work())
     flush(now);
   else
     serve_logs_and_indexes(now);

@@ -194,7 +194,7 @@ std::string contradiction_in_flows(const decltype(durable::record_page::records)
     const auto flow = decode<flow_record>(value).value();
     ++counted.flows;
     counted.stuck_flows += flow.is_stuck() ? 1U : 0U;
-    for (auto turn = flow.first_turn; turn < flow.end_turn; ++turn)
+    for (auto turn = flow.first_turn; turn < flow.end_turn && !flow.has_short_journal(); ++turn)
       wanted.insert(flow_key(flow.start.to, flow.id, turn));
   }
   return stored == wanted && head.flows == counted.flows && head.stuck_flows == counted.stuck_flows

@@ -90,11 +90,11 @@ TEST_CASE_METHOD(flow_shard, "cancelling: the loser in a turn of 0.4.0 goes on u
                  "[unit][durable]") {
   signal();
   begin(outlasting);
-  auto first = decode<journal_turn>(disk.records.at(flow_key(self, id, 1))).value();
+  auto record = decode<flow_record>(disk.records.at(flow_key(self, id))).value();
+  auto first = decode<journal_turn>(std::exchange(record.short_journal, {}).at(0)).value();
   first.owns_steps = false;
   disk.records[flow_key(self, id, 1)] = encode(first);
   disk.records[flow_key(self, id, 2)] = encode(journal_turn{.woken_by = 2, .version = 1});
-  auto record = decode<flow_record>(disk.records.at(flow_key(self, id))).value();
   record.next_turn = record.end_turn = 3;
   disk.records[flow_key(self, id)] = encode(record);
   start(2);
@@ -123,7 +123,8 @@ TEST_CASE_METHOD(flow_shard, "cancelling: a cancelled pause costs no later turn"
   begin(racing);
   pass(2s);
   call({letter_with(NoteT{"", 100})});
-  CHECK((trouble().empty() && !disk.records.contains(flow_key(self, id, 2))));
+  CHECK(
+    (trouble().empty() && decode<flow_record>(disk.records.at(flow_key(self, id))).value().end_turn == 2));
 }
 
 // ---- whole flows

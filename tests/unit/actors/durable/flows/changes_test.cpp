@@ -2,6 +2,7 @@
 // Changes flows and their schemas at random, while a flow is open. The flow interprets a list of operations.
 #include "actors/durable/api/test_bed.hpp"
 #include "actors/durable/flows/flow_check.hpp"
+#include "actors/durable/http/json/table_schema.hpp"
 #include "actors/durable/layout.hpp"
 #include "actors/durable/store/memory_store.hpp"
 #include "changes_generated.h"
@@ -65,6 +66,22 @@ struct with_migration {
   static void migrate(ItemT& item, const OldItemT& old) { item.cents = old.price; }
 };
 
+void change_journals(stored_shard& disk, const auto& change) {
+  const auto change_turn = [&](std::string& value) {
+    auto turn = decode<journal_turn>(value).value();
+    change(turn);
+    value = encode(turn);
+  };
+  for (auto& [key, value] : disk.records)
+    if (key.front() == flow_prefix && serial_in(key) != 0) {
+      change_turn(value);
+    } else if (key.front() == flow_prefix) {
+      auto record = decode<flow_record>(value).value();
+      std::ranges::for_each(record.short_journal, change_turn);
+      value = encode(record);
+    }
+}
+
 struct open_flow {
   explicit open_flow(std::uint64_t seed) : rng{seed} {
     program.clear();
@@ -99,11 +116,10 @@ struct open_flow {
     }
   }
   /// The results of the operations that have begun.
-  std::map<int, std::int64_t> promised() const {
+  std::map<int, std::int64_t> promised() {
     std::map<int, std::int64_t> results;
     std::size_t begun = 0;
-    for (const auto& [key, value] : disk.scan(range_of({flow_prefix}, SIZE_MAX)).records)
-      begun += serial_in(key) == 0 ? 0 : decode<journal_turn>(value).value().steps.size();
+    change_journals(disk, [&](const journal_turn& turn) { begun += turn.steps.size(); });
     for (const auto& each : std::span{program}.first(begun))
       if (each.sort != operation::sleep)
         results[each.name] = each.value;
@@ -128,14 +144,11 @@ struct open_flow {
       if (const auto at = text.find("OldItem"); at != std::string::npos)
         text.erase(at, 3);
     };
-    for (auto& [key, value] : disk.records)
-      if (key.front() == flow_prefix && serial_in(key) != 0) {
-        auto turn = decode<journal_turn>(value).value();
-        rename(turn.table);
-        for (auto& step : turn.steps)
-          rename(step.subject);
-        value = encode(turn);
-      }
+    change_journals(disk, [&](journal_turn& turn) {
+      rename(turn.table);
+      for (auto& step : turn.steps)
+        rename(step.subject);
+    });
   }
   bool fits(const std::vector<kind>& later) const {
     bool has_failed = false;
@@ -155,7 +168,7 @@ struct open_flow {
   std::vector<task_due> tasks;
 };
 
-TEST_CASE("flows: a change is refused, or each step that has begun keeps its result", "[unit][durable]") {
+TEST_CASE("flows: a change is refused, or each step gets its own result", "[unit][durable]") {
   const std::array<std::vector<kind>, 3> schemas{kinds<shopper<OldItemT, without_migration>>,
                                                  kinds<shopper<ItemT, with_migration>>,
                                                  kinds<shopper<ItemT, without_migration>>};
@@ -176,14 +189,11 @@ TEST_CASE("flows: a change is refused, or each step that has begun keeps its res
     open.tasks.clear();
     open.one.emplace(open.disk, 2, 0s, schemas[schema], open.one->wall_ms);
     open.advance(2 * program.size());
-    const auto left = open.disk.scan(range_of({flow_prefix}, 1)).records;
-    ++ends[left.empty() ? "done" : "stuck"];
-    // If a step has changed places with one that had not begun, that only shows when the flow gets there.
-    if (!left.empty())
-      REQUIRE_THAT(decode<flow_record>(left[0].second).value().trouble, Catch::Contains("swapped them"));
-    for (const auto& [name, price] : promised)
-      if (prices.contains(name))
-        REQUIRE(prices.at(name) == price);
+    REQUIRE(open.disk.scan(range_of({flow_prefix}, 1)).records.empty());
+    ++ends["done"];
+    for (const auto& each : program)
+      if (each.sort != operation::sleep)
+        REQUIRE(prices.at(each.name) == (promised.contains(each.name) ? promised.at(each.name) : each.value));
   }
   CHECK((ends["refused"] > 200 && ends["done"] > 200));
 }
@@ -200,6 +210,54 @@ TEST_CASE("flows: a result that is still on its way needs its migration, too", "
   CHECK(fit_flows(kinds<shopper<ItemT, with_migration>>, store));
   CHECK_THAT(fit_flows(kinds<shopper<ItemT, without_migration>>, store).error().text,
              Catch::Contains("would be lost"));
+}
+
+std::vector<int> charges;
+
+template <class Wallet>
+struct payer {
+  static constexpr auto kind = "adder";
+  using takes = messages<PeekT>;
+  using tasks = messages<Wallet>;
+  NoteT state;
+
+  static void run(const Wallet&, task&) {}
+  static waits<> on(PeekT, flow<payer>& flow) {
+    for (const int sum : charges)
+      co_await flow.start(Wallet{sum});
+  }
+};
+
+struct open_payment : open_flow {
+  explicit open_payment(const std::vector<kind>& first) : open_flow{1} {
+    charges = {100, 5'000};
+    one.reset();
+    disk.records.clear();
+    one.emplace(disk, 1, 0s, first);
+    one->call(attempt_of(1, letter_with(PeekT{}, {"adder", key_in(0)})));
+    one->settle();
+  }
+};
+
+TEST_CASE("flows: a removed step is refused, also if its table has a deprecated field", "[unit][durable]") {
+  auto later = kinds<payer<changes::Wallet2T>>;
+  open_payment open{later};
+  later[0].version = GENERATE(1U, 2U);
+  CHECK(open.fits(later));
+  charges = {5'000};
+  CHECK_FALSE(open.fits(later));
+  change_journals(open.disk, [](journal_turn& of_0_4_0) { of_0_4_0.steps.at(0).encoding = 0; });
+  CHECK(open.fits(later));
+}
+
+TEST_CASE("flows: a begun message may have other bytes once its encoding has changed", "[unit][durable]") {
+  const auto later =
+    GENERATE(as<kind>{}, kind_of<payer<changes::Wallet2T>>(), kind_of<payer<changes::WalletWithoutT>>());
+  open_payment open{kinds<payer<changes::Wallet1T>>};
+  change_journals(open.disk, [&](journal_turn& turn) { turn.steps.at(0).name = later.tasks.at(0).table; });
+  CHECK(open.fits({later}));
+  CHECK(encoding_of("changes.WalletRequired") != encoding_of("changes.Wallet1"));
+  CHECK(encoding_of("changes.Shelf") != encoding_of("changes.Get")); // through a union and two tables
 }
 
 struct with_wrong_migration {

@@ -250,7 +250,7 @@ TEST_CASE_METHOD(flow_shard, "flows: deleting an actor ends its flows, and tells
 
 TEST_CASE_METHOD(flow_shard, "flows: damage is reported, and an operator can end such a flow",
                  "[unit][durable]") {
-  begin(signalled);
+  begin(signalled, std::string(2'000, 'x')); // The turns of a long journal have records of their own.
   const auto turn = GENERATE(0U, 1U);
   disk.records.at(flow_key(self, id, turn)).clear();
   start(1);
@@ -258,6 +258,13 @@ TEST_CASE_METHOD(flow_shard, "flows: damage is reported, and an operator can end
   CHECK_THAT(turn == 0 ? command(retry_flow).error().text : trouble(), Contains("damaged"));
   REQUIRE(command(abort_flow));
   CHECK((signal() && error_of(result()) == call_errc::refused && is_clean()));
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: the kept answer of a command has no journal", "[unit][durable]") {
+  begin(signalled, "personal");
+  REQUIRE(command(retry_flow));
+  for (const auto& [key, value] : disk.records)
+    CHECK(value.contains("personal") == (key.front() == flow_prefix));
 }
 
 TEST_CASE_METHOD(flow_shard, "flows: a receipt costs no commit of its own", "[unit][durable]") {
@@ -452,9 +459,39 @@ TEST_CASE_METHOD(flow_shard, "flows: the result of a task shares a commit with t
                  "[unit][durable]") {
   script = working;
   call({letter_with(JobT{}, {"adder", key_in(0)})});
-  one->feed(task_ran{one->only<task_due>().key, codec<NoteT>::pack({})});
+  const auto key = one->only<task_due>().key;
+  one->now += GENERATE(0ms, 50ms);
+  if (GENERATE(false, true)) { // The result comes just before the end of another job.
+    send({letter_with(PeekT{}, {"adder", key_in(0)})});
+    one->machine.handle(task_ran{key, codec<NoteT>::pack({})}, one->now);
+    one->end_job();
+    CHECK(one->answer());
+  } else {
+    one->feed(task_ran{key, codec<NoteT>::pack({})});
+  }
   one->end_job();
   CHECK((!one->job && one->out.empty() && is_clean() && disk.letters(outbox_prefix).empty()));
+}
+
+waits<NoteT> counting(JobT, own_flow& flow) {
+  std::int64_t sum = 0;
+  for (int round = 0; round < 20; ++round) {
+    sum += add_to_state(flow, 1).number;
+    co_await flow.sleep(1s);
+  }
+  co_return {"", sum};
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a journal leaves the flow's record as it grows", "[unit][durable]") {
+  begin(counting);
+  std::vector<std::size_t> records;
+  for (int round = 0; round < 20; ++round) {
+    records.push_back(disk.scan(range_of({flow_prefix}, SIZE_MAX)).records.size());
+    start(1);
+    pass(1s);
+  }
+  CHECK((records.at(1) == 1 && records.back() == 21));
+  CHECK((codec<NoteT>::unpack(result().value()).number == 210 && is_clean()));
 }
 
 TEST_CASE_METHOD(flow_shard, "flows: a crash or a hang is blamed on the flow, and not on its signal",
