@@ -240,7 +240,7 @@ struct open_payment : open_flow {
 };
 
 TEST_CASE("flows: a removed step is refused, also if its table has a deprecated field", "[unit][durable]") {
-  auto later = kinds<payer<changes::Wallet2T>>;
+  std::vector later{kind_of<payer<changes::Wallet2T>>()};
   open_payment open{later};
   later[0].version = GENERATE(1U, 2U);
   CHECK(open.fits(later));
