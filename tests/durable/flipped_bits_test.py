@@ -30,6 +30,10 @@ ZEROED = "a zeroed byte of pg_xact after a crash"
 FILES = "SELECT pg_relation_filepath(oid) FROM pg_class WHERE relname LIKE '{}' ORDER BY relname"
 
 
+class WrongAnswer(AssertionError):
+    pass
+
+
 def fill(node):
     """Leaves older versions of rows behind, and deleted ones, which a flip could bring back."""
     for key in KEPT + DELETED:
@@ -72,7 +76,8 @@ def outcomes_of(bank, folder, url):
         answers = answers_of(node)
         assert (node.process.poll() or 0) >= 0, f"the node has crashed: {node.log.read_text()[-2000:]}"
     wrong = [each for each in answers if each[1] not in (None, each[2])]
-    assert not wrong, f"wrong answers: {wrong}"
+    if wrong:
+        raise WrongAnswer(f"wrong answers: {wrong}")
     return ["failed calls" if answer is None else "right answers" for _, answer, _ in answers]
 
 
@@ -117,6 +122,7 @@ def main(bank, flips, seed):
         data = server.folder / "data"
         # Half of the flips go to the records and their index, as these decide most answers.
         groups = [server.sql(FILES.format(names)).split() for names in ("troupe%", "troupe_records%")]
+        witnesses = [data / name for name in server.sql(FILES.format("troupe_witnesses%")).split()]
         # The files of an idle server are what a crash would leave.
         run("cp", "-a", data, folder / "crashed")
         (folder / "crashed/postmaster.pid").unlink()
@@ -140,21 +146,36 @@ def main(bank, flips, seed):
         ]
         starts = flips // FLIPS_PER_START
         rounds = [("tables", "stopped", lambda: draw.choice(draw.choice(tables)))] * starts
-        for target, image, place in rounds + others * math.ceil(starts / 6):
+
+        def outcomes_after(image, flipped, is_zeroed):
             restore(data, folder / image)
             (folder / "node/store.bookmark").write_bytes(bookmark)
-            count = 1 if image == "recovered" else FLIPS_PER_START
-            flipped = [(*place(), 1 << draw.randrange(8)) for _ in range(count)]
             for file, at, bit in flipped:
                 content = bytearray(file.read_bytes())
-                content[at] = 0 if target == ZEROED else content[at] ^ bit
+                content[at] = 0 if is_zeroed else content[at] ^ bit
                 file.write_bytes(content)
             try:
-                is_up = has_started(server)
-                outcomes[target].update(outcomes_of(bank, folder / "node", server.url) if is_up else ["failed servers"])
+                return outcomes_of(bank, folder / "node", server.url) if has_started(server) else ["failed servers"]
+            finally:
+                server.kill()
+
+        for target, image, place in rounds + others * math.ceil(starts / 6):
+            count = 1 if image == "recovered" else FLIPS_PER_START
+            flipped = [(*place(), 1 << draw.randrange(8)) for _ in range(count)]
+            try:
+                try:
+                    outcomes[target].update(outcomes_after(image, flipped, target == ZEROED))
+                except WrongAnswer:
+                    # In tables this small, two flips of one start can hit a record and its witness alike. No check of
+                    # two copies can notice that, so the flips of each copy get a start of their own.
+                    parts = [[each for each in flipped if (each[0] in witnesses) == side] for side in (False, True)]
+                    if not all(parts):
+                        raise
+                    outcomes[target]["starts that were split"] += 1
+                    for part in parts:
+                        outcomes[target].update(outcomes_after(image, part, is_zeroed=False))
             except AssertionError as failure:
                 sys.exit(f"seed {seed}, after {outcomes}, with {flipped}: {failure}")
-            server.kill()
     for target, counts in outcomes.items():
         print(f"{target}: {dict(counts)}")
     assert outcomes["tables"]["right answers"] > 0, "no call was answered"

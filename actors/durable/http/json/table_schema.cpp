@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 namespace troupe::durable {
 namespace {
@@ -181,32 +180,6 @@ bool is_scalar(reflection::BaseType type) {
 bool is_discarded(const reflection::Field& field) {
   // The field that has the type of a union is made by flatc, and has no value of its own to lose.
   return field.type()->base_type() == reflection::UType || attribute_of(field, "discard") != nullptr;
-}
-
-std::uint32_t encoding_of(std::string_view table) {
-  thread_local std::map<std::string, std::uint32_t, std::less<>> known;
-  if (const auto found = known.find(table); found != known.end())
-    return found->second;
-  constexpr std::uint32_t per_deprecated_field = 1U << 16U;
-  std::uint32_t encoding = 1;
-  std::set<const reflection::Object*> seen;
-  const auto add = [&](this const auto& self, const table_schema& each) -> void {
-    if (!seen.insert(each.object).second)
-      return;
-    for (const auto* field : *each.object->fields()) {
-      const auto& type = *field->type();
-      encoding += field->deprecated() ? per_deprecated_field : field->required() ? 1 : 0;
-      if (item_type(type) == reflection::Obj)
-        self(each.nested(type));
-      else if (type.base_type() == reflection::Union)
-        for (const auto* member : *each.enum_of(type)->values())
-          if (member->union_type()->base_type() == reflection::Obj)
-            self(each.nested(*member->union_type()));
-    }
-  };
-  if (const auto schema = find_table(table))
-    add(*schema);
-  return known[std::string{table}] = encoding;
 }
 
 expected<void, explained> add_layout(const table_schema& table, const std::string& root, kind_record& to) {

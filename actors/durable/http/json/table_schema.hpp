@@ -70,10 +70,6 @@ auto with_scalar(reflection::BaseType type, const Visitor& visit) {
 /// field.
 bool is_discarded(const reflection::Field& field);
 
-/// Returns a number that changes when a field of this table, at any depth, becomes deprecated or is no longer
-/// required. Only such changes give the same values other bytes. The number is never 0.
-std::uint32_t encoding_of(std::string_view table);
-
 /// Each entry of a layout has a note, which is a further entry under this prefix and the same path. The form
 /// of the entries themselves stays as it is, so that stored layouts compare equal, also those that have no
 /// notes. A note's `type` has further facts that decide how bytes are read. Its `name`
