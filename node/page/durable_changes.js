@@ -31,7 +31,9 @@ export async function change(tell, subject, method, path) {
   tell(`${subject}..`);
   try {
     // Anything but `{}` is the 202 of a search that has not found its subject in time.
-    const {count} = await load(path, method);
+    const {count, state} = await load(path, method);
+    if (state === "stuck" && method === "POST")
+      throw new Error("the flow is still stuck");
     tell(count === 0 ? `${subject} has taken too long. Try again.` : `${subject}: done.`, count === 0);
   } catch (error) {
     tell(`${subject} has failed: ${failure_text(error)}`, true);

@@ -93,8 +93,8 @@ function draw_flow({steps = [], ...flow}) {
       make("p", {class: "soft"}, `Begun ${clock_text(begun_ms)}, ${is_open ? "last changed" : "ended"} ${clock_text(changed_ms)}. `,
         trace && make("a", {href: `#/traces/${trace}`}, "Show the trace")),
       !flow.has_all_steps && note(is_open ? "Not all steps could be read." : "Not all steps of this flow were kept.")]]);
-  at("flow-buttons").hidden = !is_open;
-  button_at("flow-cancel").disabled = flow.is_cancelled;
+  at("flow-buttons").hidden = !is_open && !flow.waits_for;
+  button_at("flow-cancel").disabled = flow.is_cancelled || !is_open;
   button_at("flow-retry").disabled = state !== "stuck";
   draw_steps(steps, !is_open && !flow.waits_for);
 }

@@ -86,8 +86,12 @@ class Flows(DurableTest):
         self.press("#durable-flow-cancel", agrees=False)
         self.press("#durable-flow-end", agrees=False)
         self.press("#durable-flow-retry")
-        self.wait_for_text("#durable-flow-told", "done")
+        self.wait_for_text("#durable-flow-told", "still stuck")
         self.assertEqual([f"POST /account/ada/_flows/{id}/retry"], self.durable.changes)
+        self.durable.flows[id] |= {"state": "done", "waits_for": "task shop.Void"}
+        self.wait_for_text(FACTS, "Void")
+        self.assertEqual([self.browser.run(disabled(f"#durable-flow-{each}")) for each in ("cancel", "end")], [True, False])
+        self.assertTrue(self.browser.run(visible("#durable-flow-end")))
         self.durable.flows.clear()
         self.wait_for_text(FACTS, "no such flow")
         self.assertFalse(self.browser.run(visible("#durable-flow-cancel")))

@@ -169,8 +169,8 @@ public:
   // A replay gets the same values from these three, so a flow must use no other clock or generator.
   wall_time now() const { return wall_time{std::chrono::milliseconds{frame_.time_ms}}; }
   std::uint64_t random() { return frame_.rng.next(); }
-  /// Returns the version that the kind had when the code since the last wait first ran.
-  unsigned version() const { return frame_.version; }
+  /// Returns the version that the kind had when the flow first came to such a call. again() begins anew.
+  unsigned version() const { return frame_.guard_version(); }
 
   /// Like turn::log(). A replay logs nothing.
   void log(std::string_view text, log_level level = log_level::info) { frame_.log(text, level); }

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/flows/flow_frame.hpp"
 #include "actors/durable/flows/flow_ownership.hpp"
-#include "actors/durable/http/json/table_schema.hpp"
 #include "actors/durable/shard/turn_draft.hpp"
-#include "messages/coding/crc32c.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "messages/types/branching.hpp"
 
@@ -66,8 +64,8 @@ void flow_frame::wait::await_resume() const {
 flow_slot* flow_frame::begin_coroutine() {
   auto& begun = *coroutines_.emplace_back(add_slot());
   if (!begun.is_cleanup)
-    std::tie(begun.must_cancel, begun.cancels_work, begun.may_not_pause) =
-      std::tie(current_->must_cancel, current_->cancels_work, current_->may_not_pause);
+    std::tie(begun.must_cancel, begun.cancels_asks, begun.may_not_pause) =
+      std::tie(current_->must_cancel, current_->cancels_asks, current_->may_not_pause);
   begun.caller = std::exchange(current_, &begun);
   return &begun;
 }
@@ -91,7 +89,9 @@ void flow_frame::take_exception(flow_slot& own) {
 flow_frame::flow_frame(const kind& of, const flow_record& record, bool is_strict)
   : self(record.start.to), sender(record.start.from), by(record.start.by), id(record.id),
     handler_(of.handler_for(record.start.table)), program_version_(of.version), is_strict_(is_strict),
-    begun_ms_(record.start.time_ms), next_step_(record.first_step) {
+    origin_(record.start.task_id != 0 ? big_endian(record.start.task_id)
+                                      : big_endian(record.id) + big_endian(record.start.time_ms)),
+    next_step_(record.first_step) {
   if (handler_ == nullptr || handler_->begin_flow == nullptr || handler_->answer_table != record.answer_table)
     throw std::runtime_error{fmt::format(
       "this program has no flow for {} that answers with {} (keep that handler until its flows have ended)",
@@ -128,6 +128,10 @@ void flow_frame::play(journal_turn& next, turn_draft* draft) {
   next.owns_steps = next.owns_steps || draft != nullptr;
   time_ms = next.time_ms;
   version = next.version;
+  has_guard_ = has_guard_ && next.woken_by != 0;
+  if (draft != nullptr && has_guard_ && guard_version_ != version)
+    next.guard_version = guard_version_;
+  guard_version_ = next.guard_version != 0 ? next.guard_version : version;
   // A branch of the laboratory draws other seeds for new turns. If it also changed the numbers that a seed
   // gives, the turns from before the branch would fail their replay.
   const same_in_all_branches replayable;
@@ -273,7 +277,7 @@ journal_step* flow_frame::note(journal_step step) {
 /// Other values alone only stop a new build, and no flow. But if the values of one step turn up in another,
 /// the steps have changed places, and each would get the result of the other.
 void flow_frame::compare_content(std::uint64_t number, const journal_step* stored, const journal_step& now) {
-  const bool differs = stored != nullptr && stored->content != now.content;
+  const bool differs = stored != nullptr && !stored->content.matches(now.content);
   if (!differs && (stored != nullptr || only_stored_.empty() || now.sort == step_sort::sleep))
     return;
   const auto text = now.text();
@@ -282,15 +286,14 @@ void flow_frame::compare_content(std::uint64_t number, const journal_step* store
     std::hash<std::string>{}(text) + (now.sort == step_sort::sleep ? number - turn_steps_ : 0);
   if (differs && is_strict_)
     return differ(number, '`' + text + '`', "other values in it");
-  if (only_stored_.contains({name, now.content}) ||
-      (differs && only_in_code_.contains({name, stored->content})))
+  if (only_stored_.contains({name, now.content.bytes}) ||
+      (differs && only_in_code_.contains({name, stored->content.bytes})))
     return differ(number, "another order of the steps `" + text + '`', "swapped them");
   if (!differs)
     return;
-  only_stored_.emplace(name, stored->content);
-  only_in_code_.emplace(name, now.content);
-  // A sleep has no result. After a change of the encoding, no code could give a message its former bytes.
-  if (objection_.empty() && now.sort != step_sort::sleep && stored->encoding == now.encoding)
+  only_stored_.emplace(name, stored->content.bytes);
+  only_in_code_.emplace(name, now.content.bytes);
+  if (objection_.empty() && stored->content.is_comparable_with(now.content))
     objection_ = difference(number, '`' + text + '`', "other values in it");
   if (warning_.empty())
     warning_ =
@@ -317,23 +320,21 @@ flow_slot* flow_frame::open(const journal_step* noted, std::string_view answer, 
 flow_slot* flow_frame::order(journal_step step, letter sent, std::string_view answer, decoder decode,
                              bool may_cancel) {
   const bool has_result = step.sort != step_sort::send;
-  step.content = crc32c(as_bytes(sent.body));
-  step.encoding = encoding_of(sent.table);
+  step.content = message_digest::of(sent.table, sent.body);
   const auto* const noted = note(std::move(step));
   if (noted != nullptr && draft_ != nullptr) {
     sent.waiter = has_result ? flow_step{id, next_step_ - 1} : flow_step{};
-    // After a restore, the step runs again. Its outside service must be able to recognise the repeat.
-    if (sent.role == letter_role::task) {
-      const auto place = big_endian(id) + big_endian(begun_ms_) + big_endian(next_step_);
-      sent.task_id = number_in(as_text(sha256({as_bytes(place), as_bytes(sent.table), as_bytes(sent.body)}))
-                                 .substr(0, sizeof sent.task_id));
-    }
+    // After a restore, the step runs again. Its outside service must be able to recognise the repeat. A
+    // message passes this id on to the tasks of the flow that it begins.
+    const auto place = origin_ + big_endian(next_step_);
+    sent.task_id = number_in(as_text(sha256({as_bytes(place), as_bytes(sent.table), as_bytes(sent.body)})));
     draft_->order(std::move(sent));
   }
   if (!has_result)
     return nullptr;
   auto* const slot = open(noted, answer, decode);
-  slot->may_cancel = may_cancel || (noted != nullptr && noted->asks_flow);
+  slot->asks_flow = noted != nullptr && noted->asks_flow;
+  slot->may_cancel = may_cancel || slot->asks_flow;
   return slot;
 }
 
@@ -345,7 +346,7 @@ flow_slot* flow_frame::begin_sleep(std::chrono::milliseconds length) {
   if (length > delay_max)
     fail("it sleeps for more than 100 years");
   const auto length_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(length.count(), 0));
-  auto* const noted = note({.sort = step_sort::sleep, .content = static_cast<std::uint32_t>(length_ms)});
+  auto* const noted = note({.sort = step_sort::sleep, .content = {static_cast<std::uint32_t>(length_ms)}});
   if (noted != nullptr && draft_ != nullptr)
     noted->due_ms = draft_->shard_time_ms() + length_ms;
   if (noted != nullptr)

@@ -38,6 +38,7 @@ struct flow_slot {
   bool is_pause = false;   ///< The step is a sleep or a condition.
   bool is_cleanup = false; ///< It has begun in a cleanup_scope.
   bool may_cancel = false; ///< A cancellation of the flow reaches this task or ask.
+  bool asks_flow = false;
   bool is_needed =
     false; ///< Code has waited for it, or an exception has unwound it, so it ends with its owner.
   bool is_seen = false; ///< Code has learnt of its end.
@@ -47,9 +48,9 @@ struct flow_slot {
   // The rest is for coroutines. Each has its own flags, or a sub-flow that nobody waits for could use up the
   // cancellation of the whole flow.
   bool must_cancel = false; ///< Its next wait for a pause throws.
-  /// Its waits cancel the steps with `may_cancel`. That ends with the first refusal, as what follows a
-  /// refusal may be a compensation.
-  bool cancels_work = false;
+  /// Its waits cancel the flows that it asks. That ends with the first refusal, as what follows a refusal may
+  /// be a compensation.
+  bool cancels_asks = false;
   bool may_not_pause = false; ///< It has got its cancellation.
   int cleanup_scopes = 0;
   flow_slot* caller = nullptr; ///< The coroutine that goes on when this one first waits.
@@ -57,6 +58,8 @@ struct flow_slot {
 
   /// Whether the step outlasts its owner, like a `send`.
   bool goes_on_alone() const { return !is_needed || is_cleanup; }
+  bool owes_news() const { return news && !is_seen && (is_cancelled || goes_on_alone()); }
+  bool knows_of_cancellation() const { return must_cancel || may_not_pause; }
   bool cleans_up() const { return is_cleanup || cleanup_scopes > 0; }
   bool can_be_cut_short() const { return is_pause && !is_done && !is_cleanup; }
   bool has_ended() { return is_seen = is_done; }
@@ -136,6 +139,12 @@ public:
   std::optional<std::string> with(std::string name, std::string type, const access& use);
   /// Whether the caller is known to be a destructor.
   bool is_unwinding() const { return turn_ == nullptr || std::uncaught_exceptions() > 0; }
+  /// Once a round has asked, its later turns keep the answer. Otherwise a step that has moved between two
+  /// guards could happen at both places, or at neither.
+  std::uint32_t guard_version() {
+    has_guard_ = true;
+    return guard_version_;
+  }
   void again(std::string_view table, std::string body);
   void log(std::string_view text, log_level level) const;
   /// Makes the flow stuck, whatever its code catches.
@@ -189,7 +198,9 @@ private:
   const kind::handler* handler_;
   std::uint32_t program_version_;
   bool is_strict_;
-  std::uint64_t begun_ms_;
+  std::string origin_; // Tells this flow from all others, and is the same after a restore.
+  std::uint32_t guard_version_ = 0;
+  bool has_guard_ = false;
   std::vector<std::shared_ptr<void>> handles_;
   flow_slot* root_ = nullptr;
   /// Owns the root, and the steps that the handler begins if it is no coroutine itself.

@@ -30,7 +30,7 @@ void flow_ownership::leave(const wait& ended) {
   for (auto* const each : ended.slots) {
     if (!each->has_ended())
       continue;
-    own.cancels_work = own.cancels_work && !each->refusal;
+    own.cancels_asks = own.cancels_asks && !each->refusal;
     if (!ended.is_interruptible() || !each->was_cancelled)
       continue;
     is_passed_on = true;
@@ -46,7 +46,7 @@ void flow_ownership::leave(const wait& ended) {
         each->was_cancelled = true;
         cancel(*each);
       }
-    own.must_cancel = own.cancels_work = false;
+    own.must_cancel = own.cancels_asks = false;
     own.was_cancelled = true;
     own.may_not_pause = frame_.turn_->owns_steps;
   }
@@ -72,7 +72,7 @@ void flow_ownership::cancel(flow_slot& step) {
   if (frame_.draft_ != nullptr && !step.is_pause)
     frame_.orders_.push_back(
       begun.asks_flow
-        ? cancellation_of_ask(frame_.self, {frame_.id, step.number}, begun.receiver())
+        ? cancellation_of_ask(frame_.self, {frame_.id, step.number}, receiver_in(begun.subject))
         : letter{.role = letter_role::cancel_task, .to = frame_.self, .waiter = {frame_.id, step.number}});
   if (!step.is_pause) // Its answer says what has become of it.
     return;
@@ -90,7 +90,7 @@ void flow_ownership::cancel_coroutines(const flow_slot* below) {
     while (above != nullptr && above != below && !above->is_cleanup)
       above = above->owner;
     if (above == below && !each->may_not_pause && !std::exchange(each->must_cancel, true))
-      each->cancels_work = true;
+      each->cancels_asks = true;
   }
   for (const auto* const each : frame_.waits_)
     cancel_work_of(*each);
@@ -98,10 +98,13 @@ void flow_ownership::cancel_coroutines(const flow_slot* below) {
 
 /// A step that a cancelled sub-flow has only borrowed stays with its owner.
 void flow_ownership::cancel_work_of(const wait& interrupted) {
-  if (!frame_.turn_->owns_steps || !interrupted.is_interruptible() || !interrupted.own->cancels_work)
+  const auto& own = *interrupted.own;
+  if (!frame_.turn_->owns_steps || !own.knows_of_cancellation() || own.cleans_up())
     return;
   for (auto* const each : interrupted.slots)
-    if (each->may_cancel && !each->is_done && !each->is_cleanup && each->owner->must_cancel) {
+    if (each->may_cancel && !each->is_done && !each->is_cleanup &&
+        (each->asks_flow ? own.cancels_asks && each->owner->must_cancel
+                         : each->owner->knows_of_cancellation())) {
       each->was_cancelled = true;
       cancel(*each);
     }
@@ -126,20 +129,20 @@ void flow_ownership::release(flow_slot& coroutine) {
 /// A sub-flow that ends in a refusal has dealt with its own tasks. One that was cancelled is expected to.
 void flow_ownership::note_refusal(flow_slot& coroutine, const std::string& why) {
   coroutine.news = nullptr;
-  if (!coroutine.is_cancelled && !coroutine.must_cancel && !coroutine.may_not_pause)
+  if (!coroutine.is_cancelled && !coroutine.knows_of_cancellation())
     coroutine.news = std::make_unique<letter>(
       news_of(frame_.self, frame_.id, {0, false, "a sub-flow"}, refusal_table, why).value());
 }
 
 void flow_ownership::note_news(flow_slot& slot, const journal_step& step, const journal_turn& next) {
-  const bool is_task = step.sort == step_sort::task;
+  const bool is_work = step.sort == step_sort::task || step.asks_flow;
   // A cancelled sub-flow may pass the result on, although nobody waits for that sub-flow any more.
-  if (is_task && !slot.refusal && !slot.goes_on_alone() && !slot.owner->is_done)
+  if (is_work && !slot.refusal && !slot.goes_on_alone() && !slot.owner->is_done)
     for (auto* above = slot.owner; above != nullptr; above = above->owner)
       if (above->is_cancelled && !above->is_done)
         above->news = std::make_unique<letter>(
           news_of(frame_.self, frame_.id, {slot.number, true, step.text()}, next.table, next.body).value());
-  if (slot.is_cancelled ? !is_task : !slot.refusal)
+  if (slot.is_cancelled ? !is_work : !slot.refusal)
     return;
   if (auto news =
         news_of(frame_.self, frame_.id, {slot.number, slot.is_cancelled, step.text()}, next.table, next.body))
@@ -149,18 +152,26 @@ void flow_ownership::note_news(flow_slot& slot, const journal_step& step, const 
 }
 
 void flow_ownership::report(flow_slot& step) {
-  if (const auto news = std::move(step.news);
-      news && !step.is_seen && (step.is_cancelled || step.goes_on_alone()) && frame_.draft_ != nullptr)
-    frame_.orders_.push_back(std::move(*news));
+  if (step.owes_news() && frame_.draft_ != nullptr)
+    frame_.orders_.push_back(std::move(*step.news));
+  step.news = nullptr;
+}
+
+std::vector<letter> flow_ownership::owed_news() const {
+  std::vector<letter> owed;
+  for (const auto& each : frame_.slots_)
+    if (each.owes_news())
+      owed.push_back(*each.news);
+  return owed;
 }
 
 std::vector<loose_step> flow_ownership::loose_steps() const {
   std::vector<loose_step> loose;
   for (const auto& [number, each] : frame_.open_)
     if (const auto& slot = *each.slot; slot.is_cancelled
-                                         ? each.step.sort == step_sort::task
+                                         ? each.step.sort == step_sort::task || slot.asks_flow
                                          : each.step.sort <= step_sort::task && slot.goes_on_alone())
-      loose.push_back({number, slot.is_cancelled, each.step.text()});
+      loose.push_back({number, slot.is_cancelled, each.step.text(), slot.asks_flow ? each.step.subject : ""});
   return loose;
 }
 

@@ -32,6 +32,8 @@ public:
   void note_news(flow_slot& slot, const journal_step& step, const journal_turn& next);
   /// Returns the open steps that are still of interest once no coroutine is left.
   std::vector<loose_step> loose_steps() const;
+  /// Returns the dead letters that wait for the end of a coroutine, which an abort never lets come.
+  std::vector<letter> owed_news() const;
 
 private:
   void cancel_work_of(const wait& interrupted);

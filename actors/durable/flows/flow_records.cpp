@@ -36,14 +36,15 @@ flatbuffers::Offset<wire::DurableFlowTurn> add_journal_turn(record_builder& out,
   std::vector<flatbuffers::Offset<wire::DurableFlowStep>> steps;
   for (const auto& each : turn.steps) {
     const std::array parts{out.add(each.name), out.add(each.subject)};
-    steps.push_back(wire::CreateDurableFlowStep(out, static_cast<std::uint8_t>(each.sort), parts[0], parts[1],
-                                                each.content, each.due_ms, add_outcome(out, each.result),
-                                                each.asks_flow, each.encoding));
+    steps.push_back(wire::CreateDurableFlowStep(
+      out, static_cast<std::uint8_t>(each.sort), parts[0], parts[1], each.content.bytes, each.due_ms,
+      add_outcome(out, each.result), each.asks_flow, each.content.values, each.content.encoding));
   }
   const std::array parts{out.add(turn.table), out.add(turn.body)};
   const auto cancelled = turn.cancelled.empty() ? 0 : out.CreateVector(turn.cancelled);
   return wire::CreateDurableFlowTurn(out, turn.woken_by, parts[0], parts[1], turn.time_ms, turn.version,
-                                     turn.seed, out.add(steps), turn.owns_steps, cancelled, turn.returns);
+                                     turn.seed, out.add(steps), turn.owns_steps, cancelled, turn.returns,
+                                     turn.guard_version);
 }
 
 std::optional<journal_turn> journal_turn_in(const wire::DurableFlowTurn& stored) {
@@ -51,14 +52,19 @@ std::optional<journal_turn> journal_turn_in(const wire::DurableFlowTurn& stored)
                     string_of(stored.body()), stored.time(),
                     stored.version(),         stored.seed()};
   each_of(stored.steps(), [&](const wire::DurableFlowStep& each) {
-    turn.steps.push_back({static_cast<step_sort>(each.sort()), string_of(each.name()),
-                          string_of(each.subject()), each.content(), each.due(), outcome_in(each.result()),
-                          each.asks_flow(), each.encoding()});
+    turn.steps.push_back({static_cast<step_sort>(each.sort()),
+                          string_of(each.name()),
+                          string_of(each.subject()),
+                          {each.content(), each.values(), each.encoding()},
+                          each.due(),
+                          outcome_in(each.result()),
+                          each.asks_flow()});
   });
   turn.owns_steps = stored.owns_steps();
   if (const auto* const cancelled = stored.cancelled())
     turn.cancelled.assign(cancelled->begin(), cancelled->end());
   turn.returns = stored.returns();
+  turn.guard_version = stored.guard_version();
   if (std::ranges::any_of(turn.steps, [](const journal_step& each) { return each.sort > step_sort::find; }))
     return std::nullopt;
   return turn;
@@ -128,7 +134,7 @@ std::string journal_step::text() const {
   return words;
 }
 
-actor_name journal_step::receiver() const {
+actor_name receiver_in(const std::string& subject) {
   const auto space = subject.find(' ');
   return {subject.substr(0, space), subject.substr(space + 1)};
 }
@@ -202,6 +208,10 @@ flow_step woken_by(const letter& message) {
            : message.waiter;
 }
 
+bool aborts_flow(const letter& message) {
+  return message.table == flow_table && woken_by(message).step == abort_flow;
+}
+
 // ---- encodings
 
 stored_flow::stored_flow(flow_record stored) : record(std::move(stored)) {
@@ -230,8 +240,10 @@ std::string encode(const flow_record& record) {
   const auto& [start, answer_table, answers_key, fingerprint, meaning, waits_for, trouble, subject, claims,
                story] = parts;
   std::vector<flatbuffers::Offset<wire::DurableLooseStep>> steps;
-  for (const auto& each : record.loose)
-    steps.push_back(wire::CreateDurableLooseStep(out, each.number, each.is_cancelled, out.add(each.text)));
+  for (const auto& each : record.loose) {
+    const std::array texts{out.add(each.text), out.add(each.asked_flow)};
+    steps.push_back(wire::CreateDurableLooseStep(out, each.number, each.is_cancelled, texts[0], texts[1]));
+  }
   const auto loose = out.add(steps);
   const auto short_journal = out.add(record.short_journal);
   return out.finish(wire::CreateDurableFlow(
@@ -251,7 +263,8 @@ std::optional<flow_record> decode(const std::string& value) {
     start->by = std::make_shared<const caller>(caller{string_of(root->subject()), std::move(claims)});
   std::vector<loose_step> loose;
   each_of(root->loose(), [&](const wire::DurableLooseStep& each) {
-    loose.push_back({each.number(), each.is_cancelled(), string_of(each.text())});
+    loose.push_back(
+      {each.number(), each.is_cancelled(), string_of(each.text()), string_of(each.asked_flow())});
   });
   return flow_record{root->id(),
                      *std::move(start),

@@ -4,6 +4,7 @@
 // that one scan reads it all. The functions are pure.
 #pragma once
 
+#include "actors/durable/flows/message_digest.hpp"
 #include "actors/durable/store/records.hpp"
 
 namespace troupe::durable {
@@ -51,7 +52,7 @@ enum flow_command : std::uint64_t {
   cancel_flow = UINT64_MAX - 3,
   continue_flow, ///< The flow has work that did not fit into the last commit.
   retry_flow,
-  abort_flow, ///< Ends the flow without running any of its code.
+  abort_flow, ///< Ends the flow without letting its code go on.
 };
 
 /// Returns a message with flow_table, which carries a command or ends a sleep.
@@ -74,6 +75,8 @@ decltype(state_record::timers) timers_without_flows(const state_record& actor);
 inline bool waits_for_other_build(const letter& timer, std::uint64_t build) {
   return timer.role == letter_role::timer && timer.task_id == build;
 }
+/// A pause does not hold such a letter back, as an abort lets no code go on.
+bool aborts_flow(const letter& message);
 /// Returns what an answer for a flow, or a flow_letter(), wakes.
 flow_step woken_by(const letter& message);
 
@@ -83,19 +86,18 @@ const char* name_of(step_sort sort);
 
 struct journal_step {
   step_sort sort;
-  std::string name = {};     ///< The table of a message or a task, or the name of a lambda or an index.
-  std::string subject = {};  ///< The receiver, the kind of a query, or the type that `with` returns.
-  std::uint32_t content = 0; ///< A hash of the message, or of the length of a sleep.
-  std::uint64_t due_ms = 0;  ///< When a sleep ends, by the shard_clock.
+  std::string name = {};    ///< The table of a message or a task, or the name of a lambda or an index.
+  std::string subject = {}; ///< The receiver, the kind of a query, or the type that `with` returns.
+  message_digest content = {};
+  std::uint64_t due_ms = 0; ///< When a sleep ends, by the shard_clock.
   /// What `with` has returned. A condition that held at once has an empty result.
   std::optional<call_outcome> result = std::nullopt;
-  bool asks_flow = false;     ///< The receiver's handler is a flow, so the step can be cancelled.
-  std::uint32_t encoding = 0; ///< The encoding_of() the message's table. 0 in the steps of the release 0.4.0.
+  bool asks_flow = false; ///< The receiver's handler is a flow, so the step can be cancelled.
 
   std::string text() const;
-  /// Only for an ask.
-  actor_name receiver() const;
 };
+/// Takes the subject of an ask.
+actor_name receiver_in(const std::string& subject);
 
 struct journal_turn {
   std::uint64_t woken_by = 0; ///< The number of the step that has ended, or cancel_flow. 0 in the first turn.
@@ -110,14 +112,16 @@ struct journal_turn {
   bool owns_steps = false;
   std::vector<std::uint64_t> cancelled = {}; ///< The steps that the turn has cancelled.
   bool returns = false;                      ///< The handler has returned, thrown or called again().
+  std::uint32_t guard_version = 0;           ///< What flow::version() returns, unless that is `version`.
 };
 
 /// A task or an ask whose end no code will see, although somebody has to learn of it: the result of a
-/// cancelled task, or the refusal of a step that went on like a `send`.
+/// cancelled step, or the refusal of a step that went on like a `send`.
 struct loose_step {
   std::uint64_t number;
   bool is_cancelled;
   std::string text;
+  std::string asked_flow = {}; ///< The subject of a step with `asks_flow`.
 };
 
 /// What is kept of a journal when its flow ends: the latest turns, without their results.

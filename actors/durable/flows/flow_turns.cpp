@@ -177,6 +177,8 @@ private:
     if (mode == work_.open.end()) // The result has come after the end of its flow.
       return;
     auto& flow = change(work_.id);
+    if (step == cancel_flow && !flow.record.has_code() && !flow.record.is_cancelled)
+      throw refused{"the flow has answered already, and only `--force` ends the work that it has left"};
     flow.needs_timer = message.role == letter_role::timer || step == retry_flow;
     if (step == retry_flow)
       flow.record.trouble.clear();
@@ -275,6 +277,7 @@ private:
       return;
     try {
       if (auto& flow = change(work_.id); flow.record.has_code()) {
+        replay_for_abort(flow);
         auto stored = read_journal(flow.record);
         cancel_asked_flows(stored);
         take_journal(flow, std::move(stored));
@@ -292,7 +295,13 @@ private:
       answer(flow, unexpected(
                      uncertain_refusal("an operator has ended the flow halfway, or has deleted its actor")));
     }
-    flow.frame = nullptr;
+    // The steps of earlier rounds are no longer in the journal.
+    for (const auto& step : flow.record.loose)
+      if (!step.asked_flow.empty() && !step.is_cancelled)
+        draft_.order(cancellation_of_ask(self_, {work_.id, step.number}, receiver_in(step.asked_flow)));
+    if (flow.frame)
+      for (auto& news : flow_ownership{*flow.frame}.owed_news())
+        draft_.order(std::move(news));
     if (has_code)
       end_journal(flow);
     // A compensation may be among these steps, and nobody else would learn that it has not happened.
@@ -306,14 +315,36 @@ private:
     watching_.erase(work_.id);
   }
 
-  /// An abort runs no code, so only the journal tells which asks are open.
+  /// Only a frame knows which steps nobody has waited for. After a crash or a hang, the abort does without.
+  void replay_for_abort(changed_flow& flow) {
+    if (const auto mode = work_.open.find(work_.id);
+        flow.frame || mode == work_.open.end() || mode->second == flow_mode::halted)
+      return;
+    work_.running = work_.id;
+    try {
+      revive(flow);
+    } catch (...) {
+      if (job_.has_missed()) {
+        work_.running = 0;
+        throw;
+      }
+      draft_.log(
+        fmt::format("the flow {} is ended without a replay, so check the steps that it has not waited "
+                    "for: {}",
+                    flow_id_text(work_.id), error_of_exception().text),
+        log_level::warn);
+    }
+    work_.running = 0;
+  }
+
+  /// There may be no frame, so the journal has to tell which asks are open.
   void cancel_asked_flows(const stored_flow& stored) {
     std::map<std::uint64_t, actor_name> open;
     for (auto number = stored.record.first_step; const auto& turn : stored.journal) {
       open.erase(turn.woken_by);
       for (const auto& step : turn.steps)
         if (++number; step.asks_flow)
-          open.emplace(number - 1, step.receiver());
+          open.emplace(number - 1, receiver_in(step.subject));
     }
     for (const auto& [number, receiver] : open)
       draft_.order(cancellation_of_ask(self_, {work_.id, number}, receiver));

@@ -317,7 +317,7 @@ std::optional<dispatcher::call_result> dispatcher::begin_once(shard_data& data, 
   message_hashes fingerprint;
   if (auto outcome = earlier_outcome(data.clock(), entry, call, handler, fingerprint))
     return call_result{*std::move(outcome)};
-  if (data.is_paused(request.message.to))
+  if (data.is_paused(request.message.to) && !aborts_flow(request.message))
     return call_result{actor_paused()};
   const bool is_recorded = handler == nullptr || !handler->is_const || !request.idempotency_key.empty();
   if (!has_room && handler != nullptr && is_recorded)

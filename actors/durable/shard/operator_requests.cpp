@@ -52,6 +52,8 @@ call_outcome end_dead_letter(shard_data& data, const call_request& request, time
     again.time_ms =
       restarts || again.role == letter_role::task ? data.clock().time_ms() : data.clock().wall_ms();
     again.failures = 0;
+    if (again.role != letter_role::task) // A flow that begins anew must not repeat the ids of its tasks.
+      again.task_id = 0;
     again.reason.clear();
     again.trace = request.message.trace;
     if (restarts) {
@@ -173,6 +175,9 @@ call_outcome remove_letter(const shard_moment& at, turn_scheduler& turns, const 
     return call_failed(
       call_errc::not_found,
       "this refusal is part of a flow, which would wait for it for ever (use `durable flows cancel`)");
+  if (removed.table == flow_table && !request.is_forced)
+    return call_failed(call_errc::not_found,
+                       "this is the cancellation of a flow, and nobody would send it again");
   if (key.front() == task_prefix) {
     at.tasks.remove(at, key, removed, request.is_forced);
   } else {

@@ -19,7 +19,8 @@ constexpr std::size_t fan_out_window_factor = 8;
 letter_queue::filter or_paused(const letter_queue::filter& is_left_alone, const mailboxes& of) {
   return [is_left_alone, list = of.shared_list()](const letter& stored) {
     // The task of a paused actor has to give its place back.
-    return (covers(list->paused, stored.to) && !stored.has_place) || (is_left_alone && is_left_alone(stored));
+    return (covers(list->paused, stored.to) && !stored.has_place && !aborts_flow(stored)) ||
+           (is_left_alone && is_left_alone(stored));
   };
 }
 
@@ -265,7 +266,8 @@ void shard_data::stop_flow(const std::string& key, actor_entry& entry, std::uint
       next_serial(),
       {.role = letter_role::cancel_task, .to = actor_with(key), .time_ms = clock_.time_ms(), .waiter = {id}},
       next_);
-  auto timer = flow_timer(actor_with(key), {id, continue_flow}, clock_.time_ms());
+  auto timer = flow_timer(actor_with(key), {id, mode == flow_mode::deleted ? abort_flow : continue_flow},
+                          clock_.time_ms());
   remove_timer(key, entry, timer.tag);
   set_timer(entry.record, std::move(timer));
 }

@@ -148,7 +148,8 @@ void turn_scheduler::ask_for_records(const shard_moment& at) {
   const auto for_letter = [&](const letter& stored) {
     if (is_about_place(stored))
       task_starter::can_take_place_message(at, stored);
-    else if (at.rules.is_active(at.data, stored.to) || stored.role == letter_role::expiry)
+    else if (at.rules.is_active(at.data, stored.to) || stored.role == letter_role::expiry ||
+             aborts_flow(stored))
       at.rules.can_deliver(at.data, stored, at.now);
     return true;
   };

@@ -58,8 +58,8 @@ struct letter {
   /// became a dead letter.
   std::uint64_t time_ms = 0;
   std::uint64_t period_ms = 0; ///< The period of a repeating timer, and otherwise 0.
-  std::uint64_t task_id = 0;
-  std::uint32_t failures = 0; ///< How many runs of a task have thrown.
+  std::uint64_t task_id = 0;   ///< The message of a flow has one, too, from which those of its tasks follow.
+  std::uint32_t failures = 0;  ///< How many runs of a task have thrown.
   std::string reason = {}; ///< Why the letter became a dead letter, or why the last run of a task has failed.
   trace_context trace = {};
   /// The actor that waited for this question or task has got a refusal, and so must get no answer.

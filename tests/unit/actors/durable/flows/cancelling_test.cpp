@@ -195,6 +195,20 @@ TEST_CASE_METHOD(cancelling_kit, "cancelling: no catch block swallows it", "[uni
   CHECK_THROWS_WITH(begin(swallowing, "sleep").cancel(), Contains("stuck") && Contains("flow.cleanup()"));
 }
 
+waits<NoteT> skipping(JobT job, own_flow& flow) {
+  std::string fates;
+  for (int round = 0; round < 3; ++round)
+    fates += co_await fate_of(flow.start(job, {.may_cancel = true}), flow) + ' ';
+  co_return {fates};
+}
+
+TEST_CASE_METHOD(cancelling_kit, "cancelling: no task with may_cancel runs after a caught refusal",
+                 "[unit][durable]") {
+  const auto flow = begin(skipping);
+  flow.cancel();
+  CHECK((open_tasks().empty() && flow.get().text == "refused refused refused "));
+}
+
 waits<NoteT> replacing(JobT, own_flow& flow) {
   flow.with("replace", [](waiter&, turn& current) { current.cancel_flows<JobT>(); });
   co_await flow.sleep(1h);
@@ -336,17 +350,86 @@ TEST_CASE_METHOD(task_shard, "cancelling: the end of a sub-flow that nobody expe
   CHECK((disk.letters(dead_prefix).size() == (is_awaited == has_happened ? 1 : 0) && is_clean()));
 }
 
-TEST_CASE_METHOD(task_shard, "cancelling: no try begins after the actor was deleted", "[unit][durable]") {
+TEST_CASE_METHOD(task_shard, "cancelling: a paused actor's flow can be ended, and no try begins",
+                 "[unit][durable]") {
   begin(charging);
   end_try(one->only<task_due>().key, thrown);
   call(asking(call_request::action::pause));
   pass(1min);
-  call(asking(call_request::action::forget));
+  if (GENERATE(false, true))
+    start(1);
+  REQUIRE((GENERATE(false, true) ? command(abort_flow) : call(asking(call_request::action::forget))));
+  pass(1ms);
+  CHECK(is_clean());
   call(asking(call_request::action::resume));
   pass(1min);
   const auto key = one->take<task_recalled>().at(0).key;
   end_try(key, task_ran::recalled(key).result);
   CHECK((one->take<task_due>().empty() && disk.letters(task_prefix).empty() && is_clean()));
+}
+
+waits<NoteT> lingering(JobT job, own_flow& flow) {
+  const auto work = flow.start(job);
+  if (job.text == "cancel") {
+    co_await flow.sleep(1s);
+    work.cancel();
+  }
+  co_await flow.sleep(24h);
+  co_return {};
+}
+
+TEST_CASE_METHOD(task_shard, "cancelling: --force keeps the dead letters that the flow owes",
+                 "[unit][durable]") {
+  const std::string fate = GENERATE("refuse", "cancel", "retry");
+  begin(lingering, fate);
+  const auto key = one->only<task_due>().key;
+  pass(1s);
+  end_try(key, fate == "cancel"   ? succeeded
+               : fate == "refuse" ? unexpected(call_error{call_errc::refused, "closed"})
+                                  : thrown);
+  if (GENERATE(false, true))
+    start(1);
+  REQUIRE(command(abort_flow));
+  CHECK((disk.letters(dead_prefix).size() == 1 && is_clean()));
+}
+
+waits<NoteT> leaving_a_flow(JobT job, own_flow& flow) {
+  const auto other = flow.ask<waiter>(key_in(1), job);
+  const auto limit = flow.sleep(1s);
+  if (job.text == "awaited")
+    co_await any(other, limit);
+  else
+    co_await limit;
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: a cancelled flow that succeeds unseen leaves a dead letter",
+                 "[unit][durable]") {
+  begin(leaving_a_flow, "awaited");
+  pass(1s);
+  REQUIRE(result());
+  answer(1);
+  one->settle();
+  CHECK((disk.letters(dead_prefix).size() == 1 && is_clean()));
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: only --force reaches what a flow has left behind its answer",
+                 "[unit][durable]") {
+  begin(leaving_a_flow);
+  pass(1s);
+  CHECK_THAT(command(cancel_flow).error().text, Contains("--force"));
+  REQUIRE(command(abort_flow));
+  CHECK(woken_by(disk.letters(outbox_prefix).back()).step == cancel_flow);
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: an operator does not remove a cancellation by accident",
+                 "[unit][durable]") {
+  call(asking(call_request::action::pause));
+  receive(cancellation_of_ask({"adder", key_in(1)}, {7, 1}, self));
+  one->settle();
+  const auto key = disk.scan(range_of({parked_prefix}, SIZE_MAX)).records.at(0).first;
+  CHECK_FALSE(call({{.to = self, .tag = key}, {}, call_request::action::remove_letter}));
+  CHECK(disk.records.contains(key));
 }
 
 TEST_CASE_METHOD(task_shard, "cancelling: an order that was not stored stops no try", "[unit][durable]") {
@@ -429,6 +512,32 @@ TEST_CASE_METHOD(task_shard, "tasks: a step has the same id after a restore, and
     start(1);
   }
   CHECK(ids.size() == 2);
+}
+
+waits<NoteT> begetting(JobT job, own_flow& flow) {
+  if (job.text.empty()) {
+    co_await flow.sleep(1s);
+    flow.send<waiter>(flow.key(), JobT{"child"});
+    flow.send<waiter>(flow.key(), JobT{"child"});
+  } else {
+    co_await flow.start(job);
+  }
+  co_return {};
+}
+
+TEST_CASE_METHOD(task_shard, "tasks: those of a flow that a flow begins keep their ids, too",
+                 "[unit][durable]") {
+  begin(begetting);
+  const auto backup = disk.records;
+  std::multiset<std::uint64_t> ids;
+  for (int run = 0; run < 2; ++run) {
+    pass(1s);
+    for (const auto& each : disk.letters(task_prefix))
+      ids.insert(each.task_id);
+    disk.records = backup;
+    start(1);
+  }
+  CHECK((ids.size() == 4 && ids.count(*ids.begin()) == 2));
 }
 
 task_options options;

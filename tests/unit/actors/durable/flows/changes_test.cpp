@@ -2,7 +2,6 @@
 // Changes flows and their schemas at random, while a flow is open. The flow interprets a list of operations.
 #include "actors/durable/api/test_bed.hpp"
 #include "actors/durable/flows/flow_check.hpp"
-#include "actors/durable/http/json/table_schema.hpp"
 #include "actors/durable/layout.hpp"
 #include "actors/durable/store/memory_store.hpp"
 #include "changes_generated.h"
@@ -176,6 +175,8 @@ TEST_CASE("flows: a change is refused, or each step gets its own result", "[unit
   for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
     CAPTURE(seed);
     open_flow open{seed};
+    if (open.disk.scan(range_of({flow_prefix}, 1)).records.empty()) // The flow has ended already.
+      continue;
     const auto promised = open.promised();
     const auto schema = open.rng.below(schemas.size());
     if (schema > 0)
@@ -228,36 +229,42 @@ struct payer {
   }
 };
 
-struct open_payment : open_flow {
-  explicit open_payment(const std::vector<kind>& first) : open_flow{1} {
-    charges = {100, 5'000};
-    one.reset();
-    disk.records.clear();
-    one.emplace(disk, 1, 0s, first);
-    one->call(attempt_of(1, letter_with(PeekT{}, {"adder", key_in(0)})));
-    one->settle();
-  }
-};
-
-TEST_CASE("flows: a removed step is refused, also if its table has a deprecated field", "[unit][durable]") {
-  std::vector later{kind_of<payer<changes::Wallet2T>>()};
-  open_payment open{later};
-  later[0].version = GENERATE(1U, 2U);
-  CHECK(open.fits(later));
+TEST_CASE("flows: a begun message must keep its values, also when its field is replaced", "[unit][durable]") {
+  using namespace changes;
+  const auto later = GENERATE(as<kind>{}, kind_of<payer<Wallet1T>>(), kind_of<payer<Wallet2T>>(),
+                              kind_of<payer<WalletWithoutT>>());
+  const auto table = later.tasks.at(0).table;
+  charges = {100, 5'000};
+  open_flow open{1};
+  open.one.reset();
+  open.disk.records.clear();
+  open.one.emplace(open.disk, 1, 0s, kinds<payer<Wallet1T>>);
+  open.one->call(attempt_of(1, letter_with(PeekT{}, {"adder", key_in(0)})));
+  open.one->settle();
+  change_journals(open.disk, [&](journal_turn& turn) { turn.steps.at(0).name = table; });
+  CHECK(open.fits({later}));
   charges = {5'000};
-  CHECK_FALSE(open.fits(later));
-  change_journals(open.disk, [](journal_turn& of_0_4_0) { of_0_4_0.steps.at(0).encoding = 0; });
-  CHECK(open.fits(later));
+  CHECK(open.fits({later}) == (table == codec<WalletWithoutT>::table)); // A discarded value may be missing.
+  change_journals(open.disk, [](journal_turn& of_0_4_0) { of_0_4_0.steps.at(0).content.encoding = 0; });
+  CHECK(open.fits({later}));
 }
 
-TEST_CASE("flows: a begun message may have other bytes once its encoding has changed", "[unit][durable]") {
-  const auto later =
-    GENERATE(as<kind>{}, kind_of<payer<changes::Wallet2T>>(), kind_of<payer<changes::WalletWithoutT>>());
-  open_payment open{kinds<payer<changes::Wallet1T>>};
-  change_journals(open.disk, [&](journal_turn& turn) { turn.steps.at(0).name = later.tasks.at(0).table; });
-  CHECK(open.fits({later}));
-  CHECK(encoding_of("changes.WalletRequired") != encoding_of("changes.Wallet1"));
-  CHECK(encoding_of("changes.Shelf") != encoding_of("changes.Get")); // through a union and two tables
+TEST_CASE("flows: a digest follows values into tables, vectors and unions", "[unit][durable]") {
+  const auto digest_of = []<class Buy>(Buy buy, auto item, int place) {
+    using Item = decltype(item);
+    if (place == 0)
+      buy.item = std::make_unique<Item>(item);
+    else if (place == 1)
+      buy.items.push_back(std::make_unique<Item>(item));
+    else
+      buy.gift.Set(std::move(item));
+    return message_digest::of(codec<Buy>::table, codec<Buy>::pack(buy));
+  };
+  const int place = GENERATE(0, 1, 2);
+  const auto before = digest_of(changes::OldBuyT{}, OldItemT{7}, place);
+  CHECK(before.matches(digest_of(changes::BuyT{}, ItemT{7}, place)));
+  CHECK_FALSE(before.matches(digest_of(changes::BuyT{}, ItemT{8}, place)));
+  CHECK_FALSE(before.matches(digest_of(changes::OldBuyT{}, OldItemT{7}, (place + 1) % 3)));
 }
 
 struct with_wrong_migration {

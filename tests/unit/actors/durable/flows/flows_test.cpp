@@ -232,6 +232,30 @@ TEST_CASE_METHOD(flow_shard, "flows: a new step needs a guard, and a new flow a 
              Contains("the flow Job is new"));
 }
 
+bool moves_up = false;
+
+waits<NoteT> with_moved_step(JobT, own_flow& flow) {
+  const auto is_first = [&] { return (is_broken && flow.version() >= 2) == moves_up; };
+  if (is_first())
+    add_to_state(flow, 1);
+  co_await flow.sleep(1s);
+  if (!is_first())
+    add_to_state(flow, 1);
+  co_await flow.sleep(1s);
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a step that moves between two guards happens once", "[unit][durable]") {
+  moves_up = GENERATE(false, true);
+  begin(with_moved_step);
+  is_broken = true;
+  for (int turn = 0; turn < 2; ++turn) {
+    start(2, 2);
+    pass(1s);
+  }
+  CHECK((result() && disk.sum() == 1));
+}
+
 TEST_CASE_METHOD(flow_shard, "flows: deleting an actor ends its flows, and tells those who have asked",
                  "[unit][durable]") {
   begin(signalled);
@@ -445,7 +469,8 @@ TEST_CASE_METHOD(flow_shard, "flows: too many timers make a flow stuck, and an a
     if (each.stops)
       one->feed(task_ran::recalled(each.key));
   settle();
-  CHECK((disk.letters(task_prefix).empty() && disk.letters(dead_prefix).empty() && number_of(signal()) == 1));
+  CHECK((disk.letters(task_prefix).empty() && number_of(signal()) == 1));
+  CHECK_THAT(disk.letters(dead_prefix).at(0).reason, Contains("has not waited for `task probe.Job`"));
   CHECK(next_layout(kind_of<waiter>(), {}).value().fields.contains(std::string{codec<PeekT>::table}));
 }
 

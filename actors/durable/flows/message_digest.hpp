@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What a journal keeps of the message of a step, so that a replay can compare it with the message that the
+// code gives now (docs/decisions/0069-flows-own-their-steps.md). Any thread may call the functions.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace troupe::durable {
+
+/// The members are stored. The release 0.4.0 has only stored `bytes`, which for a sleep has the length.
+struct message_digest {
+  std::uint32_t bytes = 0;
+  /// A hash of the numbers and texts, in whichever fields they are. Replacing a field keeps this hash.
+  std::uint32_t values = 0;
+  /// Counts the deprecated and the required fields of the table, as only these give equal values other bytes.
+  std::uint32_t encoding = 0;
+
+  /// `body` must come from codec::pack().
+  static message_digest of(std::string_view table, std::string_view body);
+
+  bool matches(const message_digest& now) const;
+  /// Whether a mismatch shows that the code gives other values. After a field was discarded, it does not.
+  bool is_comparable_with(const message_digest& now) const;
+};
+
+} // namespace troupe::durable
