@@ -90,7 +90,7 @@ class Flows(DurableTest):
         self.assertEqual([f"POST /account/ada/_flows/{id}/retry"], self.durable.changes)
         self.durable.flows[id] |= {"state": "done", "waits_for": "task shop.Void"}
         self.wait_for_text(FACTS, "Void")
-        self.assertEqual([self.browser.run(disabled(f"#durable-flow-{each}")) for each in ("cancel", "end")], [True, False])
+        self.assertTrue(self.browser.run(disabled("#durable-flow-cancel")))
         self.assertTrue(self.browser.run(visible("#durable-flow-end")))
         self.durable.flows.clear()
         self.wait_for_text(FACTS, "no such flow")

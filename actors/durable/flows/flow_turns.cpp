@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/flows/flow_turns.hpp"
 #include "actors/durable/flows/flow_ownership.hpp"
+#include "actors/durable/flows/journal_writes.hpp"
 #include "actors/durable/shard/turn_draft.hpp"
 
 #include <fmt/format.h>
@@ -16,10 +17,6 @@ constexpr std::size_t actor_frames_bytes_max = 16U << 20U;
 constexpr std::size_t cancelled_at_once_max = 16;
 /// A flow that refuses its call at once only keeps a message of this size, or callers could fill the store.
 constexpr std::size_t refused_message_bytes_max = 4'096;
-
-/// Up to this size, rewriting a journal with its flow costs less than writing and erasing a record for each
-/// turn. The flow's record then still fits into a row of PostgreSQL without compression.
-constexpr std::size_t short_journal_bytes_max = 1'024;
 
 bool is_half_full(std::size_t turns, std::size_t bytes) {
   return turns >= flow_turns_max / 2 || bytes >= journal_bytes_max / 2;
@@ -403,7 +400,7 @@ private:
     run_due_turns(flow);
     // A retry has to check the condition again, as another flow may have taken a lock by then.
     if (flow.record.is_stuck() && flow.record.next_turn == own_turn)
-      drop_last_turn(flow.record);
+      drop_last_turn(flow.record, records_);
     cancel_named_flows();
     return true;
   }
@@ -416,33 +413,8 @@ private:
   /// The turn is stored even if it cannot run, so a stuck flow loses no result.
   void add_turn(changed_flow& flow, journal_turn next) {
     next.time_ms = job_.wall_ms;
-    if (flow.record.has_short_journal())
-      flow.record.short_journal.emplace_back();
-    write_turn(flow.record, flow.record.end_turn++, encode(next));
+    append_turn(flow.record, encode(next), records_);
     flow.due.push_back(std::move(next));
-  }
-
-  void write_turn(flow_record& record, std::uint64_t number, std::string value) {
-    if (record.has_short_journal())
-      record.short_journal.at(number - record.first_turn) = std::move(value);
-    else
-      records_[flow_key(self_, record.id, number)] = std::move(value);
-  }
-
-  /// This job must have added the turn.
-  void drop_last_turn(flow_record& record) {
-    if (record.has_short_journal())
-      record.short_journal.pop_back();
-    records_.erase(flow_key(self_, record.id, --record.end_turn));
-  }
-
-  void move_long_journal_out(flow_record& record) {
-    std::size_t size = 0;
-    for (const auto& each : record.short_journal)
-      size += each.size();
-    if (size > short_journal_bytes_max)
-      for (auto number = record.first_turn; auto& each : std::exchange(record.short_journal, {}))
-        write_turn(record, number++, std::move(each));
   }
 
   void run_due_turns(changed_flow& flow) {
@@ -519,7 +491,7 @@ private:
         log_level::warn);
     record.bytes += value.size();
     written_bytes_ += value.size();
-    write_turn(record, record.next_turn++, std::move(value));
+    replace_turn(record, record.next_turn++, std::move(value), records_);
   }
 
   // ---- the end
@@ -540,12 +512,7 @@ private:
       std::ranges::move(flow_ownership{*frame}.loose_steps(), std::back_inserter(record.loose));
       record.first_step = frame->next_step();
     }
-    if (!record.has_short_journal())
-      for (auto turn = record.first_turn; turn < record.end_turn; ++turn)
-        records_[flow_key(self_, record.id, turn)] = std::nullopt;
-    record.short_journal.clear();
-    record.first_turn = record.next_turn = record.end_turn;
-    record.bytes = 0;
+    erase_journal(record, records_);
     if (record.outcome)
       tell_story(flow, record);
     for (auto& late : std::exchange(flow.due, {}))
@@ -603,7 +570,7 @@ private:
   void store(changed_flow& flow) {
     auto& record = flow.record;
     set_timer(flow);
-    move_long_journal_out(record);
+    move_long_journal_out(record, records_);
     record.changed_ms = job_.wall_ms;
     record.waits_for = flow.frame                                  ? flow.frame->waits_for()
                        : record.has_code() || record.loose.empty() ? ""
