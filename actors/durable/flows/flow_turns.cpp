@@ -22,6 +22,10 @@ bool is_half_full(std::size_t turns, std::size_t bytes) {
   return turns >= flow_turns_max / 2 || bytes >= journal_bytes_max / 2;
 }
 
+call_outcome was_cancelled() {
+  return unexpected(call_error{call_errc::refused, cancelled{}.what()});
+}
+
 class flow_turns {
 public:
   flow_turns(turn_job& job, turn_draft& draft, bool is_strict)
@@ -495,10 +499,6 @@ private:
   }
 
   // ---- the end
-
-  static call_outcome was_cancelled() {
-    return unexpected(call_error{call_errc::refused, cancelled{}.what()});
-  }
 
   static void answer(changed_flow& flow, call_outcome outcome) {
     flow.record.outcome = std::move(outcome);
