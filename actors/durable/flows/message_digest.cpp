@@ -58,7 +58,9 @@ std::uint32_t hash_of_table(const table_schema& schema, const flatbuffers::Table
 std::uint32_t hash_of_item(const table_schema& schema, const reflection::Type& type,
                            const std::uint8_t* place) {
   if (is_scalar(item_type(type))) {
-    const auto number = flatbuffers::GetAnyValueF(item_type(type), place);
+    const auto number = with_scalar(item_type(type), [&](auto zero) {
+      return static_cast<double>(flatbuffers::ReadScalar<decltype(zero)>(place));
+    });
     return number == 0 ? 0 : crc32c(std::bit_cast<std::array<std::uint8_t, sizeof number>>(number));
   }
   if (item_type(type) == reflection::String) {
