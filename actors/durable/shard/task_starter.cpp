@@ -51,18 +51,17 @@ void task_starter::start_due(const shard_moment& at) {
     const auto [key, work] = *next;
     const head_record::letter_id id{id_, serial_in(key)};
     const bool needs_place = work->at_once.places != 0 && !work->has_place;
-    if (running_.contains(key)) {
-      data.skip_task(key);
-    } else if (auto unsaved = unsaved_.extract(key)) {
+    if (auto unsaved = running_.contains(key) ? decltype(unsaved_)::node_type{} : unsaved_.extract(key)) {
       end(at, {key, std::move(unsaved.mapped())}, *work);
-    } else if (work->is_cancelled) {
+    } else if (work->is_cancelled && !running_.contains(key)) {
       await_try(at, key, work);
+    } else if (running_.contains(key) ||
+               (!quarantine::is_poison(data, id) && at.suspects.puts_off(at, id, *work))) {
+      data.skip_task(key);
     } else if (quarantine::is_poison(data, id)) {
       at.suspects.ended(at, id);
       data.task_ended(key, *work);
       at.rules.add_dead_letter(data, *work, fmt::format("it has crashed the process {} times", crashes_max));
-    } else if (at.suspects.puts_off(at, id, *work)) {
-      data.skip_task(key);
     } else if (work->has_place && data.is_paused(work->to)) {
       auto waiting = *work;
       waiting.has_place = false;

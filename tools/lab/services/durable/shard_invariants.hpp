@@ -6,6 +6,8 @@
 
 #include "actors/durable/store/actor_store.hpp"
 
+#include <set>
+
 namespace troupe::durable {
 class shard_data;
 } // namespace troupe::durable
