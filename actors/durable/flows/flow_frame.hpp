@@ -123,8 +123,8 @@ public:
   std::uint64_t next_step() const { return next_step_; }
   /// Names a step whose values differed in the replay.
   const std::string& warning() const { return warning_; }
-  /// Says why a new build must not start, or is empty. A step whose message has other values may be another
-  /// step than the one that has begun, and would get that one's result.
+  /// Returns the error that refuses a new build, or an empty text. There is an error if the code gives a
+  /// begun step other values: the code may mean another step, which would then get the wrong result.
   const std::string& objection() const { return objection_; }
 
   // ---- for api/flow.hpp. After a failure, and while the frame is destroyed, no step begins or ends.

@@ -32,7 +32,8 @@ public:
   void note_news(flow_slot& slot, const journal_step& step, const journal_turn& next);
   /// Returns the open steps that are still of interest once no coroutine is left.
   std::vector<loose_step> loose_steps() const;
-  /// Returns the dead letters that wait for the end of a coroutine, which an abort never lets come.
+  /// Returns the dead letters that release() would order later. An abort has to order them itself, as the
+  /// flow's coroutines then never end.
   std::vector<letter> owed_news() const;
 
 private:

@@ -161,7 +161,7 @@ struct flow_record {
 
   std::vector<loose_step> loose = {}; ///< Those that are open, and no longer in the journal.
   std::string story = {};             ///< An encoded flow_story. `start` then has its body again.
-  /// All turns from `first_turn` on, encoded, or none if they have records of their own.
+  /// The encoded turns of a short journal. Empty for a long journal, in which each turn has its own record.
   std::vector<std::string> short_journal = {};
 
   bool has_short_journal() const { return first_turn + short_journal.size() == end_turn; }

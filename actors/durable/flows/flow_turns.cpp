@@ -316,7 +316,8 @@ private:
     watching_.erase(work_.id);
   }
 
-  /// Only a frame knows which steps nobody has waited for. After a crash or a hang, the abort does without.
+  /// Replays the flow, as only its frame knows which steps nobody has waited for. A flow whose code has
+  /// crashed or hung is not replayed.
   void replay_for_abort(changed_flow& flow) {
     if (const auto mode = work_.open.find(work_.id);
         flow.frame || mode == work_.open.end() || mode->second == flow_mode::halted)

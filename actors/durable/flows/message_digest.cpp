@@ -72,7 +72,7 @@ std::uint32_t hash_of_item(const table_schema& schema, const reflection::Type& t
                                     : hash_of_table(nested, *flatbuffers::GetAnyRoot(place));
 }
 
-/// The hashes of the parts are added, so that neither their fields nor their order matter.
+/// Adds the hashes of all values up. So a value that moves to another field leaves the sum as it is.
 std::uint32_t hash_of_table(const table_schema& schema, const flatbuffers::Table& table) {
   std::uint32_t sum = 0;
   for (const auto* field : *schema.object->fields()) {

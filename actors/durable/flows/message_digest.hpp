@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a journal keeps of the message of a step, so that a replay can compare it with the message that the
-// code gives now (docs/decisions/0069-flows-own-their-steps.md). Any thread may call the functions.
+// A journal stores this digest in place of a step's message. A replay compares the stored digest with that of
+// the message that the code builds now (docs/decisions/0069-flows-own-their-steps.md). Thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -89,7 +89,8 @@ public:
   bool is_behind_pooler() const { return is_behind_pooler_; }
 
   using server_check = expected<void, sql_error> (*)(postgres_connection&);
-  /// From now on, connecting fails unless the server passes `check`, also for twins. It may be null.
+  /// Each later connect() runs `check`, and fails if that fails. New twins inherit the check. A null `check`
+  /// turns checking off.
   void require(server_check check) { check_ = check; }
 
   /// A patient connection waits for an answer for as long as the server's machine answers the keepalives.

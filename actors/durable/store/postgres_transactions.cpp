@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The table troupe_transactions has a row for each sector of pg_xact. The
-// ids of other programs count, too, as that keeps the ranges of a row few.
+// The table troupe_transactions has one row for each sector of pg_xact. A row lists the committed ids of all
+// programs on the server, and not only ours, as ids without gaps need few ranges.
 //
 // A row notes the transaction and the table that have stored it. If these are not its xmin and its tableoid,
 // the row comes from a dump, and may describe another server.
@@ -25,9 +25,9 @@ constexpr auto drop_needless_sql = R"(
     FROM pg_class WHERE oid = 'troupe_witnesses'::regclass
     AND pg_try_advisory_xact_lock(hashtext('troupe_transactions'), oid::int)))";
 
-// Takes the ids that were in progress the last time, and those from the last copied one on. Repeating that id
-// makes a transaction of a later sector the last one to write its row, so the row outlives damage to its own
-// sector. After a long pause, all but the last 64 sectors are skipped.
+// Copies the states of the new transactions, and of those that were in progress during the previous copy. It
+// also copies the newest known id again. So each row is last written by a transaction of a later sector, and
+// survives damage to the sector that it describes. One copy takes at most the newest 64 sectors.
 constexpr auto copy_sql = R"(
   WITH newest AS (SELECT upper(committed) - 1 AS last_id, in_progress FROM troupe_transactions ORDER BY sector DESC LIMIT 1),
   ids(id) AS (
