@@ -61,7 +61,7 @@ private:
   std::string value(const table_schema& owner, const reflection::Type& type) {
     if (holds_bytes(owner, type))
       return std::string{type.element() == reflection::UByte ? "Uint8Array" : "Int8Array"} +
-             (is_sent_ ? " | readonly number[]" : "");
+             (is_sent_ ? " | readonly number[]" : "<ArrayBuffer>");
     return is_sequence(type) ? fmt::format("{}({})[]", is_sent_ ? "readonly " : "", item(owner, type))
                              : item(owner, type);
   }

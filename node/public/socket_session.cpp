@@ -3,6 +3,7 @@
 #include "messages/codec/typed_text.hpp"
 #include "transport/http/request_target.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -172,6 +173,10 @@ void socket_session::flush(lock held) {
   auto message = violation_ != nullptr ? unexpected(explained{violation_})
                                        : expected<std::string, explained>{std::exchange(lines_, {})};
   held.unlock();
+  // The WebSocket of Node.js drops this character where it begins a message. It is only ever within JSON's
+  // texts.
+  if (constexpr std::string_view mark = "\ufeff"; message && message->contains(mark))
+    boost::replace_all(*message, mark, "\\ufeff");
   take(std::move(message));
 }
 

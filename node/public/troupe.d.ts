@@ -90,7 +90,7 @@ export interface Page<Entry> {
 }
 
 export interface FollowOptions<Entry> {
-  /** The `id` or the number of the last entry that you have. Without it, the reader begins with the oldest entry. */
+  /** The `id` of the last entry that you have, or a position from a handler. A number just skips the entries up to that one. */
   after?: number | bigint | string;
   /** Gets each entry once and in order. A promise that it returns is not awaited. */
   onEntry: (entry: Entry, place: {number: number; id: string}) => void;

@@ -56,6 +56,7 @@ const same = (a, b) => Object.is(a, b) || (typeof a === "object" && a?.construct
 TYPED = """import {connect, type Tables} from "./troupe.js";
 const client = connect(), mirror = client.at("mirror", "a");
 const values: Tables["probe.Values"] = await mirror.call("Values", {data: new Uint8Array(1), wide: 1n, speed: "Slow"});
+new Blob([values.data]);
 await mirror.call("Values", values);
 await mirror.call("Peek");
 const all = await mirror.call("Everything", {payload_type: "Note", payload: {text: "a"}});

@@ -182,6 +182,8 @@ class Webhooks(MirrorCase):
             rb'{"text": "\ud83d\ude00 \\ud83d \ud83d"}': "\U0001f600 \\ud83d \ufffd",
             b'{"note": "caf\xe9", "text": 1, "text": "latin"}': "latin",
             urlencode({"text": "a b&ü"}).encode(): "a b&ü",
+            b"text=J%F6rg": "J\ufffdrg",
+            b"payload=hello": "",
             urlencode({"payload": '{"text": 17.0}'}).encode(): "17.0",
             b'{"text": "large", "more": "' + b"a" * 20_000_000 + b'"}': "large",
         }
@@ -243,6 +245,7 @@ class Answers(MirrorCase):
             expect(through_flow, (404, refusal | {"may_have_happened": True}))
             self.restart()
         self.assert_error(self.ask(token, "POST", "mirror/a/Strict", {"name": "200"}), 500)
+        self.assert_error(self.ask(token, "POST", "mirror/b/Job", {"text": "200"}), 409, "the log says why")
 
 
 class Proxies(MirrorCase):
@@ -278,7 +281,10 @@ class Proxies(MirrorCase):
         port, settings = free_port(), self.folder / "proxy.conf"
         block = block.replace("443 ssl", f"127.0.0.1:{port}").replace(":8080", f":{self.port}")
         settings.write_text(wrap(re.sub(r" *ssl_.*\n", "", block).replace("shop.example {", f"http://:{port} {{")))
-        proxy = subprocess.Popen([program, *command, settings], env=os.environ | {"HOME": str(self.folder)})
+        log = self.folder / "proxy.log"
+        with log.open("w") as errors:
+            variables = os.environ | {"HOME": str(self.folder)}
+            proxy = subprocess.Popen([program, *command, settings], env=variables, stderr=errors)
         self.addCleanup(proxy.wait)
         self.addCleanup(proxy.terminate)
         eventually(lambda: expect(self.enterContext(socket.socket()).connect_ex(("127.0.0.1", port)), 0))
@@ -295,6 +301,10 @@ class Proxies(MirrorCase):
             events = link.getresponse()
             self.assertTrue(any(events.readline().startswith(b"data: ") for _ in range(8)))
         expect(self.node.get("mirror/a%2F%2Fb/_logs/seen")["last"], 1)
+        self.node.process.kill()
+        with self.assertRaisesRegex(websocket.WebSocketException, "502"):
+            websocket.create_connection(url, PATIENCE_S, origin=origin)
+        self.assertNotIn(token[:100], log.read_text())
 
     def test_the_settings_for_nginx(self):
         places = "".join(f"{name}_temp_path .;" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
@@ -302,8 +312,8 @@ class Proxies(MirrorCase):
         self.check_proxy("nginx", "nginx", lambda block: f"{start}\n{block}}}", "-e", "stderr", "-p", self.folder, "-c")
 
     def test_the_settings_for_caddy(self):
-        start = "{\nadmin off\ndefault_bind 127.0.0.1\n}\n"
-        self.check_proxy("caddy", "caddy", lambda block: start + block, "run", "--adapter", "caddyfile", "--config")
+        start = "{\nadmin off\ndefault_bind 127.0.0.1"
+        self.check_proxy("caddy", "caddy", lambda block: start + block[1:], "run", "--adapter", "caddyfile", "--config")
 
 
 if __name__ == "__main__":

@@ -333,12 +333,13 @@ class Access(PublicCase):
 
 class Sockets(PublicCase):
     def test_one_socket_carries_calls_and_logs(self):
-        line, texts = self.socket(ADA), ["é€€€€€\n\n7 200 {}" * size for size in (1, 10_000, 2)]
+        line, texts = self.socket(ADA), ["é€€€€\ufeff\n\n7 200 {}" * size for size in (1, 10_000, 2)]
         line.send("1 FOLLOW desk/ada/_logs/news")
         line.send("2 POST desk/ada/Buy")
         for text in texts:
             self.node.call("desk/ada/Receipt", {"id": text})
         entries = [line.line().split(" ", 3) for _ in texts]
+        self.assertNotIn("\ufeff", entries[0][3], "Node.js would drop it at the start of a message")
         expect([(*each[:2], json.loads(each[3])["id"]) for each in entries], [("1", "entry", ":" + t) for t in texts])
         line.send("1 STOP")
         expect([line.ask('POST desk/ada/Receipt a key\n{"id":\n"x"}') for _ in "12"], [(200, {"free": 4})] * 2)

@@ -170,6 +170,9 @@ struct stored_log {
     std::uint64_t first() const { return entries_.record_of(log_.name).first; }
     /// Returns the number that the latest append() has returned, or 0.
     std::uint64_t last() const { return entries_.record_of(log_.name).last; }
+    /// Returns the place behind last(), from which a reader notices each gap. Throws if this turn has changed
+    /// the log.
+    log_position position() const { return entries_.position_of(log_.name); }
     /// Returns the first `count` entries with `from` <= number < `until`. Write {} for an open end.
     std::vector<entry> range(std::uint64_t from, std::optional<std::uint64_t> until,
                              std::size_t count) const {

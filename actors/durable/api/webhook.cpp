@@ -4,6 +4,7 @@
 #include "messages/codec/hex.hpp"
 #include "messages/codec/percent_encoding.hpp"
 #include "messages/codec/typed_text.hpp"
+#include "messages/codec/utf8.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "messages/crypto/web_token.hpp"
 #include "messages/types/http.hpp"
@@ -68,8 +69,8 @@ std::string webhook_request::field(std::string_view name) const {
     return foreign_text(foreign_field(body, name));
   const http_request form{"", "", form_fields(text)};
   const auto plain = name.substr(name.starts_with('/') ? 1 : 0);
-  return form.has_parameter(plain) || !form.has_parameter("payload")
-           ? std::string{form.parameter(plain)}
+  return form.has_parameter(plain) || !typed::trimmed(form.parameter("payload")).starts_with('{')
+           ? mended_utf8(form.parameter(plain))
            : foreign_text(foreign_field(form.parameter("payload"), name));
 }
 

@@ -41,6 +41,13 @@ collection_record turn_entries::record_of(std::string_view name) const {
   return changed == changes_.end() ? stored_.record_of(name) : changed->second.record;
 }
 
+log_position turn_entries::position_of(std::string_view log) const {
+  if (changes_.contains(log))
+    throw std::logic_error{"position() was called after a change of its log (call it in a const handler)"};
+  const auto stored = stored_.record_of(log);
+  return {stored.last, stored.term()};
+}
+
 // ---- reading
 
 const record_changes& turn_entries::written_to(std::string_view name) const {

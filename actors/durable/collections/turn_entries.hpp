@@ -54,6 +54,8 @@ public:
 
   // ---- logs
   collection_record record_of(std::string_view name) const;
+  /// Throws if the turn has changed the log, as new entries only get their term when they are stored.
+  log_position position_of(std::string_view log) const;
   std::uint64_t append(const collection& log, std::string_view body);
   entry_list log_range(const collection& log, std::uint64_t from, std::uint64_t until, std::size_t count);
   void trim(std::string_view log, std::uint64_t until);

@@ -250,7 +250,7 @@ std::string encode(const flow_record& record) {
     out, record.id, start, answer_table, answers_key, fingerprint, meaning, record.first_turn,
     record.next_turn, record.end_turn, record.first_step, record.bytes, record.alarm, record.is_cancelled,
     record.changed_ms, waits_for, trouble, add_outcome(out, record.outcome), record.kept_ms, subject, claims,
-    loose, story, short_journal));
+    loose, story, short_journal, record.is_event));
 }
 
 template <>
@@ -285,7 +285,8 @@ std::optional<flow_record> decode(const std::string& value) {
                      root->kept(),
                      std::move(loose),
                      string_of(root->story()),
-                     strings_of(root->short_journal())};
+                     strings_of(root->short_journal()),
+                     root->is_event()};
 }
 
 std::string encode(const journal_turn& record) {

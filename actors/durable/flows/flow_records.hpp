@@ -163,6 +163,7 @@ struct flow_record {
   std::string story = {};             ///< An encoded flow_story. `start` then has its body again.
   /// The encoded turns of a short journal. Empty for a long journal, in which each turn has its own record.
   std::vector<std::string> short_journal = {};
+  bool is_event = false; ///< A webhook has begun the flow, so no caller waits for its outcome.
 
   bool has_short_journal() const { return first_turn + short_journal.size() == end_turn; }
 

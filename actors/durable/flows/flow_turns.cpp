@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/flows/flow_turns.hpp"
+#include "actors/durable/flows/abort_orders.hpp"
 #include "actors/durable/flows/flow_ownership.hpp"
 #include "actors/durable/flows/journal_writes.hpp"
 #include "actors/durable/shard/turn_draft.hpp"
@@ -18,12 +19,22 @@ constexpr std::size_t cancelled_at_once_max = 16;
 /// A flow that refuses its call at once only keeps a message of this size, or callers could fill the store.
 constexpr std::size_t refused_message_bytes_max = 4'096;
 
+/// This text is stored, and is all that marks such a flow once it is stuck.
+constexpr auto halted_text = "its code has crashed the process, or has hung until an operator interrupted it";
+
 bool is_half_full(std::size_t turns, std::size_t bytes) {
   return turns >= flow_turns_max / 2 || bytes >= journal_bytes_max / 2;
 }
 
 call_outcome was_cancelled() {
   return unexpected(call_error{call_errc::refused, cancelled{}.what()});
+}
+
+/// A mere look at a new or an older state stores that state. That would count as an effect of a refused
+/// event, whose next try would then not run.
+void drop_unchanged_state(const turn_job& job, turn_result& result) {
+  if (result.state && result.state == job.of->save(job.of->make(job.state, job.version).get()))
+    result.state.reset();
 }
 
 class flow_turns {
@@ -160,11 +171,14 @@ private:
     flow.record = {work_.id, *job_.message, std::string{job_.handler->answer_table},
                    job_.fingerprint.bytes.empty() ? "" : job_.answers_key, job_.fingerprint};
     flow.record.kept_ms = work_.kept_ms;
+    flow.record.is_event = work_.is_event;
     flow.record.start.time_ms = job_.wall_ms;
     flow.message = std::exchange(flow.record.start.body, {});
     flow.frame = std::make_shared<flow_frame>(*job_.of, flow.record, is_strict_);
     add_turn(flow, {0, flow.record.start.table, flow.message});
     run_turn(flow);
+    if (work_.is_event && flow.record.outcome && !*flow.record.outcome)
+      drop_unchanged_state(job_, draft_.result);
   }
 
   void wake(const letter& message) {
@@ -210,7 +224,7 @@ private:
         mode == work_.open.end() || mode->second != flow_mode::halted)
       return false;
     flow.needs_timer = true;
-    make_stuck(flow, "its code has crashed the process, or has hung until an operator interrupted it");
+    make_stuck(flow, halted_text);
     return true;
   }
 
@@ -280,7 +294,8 @@ private:
       if (auto& flow = change(work_.id); flow.record.has_code()) {
         replay_for_abort(flow);
         auto stored = read_journal(flow.record);
-        cancel_asked_flows(stored);
+        for (auto& order : abort_orders(stored, flow.frame.get()))
+          draft_.order(std::move(order));
         take_journal(flow, std::move(stored));
       }
     } catch (const std::runtime_error&) {
@@ -300,9 +315,6 @@ private:
     for (const auto& step : flow.record.loose)
       if (!step.asked_flow.empty() && !step.is_cancelled)
         draft_.order(cancellation_of_ask(self_, {work_.id, step.number}, receiver_in(step.asked_flow)));
-    if (flow.frame)
-      for (auto& news : flow_ownership{*flow.frame}.owed_news())
-        draft_.order(std::move(news));
     if (has_code)
       end_journal(flow);
     // A compensation may be among these steps, and nobody else would learn that it has not happened.
@@ -319,8 +331,9 @@ private:
   /// Replays the flow, as only its frame knows which steps nobody has waited for. A flow whose code has
   /// crashed or hung is not replayed.
   void replay_for_abort(changed_flow& flow) {
-    if (const auto mode = work_.open.find(work_.id);
-        flow.frame || mode == work_.open.end() || mode->second == flow_mode::halted)
+    if (const auto mode = work_.open.find(work_.id); flow.frame || mode == work_.open.end() ||
+                                                     mode->second == flow_mode::halted ||
+                                                     flow.record.trouble == halted_text)
       return;
     work_.running = work_.id;
     try {
@@ -330,26 +343,11 @@ private:
         work_.running = 0;
         throw;
       }
-      draft_.log(
-        fmt::format("the flow {} is ended without a replay, so check the steps that it has not waited "
-                    "for: {}",
-                    flow_id_text(work_.id), error_of_exception().text),
-        log_level::warn);
+      draft_.log(fmt::format("the flow {} is ended without a replay: {}", flow_id_text(work_.id),
+                             error_of_exception().text),
+                 log_level::warn);
     }
     work_.running = 0;
-  }
-
-  /// There may be no frame, so the journal has to tell which asks are open.
-  void cancel_asked_flows(const stored_flow& stored) {
-    std::map<std::uint64_t, actor_name> open;
-    for (auto number = stored.record.first_step; const auto& turn : stored.journal) {
-      open.erase(turn.woken_by);
-      for (const auto& step : turn.steps)
-        if (++number; step.asks_flow)
-          open.emplace(number - 1, receiver_in(step.subject));
-    }
-    for (const auto& [number, receiver] : open)
-      draft_.order(cancellation_of_ask(self_, {work_.id, number}, receiver));
   }
 
   void erase_readable_turns() try {

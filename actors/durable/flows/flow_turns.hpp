@@ -45,9 +45,10 @@ struct flow_work {
   flow_ids watching = {};
   flow_ids asked = {};          ///< For a cancellation_of_ask(), the flows that it may mean.
   state_record own_timers = {}; ///< Has the timers that count for timers_max.
-  std::uint64_t kept_ms = 0;    ///< For the record of a new flow.
-  bool lacks_room = false;      ///< The new flow has failed only because other flows are open.
-  std::string trouble = {};     ///< If this is set, that flow becomes stuck without running.
+  std::uint64_t kept_ms = 0;    ///< For the record of a new flow, like `is_event`.
+  bool is_event = false;
+  bool lacks_room = false;  ///< The new flow has failed only because other flows are open.
+  std::string trouble = {}; ///< If this is set, that flow becomes stuck without running.
   std::shared_ptr<flow_frames> frames = nullptr; ///< They must be dropped if the job's result is not stored.
 
   /// The open flow whose code runs now, or 0. The shard reads this after a crash or a hang.

@@ -115,11 +115,14 @@ message_digest message_digest::of(std::string_view table, std::string_view body)
 }
 
 bool message_digest::matches(const message_digest& now) const {
-  return bytes == now.bytes || (is_comparable_with(now) && encoding != now.encoding && values == now.values);
+  return bytes == now.bytes ||
+         (encoding != 0 && encoding != now.encoding && is_comparable_with(now) && values == now.values);
 }
 
 bool message_digest::is_comparable_with(const message_digest& now) const {
-  return encoding != 0 && encoding / per_discarded_field == now.encoding / per_discarded_field;
+  if (encoding == 0) // Only the bytes are known, and a replaced field would change those.
+    return now.encoding != 0 && now.encoding < per_replaced_field;
+  return encoding / per_discarded_field == now.encoding / per_discarded_field;
 }
 
 } // namespace troupe::durable

@@ -81,10 +81,6 @@ void reply_with(const http_reply& reply, const expected<json::object, call_error
 
 // ---- logs
 
-std::string event_id(log_position at) {
-  return fmt::format("{}-{}", at.term, at.number);
-}
-
 /// Reads the id of an event, or a number alone.
 std::optional<log_position> position_in(std::string_view text) {
   const auto dash = text.find('-');
@@ -153,16 +149,16 @@ private:
       return fail(news.page.error());
     auto at = news.page->start();
     if (news.page->is_reset)
-      events = fmt::format("event: reset\nid: {}\ndata: {{\"first\":{}}}\n\n", event_id(at), at.number + 1);
+      events = fmt::format("event: reset\nid: {}\ndata: {{\"first\":{}}}\n\n", at.text(), at.number + 1);
     // An id without data is no event, but a browser sends it when it connects again.
     if (news.page->entries.empty())
-      events += fmt::format("id: {}\n\n", event_id(at));
+      events += fmt::format("id: {}\n\n", at.text());
     for (const auto& entry : news.page->entries) {
       const auto value = log_.value_json(entry);
       if (!value)
         return fail(value.error());
       ++at.number;
-      events += fmt::format("id: {}\ndata: {}\n\n", event_id(at), json::serialize(*value));
+      events += fmt::format("id: {}\ndata: {}\n\n", at.text(), json::serialize(*value));
     }
   }
 
@@ -192,7 +188,7 @@ expected<json::object, call_error> log_page_json(const shown_collection& log, bo
                       {"first", page.first},
                       {"last", page.last},
                       {"reset", page.is_reset && has_position},
-                      {"next", event_id(at)}};
+                      {"next", at.text()}};
 }
 
 // ---- maps

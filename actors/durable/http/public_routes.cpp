@@ -74,9 +74,12 @@ void deliver_webhook(const worker_pointer& service, const webhook& hook, const w
   if (!handler)
     throw std::logic_error{handler.error().text};
   service->client->call(*std::move(call), http_call_timeout, [=](const call_outcome& outcome) {
-    // The event has happened. Its sender may count the tries in it, or a newer program has made the message.
+    // The event has happened, or is a dead letter. Its sender may count the tries in it, or a newer program
+    // has made the message.
     if (!outcome && outcome.error().code == call_errc::key_reused && names_event)
       return reply(json_response("{}"));
+    if (!outcome && outcome.error().code == call_errc::refused && (*handler)->begin_flow != nullptr)
+      return reply(response_of_refusal(outcome.error(), true));
     reply(outcome ? response_of_answer(**handler, *outcome, json_form::plain)
           : outcome.error().code == call_errc::running ? http_response{.status = 202, .body = "{}"}
                                                        : response_to(outcome.error(), has_key));

@@ -74,15 +74,24 @@ letter envelope_of(const letter& asked) {
           .waiter = asked.waiter};
 }
 
+/// No repeat runs an event again once its flow has had an effect. So it goes on like a `send` of its actor.
+letter as_sent(letter event) {
+  event.from = event.to;
+  return event;
+}
+
+/// The text of an exception may have secrets, and a flow passes a refusal on to its caller, who may be
+/// anybody.
+constexpr auto hidden_cause_text = "the log says why";
 constexpr auto may_have_happened_text = " (the task may have happened)";
 
 /// `last` is how the last try has ended, or says that no try runs.
 call_error refusal_of_given_up(const letter& work, const call_error& last) {
   if (work.is_cancelled && last.is_untouched && work.failures == 0)
     return {call_errc::refused, "it was cancelled before it began"};
-  const auto text = work.is_cancelled
-                      ? std::string{"it was cancelled"}
-                      : fmt::format("its last try of {} has failed: {}", work.tries_max, last.text);
+  const auto text = work.is_cancelled ? std::string{"it was cancelled"}
+                                      : fmt::format("its last try of {} has failed: {}", work.tries_max,
+                                                    work.waiter.flow != 0 ? hidden_cause_text : last.text);
   return uncertain_refusal(text + may_have_happened_text);
 }
 
@@ -188,6 +197,8 @@ void dispatcher::end_flows(shard_data& data, turn_job& ended) {
       // behind. An actor that has used `ask` needs its answer in any case.
       if (!flow.start.from.kind.empty() && (!flow.is_cancelled || awaits_answer(flow.start)))
         answer_letter(data, flow.start, flow.answer_table, flow.outcome.value());
+      if (flow.is_event && !flow.is_cancelled && !flow.outcome.value())
+        add_dead_letter(data, as_sent(flow.start), flow.outcome.value().error().text);
       data.keep_result(flow, result_kept);
     }
     if (history_ == duration::zero()) {
@@ -263,6 +274,9 @@ dispatcher::call_result dispatcher::end_turn(shard_data& data, shard_data::actor
     data.forbid_reserve();
   if (ended.flows)
     end_flows(data, ended);
+  if (const auto* const outcome = ended.flows && ended.flows->outcome ? &*ended.flows->outcome : nullptr;
+      outcome != nullptr && ended.flows->is_event && has_effect && !*outcome && !goes_on(*outcome))
+    add_dead_letter(data, as_sent(*ended.message), outcome->error().text);
   if (ended.flows && ended.flows->outcome)
     return {*std::move(ended.flows->outcome), is_change, has_effect};
   if (is_call && ended.handler == &kind::wakes_flow && result.answer.empty())
@@ -327,9 +341,11 @@ std::optional<dispatcher::call_result> dispatcher::begin_once(shard_data& data, 
                        : condition_failed();
   if (begun) {
     ++entry.pins;
-    if (job->flows)
+    if (job->flows) {
       job->flows->kept_ms =
         static_cast<std::uint64_t>(repeated_for(call, now) / std::chrono::milliseconds{1});
+      job->flows->is_event = request.is_event;
+    }
     job->answers_key = std::move(key);
     job->fingerprint = std::move(fingerprint);
     return std::nullopt;
@@ -444,8 +460,12 @@ void dispatcher::answer_letter(shard_data& data, const letter& handled, std::str
   else if (!outcome && is_question && outcome.error().code == call_errc::refused &&
            takes(handled, refusal_table))
     return_refusal(data, handled.from, handled, outcome.error());
-  else if (!outcome)
-    add_dead_letter(data, handled, outcome.error().text);
+  else if (!outcome) {
+    auto dead = handled;
+    if (is_question && dead.waiter.flow != 0 && outcome.error().code == call_errc::failed)
+      dead.is_answered = refuse(data, envelope_of(dead), fmt::format("it has failed: {}", hidden_cause_text));
+    add_dead_letter(data, std::move(dead), outcome.error().text);
+  }
 }
 
 void dispatcher::end_task(shard_data& data, const std::string& key, const letter& work, call_outcome result) {
@@ -466,6 +486,10 @@ void dispatcher::end_task(shard_data& data, const std::string& key, const letter
   data.task_ended(key, work);
   if (work.is_given_up() && (!result || work.waiter.flow == 0))
     return;
+  if (has_thrown && !work.is_cancelled)
+    notes_.push_back(
+      {note::level::warn, fmt::format("the last try of the task {} of {} has failed: {}",
+                                      short_name_of(work.table), text_of(work.to), result.error().text)});
   if (has_thrown || (!result && result.error().code == call_errc::paused))
     result = unexpected(refusal_of_given_up(work, result.error()));
   if (result) {

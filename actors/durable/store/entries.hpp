@@ -19,6 +19,8 @@ struct log_position {
   /// checked.
   std::uint64_t term = 0;
 
+  /// Returns the id of an event, which `after` takes over HTTP and in troupe.js.
+  std::string text() const { return std::to_string(term) + '-' + std::to_string(number); }
   friend auto operator<=>(const log_position&, const log_position&) = default;
 };
 /// A log remembers so many terms. A reader whose position has an older one is reset.

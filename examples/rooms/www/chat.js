@@ -112,12 +112,10 @@ async function showLines(room, name) {
     }
     Object.assign(element("older"), {disabled: false, textContent: label});
   };
-  // Both `lines` and `last` come from one turn, so no line can fall between Recent and the reader.
-  const {lines, last} = await room.call("Recent", {count: PAGE_LINES}, PATIENT);
-  element("older").hidden = last <= lines.length;
-  lines.forEach((line, index) => addItem("lines", itemOf(line, Number(last) - lines.length + 1 + index)));
+  // All lines come through the reader, so it notices each gap between them.
+  const {last} = await room.read("lines", {limit: 1, ...PATIENT});
   await room.follow("lines", {
-    after: last,
+    after: Math.max(0, last - PAGE_LINES),
     onEntry(line, {number}) {
       addItem("lines", itemOf(line, number));
       offerOlder();

@@ -61,6 +61,13 @@ TEST_CASE_METHOD(watched_shard, "events: a position that the log does not contin
   const auto backup = disk.records;
   REQUIRE(run(appending(2)));
   const auto seen = read({}).end;
+  log_position told;
+  REQUIRE(run([&](turn& current) { told = current[diary].position(); }));
+  CHECK(told == seen);
+  CHECK_FALSE(run([](turn& current) {
+    current[diary].append({});
+    current[diary].position();
+  }));
   SECTION("the store has gone back, and the log has grown past the position again") {
     disk.records = backup;
     one.grant();

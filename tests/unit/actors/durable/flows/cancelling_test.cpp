@@ -387,10 +387,27 @@ TEST_CASE_METHOD(task_shard, "cancelling: --force keeps the dead letters that th
   end_try(key, fate == "cancel"   ? succeeded
                : fate == "refuse" ? unexpected(call_error{call_errc::refused, "closed"})
                                   : thrown);
-  if (GENERATE(false, true))
+  const std::string code = GENERATE("cached", "replayed", "changed", "halted");
+  if (code == "changed")
+    script = impatient_parent;
+  if (code == "halted") {
+    one->blocking = {self.key};
+    send({flow_letter(self, {id, retry_flow})});
+    one->blocking.clear();
+    one->blocked.at(0).flows->running = id;
+    send(asking(call_request::action::interrupt));
+    settle();
+    one->out.clear();
+    REQUIRE_THAT(trouble(), Contains("hung"));
+  }
+  if (code != "cached")
     start(1);
   REQUIRE(command(abort_flow));
-  CHECK((disk.letters(dead_prefix).size() == 1 && is_clean()));
+  const auto dead = disk.letters(dead_prefix);
+  REQUIRE((dead.size() == 1 && is_clean()));
+  CHECK(dead[0].reason.contains("may have missed") == (code == "changed" || code == "halted"));
+  if (fate == "refuse")
+    CHECK(codec<JobT>::unpack(dead[0].body).text == fate);
 }
 
 waits<NoteT> leaving_a_flow(JobT job, own_flow& flow) {
@@ -481,6 +498,47 @@ TEST_CASE_METHOD(task_shard, "cancelling: an operator can send a refused compens
   CHECK((disk.letters(dead_prefix).empty() && disk.letters(task_prefix).empty()));
 }
 
+waits<NoteT> closing(JobT, own_flow& flow) {
+  co_await flow.sleep(1s);
+  throw refused{"closed"};
+}
+
+TEST_CASE_METHOD(task_shard, "flows: an event whose flow refuses after the 202 is a dead letter",
+                 "[unit][durable]") {
+  script = closing;
+  call_request request{letter_with(JobT{"paid"}, self), "evt"};
+  request.is_event = GENERATE(false, true);
+  REQUIRE(error_of(call(request)) == call_errc::running);
+  start(1);
+  for (int round = 0; round < 2; ++round) {
+    pass(1s);
+    const auto dead = disk.scan(range_of({dead_prefix}, SIZE_MAX)).records;
+    REQUIRE((dead.size() == (request.is_event ? 1 : 0) && is_clean()));
+    if (dead.empty())
+      return;
+    CHECK(codec<JobT>::unpack(disk.letters(dead_prefix).at(0).body).text == "paid");
+    REQUIRE(call({{.tag = dead[0].first}, {}, call_request::action::resend}));
+  }
+}
+
+waits<NoteT> checking(JobT job, own_flow& flow) {
+  if (add_to_state(flow, job.text.empty() ? 0 : 1).number < 10)
+    throw refused{"closed"};
+  co_return {};
+}
+
+TEST_CASE_METHOD(task_shard, "flows: an event that is refused at once runs again, or is a dead letter",
+                 "[unit][durable]") {
+  script = checking;
+  const bool has_effect = GENERATE(false, true);
+  call_request request{letter_with(JobT{has_effect ? "counted" : ""}, self), "evt"};
+  request.is_event = true;
+  CHECK(error_of(call(request)) == call_errc::refused);
+  call({letter_with(NoteT{"", 10}, self)});
+  CHECK(
+    (call(request).has_value() != has_effect && disk.letters(dead_prefix).size() == (has_effect ? 1 : 0)));
+}
+
 waits<NoteT> passing_on(JobT job, own_flow& flow) {
   const auto charge = paying(job, flow);
   co_await charge;
@@ -498,22 +556,6 @@ TEST_CASE_METHOD(task_shard, "cancelling: the caller of a flow learns that its t
   CHECK(call({letter_with(JobT{}, self), "once"}).error().may_have_happened() == is_uncertain);
 }
 
-TEST_CASE_METHOD(task_shard, "tasks: a step has the same id after a restore, and no other step has it",
-                 "[unit][durable]") {
-  begin(compensating);
-  begin(compensating);
-  const auto backup = disk.records;
-  std::set<std::uint64_t> ids;
-  for (int run = 0; run < 2; ++run) {
-    pass(1s);
-    for (const auto& each : disk.letters(task_prefix))
-      ids.insert(each.task_id);
-    disk.records = backup;
-    start(1);
-  }
-  CHECK(ids.size() == 2);
-}
-
 waits<NoteT> begetting(JobT job, own_flow& flow) {
   if (job.text.empty()) {
     co_await flow.sleep(1s);
@@ -525,9 +567,14 @@ waits<NoteT> begetting(JobT job, own_flow& flow) {
   co_return {};
 }
 
-TEST_CASE_METHOD(task_shard, "tasks: those of a flow that a flow begins keep their ids, too",
+TEST_CASE_METHOD(task_shard, "tasks: a step has the same id after a restore, and no other step has it",
                  "[unit][durable]") {
-  begin(begetting);
+  if (GENERATE(false, true)) {
+    begin(begetting);
+  } else {
+    begin(compensating);
+    begin(compensating);
+  }
   const auto backup = disk.records;
   std::multiset<std::uint64_t> ids;
   for (int run = 0; run < 2; ++run) {
@@ -537,7 +584,7 @@ TEST_CASE_METHOD(task_shard, "tasks: those of a flow that a flow begins keep the
     disk.records = backup;
     start(1);
   }
-  CHECK((ids.size() == 4 && ids.count(*ids.begin()) == 2));
+  CHECK((ids.size() == 4 && ids.count(*ids.begin()) == 2 && ids.count(*ids.rbegin()) == 2));
 }
 
 task_options options;
@@ -558,6 +605,18 @@ TEST_CASE_METHOD(task_shard, "tasks: the last try and the time limit leave the t
   }
   one->take<task_due>();
   CHECK((fate() == "uncertain" && disk.letters(task_prefix).empty()));
+}
+
+waits<NoteT> trying_once(JobT job, own_flow& flow) {
+  co_await flow.start(job, {.tries = 1});
+  co_return {};
+}
+
+TEST_CASE_METHOD(task_shard, "tasks: the caller of a flow never gets the text of an exception",
+                 "[unit][durable]") {
+  begin(trying_once);
+  end_try(one->only<task_due>().key, thrown);
+  CHECK_THAT(result().error().text, Contains("has failed") && !Contains("broken"));
 }
 
 struct limit_shard : task_shard {

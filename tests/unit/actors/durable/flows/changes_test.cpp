@@ -246,6 +246,8 @@ TEST_CASE("flows: a begun message must keep its values, also when its field is r
   charges = {5'000};
   CHECK(open.fits({later}) == (table == codec<WalletWithoutT>::table)); // A discarded value may be missing.
   change_journals(open.disk, [](journal_turn& of_0_4_0) { of_0_4_0.steps.at(0).content.encoding = 0; });
+  CHECK(open.fits({later}) == (table != codec<Wallet1T>::table));
+  charges = {100, 5'000};
   CHECK(open.fits({later}));
 }
 
