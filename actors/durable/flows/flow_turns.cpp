@@ -33,7 +33,8 @@ call_outcome was_cancelled() {
 /// A mere look at a new or an older state stores that state. That would count as an effect of a refused
 /// event, whose next try would then not run.
 void drop_unchanged_state(const turn_job& job, turn_result& result) {
-  if (result.state && result.state == job.of->save(job.of->make(job.state, job.version).get()))
+  if (result.state && result.orders.empty() && // After forget(), even an equal state has to be written.
+      result.state == job.of->save(job.of->make(job.state, job.version).get()))
     result.state.reset();
 }
 
