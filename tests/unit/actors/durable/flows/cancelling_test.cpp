@@ -539,6 +539,27 @@ TEST_CASE_METHOD(task_shard, "flows: an event that is refused at once runs again
     (call(request).has_value() != has_effect && disk.letters(dead_prefix).size() == (has_effect ? 1 : 0)));
 }
 
+waits<NoteT> renewing(JobT, own_flow& flow) {
+  flow.with("renew", [](waiter& self, turn& current) {
+    const auto sum = self.state.number;
+    current.forget();
+    self.state.number = sum;
+  });
+  throw refused{"closed"};
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "flows: a refused event keeps an equal state that it has written after forget()",
+                 "[unit][durable]") {
+  REQUIRE(signal());
+  script = renewing;
+  call_request request{letter_with(JobT{}, self), "evt"};
+  request.is_event = true;
+  CHECK(error_of(call(request)) == call_errc::refused);
+  start(1);
+  CHECK(number_of(signal()) == 2);
+}
+
 waits<NoteT> passing_on(JobT job, own_flow& flow) {
   const auto charge = paying(job, flow);
   co_await charge;
