@@ -223,6 +223,8 @@ make_parts(std::vector<kind> kinds, cluster_options cluster, const std::optional
   const auto owner =
     fmt::format("{}-{:016x}", cluster.link ? cluster.self.name : links.context.name, session);
   describe_kinds(kinds, cluster.self);
+  for (auto& each : kinds)
+    each.takes_other_values = with.flag("break_flows");
   // This comes before the catalog is changed, or a mistake in a setting would lock the previous program out.
   auto around = make_surroundings(kinds, links, simulated.has_value());
   if (!around)

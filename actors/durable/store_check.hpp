@@ -41,7 +41,7 @@ struct store_report {
   std::vector<finding> failures = {};     ///< Records that the program cannot read, or would lose a value of.
   std::vector<finding> lacking = {};      ///< Records of kinds and messages that the program does not have.
   std::vector<finding> warnings =
-    {}; ///< Flows that go on, although the program would have sent other values.
+    {}; ///< Flows that go on, although the program would have slept for another time.
 };
 
 /// Compares the kinds with the catalog, and then reads and migrates each state, entry and letter as a turn

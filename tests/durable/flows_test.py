@@ -296,6 +296,11 @@ class Changes(Shop):
         report = json.loads(self.check("patient", "--json"))
         expect(([kind["flows"] for kind in report["kinds"]], len(report["warnings"])), ([1, 0], 1))
 
+    def test_other_values_only_pass_with_the_setting(self):
+        location = begin(self.node, "ada")
+        self.deploy("greedy", "TROUPE_DURABLE_BREAK_FLOWS=true")
+        finish(self.node, location)
+
     def test_a_restart_needs_the_guard(self):
         location = begin(self.node, "ada")
         self.node.stop()

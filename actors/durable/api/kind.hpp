@@ -130,6 +130,8 @@ struct kind {
   /// The answers and the results of steps that have a `migrate`, each with the old table that it takes.
   std::map<std::string_view, std::string_view> migrated_results = {};
   std::uint64_t build = 1; ///< A stuck flow is tried again when this has changed.
+  /// A flow goes on although its code now gives a begun step other values (durable.break_flows).
+  bool takes_other_values = false;
   /// Whether this caller may use the actor with this key on the public port. Null if the kind opens nothing.
   bool (*allows)(const caller& who, std::string_view key) = nullptr;
   /// Swaps the states of two objects from make(), or the whole objects of a kind in memory. Null if the kind

@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <ranges>
-
 namespace troupe::durable {
 namespace {
 
@@ -25,34 +23,42 @@ std::map<std::uint64_t, loose_step> walk_work(const stored_flow& stored, const a
   return open;
 }
 
+/// Only the flow's code knows which steps it has seen, and what has become of its sub-flows. So one dead
+/// letter stands for the whole flow, and a further one keeps each refusal, and each result of a cancelled
+/// step.
+std::vector<letter> news_without_replay(const stored_flow& stored) {
+  const auto& self = stored.record.start.to;
+  const auto id = stored.record.id;
+  std::vector<letter> all;
+  const auto report = [&](const loose_step& step, std::string_view table, std::string_view body,
+                          std::string_view doubt) {
+    if (auto news = news_of(self, id, step, table, body)) {
+      news->reason =
+        fmt::format("an operator has ended the flow {}, whose code cannot run: {}", flow_id_text(id), doubt);
+      all.push_back(*std::move(news));
+    }
+  };
+  report({0, false, {}}, uncertain_table, {}, "check its steps, which `durable flows show` lists");
+  walk_work(stored, [&](const loose_step& step, const journal_turn& end) {
+    const auto doubt = [&](std::string_view fate) {
+      return fmt::format("check whether it has dealt with `{}`, which {}", step.text, fate);
+    };
+    if (step.is_cancelled)
+      report(step, end.table, end.body, doubt("has happened after its cancellation"));
+    else if (is_refusal_table(end.table)) // As it may be dealt with, only `--force` sends it again.
+      report(step, uncertain_table, end.body, doubt(fmt::format("was refused: {}", reason_in(end.body))));
+  });
+  return all;
+}
+
 } // namespace
 
 std::vector<letter> abort_orders(const stored_flow& stored, flow_frame* replayed) {
-  const auto& self = stored.record.start.to;
-  const auto id = stored.record.id;
-  auto orders = replayed != nullptr ? flow_ownership{*replayed}.owed_news() : std::vector<letter>{};
-  const auto report = [&](const loose_step& step, std::string_view table, std::string_view body,
-                          std::string_view fate) {
-    auto news = replayed != nullptr ? std::nullopt : news_of(self, id, step, table, body);
-    if (!news)
-      return;
-    news->reason =
-      fmt::format("an operator has ended the flow {}, whose code cannot run (so check whether this "
-                  "is dealt with): it may have missed that `{}` {}",
-                  flow_id_text(id), step.text, fate);
-    orders.push_back(*std::move(news));
-  };
-  const auto open = walk_work(stored, [&](const loose_step& step, const journal_turn& end) {
-    if (step.is_cancelled)
-      report(step, end.table, end.body, "has happened after its cancellation");
-    else if (is_refusal_table(end.table)) // As it may be dealt with, only `--force` sends it again.
-      report(step, uncertain_table, end.body, fmt::format("was refused: {}", reason_in(end.body)));
-  });
-  for (const auto& step : open | std::views::values) {
+  auto orders = replayed != nullptr ? flow_ownership{*replayed}.owed_news() : news_without_replay(stored);
+  for (const auto& [number, step] : walk_work(stored, [](const auto&...) {}))
     if (!step.asked_flow.empty())
-      orders.push_back(cancellation_of_ask(self, {id, step.number}, receiver_in(step.asked_flow)));
-    report(step, uncertain_table, {}, "has not ended (the step may still happen)");
-  }
+      orders.push_back(cancellation_of_ask(stored.record.start.to, {stored.record.id, number},
+                                           receiver_in(step.asked_flow)));
   return orders;
 }
 

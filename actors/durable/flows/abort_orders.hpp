@@ -7,9 +7,7 @@
 namespace troupe::durable {
 
 /// Returns the cancellations of the flows that this one has asked, and the dead letters that it owes.
-///
-/// `replayed` is null if the flow's code could not run. Only that code knows which steps it has seen, so each
-/// task or ask that is open, was refused, or has succeeded after its cancellation then leaves a dead letter.
+/// `replayed` is null if the flow's code could not run.
 std::vector<letter> abort_orders(const stored_flow& stored, flow_frame* replayed);
 
 } // namespace troupe::durable

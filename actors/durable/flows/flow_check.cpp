@@ -112,8 +112,6 @@ void flow_checker::finish() {
     for (const auto& due : std::span{flow->journal}.subspan(flow->record.next_turn - flow->record.first_turn))
       if (due.woken_by != 0)
         require_whole_result(*of, due.table, due.body);
-    if (!frame.objection().empty())
-      return report_(flow->record, verdict::differs, frame.objection());
     report_(flow->record, frame.warning().empty() ? verdict::fits : verdict::has_other_values,
             frame.warning());
   } catch (...) {

@@ -89,6 +89,7 @@ void flow_frame::take_exception(flow_slot& own) {
 flow_frame::flow_frame(const kind& of, const flow_record& record, bool is_strict)
   : self(record.start.to), sender(record.start.from), by(record.start.by), id(record.id),
     handler_(of.handler_for(record.start.table)), program_version_(of.version), is_strict_(is_strict),
+    takes_other_values_(of.takes_other_values),
     origin_(record.start.task_id != 0 ? big_endian(record.start.task_id)
                                       : big_endian(record.id) + big_endian(record.start.time_ms)),
     next_step_(record.first_step) {
@@ -274,8 +275,9 @@ journal_step* flow_frame::note(journal_step step) {
   return trouble_ ? nullptr : stored;
 }
 
-/// Other values alone only stop a new build, and no flow. But if the values of one step turn up in another,
-/// the steps have changed places, and each would get the result of the other.
+/// With other values, the code may mean another step, which would then get this one's result. Only a sleep
+/// may differ, and what the operator has accepted. Even those fail if the values of one step turn up in
+/// another.
 void flow_frame::compare_content(std::uint64_t number, const journal_step* stored, const journal_step& now) {
   const bool differs = stored != nullptr && !stored->content.matches(now.content);
   if (!differs && (stored != nullptr || only_stored_.empty() || now.sort == step_sort::sleep))
@@ -284,7 +286,7 @@ void flow_frame::compare_content(std::uint64_t number, const journal_step* store
   // Sleeps have no results, so only those of one turn can be mistaken for each other.
   const auto name =
     std::hash<std::string>{}(text) + (now.sort == step_sort::sleep ? number - turn_steps_ : 0);
-  if (differs && is_strict_)
+  if (differs && (is_strict_ || (now.sort != step_sort::sleep && !takes_other_values_)))
     return differ(number, '`' + text + '`', "other values in it");
   if (only_stored_.contains({name, now.content.bytes}) ||
       (differs && only_in_code_.contains({name, stored->content.bytes})))
@@ -293,8 +295,6 @@ void flow_frame::compare_content(std::uint64_t number, const journal_step* store
     return;
   only_stored_.emplace(name, stored->content.bytes);
   only_in_code_.emplace(name, now.content.bytes);
-  if (objection_.empty() && stored->content.is_comparable_with(now.content))
-    objection_ = difference(number, '`' + text + '`', "other values in it");
   if (warning_.empty())
     warning_ =
       fmt::format("step {}, `{}`, has begun with other values than this code would give it", number, text);

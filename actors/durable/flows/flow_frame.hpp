@@ -91,8 +91,7 @@ public:
     void await_resume() const;
   };
 
-  /// Normally, a replay only warns if a message has other values than the first time. With `is_strict`, the
-  /// replay fails.
+  /// With `is_strict`, even a sleep must have the same length in a replay as the first time.
   flow_frame(const kind& of, const flow_record& record, bool is_strict);
   ~flow_frame();
   flow_frame(const flow_frame&) = delete;
@@ -123,9 +122,6 @@ public:
   std::uint64_t next_step() const { return next_step_; }
   /// Names a step whose values differed in the replay.
   const std::string& warning() const { return warning_; }
-  /// Returns the error that refuses a new build, or an empty text. There is an error if the code gives a
-  /// begun step other values: the code may mean another step, which would then get the wrong result.
-  const std::string& objection() const { return objection_; }
 
   // ---- for api/flow.hpp. After a failure, and while the frame is destroyed, no step begins or ends.
 
@@ -198,6 +194,7 @@ private:
   const kind::handler* handler_;
   std::uint32_t program_version_;
   bool is_strict_;
+  bool takes_other_values_;
   std::string origin_; // Tells this flow from all others, and is the same after a restore.
   std::uint32_t guard_version_ = 0;
   bool has_guard_ = false;
@@ -227,7 +224,6 @@ private:
 
   std::optional<std::string> trouble_; // No catch block of the user can clear this.
   std::string warning_;
-  std::string objection_;
   call_outcome outcome_;
   std::optional<std::string> next_message_;
 };

@@ -61,10 +61,6 @@ struct flow_work {
   std::optional<call_outcome> outcome = std::nullopt;
 };
 
-/// Fails with `overloaded` if the actor has no room for the flow that this call would begin. A stored message
-/// has nobody who could try again, so its flow always begins.
-expected<void, call_error> check_flow_count(const state_record& actor, const letter& message);
-
 /// Passes on the exceptions of the job's handler, and those of a flow's first turn. Later ones make their
 /// flow stuck. With `is_strict`, each flow is replayed before it runs, and must repeat even the contents of
 /// its steps.

@@ -12,9 +12,8 @@
 namespace troupe::durable {
 namespace {
 
-// An encoding is 1, plus 1 for each required field, plus these for the other two sorts of fields.
-constexpr std::uint32_t per_replaced_field = 1U << 10U;
-constexpr std::uint32_t per_discarded_field = 1U << 20U;
+// An encoding is 1, plus 1 for each required field, plus this for each deprecated one.
+constexpr std::uint32_t per_deprecated_field = 1U << 10U;
 
 /// check_tables() refuses other members of a union, and vectors of unions, but the test kit does not ask it.
 bool is_table(const table_schema& schema, const reflection::EnumVal* member) {
@@ -31,7 +30,7 @@ std::uint32_t count_fields(const table_schema& schema, std::set<const reflection
     if (item_type(type) == reflection::UType)
       continue;
     if (field->deprecated())
-      count += is_discarded(*field) ? per_discarded_field : per_replaced_field;
+      count += per_deprecated_field;
     else if (field->required())
       ++count;
     if (item_type(type) == reflection::Obj)
@@ -114,15 +113,13 @@ message_digest message_digest::of(std::string_view table, std::string_view body)
           encoding_of(*schema)};
 }
 
-bool message_digest::matches(const message_digest& now) const {
-  return bytes == now.bytes ||
-         (encoding != 0 && encoding != now.encoding && is_comparable_with(now) && values == now.values);
+bool has_deprecated_field(std::string_view table) {
+  const auto schema = find_table(table);
+  return schema && encoding_of(*schema) > per_deprecated_field;
 }
 
-bool message_digest::is_comparable_with(const message_digest& now) const {
-  if (encoding == 0) // Only the bytes are known, and a replaced field would change those.
-    return now.encoding != 0 && now.encoding < per_replaced_field;
-  return encoding / per_discarded_field == now.encoding / per_discarded_field;
+bool message_digest::matches(const message_digest& now) const {
+  return bytes == now.bytes || (encoding != 0 && encoding != now.encoding && values == now.values);
 }
 
 } // namespace troupe::durable

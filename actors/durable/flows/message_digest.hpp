@@ -20,8 +20,9 @@ struct message_digest {
   static message_digest of(std::string_view table, std::string_view body);
 
   bool matches(const message_digest& now) const;
-  /// Whether a mismatch shows that the code gives other values. After a field was discarded, it does not.
-  bool is_comparable_with(const message_digest& now) const;
 };
+
+/// Also looks into nested tables. If so, an earlier build may have encoded the same message differently.
+bool has_deprecated_field(std::string_view table);
 
 } // namespace troupe::durable

@@ -3,6 +3,7 @@
 
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
+#include "actors/durable/flows/flow_count.hpp"
 #include "messages/codec/utf8.hpp"
 
 #include <fmt/format.h>

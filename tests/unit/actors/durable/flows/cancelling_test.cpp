@@ -404,10 +404,33 @@ TEST_CASE_METHOD(task_shard, "cancelling: --force keeps the dead letters that th
     start(1);
   REQUIRE(command(abort_flow));
   const auto dead = disk.letters(dead_prefix);
-  REQUIRE((dead.size() == 1 && is_clean()));
-  CHECK(dead[0].reason.contains("may have missed") == (code == "changed" || code == "halted"));
+  const bool has_replay = code == "cached" || code == "replayed";
+  // Without a replay, one letter stands for the whole flow, and covers the task that is still open.
+  REQUIRE((dead.size() == (has_replay || fate == "retry" ? 1 : 2) && is_clean()));
+  CHECK(dead[0].reason.contains("check its steps") != has_replay);
   if (fate == "refuse")
-    CHECK(codec<JobT>::unpack(dead[0].body).text == fate);
+    CHECK(codec<JobT>::unpack(dead.back().body).text == fate);
+}
+
+waits<> declining(own_flow& flow) {
+  co_await flow.sleep(1s);
+  throw refused{"no"};
+}
+
+waits<NoteT> neglecting(JobT, own_flow& flow) {
+  [[maybe_unused]] const auto child = declining(flow);
+  co_await flow.sleep(24h);
+  co_return {};
+}
+
+TEST_CASE_METHOD(flow_shard, "cancelling: --force hides no unseen end of a sub-flow", "[unit][durable]") {
+  begin(neglecting);
+  pass(1s);
+  if (GENERATE(false, true))
+    script = charging;
+  start(1);
+  REQUIRE(command(abort_flow));
+  CHECK((disk.letters(dead_prefix).size() == 1 && is_clean()));
 }
 
 waits<NoteT> leaving_a_flow(JobT job, own_flow& flow) {

@@ -244,11 +244,33 @@ TEST_CASE("flows: a begun message must keep its values, also when its field is r
   change_journals(open.disk, [&](journal_turn& turn) { turn.steps.at(0).name = table; });
   CHECK(open.fits({later}));
   charges = {5'000};
-  CHECK(open.fits({later}) == (table == codec<WalletWithoutT>::table)); // A discarded value may be missing.
+  CHECK_FALSE(open.fits({later}));
+  auto lenient = later;
+  lenient.takes_other_values = true;
+  CHECK(open.fits({lenient}));
   change_journals(open.disk, [](journal_turn& of_0_4_0) { of_0_4_0.steps.at(0).content.encoding = 0; });
-  CHECK(open.fits({later}) == (table != codec<Wallet1T>::table));
+  CHECK_FALSE(open.fits({later}));
   charges = {100, 5'000};
-  CHECK(open.fits({later}));
+  // Only its bytes are known, and a deprecated field changes those.
+  CHECK(open.fits({later}) == (table == codec<Wallet1T>::table));
+}
+
+TEST_CASE("flows: a flow that has escaped the check gets no result of another step", "[unit][durable]") {
+  charges = {100, 5'000};
+  stored_shard disk;
+  std::optional<running_shard> one{std::in_place, disk, 1, 0s, kinds<payer<changes::Wallet1T>>};
+  one->call(attempt_of(1, letter_with(PeekT{}, {"adder", key_in(0)})));
+  one->settle();
+  charges = {5'000};
+  one.emplace(disk, 2, 0s, kinds<payer<changes::Wallet1T>>, one->wall_ms);
+  one->feed(task_ran{one->only<task_due>().key, std::string{}});
+  one->settle();
+  for (const auto& each : one->take<transfer>())
+    one->feed(each);
+  one->settle();
+  const auto flows = disk.scan(range_of({flow_prefix}, SIZE_MAX)).records;
+  REQUIRE(flows.size() == 1);
+  CHECK_THAT(decode<flow_record>(flows[0].second).value().trouble, Catch::Contains("other values"));
 }
 
 TEST_CASE("flows: a digest follows values into tables, vectors and unions", "[unit][durable]") {

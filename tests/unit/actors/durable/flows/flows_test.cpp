@@ -541,6 +541,9 @@ TEST_CASE_METHOD(flow_shard, "flows: a crash or a hang is blamed on the flow, an
   }
   SECTION("an abort") {
     CHECK((command(abort_flow) && is_clean()));
+    const auto dead = disk.scan(range_of({dead_prefix}, SIZE_MAX)).records;
+    REQUIRE(dead.size() == 1); // It says that the flow's code could not run.
+    REQUIRE(call({{.tag = dead[0].first}, {}, call_request::action::discard}));
   }
   CHECK((number_of(signal()) == 2 && disk.letters(dead_prefix).empty()));
 }
