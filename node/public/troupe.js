@@ -272,7 +272,9 @@ class Call extends OpenRequest {
       this.#dropKey();
       return this.client.send(this);
     }
-    this.mayHaveHappened ||= this.changes && (body?.may_have_happened ?? status >= 500);
+    // With these two statuses, the server only doubts earlier attempts. This call knows all that have had its own key.
+    if (!this.keyless || body?.code || (status !== 400 && status !== 422))
+      this.mayHaveHappened ||= this.changes && (body?.may_have_happened ?? status >= 500);
     this.#lastError = errorOf(status, body);
     if (isBusy(status, body) && this.#mayRepeat) this.repeatLater();
     else this.fail(this.#lastError);

@@ -236,6 +236,20 @@ class Answers(MirrorCase):
             self.assert_error(self.node.request("GET", target), 400, "no parameter")
         self.assert_error(self.ask(token, "GET", "mirror/a/_logs/seen?offset=1"), 400, "no parameter")
 
+    def test_a_repeat_from_before_a_field_was_deprecated_may_have_happened(self):
+        token = self.key.token()
+        for message, wrong, is_doubtful in (("Everything", "gone", True), ("Strict", "other", False)):
+            target, once = f"mirror/a/{message}", {"Idempotency-Key": message}
+            field = "text" if is_doubtful else "name"
+            expect(self.ask(token, "POST", target, {field: "a"}, once)[0], 200)
+            for body, headers, wanted in (
+                ({wrong: 1}, once, (400, is_doubtful)),
+                ({field: "b"}, once, (422, is_doubtful)),
+                ({wrong: 1}, {}, (400, False)),
+            ):
+                status, answer = self.ask(token, "POST", target, body, headers)
+                expect((status, answer["may_have_happened"]), wanted)
+
     def test_a_refusal_keeps_its_code_and_status(self):
         token, once = self.key.token(), {"Idempotency-Key": "k"}
         refusal = {"error": "no tea", "code": "out_of_stock", "may_have_happened": False}

@@ -8,6 +8,7 @@
 #include "actors/durable/api/limits.hpp"
 #include "actors/durable/api/message.hpp"
 #include "actors/durable/calls/client_interface.hpp"
+#include "actors/durable/flows/message_digest.hpp"
 #include "actors/durable/http/call_headers.hpp"
 #include "actors/durable/http/json/table_json.hpp"
 #include "actors/durable/leases/shared_membership.hpp"
@@ -241,6 +242,17 @@ void serve_keys(const worker_pointer& service, const http_request& request, cons
     [](const listed_record& record) { return to_hex(as_bytes(actor_with(record.key).key)); });
 }
 
+/// After a field was replaced, the repeat of a call that has happened fits neither the table nor its key.
+http_response misfit_response(unsigned status, const std::string& why, const kind::handler& of,
+                              bool has_key) {
+  return has_key && has_deprecated_field(of.table)
+           ? with_effect(http_error(status, why +
+                                              " (if this repeats a call from before a field was deprecated, "
+                                              "that call may have happened)"),
+                         true)
+           : rejection(status, why);
+}
+
 } // namespace
 
 void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer& service,
@@ -275,10 +287,12 @@ void serve_call_by(const std::shared_ptr<const caller>& by, const worker_pointer
       return reply(with_effect(text.error(), false));
     auto body = table_from_text(*find_table(handler->table), *text);
     if (!body)
-      return reply(rejection(400, body.error().text));
+      return reply(misfit_response(400, body.error().text, *handler, can_repeat));
     call.message.body = *std::move(body);
     auto answer = [=, reply = std::move(reply), actor = call.message.to,
                    held = permit](const call_outcome& outcome) {
+      if (!outcome && outcome.error().code == call_errc::key_reused)
+        return reply(misfit_response(422, outcome.error().text, *handler, can_repeat));
       // During an upgrade, the handler may only be a flow on the worker that has the actor.
       if (handler->begin_flow != nullptr || (!outcome && outcome.error().code == call_errc::running))
         return reply(response_of_flow(actor, *handler, outcome, can_repeat, *form));
