@@ -48,8 +48,8 @@ expected<std::string, explained> key_provider::get(const std::string& url, bool 
 
 /// The tokens have the document's spelling of the issuer, so another spelling here would refuse them all.
 expected<std::string, explained> key_provider::keys_url_in(const std::string& document) const try {
-  const auto field = [&](const char* name) {
-    return durable::foreign_text(durable::foreign_field(document, name));
+  const auto field = [whole = durable::parse_foreign(document)](const char* name) {
+    return durable::foreign_text(durable::foreign_field(whole, name));
   };
   if (field("issuer") != issuer_)
     return unexpected(explained{fmt::format("{} calls its issuer '{}': write that into the settings", url_,

@@ -119,7 +119,8 @@ std::optional<http_response> site_folder::response_to(const http_request& reques
     if (is_large && !may_block)
       return std::nullopt;
     // After a deployment, many clients ask for the same large file at once.
-    const auto one_at_a_time = is_large ? std::unique_lock{reading_} : std::unique_lock<std::mutex>{};
+    auto& reading = reading_.at(std::hash<std::string>{}(version) % reading_.size());
+    const auto one_at_a_time = is_large ? std::unique_lock{reading} : std::unique_lock<std::mutex>{};
     entity_tag = known_tag(version);
     entity_tag = entity_tag.empty() ? entity_tag_of(file) : entity_tag;
     if (entity_tag.empty())

@@ -5,6 +5,7 @@
 
 #include "messages/types/http.hpp"
 
+#include <array>
 #include <filesystem>
 #include <mutex>
 #include <unordered_map>
@@ -30,7 +31,7 @@ private:
   std::string known_tag(const std::string& version);
 
   const std::filesystem::path folder_;
-  std::mutex reading_;
+  std::array<std::mutex, 64> reading_; // Each large file has one of these, by the hash of its version.
   std::mutex guard_;
   std::unordered_map<std::string, std::string> tags_; // By the inode, the size and the times of each file.
 };

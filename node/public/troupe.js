@@ -59,12 +59,16 @@ function base64Of(bytes) {
   return btoa(text);
 }
 
-// No field of a table has a $ in its name.
-function untagged(_, value) {
-  if (value?.$integer) return BigInt(value.$integer);
-  if (value?.$float) return Number(value.$float);
-  if (value?.$bytes !== undefined) return bytesFrom(value.$bytes);
-  return value?.$signed_bytes === undefined ? value : new Int8Array(bytesFrom(value.$signed_bytes).buffer);
+// No field of a table has a $ in its name. A reviver of JSON.parse would make each number four times as slow.
+function untagged(value) {
+  if (value === null || typeof value !== "object") return value;
+  if (value.$integer) return BigInt(value.$integer);
+  if (value.$float) return Number(value.$float);
+  if (value.$bytes !== undefined) return bytesFrom(value.$bytes);
+  if (value.$signed_bytes !== undefined) return new Int8Array(bytesFrom(value.$signed_bytes).buffer);
+  if (Array.isArray(value)) return value.map(untagged);
+  for (const name of Object.keys(value)) value[name] = untagged(value[name]);
+  return value;
 }
 
 /** JSON.stringify would send NaN as null, -0 as 0, and a Map as {}. */
@@ -174,7 +178,7 @@ class Link {
     const [, id, status, event, eventId, json] = /^(\d+) (?:(\d+)|(start|entry|reset) (\S+)) (.*)$/s.exec(line);
     const request = this.#sent.get(Number(id));
     if (!request) return; // a ping, or a request that the page has given up
-    const body = JSON.parse(json, json.includes('{"$') ? untagged : undefined);
+    const body = json.includes('{"$') ? untagged(JSON.parse(json)) : JSON.parse(json);
     // The token has expired, and only a new link can have a new one. Without a token, only this request is denied.
     if (status === "401" && this.#hooks.hasToken && !body.code) return this.close();
     if (status) this.#take(request);

@@ -184,6 +184,8 @@ class Webhooks(MirrorCase):
             urlencode({"text": "a b&ü"}).encode(): "a b&ü",
             b"text=J%F6rg": "J\ufffdrg",
             b"payload=hello": "",
+            # With a parse for each of these fields, the sender would get no answer in time.
+            json.dumps({"items": [f"item {number}" for number in range(50_000)]}).encode(): "item 49999",
             urlencode({"payload": '{"text": 17.0}'}).encode(): "17.0",
             b'{"text": "large", "more": "' + b"a" * 20_000_000 + b'"}': "large",
         }

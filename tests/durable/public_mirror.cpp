@@ -54,7 +54,10 @@ struct mirror {
 troupe::durable::webhook hook(const char* name, auto check) {
   return {name, [check](const troupe::webhook_request& request) {
             const auto id = check(request, "whsec_c2VjcmV0");
-            return troupe::webhook_to<mirror>("hooks", probe::NoteT{request.field("/text")}, id);
+            auto text = request.field("/text");
+            for (std::size_t i = 0; !request.field("/items/" + std::to_string(i)).empty(); ++i)
+              text = request.field("/items/" + std::to_string(i));
+            return troupe::webhook_to<mirror>("hooks", probe::NoteT{text}, id);
           }};
 }
 

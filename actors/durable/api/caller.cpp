@@ -13,6 +13,15 @@ bool is_letter_or_digit(char each) {
   return (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') || (each >= '0' && each <= '9');
 }
 
+/// A rule often asks for several claims. The result lasts until this thread's next call.
+const boost::json::value& claim_of(const caller& who, std::string_view name) {
+  thread_local std::pair<std::string, boost::json::value> latest;
+  const std::string_view claims = who.is_public() ? std::string_view{who.claims} : "{}";
+  if (latest.first != claims)
+    latest = {std::string{claims}, parse_foreign(claims)};
+  return foreign_field(latest.second, name);
+}
+
 } // namespace
 
 /// Libraries disagree about which punctuation they encode, so the key is decoded. No key decodes to two
@@ -32,14 +41,14 @@ std::string caller::key() const {
 }
 
 std::string caller::claim(std::string_view name) const {
-  return foreign_text(foreign_field(is_public() ? claims : "{}", name));
+  return foreign_text(claim_of(*this, name));
 }
 
 bool caller::has(std::string_view name, std::string_view value) const {
   const auto is_value = [&](const boost::json::value& each) {
     return !each.is_null() && each.is_primitive() && foreign_text(each) == value;
   };
-  const auto found = foreign_field(is_public() ? claims : "{}", name);
+  const auto& found = claim_of(*this, name);
   if (found.is_array())
     return std::ranges::any_of(found.get_array(), is_value);
   // Other claims are not split, or the group "former admin" would count as "admin".

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/api/webhook.hpp"
-#include "actors/durable/http/json/exact_parser.hpp"
+#include "actors/durable/api/webhook_fields.hpp"
 #include "messages/codec/hex.hpp"
-#include "messages/codec/percent_encoding.hpp"
 #include "messages/codec/typed_text.hpp"
-#include "messages/codec/utf8.hpp"
 #include "messages/crypto/sha256.hpp"
 #include "messages/crypto/web_token.hpp"
 #include "messages/types/http.hpp"
@@ -59,19 +57,8 @@ std::string webhook_request::parameter(std::string_view name) const {
   return std::string{http_request{"", "", query}.parameter(name)};
 }
 
-/// curl calls each body a form unless it is told otherwise, so a form must also begin like one.
 std::string webhook_request::field(std::string_view name) const {
-  const auto text = typed::trimmed(body);
-  const auto first_name = text.substr(0, text.find('='));
-  if (!typed::lower_case(header("content-type")).starts_with("application/x-www-form-urlencoded") ||
-      first_name == text || text.starts_with('[') ||
-      first_name.find_first_of("{<\" \n") != std::string_view::npos)
-    return foreign_text(foreign_field(body, name));
-  const http_request form{"", "", form_fields(text)};
-  const auto plain = name.substr(name.starts_with('/') ? 1 : 0);
-  return form.has_parameter(plain) || !typed::trimmed(form.parameter("payload")).starts_with('{')
-           ? mended_utf8(form.parameter(plain))
-           : foreign_text(foreign_field(form.parameter("payload"), name));
+  return webhook_fields::find(*this, name);
 }
 
 bool has_signature(std::string_view content, std::string_view secret, std::string_view signature) {

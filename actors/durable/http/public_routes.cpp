@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "actors/durable/http/public_interface.hpp"
 
+#include "actors/durable/api/webhook_fields.hpp"
 #include "actors/durable/calls/client_interface.hpp"
 #include "actors/durable/http/call_headers.hpp"
 #include "actors/durable/http/json/table_json.hpp"
@@ -55,6 +56,7 @@ std::string wrong_parameter(public_route route, const http_request& request) {
 
 void deliver_webhook(const worker_pointer& service, const webhook& hook, const webhook_request& request,
                      const http_reply& reply) try {
+  const webhook_fields parsed_once{request};
   auto call = hook.read(request);
   if (!call)
     return reply(json_response("{}"));

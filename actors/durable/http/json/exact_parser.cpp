@@ -160,16 +160,21 @@ expected<boost::json::value, explained> parse_exactly(std::string_view text, uns
   return parse_with(text, depth_max, false);
 }
 
-boost::json::value foreign_field(std::string_view json, std::string_view name) {
+boost::json::value parse_foreign(std::string_view json) {
   constexpr unsigned depth_max = 256;
   auto whole = parse_with(mended_json(json), depth_max, true);
   if (!whole) // If all fields seemed to be missing, a webhook would confirm an event that it has dropped.
     throw std::runtime_error{"the text " + whole.error().text};
+  return *std::move(whole);
+}
+
+const boost::json::value& foreign_field(const boost::json::value& whole, std::string_view name) {
+  static const boost::json::value none;
   boost::system::error_code missing;
-  auto* const found = name.starts_with('/') ? whole->find_pointer(name, missing)
-                      : whole->is_object()  ? whole->get_object().if_contains(name)
-                                            : nullptr;
-  return found != nullptr ? std::move(*found) : boost::json::value{};
+  const auto* const found = name.starts_with('/') ? whole.find_pointer(name, missing)
+                            : whole.is_object()   ? whole.get_object().if_contains(name)
+                                                  : nullptr;
+  return found != nullptr ? *found : none;
 }
 
 std::string foreign_text(const boost::json::value& value) {

@@ -17,10 +17,11 @@ namespace troupe::durable {
 /// nested deeper than `depth_max`. The error completes "the body ...".
 expected<boost::json::value, explained> parse_exactly(std::string_view text, unsigned depth_max);
 
-/// Returns one field of the JSON that another service has sent, or null. A name that begins with a slash is a
-/// JSON pointer. Nobody can ask that service for better JSON, so broken characters become U+FFFD, and of two
-/// equal keys the second counts. Throws if the text is no JSON.
-boost::json::value foreign_field(std::string_view json, std::string_view name);
+/// Parses the JSON that another service has sent. Nobody can ask that service for better JSON, so broken
+/// characters become U+FFFD, and of two equal keys the second counts. Throws if the text is no JSON.
+boost::json::value parse_foreign(std::string_view json);
+/// Returns one field of such a value, or null. A name that begins with a slash is a JSON pointer.
+const boost::json::value& foreign_field(const boost::json::value& whole, std::string_view name);
 /// Returns a part of such a field as text: a string as it is, null as "", and all else as JSON. Each number
 /// has the digits that were sent, and one that stands alone has no exponent.
 std::string foreign_text(const boost::json::value& value);
