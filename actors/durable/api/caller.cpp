@@ -13,7 +13,8 @@ bool is_letter_or_digit(char each) {
   return (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') || (each >= '0' && each <= '9');
 }
 
-/// A rule often asks for several claims. The result lasts until this thread's next call.
+/// Caches the latest claims that this thread has parsed, as `allows` often reads several of them. The
+/// returned reference is valid until this thread calls the function again.
 const boost::json::value& claim_of(const caller& who, std::string_view name) {
   thread_local std::pair<std::string, boost::json::value> latest;
   const std::string_view claims = who.is_public() ? std::string_view{who.claims} : "{}";

@@ -12,7 +12,8 @@ namespace {
 
 thread_local webhook_fields* innermost_fields = nullptr;
 
-/// curl calls each body a form unless it is told otherwise, so a form must also begin like one.
+/// Returns null unless the body is a form. The Content-Type alone is not enough, as curl sends that of a form
+/// by default, even with JSON.
 boost::json::value form_of(const webhook_request& request) {
   const auto text = typed::trimmed(request.body);
   const auto first_name = text.substr(0, text.find('='));

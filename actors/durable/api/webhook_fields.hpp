@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The parsed body of one webhook_request, which a webhook may ask for thousands of fields. One thread uses
-// it.
+// Caches the parsed body of one webhook_request, as a webhook may read thousands of fields. Not thread-safe.
 #pragma once
 
 #include "actors/durable/api/webhook.hpp"
@@ -11,8 +10,8 @@
 
 namespace troupe::durable {
 
-/// While this object exists, webhook_request::field() of its request uses it on this thread. So that request
-/// must not change meanwhile.
+/// Create this object on the thread that runs the webhook. The request's field() then reads from this cache,
+/// so the request must not change until the cache is destroyed.
 class webhook_fields {
 public:
   explicit webhook_fields(const webhook_request& of);
@@ -28,7 +27,7 @@ private:
 
   const webhook_request& request_;
   webhook_fields* outer_;
-  // Nothing is parsed before the first field is read, as the signature is only checked by then.
+  // Both are filled by the first field(), so a request with a wrong signature is never parsed.
   std::optional<boost::json::value> form_; // Null if the body is no form.
   std::optional<boost::json::value> json_; // The body, or the field `payload` of its form.
 };
