@@ -284,13 +284,8 @@ expected<void, catalog_error> enter_kinds(const std::vector<kind>& kinds, actor_
   // Usually the catalog has these kinds already. The process then starts without taking the catalog's lease,
   // for which it might have to wait.
   const auto changes = catalog_changes(kinds, store, fitting);
-  if (changes && std::ranges::any_of(kinds, [](const kind& each) {
-        return !each.collections.empty() || !each.tasks.empty() || depends_on_build(each);
-      }))
-    // An unchanged program must start on a full disk, too.
-    if (const auto raised = store.raise_format();
-        !raised && (raised.error() != store::store_errc::no_space || changes->contains(last_build_key)))
-      return catalog_unusable(describe(raised.error()));
+  if (const auto raised = changes ? store.raise_format() : actor_store::result<>{}; !raised)
+    return catalog_unusable(describe(raised.error()));
   if (!changes || changes->empty())
     return changes.map([](const auto&) {});
   // Compare again under the lease. Another process may have changed the catalog since the first look, and

@@ -151,7 +151,7 @@ class Releases(Case):
         store.rename(self.folder / "replaced")
         self.run_release("first", "durable", "backup", "--data", worker.folder, store)
         self.assertIn("does not fit", self.run_release("required", "node", "--data", self.node.folder).stderr)
-        expect((store / "format").read_text(), "troupe durable actors 1\n")
+        expect((store / "format").read_text(), "troupe durable actors 5\n")
 
     def test_a_check_of_postgres(self):
         server = Server(self.folder / "server")

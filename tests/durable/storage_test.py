@@ -271,7 +271,7 @@ class Migration(Storage):
                 while not any(store.glob(wanted)) and (store / "data.mdb").exists() and time.monotonic() < deadline:
                     pass
                 process.kill()
-        self.check(self.start("old"), store, 2)
+        self.check(self.start("old"), store, 4)
         self.assertFalse((store / "journal").exists())
 
     def test_a_backup_of_an_old_store_keeps_its_format_until_it_is_restored(self):
@@ -280,7 +280,7 @@ class Migration(Storage):
         expect((self.folder / "copy/format").read_text(), "troupe durable actors 1\n")
         shutil.rmtree(store)
         shutil.copytree(self.folder / "copy", store)
-        self.check(self.start("old"), store, 2)
+        self.check(self.start("old"), store, 4)
 
     def test_damage_to_the_journal_is_refused(self):
         store = self.unpack("old")
@@ -303,7 +303,7 @@ class Migration(Storage):
             names = sorted(file.name for file in store.iterdir())
             expect(names, ["data.commits", "data.mdb", "format", "journal", "lock.mdb"])
             (disk / "other").unlink()
-        self.check(self.start("disk/old"), store, 2)
+        self.check(self.start("disk/old"), store, 4)
 
 
 def use_own_mounts():

@@ -157,7 +157,7 @@ private:
   }
 
   std::size_t limit_ = 0;
-  std::map<shard_id, std::uint64_t> received_;
+  decltype(head_record::received) received_;
   boost::json::array entries_;
   std::size_t bytes_ = 0;
 };

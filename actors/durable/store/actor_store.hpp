@@ -194,7 +194,7 @@ public:
   virtual bool connect() { return true; }
   virtual void disconnect() {}
 
-  /// Locks out the earlier releases, which would misread flows, tasks, collections and indexes.
+  /// Locks out the earlier releases, which would misread the records. Needs no room on the disk.
   virtual result<> raise_format() { return {}; }
 
   /// Returns null if the store cannot go back in time while this process has it open. Any thread may call

@@ -106,11 +106,16 @@ table_result<> write_format(const fs::path& folder, store_format format) {
   return failed == 0 ? table_result<>{} : file_failure("cannot be written", failed);
 }
 
+/// Writes in place, so that a full disk is no obstacle. Only one byte changes, which a crash cannot tear.
 table_result<> raise_folder_format(const fs::path& folder) {
-  return read_format(folder).and_then([&](store_format format) {
-    return is_raised(format) ? table_result<>{}
-                             : write_format(folder, is_rocksdb(format) ? store_format::raised_rocksdb
-                                                                       : store_format::raised_lmdb);
+  return read_format(folder).and_then([&](store_format format) -> table_result<> {
+    if (is_raised(format))
+      return {};
+    const auto line =
+      format_line(is_rocksdb(format) ? store_format::raised_rocksdb : store_format::raised_lmdb);
+    const auto file = store::open_file(folder / store_format_file, O_WRONLY | O_DSYNC);
+    const int failed = file ? store::write_all(file->get(), as_bytes(line)) : file.error();
+    return failed == 0 ? table_result<>{} : file_failure("cannot be written", failed);
   });
 }
 
@@ -271,9 +276,10 @@ open_embedded_store(const fs::path& folder, std::shared_ptr<const node_clock> cl
       remove_other_files(folder, format);
     return opened;
   };
-  return explain(folder, require_local_disk(folder)
-                           .and_then([&] { return find_or_create_store(folder, store_format::rocksdb); })
-                           .and_then(open));
+  return explain(folder,
+                 require_local_disk(folder)
+                   .and_then([&] { return find_or_create_store(folder, store_format::raised_rocksdb); })
+                   .and_then(open));
 }
 
 bool needs_migration(const fs::path& folder) {
@@ -300,7 +306,7 @@ expected<std::shared_ptr<actor_store>, explained> open_shared_store(const fs::pa
   const auto prepare = [&] {
     // Workers that start together would otherwise each try to create or convert the folder.
     const folder_lock lock{*parent};
-    return find_or_create_store(folder, store_format::lmdb).and_then([&](store_format format) {
+    return find_or_create_store(folder, store_format::raised_lmdb).and_then([&](store_format format) {
       return !is_rocksdb(format) ? table_result<>{}
              : rocks_table::is_in_use(folder)
                ? folder_refused("are used by a node (stop that node first)")

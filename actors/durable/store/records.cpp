@@ -5,10 +5,12 @@
 
 #include "actors/durable/store/record_builder.hpp"
 #include "messages/codec/hex.hpp"
+#include "messages/codec/uvarint.hpp"
 #include "messages/coding/crc32c.hpp"
 #include "messages/crypto/sha256.hpp"
 
 #include <array>
+#include <utility>
 
 namespace troupe::durable {
 namespace {
@@ -44,6 +46,19 @@ answers_record decode_key(std::string_view value) {
   record.answers[0] =
     error == call_errc{} ? call_outcome{value} : unexpected(error_from(error, std::string{value}));
   return record;
+}
+
+/// Returns false if the varints of DurableHead.senders are malformed.
+bool read_senders(byte_view senders, head_record& head) {
+  for (std::uint64_t shard = 0; !senders.empty();) {
+    const auto distance = read_uvarint(senders);
+    const auto serial = distance ? read_uvarint(senders.subspan(distance->size)) : distance;
+    if (!serial || !std::in_range<shard_id>(shard += distance->value))
+      return false;
+    head.received[static_cast<shard_id>(shard)] = serial->value;
+    senders = senders.subspan(distance->size + serial->size);
+  }
+  return true;
 }
 
 } // namespace
@@ -236,9 +251,12 @@ std::optional<answers_record> decode(const std::string& value) {
 
 std::string encode(const head_record& record) {
   record_builder out;
-  std::vector<wire::DurableReceived> received;
-  for (const auto& [shard, serial] : record.received)
-    received.emplace_back(serial, shard);
+  bytes senders;
+  senders.reserve(4 * record.received.size());
+  for (std::uint64_t before = 0; const auto& [shard, serial] : record.received) {
+    append_uvarint(senders, shard - std::exchange(before, shard));
+    append_uvarint(senders, serial);
+  }
   std::vector<wire::DurableSuspect> suspects;
   std::vector<wire::DurableBlame> blames;
   for (const auto& [id, suspect] : record.suspects) {
@@ -246,10 +264,10 @@ std::string encode(const head_record& record) {
     blames.emplace_back(id.second, suspect.due_ms, id.first, suspect.crashes);
   }
   return out.finish(wire::CreateDurableHeadDirect(
-    out, record.serial, record.messages, record.tasks, record.dead_letters,
-    received.empty() ? nullptr : &received, suspects.empty() ? nullptr : &suspects, record.time_ms,
-    record.unobserved_ms, record.keys, record.sweep_at_ms, record.flows, record.stuck_flows,
-    blames.empty() ? nullptr : &blames, record.held_tasks, record.story_sweep_at_ms));
+    out, record.serial, record.messages, record.tasks, record.dead_letters, nullptr,
+    suspects.empty() ? nullptr : &suspects, record.time_ms, record.unobserved_ms, record.keys,
+    record.sweep_at_ms, record.flows, record.stuck_flows, blames.empty() ? nullptr : &blames,
+    record.held_tasks, record.story_sweep_at_ms, senders.empty() ? nullptr : &senders));
 }
 
 template <>
@@ -273,6 +291,8 @@ std::optional<head_record> decode(const std::string& value) {
                      root->story_sweep_at()};
   each_of(root->received(),
           [&](const wire::DurableReceived& last) { record.received[last.shard()] = last.serial(); });
+  if (root->senders() != nullptr && !read_senders({root->senders()->data(), root->senders()->size()}, record))
+    return std::nullopt;
   each_of(root->suspects(), [&](const wire::DurableSuspect& suspect) {
     record.suspects[{suspect.shard(), suspect.serial()}] = {suspect.session(), suspect.tries()};
   });

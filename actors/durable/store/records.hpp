@@ -159,7 +159,7 @@ struct head_record {
   std::uint64_t dead_letters = 0;
   /// The serial of the last message that was handled from each shard. A message up to that serial is a
   /// repeat, and is skipped.
-  std::map<shard_id, std::uint64_t> received = {};
+  boost::container::flat_map<shard_id, std::uint64_t> received = {};
   std::map<letter_id, suspect> suspects = {};
   // The shard_clock as of this commit. Both are 0 in a head that an earlier release has written.
   std::uint64_t time_ms = 0;
