@@ -329,13 +329,14 @@ expected<messenger, http_response> messenger_for(const http_request& request, co
 
 std::vector<api_route> routes_of(const messenger& untyped) {
   const auto send_body = [untyped](const http_request& request, const http_reply& reply) {
-    read_whole(request, [reply, sender = messenger_for(request, untyped)](const auto& body) {
+    const auto send = [reply, sender = messenger_for(request, untyped)](const auto& body) {
       if (!body || !sender)
         return reply(body ? sender.error() : body.error());
       sender->broadcast(as_bytes(*body), [reply](const outcome& how) {
         reply(how ? json_response("{}") : http_error(503, how.error().text));
       });
-    });
+    };
+    read_whole(request, send, content_max);
   };
   // The node gets all broadcasts anyway, so a new handler is in effect at once.
   const auto stream_events = [untyped, feed = message_feed{}](const http_request& request,

@@ -76,6 +76,22 @@ http_handler topic_list(const topics& of, const peer_id& self, bool is_scoring) 
   };
 }
 
+http_handler topic_publisher(const topics& of) {
+  return [of](const http_request& request, const http_reply& reply) {
+    const auto publish = [=, topic = request.name](const expected<std::string, http_response>& body) {
+      if (!body)
+        return reply(body.error());
+      if (const auto valid = check_topic_name(topic); !valid)
+        return reply(http_error(400, valid.error().text));
+      of.publish(topic, as_bytes(*body), [reply](const outcome& how) {
+        reply(how ? json_response("{}")
+                  : http_error(how.error().text == not_accepted ? 400 : 503, how.error().text));
+      });
+    };
+    read_whole(request, publish, publish_size_max);
+  };
+}
+
 /// Answers with the messages of a topic, once the topic's actor has subscribed.
 http_handler topic_events(const topics& of) {
   return [of, feed = message_feed{}](const http_request& request, const http_reply& reply) {
@@ -131,21 +147,7 @@ service pubsub_service() {
       parts.commands = console_commands(links, facade);
       parts.conditions = console_conditions(facade);
       parts.routes.push_back({"", topic_list(facade, links.self, chosen->all_topics.scoring.is_on)});
-      parts.routes.push_back({"/*",
-                              [facade](const http_request& asked, const http_reply& reply) {
-                                read_whole(asked, [=, topic = asked.name](const auto& body) {
-                                  if (!body)
-                                    return reply(body.error());
-                                  if (const auto valid = check_topic_name(topic); !valid)
-                                    return reply(http_error(400, valid.error().text));
-                                  facade.publish(topic, as_bytes(*body), [reply](const outcome& how) {
-                                    reply(how ? json_response("{}")
-                                              : http_error(how.error().text == not_accepted ? 400 : 503,
-                                                           how.error().text));
-                                  });
-                                });
-                              },
-                              "POST"});
+      parts.routes.push_back({"/*", topic_publisher(facade), "POST"});
       parts.routes.push_back({"/*", topic_events(facade)});
       parts.has_unsent = [facade] { return facade.has_unsent(); };
       parts.handles = at;

@@ -44,7 +44,7 @@ public:
     }
   }
 
-  /// All that waits is one piece, as the server pauses after each.
+  /// All that waits is one piece, so a reader that has fallen behind needs few writes.
   void next(http_body::taker take) {
     std::unique_lock hold{guard_};
     if (events_.empty()) {
@@ -98,7 +98,10 @@ http_response message_feed::open(const std::function<subscription(sink)>& subscr
     return try_again_response(fmt::format("{} clients read messages already: close some", readers_max));
   reader->start(subscribe);
   // Without the second header, nginx holds events back until its buffer is full.
-  return {200, "text/event-stream", {}, {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, reader};
+  return {.content_type = "text/event-stream",
+          .headers = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}},
+          .stream = reader,
+          .is_live = true};
 }
 
 http_response try_again_response(std::string_view why) {

@@ -15,8 +15,7 @@ namespace troupe {
 class message_feed {
 public:
   static constexpr std::size_t readers_max = 64; ///< each costs a queue, and some time for each message
-  /// While so many bytes of events wait for a reader, it misses further messages. The server takes them four
-  /// times a second, so this also limits the rate.
+  /// While so many bytes of events wait for a reader, it misses further messages.
   static constexpr std::size_t waiting_bytes_max = 4U << 20U;
 
   struct message {

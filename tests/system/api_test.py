@@ -11,6 +11,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from collections.abc import Iterator
 from contextlib import ExitStack
@@ -69,7 +70,7 @@ class Messages(WithNodes):
         expect(reader.event(), ("subscribed", {}))
         return reader
 
-    def check_delivery(self, path: str, further_fields: dict[str, bool]) -> None:
+    def check_delivery(self, path: str, further_fields: dict[str, bool], largest: int = 900_000) -> None:
         receiver = self.node("receiver")
         sender = self.node("sender", "--peer", receiver.address)
         readers = [self.subscribe(receiver, path) for _ in range(2)]
@@ -78,13 +79,20 @@ class Messages(WithNodes):
             (text.encode(), {"text": text}),
             (data, {"base64": base64.b64encode(data).decode()}),
             (b"", {"text": ""}),
+            (b"x" * largest, {"text": "x" * largest}),
         ):
             eventually(lambda body=body: sender.http(path, body))  # until it knows of a subscriber
             for reader in readers:
                 expect(reader.event(), ("message", {"from": sender.id, **further_fields, **content}))
+        expect(fetch(sender.api, "POST", path, body=b"x" * (largest + 1))[0].status, 413)
+        begun = time.monotonic()
+        for _ in range(40):
+            sender.http(path, b"next")
+            readers[0].event()
+        self.assertLess(time.monotonic() - begun, 8, "the stream pauses between its events")
 
     def test_a_topic_has_any_bytes(self) -> None:
-        self.check_delivery("/api/v1/pubsub/a%2Fb", {})
+        self.check_delivery("/api/v1/pubsub/a%2Fb", {}, 1_000_000)
 
     def test_a_broadcast_has_any_bytes(self) -> None:
         self.check_delivery("/api/v1/broadcast", {"to_all": True})

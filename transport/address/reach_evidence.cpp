@@ -4,12 +4,16 @@
 #include "transport/address/interfaces.hpp"
 
 #include <algorithm>
+#include <ranges>
+#include <utility>
 
 namespace troupe::transport {
 
 void reach_evidence::observed(link_id on, direction dialled, const multiaddr& peer, const multiaddr& seen_at,
                               const std::vector<ip_network>& interfaces) {
   const auto host = first_host(peer);
+  if (peer.relay() && dialled == direction::inbound)
+    relayed_callers_.insert(on);
   if (!host || peer.relay())
     return;
   auto translated = first_host(seen_at);
@@ -22,28 +26,47 @@ void reach_evidence::observed(link_id on, direction dialled, const multiaddr& pe
     from = distance::machine;
   else if (!translated && is_in(interfaces, *host))
     from = distance::subnet;
-  witnesses_.insert_or_assign(on, witness{dialled, from, std::move(translated)});
+  const std::string network(host->host.begin(), host->host.begin() + (host->v6 ? 6 : 3));
+  witnesses_.insert_or_assign(on, witness{dialled, {from, network}, std::move(translated)});
 }
 
 void reach_evidence::link_down(link_id down, time_point now) {
-  if (const auto gone = witnesses_.extract(down); gone && gone.mapped().dialled == direction::inbound)
-    dialled_until_[gone.mapped().from] = now + memory;
+  if (relayed_callers_.erase(down) > 0)
+    relay_needed_until_ = now + memory;
+  const auto gone = witnesses_.extract(down);
+  if (!gone || gone.mapped().dialled != direction::inbound)
+    return;
+  const auto& from = gone.mapped().from;
+  dialled_until_[from] = now + memory;
+  auto alike =
+    std::views::filter(dialled_until_, [&](const auto& each) { return each.first.first == from.first; });
+  if (std::cmp_greater(std::ranges::distance(alike), networks_min))
+    dialled_until_.erase(std::ranges::min_element(alike, {}, [](const auto& each) { return each.second; }).base());
 }
 
 std::optional<reach_evidence::distance> reach_evidence::farthest(direction dialled, time_point now) const {
   std::optional<distance> most;
   for (const auto& [id, one] : witnesses_)
     if (one.dialled == dialled)
-      most = std::max(most, std::optional{one.from});
+      most = std::max(most, std::optional{one.from.first});
   for (const auto& [from, until] : dialled_until_)
     if (dialled == direction::inbound && now < until)
-      most = std::max(most, std::optional{from});
+      most = std::max(most, std::optional{from.first});
   return most;
 }
 
 bool reach_evidence::is_open_to_all(time_point now) const {
-  return farthest(direction::inbound, now) >=
-         std::max(farthest(direction::outbound, now), std::optional{distance::routed});
+  if (!relayed_callers_.empty() || now < relay_needed_until_)
+    return false;
+  const auto least = std::max(farthest(direction::outbound, now).value_or(distance::routed), distance::routed);
+  std::set<std::string_view> networks;
+  for (const auto& [id, one] : witnesses_)
+    if (one.dialled == direction::inbound && one.from.first >= least && networks.size() < networks_min)
+      networks.insert(one.from.second);
+  for (const auto& [from, until] : dialled_until_)
+    if (from.first >= least && now < until)
+      networks.insert(from.second);
+  return networks.size() >= networks_min;
 }
 
 reachability reach_evidence::judge(const std::vector<multiaddr>& announced, std::vector<multiaddr> relayed,

@@ -12,6 +12,7 @@ namespace troupe::transport {
 namespace {
 
 constexpr duration reserve_again_max = std::chrono::minutes{2};
+constexpr std::uint64_t place_seconds_max = 3'600;
 constexpr std::size_t addresses_per_relay = 2;
 
 /// The address at which this node has reached the relay comes first. Of those that the relay tells, only
@@ -53,19 +54,26 @@ void reservations::link_down(link_id down) {
 
 void reservations::tick(std::size_t wanted, time_point now) {
   for (auto& [id, relay] : candidates_) {
+    if (!relay.addresses.empty() && now >= relay.ends) {
+      relay.addresses.clear();
+      relay.pin = nullptr;
+      host_.log("its place at the relay " + short_name(relay.on->remote()) + " has ended");
+    }
     if (now < relay.due)
       continue;
     if (relay.asking) {
       take_answer(relay, now);
       continue;
     }
-    const auto others = std::ranges::count_if(
-      candidates_, [own = id](const auto& one) { return one.first != own && one.second.is_used(); });
+    const auto others = std::ranges::count_if(candidates_, [own = id](const auto& one) {
+      return one.first != own && one.second.is_used() && !one.second.is_lapsing;
+    });
     if (std::cmp_greater_equal(others, wanted) || (!relay.is_used() && uses(relay.on->remote()))) {
-      relay = {relay.on, relay.at};
+      relay.is_lapsing = !relay.addresses.empty();
       continue;
     }
     relay.due = now + relay_patience;
+    relay.is_lapsing = relay.is_lapsing && !relay.addresses.empty();
     relay.asking = std::make_shared<relay_stream>(relay_protocol::hop);
     relay.asking->changed = [this, &asked = relay] {
       if (asked.asking->message() || asked.asking->has_failed())
@@ -84,12 +92,10 @@ void reservations::take_answer(candidate& relay, time_point now) {
     return;
   }
   if (!answer || !answer->is_ok()) {
-    host_.notice(fmt::format("got no place at the relay {}: {}", name,
+    relay.is_lapsing = !relay.addresses.empty();
+    host_.notice(fmt::format("got no {} at the relay {}: {}", relay.is_lapsing ? "renewal" : "place", name,
                              answer ? describe(answer->status) : "it does not answer"));
-    relay = {.on = relay.on,
-             .at = relay.at,
-             .due = now + relay.retry_after,
-             .retry_after = std::min(2 * relay.retry_after, reserve_again_max)};
+    relay.due = now + std::exchange(relay.retry_after, std::min(2 * relay.retry_after, reserve_again_max));
     return;
   }
   const bool is_new = relay.addresses.empty();
@@ -98,7 +104,8 @@ void reservations::take_answer(candidate& relay, time_point now) {
            .addresses = addresses_through(relay.at, answer->addresses),
            .pin = relay.on->pinned()};
   // The clocks of the two nodes may differ by hours, so the relay's time only counts if it is soon.
-  const auto seconds_left = std::min<std::uint64_t>(answer->expires - host_.unix_seconds(), UINT16_MAX);
+  const auto seconds_left = std::min(answer->expires - host_.unix_seconds(), place_seconds_max);
+  relay.ends = now + std::max<duration>(std::chrono::seconds{seconds_left}, relay_patience);
   relay.due = now + std::clamp<duration>(std::chrono::seconds{seconds_left / 2}, std::chrono::seconds{1},
                                          reserve_again_max);
   if (const auto limits = describe_limits(*answer); is_new)

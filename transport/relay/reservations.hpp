@@ -17,7 +17,8 @@ public:
 
   void identified(const link_ptr& on, const identity& told);
   void link_down(link_id down);
-  /// Reserves and renews until the node has `wanted` places. A surplus place is not renewed.
+  /// Reserves and renews until the node has `wanted` places. A surplus place is not renewed, but stays in use
+  /// until it ends, as peers may only know that address.
   void tick(std::size_t wanted, time_point now);
 
   /// Whether the node has a place at this relay, or has just asked for one.
@@ -36,6 +37,8 @@ private:
     link::pin pin = nullptr;
     time_point due = {}; ///< the time limit of the request, or else the time for the next one
     duration retry_after = retry_min;
+    time_point ends = {};    ///< of the place
+    bool is_lapsing = false; ///< The place is surplus, or the relay has refused to renew it.
 
     bool is_used() const { return asking || !addresses.empty(); }
   };

@@ -126,6 +126,23 @@ TEST_CASE("relay: a reservation is renewed and keeps its idle link, and a forgot
   CHECK(with.all.connect(dialler, listener).dialler->is_relayed());
 }
 
+TEST_CASE("relay: a place whose renewal is refused stays until its end", "[system][transport][relay]") {
+  scene with{[](network_options& options) { options.relay.reservation_lasts = 4s; }};
+  const auto refuse = [](lane& asked, byte_view) {
+    bytes frame;
+    append_length_prefixed(
+      frame, encode_relay_message(relay_protocol::hop, {.status = relay_status::reservation_refused}));
+    asked.write(chunk::copy_of(frame));
+  };
+  with.nodes.node(relay).post([&] {
+    with.nodes.node(relay).unmount(hop_protocol_id);
+    with.nodes.node(relay).mount(with.server.offer({hop_protocol_id}, {}, {.on_bytes = refuse}));
+  });
+  REQUIRE(wait_for([&] { return with.server.count() == 2; })); // The node asks again after a refusal.
+  CHECK_FALSE(with.places().empty());
+  CHECK(wait_for([&] { return with.places().empty(); }));
+}
+
 TEST_CASE("relay: reservations and circuits have limits", "[system][transport][relay]") {
   const bool in_total = GENERATE(true, false);
   scene with{[&](network_options& options) {
