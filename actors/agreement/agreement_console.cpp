@@ -33,8 +33,8 @@ group::answer<outcome> told(console_answer done, std::string doing) {
       return done(std::string{});
     auto why = how.error().text;
     if (why == name(membership::membership_errc::join_without_consent))
-      why += " (it must be connected, run the same --type and --group-changes, and trust only the founders "
-             "of this group)";
+      why += " (it must be connected, run the same --type and --group-changes, and trust exactly the founders "
+             "of this group, which the command founders prints)";
     done(unexpected(explained{doing + ": " + why}));
   };
 }
@@ -189,6 +189,42 @@ console_command requests_command(const group& of) {
   return made;
 }
 
+console_command founders_command(const group& of) {
+  console_command made{"founders", "help: founders expects no arguments",
+                       "print the commands with which a new node trusts the founders of this group"};
+  made.run = [of](const words&, const console_answer& done) {
+    of.view([done](const membership::view_ptr& now) {
+      if (!now || now->founders.empty())
+        return done(unexpected(
+          explained{now ? "founders: this node has no group" : "founders: agreement does not answer"}));
+      std::vector<std::string> lines;
+      for (const auto& one : now->founders)
+        lines.push_back("trust " + to_base58(one));
+      done(fmt::format("{}", fmt::join(lines, "\n")));
+    });
+  };
+  return made;
+}
+
+console_command health_command(const service_links& links, const group& of, const std::string& lane,
+                               const std::vector<std::string>& risks) {
+  console_command made{"health", "help: health expects no arguments",
+                       "say if the group cannot decide, or if one member can harm it"};
+  made.run = [=](const words&, const console_answer& done) {
+    with_reachable(links, lane, [=](const std::set<peer_id>& reachable) {
+      of.view([=](const membership::view_ptr& now) {
+        auto lines = risks;
+        if (!now)
+          lines.insert(lines.begin(), "not healthy: agreement does not answer");
+        else if (const auto line = absence_line(now->voters(), reachable); line && now->is_member(links.self))
+          lines.insert(lines.begin(), *line);
+        done(fmt::format("{}", fmt::join(lines, "\n")));
+      });
+    });
+  };
+  return made;
+}
+
 /// After a command has succeeded, says whether its change still lacks approvals.
 console_answer with_missing_approvals(const group& of, const membership::reconfig& asked,
                                       console_answer done) {
@@ -279,13 +315,15 @@ std::optional<std::set<std::uint64_t>> set_in(std::string_view text) {
 } // namespace
 
 std::vector<console_command> console_commands(const service_links& links, const group& of,
-                                              const std::string& lane) {
+                                              const std::string& lane, const std::vector<std::string>& risks) {
   std::vector<console_command> all;
   for (const auto& known : type_commands())
     all.push_back(of_type(known, of));
   for (const auto& known : member_commands())
     all.push_back(of_members(known, links, of, lane));
   all.push_back(requests_command(of));
+  all.push_back(founders_command(of));
+  all.push_back(health_command(links, of, lane, risks));
   const auto trace = [context = links.context](const std::string& line) {
     context.line(log_level::trace, "[P2P] router cmd " + line);
   };

@@ -156,9 +156,9 @@ private:
   std::string type_ = "none";
 };
 
-/// The commands and conditions of the console. Private to this folder.
+/// The commands and conditions of the console. Private to this folder. `health` prints the `risks`.
 std::vector<console_command> console_commands(const service_links& links, const group& of,
-                                              const std::string& lane);
+                                              const std::string& lane, const std::vector<std::string>& risks);
 std::vector<console_condition> console_conditions(const group& of);
 
 } // namespace troupe::agreement

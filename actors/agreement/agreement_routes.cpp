@@ -124,9 +124,13 @@ void serve_members(const group& of, const http_reply& reply) {
     json::array members;
     for (const auto& voter : now->voters())
       members.push_back(member_json(voter));
+    json::array founders;
+    for (const auto& one : now->founders)
+      founders.push_back(member_json(one));
     const json::object answer{{"type", type},
                               {"generation", now->gen.value()},
                               {"members", members},
+                              {"founders", founders},
                               {"group_changes", now->needs_approval ? "approved" : "open"},
                               {"requests", requests_json(*now)}};
     reply(json_response(json::serialize(answer)));

@@ -68,7 +68,7 @@ std::vector<setting> table(const own_type& own) {
     setting{"members_max", "vote for a join only up to this many members; the same on all members", number{7}}
       .range(1, 32),
     setting{"join_consent",
-            "agree to join the group of a peer that asks, unless this node trusts another group", true},
+            "agree to join the group whose founders this node trusts, when a member asks", true},
     setting{"batch_operations", "limit of operations in one broadcast; 1: no batches", number{256}}.range(
       1, 1'024),
     setting{"coded_send_min",
@@ -321,15 +321,8 @@ service_parts parts_of(const service_links& links, const brb::options_ptr& optio
     return std::vector<std::pair<std::string, std::string>>{
       {"type", made.type}, {"operations_delivered", std::to_string(made.memory->counters.delivered)}};
   };
-  parts.commands =
-    console_commands(links, of, brb::lane_name(brb::protocol_id, options->type.name_with_rules()));
-  if (const auto risks = risks_of(options->type); !risks.empty())
-    parts.commands.push_back({.name = "health",
-                              .usage = "help: health expects no arguments",
-                              .help = "show what one member can do to this group",
-                              .run = [risks](const auto&, const console_answer& done) {
-                                done(fmt::format("{}", fmt::join(risks, "\n")));
-                              }});
+  parts.commands = console_commands(
+    links, of, brb::lane_name(brb::protocol_id, options->type.name_with_rules()), risks_of(options->type));
   parts.conditions = console_conditions(of);
   parts.routes = group_routes(of);
   parts.save = save_with(of, options->memory);

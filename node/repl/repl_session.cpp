@@ -24,7 +24,7 @@ std::vector<peer_status> peers_of(node& of) {
 }
 
 /// Several services can have something to say about health. A later one speaks first, so that the verdict of
-/// the overlay stays the first line.
+/// the overlay stays the first line, unless an earlier service is not healthy.
 void add_command(std::vector<console_command>& all, console_command added) {
   const auto known = std::ranges::find(all, added.name, &console_command::name);
   if (added.name != "health" || known == all.end())
@@ -34,7 +34,11 @@ void add_command(std::vector<console_command>& all, console_command added) {
       if (!head)
         return done(head);
       second(words, [=](const expected<std::string, explained>& rest) {
-        done(rest.map([&](const std::string& lines) { return *head + '\n' + lines; }));
+        done(rest.map([&](const std::string& lines) {
+          return lines.empty() || head->empty()     ? *head + lines
+                 : lines.starts_with("not healthy") ? lines + "\nthe network: " + *head
+                                                    : *head + '\n' + lines;
+        }));
       });
     });
   };

@@ -158,6 +158,28 @@ class Agreement(WithNodes):
         status, answer = self.post(first, "execute", "add", 4)
         expect(status, 503)
         self.assertIn("may still happen", answer["error"])
+        missing = next(each["actor"] for each in group["members"] if each["peer"] == second.id)
+        verdict = f"not healthy: the group cannot decide: it needs 2 of its 2 members, and this node cannot reach {missing}"
+        eventually(lambda: self.assertIn(verdict, first.ask("health")))
+
+    def test_a_newcomer_learns_the_founders_and_has_to_trust_them(self) -> None:
+        founder = self.node("founder")
+        founder.ask("trust me")
+        member = self.node("member", "--peer", founder.address)
+        join(founder, member, founder, 2)
+        founder.ask("leave me")
+        member.wait_until("voting 1")
+        founder.stop()
+        member.stop()
+        member = self.node("member")
+        expect([each["peer"] for each in member.json("/api/v1/agreement")["founders"]], [founder.id])
+        new = self.node("new", "--peer", member.address)
+        member.wait_until("peers 2")
+        self.assertIn("JoinWithoutConsent", member.ask(f"join {new.id}"))
+        new.ask(*re.findall(r"trust \w+", member.ask("founders")))
+        member.ask(f"join {new.id}")
+        new.wait_until("voting 2")
+        expect(self.post(new, "execute", "add", 1), (200, {}))
 
     def test_refusals_and_malformed_commands(self) -> None:
         node = self.node("node", "--type", "at2", "--opening-balance", "10")

@@ -30,14 +30,14 @@ void consents::ask(const peer_id& joiner, completion done) {
 }
 
 void consents::on_request(const peer_id& sponsor, const consent_request& what) {
+  if (!view_.group && options_.consents)
+    out_.log(info, "[MBR] {} invites this node. To take part, type trust ID for each founder of its group",
+             short_name(sponsor));
   if (!options_.consents || !is_valid_in({what.first, what.last, {}}, what.first) ||
-      view_.group.value_or(what.group) != what.group || signing_ >= consents_max) {
+      view_.group != what.group || signing_ >= consents_max) {
     out_.log(info, "[MBR] not consenting to join the group of {}", short_name(sponsor));
     return out_.send(sponsor, consent_answer{what.group, std::nullopt});
   }
-  if (!view_.group && view_.needs_approval)
-    out_.log(info, "[MBR] {} invites this node. To take part, type trust ID for each founder of its group",
-             short_name(sponsor));
   ++signing_;
   out_.sign(consent_digest(options_.network, what.group, self_, what.first, what.last),
             [=, this](const signature& seal) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A join needs the joiner's signature. This machine asks joiners for it, and answers sponsors that ask us. A
-// node consents if its user allows that, and if it trusts the same group or nobody yet. Pure; owned by the
-// replica. See docs/protocols/membership.md.
+// node consents if its user allows that, and if it trusts the same founders, as it could not vote otherwise.
+// Pure; owned by the replica. See docs/protocols/membership.md.
 #pragma once
 
 #include "actors/agreement/replica_part.hpp"

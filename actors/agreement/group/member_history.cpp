@@ -37,8 +37,13 @@ void member_history::force(generation gen, const reconfig& change) {
   forced_[gen].erase(opposite);
   forced_[gen].insert(change);
   update_members_from(gen);
-  if (const auto& founders = view.members.begin()->second; !frozen_)
-    view.group = founders.empty() ? std::nullopt : std::optional{make_group_id(network_, founders)};
+  const auto& first = view.members.begin()->second;
+  const auto group = first.empty() ? std::nullopt : std::optional{make_group_id(network_, first)};
+  if (!frozen_)
+    view.group = group;
+  // At a start, a checkpoint freezes the group id before the log names the founders.
+  if (view.group == group)
+    view.founders = first;
 }
 
 void member_history::decide(const signed_vote_ptr& vote) {

@@ -2,8 +2,10 @@
 #include "actors/agreement/group/quorum_warning.hpp"
 
 #include "actors/agreement/group/quorum.hpp"
+#include "messages/codec/peer_id_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -32,6 +34,18 @@ std::optional<std::string> quorum_warning(const std::set<peer_id>& voters, const
     return std::nullopt;
   return fmt::format("of {} votes {} would be reachable and {} are needed, so the group could decide nothing",
                      then.size(), count_of(then, reachable), brb::quorum(then.size()));
+}
+
+std::optional<std::string> absence_line(const std::set<peer_id>& voters, const std::set<peer_id>& reachable) {
+  std::vector<std::string> missing;
+  for (const auto& one : voters)
+    if (!reachable.contains(one))
+      missing.push_back(short_name(one));
+  if (missing.empty())
+    return std::nullopt;
+  return fmt::format("{}: it needs {} of its {} members, and this node cannot reach {}",
+                     enough(voters, reachable) ? "the group can decide" : "not healthy: the group cannot decide",
+                     brb::quorum(voters.size()), voters.size(), fmt::join(missing, ", "));
 }
 
 } // namespace troupe::agreement

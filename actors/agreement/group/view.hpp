@@ -25,6 +25,8 @@ struct view {
   std::set<reconfig> forced = {}; ///< by `trust` and `untrust` in this generation, apart from the founders
   /// The changes that more than a third of the members have prevoted for the next generation.
   std::set<reconfig> prevoted = {};
+  /// Those whose keys make the group id. After a `trust` or `untrust`, generation 0 may have other members.
+  std::set<peer_id> founders = {};
 
   /// The members of the current generation.
   const std::set<peer_id>& voters() const { return members.at(gen); }

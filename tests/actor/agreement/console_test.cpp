@@ -17,7 +17,7 @@ namespace {
 const std::vector<console_command>& commands_of(const std::string& type) {
   static std::map<std::string, std::vector<console_command>> all;
   if (!all.contains(type))
-    all[type] = agreement::console_commands({}, agreement::group{service_links{}, {{}, type, nullptr}}, {});
+    all[type] = agreement::console_commands({}, agreement::group{service_links{}, {{}, type, nullptr}}, {}, {});
   return all[type];
 }
 

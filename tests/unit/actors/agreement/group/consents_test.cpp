@@ -65,9 +65,9 @@ TEST_CASE("consent: is held for its generations or until it is used", "[unit][me
   CHECK_FALSE(at.holds(4));
 }
 
-TEST_CASE("consent: a joiner refuses if it trusts another group or is configured to", "[unit][membership]") {
+TEST_CASE("consent: a joiner only agrees if it trusts this group, and is willing", "[unit][membership]") {
   machine_driver trusts_nobody{4, view_of(0)};
-  CHECK(agrees(trusts_nobody));
+  CHECK_FALSE(agrees(trusts_nobody));
   machine_driver trusts_the_same{4, view_of(3)};
   CHECK(agrees(trusts_the_same));
   machine_driver trusts_others{4, view_of(2)};
@@ -79,7 +79,7 @@ TEST_CASE("consent: a joiner refuses if it trusts another group or is configured
 
 TEST_CASE("consent: a joiner refuses a request for too many generations or for none", "[unit][membership]") {
   for (const auto last : {consent_window_max + 1, std::uint64_t{0}}) {
-    machine_driver joiner{4, view_of(0)};
+    machine_driver joiner{4, view_of(3)};
     CHECK_FALSE(agrees(joiner, last));
   }
 }

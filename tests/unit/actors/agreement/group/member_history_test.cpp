@@ -45,6 +45,13 @@ TEST_CASE("member history: the group id follows the founders until it is frozen"
   history.freeze(*view_of(3).group);
   CHECK(history.view.group == view_of(2).group);
   CHECK(history.view.voters() == view_of(3).voters());
+  CHECK(history.view.founders == view_of(2).voters());
+
+  auto restarted = founded(0);
+  restarted.freeze(*view_of(2).group);
+  for (const std::size_t who : {0U, 1U, 2U})
+    restarted.force(generation{}, join(who));
+  CHECK(restarted.view.founders == view_of(2).voters());
 }
 
 TEST_CASE("member history: an unknown generation has no members", "[unit][membership]") {
